@@ -51,10 +51,11 @@ struct endpoint {
     admin_request_fn post;
     /* Its functions see to it who may do what. Else readers of all namespaces may read, and their admins do the rest. */
     bool judges;
-    bool keeps_all;    /* whatever the method, no resource changes: for a read-only API, too */
-    bool by_namespace; /* the query can name one: then its readers may read, too */
-    bool repeats;      /* takes an Idempotency-Key */
-    size_t body_max;   /* for admins, who may send more than others; 0: as the options say */
+    bool keeps_all;       /* whatever the method, no resource changes: for a read-only API, too */
+    bool needs_no_quorum; /* what it changes is not in the store */
+    bool by_namespace;    /* the query can name one: then its readers may read, too */
+    bool repeats;         /* takes an Idempotency-Key */
+    size_t body_max;      /* for admins, who may send more than others; 0: as the options say */
 };
 
 struct fixed {
@@ -99,8 +100,8 @@ static const struct fixed of_server[] = {
     {"/api/v1/backup", {.get = admin_backup_make, .judges = true}},
     {"/api/v1/cluster/status", {.get = admin_cluster_status}},
     {"/api/v1/cluster/join", {.post = admin_cluster_join, .judges = true, .keeps_all = true}},
-    {"/api/v1/cluster/transfer", {.post = admin_cluster_transfer}},
-    {"/api/v1/cluster/found-again", {.post = admin_cluster_found_again}},
+    {"/api/v1/cluster/transfer", {.post = admin_cluster_transfer, .needs_no_quorum = true}},
+    {"/api/v1/cluster/found-again", {.post = admin_cluster_found_again, .needs_no_quorum = true}},
     {"/api/v1/restore", {.post = admin_restore, .body_max = ADMIN_BACKUP_MAX}},
 };
 
@@ -236,11 +237,17 @@ static const struct {
      MODEL_SERVICE,
      {.get = admin_health_list, .judges = true},
      {.get = admin_health_get, .judges = true}},
-    {"/api/v1/cache", MODEL_ROUTE, {.get = NULL}, {.delete = admin_cache_delete, .judges = true}},
+    {"/api/v1/cache",
+     MODEL_ROUTE,
+     {.get = NULL},
+     {.delete = admin_cache_delete, .needs_no_quorum = true, .judges = true}},
     {"/api/v1/switched-off",
      MODEL_ROUTE,
      {.get = admin_switched_off_list, .judges = true},
-     {.get = admin_switched_off_get, .delete = admin_switched_off_delete, .judges = true}},
+     {.get = admin_switched_off_get,
+      .delete = admin_switched_off_delete,
+      .needs_no_quorum = true,
+      .judges = true}},
 };
 
 static const struct endpoint *find_of_this_node(struct admin_request *rq, struct str path)
@@ -293,7 +300,7 @@ static const struct endpoint *find_stats(struct admin_request *rq, struct str pa
 static const struct endpoint *find_member(struct admin_request *rq, struct str path)
 {
     static const struct endpoint all = {.get = admin_cluster_members};
-    static const struct endpoint one = {.delete = admin_cluster_remove};
+    static const struct endpoint one = {.delete = admin_cluster_remove, .needs_no_quorum = true};
     const struct str prefix = STR("/api/v1/cluster/members");
     const struct str rest = str_skip(path, str_starts(path, prefix) ? prefix.len : path.len);
     if (!str_starts(path, prefix) || (rest.len > 0 && rest.p[0] != '/') || !split_parts(rq, rest) ||
@@ -411,8 +418,10 @@ static void dispatch(struct admin_request *rq, const struct endpoint *e)
             return;
         else if (e->repeats)
             admin_repeat_start(rq, run);
-        else
+        else if (e->keeps_all || e->needs_no_quorum)
             admin_request_start(rq, run, true);
+        else
+            admin_consistency_start(rq, run, true);
         return;
     }
     struct buf text;

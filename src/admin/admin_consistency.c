@@ -8,29 +8,37 @@
 #include "change/change.h"
 #include "codec/json.h"
 
-struct reading {
+struct waiting {
     struct admin_request *rq;
     admin_request_fn run;
+    bool with_body;
 };
 
 static void on_current(void *user, const struct err *error)
 {
-    struct reading *r = user;
-    struct admin_request *rq = r->rq;
-    const admin_request_fn run = r->run;
-    free(r);
-    if (!admin_request_end_change(rq))
+    const struct waiting w = *(struct waiting *)user;
+    free(user);
+    if (!admin_request_end_change(w.rq))
         return;
     if (error != NULL)
-        admin_reply_err(rq, error);
+        admin_reply_err(w.rq, error);
     else
-        admin_request_start(rq, run, false);
+        admin_request_start(w.rq, w.run, w.with_body);
+}
+
+void admin_consistency_start(struct admin_request *rq, admin_request_fn run, bool with_body)
+{
+    struct waiting *w = mem_alloc(sizeof(*w));
+    *w = (struct waiting){rq, run, with_body};
+    admin_request_begin_change(rq);
+    if (!change_when_current(rq->admin->options.changes, on_current, w))
+        on_current(w, NULL);
 }
 
 void admin_consistency_read(struct admin_request *rq, admin_request_fn run)
 {
     const struct str wanted = admin_request_param(rq, ADMIN_REQUEST_CONSISTENCY);
-    if (wanted.len == 0 || str_eq(wanted, STR("local"))) {
+    if (wanted.len == 0 || str_eq(wanted, STR("local")) || rq->admin->options.only_health) {
         admin_request_start(rq, run, false);
         return;
     }
@@ -39,11 +47,7 @@ void admin_consistency_read(struct admin_request *rq, admin_request_fn run)
                           STR_ARG(wanted));
         return;
     }
-    struct reading *r = mem_alloc(sizeof(*r));
-    *r = (struct reading){rq, run};
-    admin_request_begin_change(rq);
-    if (!change_when_current(rq->admin->options.changes, on_current, r))
-        on_current(r, NULL);
+    admin_consistency_start(rq, run, false);
 }
 
 bool admin_consistency_change(struct admin_request *rq, bool keeps_all)

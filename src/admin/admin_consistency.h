@@ -4,6 +4,9 @@
 
 #include "admin/admin_request.h"
 
+/* As admin_request_start(), once this node has all that was changed on any node before: what a change looks at first is not stale. */
+void admin_consistency_start(struct admin_request *rq, admin_request_fn run, bool with_body);
+
 /* Answers by run: "local", or nothing, with what this node has; "linearizable" with all that was changed on any node of a cluster
  * before. */
 void admin_consistency_read(struct admin_request *rq, admin_request_fn run);

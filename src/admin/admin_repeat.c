@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/admin_consistency.h"
 #include "admin/admin_reply.h"
 #include "auth/credential.h"
 #include "change/change_once.h"
@@ -106,22 +107,11 @@ static void on_body(struct admin_request *rq)
         rq->run_once(rq);
 }
 
-static void on_current(void *user, const struct err *error)
-{
-    struct admin_request *rq = user;
-    if (!admin_request_end_change(rq))
-        return;
-    if (error != NULL)
-        admin_reply_err(rq, error);
-    else
-        admin_request_start(rq, on_body, true);
-}
-
 void admin_repeat_start(struct admin_request *rq, admin_request_fn run)
 {
     const struct str key = key_of(rq);
     if (!has_key(rq)) {
-        admin_request_start(rq, run, true);
+        admin_consistency_start(rq, run, true);
         return;
     }
     if (key.len == 0 || key.len > KEY_MAX || !hash_name(rq)) {
@@ -130,9 +120,7 @@ void admin_repeat_start(struct admin_request *rq, admin_request_fn run)
         return;
     }
     rq->run_once = run;
-    admin_request_begin_change(rq);
-    if (!change_when_current(rq->admin->options.changes, on_current, rq))
-        on_current(rq, NULL);
+    admin_consistency_start(rq, on_body, true);
 }
 
 bool admin_repeat_is_ignored(const struct admin_request *rq)

@@ -10,6 +10,9 @@
  *   look_up    (a timer, engine)   committed after all: as above;  not: propose the same again
  *   serve      (the workers)       -> end
  *
+ * A verdict without a proposal (wrong, or nothing differs) has no guards that would tell of a stale copy: a node of a cluster catches up
+ * and validates once more before it believes it.
+ *
  * A restore enters before it compiles: else there would be other changes by then, again and again.
  */
 #include "change/change.h"
@@ -75,6 +78,7 @@ struct change {
     struct change_schema *schema; /* NULL: nothing to check */
     size_t at;                    /* the proposal of the plan that is on its way */
     uint32_t conflicts;
+    bool is_current; /* the store has all that was changed before this was asked for */
     struct change_result result;
     change_done_fn done;
     void *user;
@@ -209,6 +213,23 @@ static enum err_code make_note(struct change *c)
     return code;
 }
 
+/* A node that cannot serve a resource would stop following the others. */
+static enum err_code check_format(struct change *c)
+{
+    struct engine_status status = {0};
+    engine_status_get(c->sink->engine, &status);
+    for (size_t i = 0; status.oldest_format != 0 && i < c->parts.n; i++) {
+        const struct change_part *p = &c->parts.v[i];
+        if (p->command == CHANGE_PUT && model_encode_format(p->resource) > status.oldest_format) {
+            return err_set(
+                &c->result.error, ERR_CONFLICT,
+                "%s %.*s has a field that not all nodes of the cluster know: upgrade them first",
+                model_kind_name(p->ref.kind), STR_ARG(p->ref.name));
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err_code make_plan(struct change *c)
 {
     struct change_plan_input input = {
@@ -252,7 +273,7 @@ static void check(struct change *c)
         change_set_check(c->parts.v, c->parts.n, str_of(c->set), &c->result.problems);
     if (c->result.problems.n > 0) {
         sum_up(c);
-    } else if (e->code == ERR_OK) {
+    } else if (e->code == ERR_OK && check_format(c) == ERR_OK) {
         if (!c->is_restore) /* what was there was valid, or older than the schema */
             c->schema = change_schema_collect(c->view, c->parts.v, c->parts.n, c->set[0] != '\0');
         (void)make_plan(c);
@@ -270,11 +291,29 @@ static void start_nothing(struct change *c)
     serve(c);
 }
 
+static void on_caught_up(void *user, const struct engine_result *result)
+{
+    struct change *c = user;
+    model_problems_finish(&c->result.problems);
+    json_decref(c->result.stored);
+    c->result = (struct change_result){.warnings = c->result.warnings, .error = result->error};
+    c->is_current = true;
+    if (result->outcome == ENGINE_COMMITTED)
+        validate(c);
+    else
+        end(c);
+}
+
+/* It has an error or a plan. */
 static void start(struct change *c)
 {
-    c->result.created = is_put(c) && c->parts.v[0].revision == 0;
+    const bool is_wrong = c->result.error.code != ERR_OK;
+    if ((is_wrong || change_plan_count(c->plan) == 0) && !c->is_current && !c->only_check &&
+        engine_barrier(c->sink->engine, on_caught_up, c))
+        return;
+    c->result.created = !is_wrong && is_put(c) && c->parts.v[0].revision == 0;
     c->at = 0;
-    if (c->only_check)
+    if (is_wrong || c->only_check)
         end(c);
     else if (change_plan_count(c->plan) == 0)
         start_nothing(c);
@@ -289,20 +328,15 @@ static void on_fit(void *user, const struct err *error)
         c->result.error = *error;
     else if (c->result.problems.n > 0)
         sum_up(c);
-    if (c->result.error.code != ERR_OK)
-        end(c);
-    else
-        start(c);
+    start(c);
 }
 
 static void validate(struct change *c)
 {
+    if (c->result.problems.n > 0) /* wrong whatever is stored */
+        c->is_current = true;
     check(c);
-    if (c->result.error.code != ERR_OK) {
-        end(c);
-        return;
-    }
-    if (c->schema != NULL)
+    if (c->result.error.code == ERR_OK && c->schema != NULL)
         change_schema_run(c->schema, &c->sink->host, &c->result.problems, on_fit, c);
     else
         start(c);
@@ -324,7 +358,7 @@ static void on_dropped(void *user, const struct engine_result *result)
 {
     (void)user;
     if (result->outcome != ENGINE_COMMITTED)
-        log_debug("change", "parts of a change that was not made stay until the next start: %s",
+        log_debug("change", "parts of a change that was not made stay for now: %s",
                   result->error.msg);
 }
 
@@ -340,6 +374,7 @@ static void conflicted(struct change *c, const struct err *why)
 {
     drop_parts(c);
     c->conflicts++;
+    c->is_current = true;
     if (c->conflicts <= c->sink->options.conflict_retries) {
         validate(c);
         return;

@@ -1,6 +1,7 @@
 /* Each key with calls has a slot. A slot's life:
  *
  *   begin     (a task)      the waiting calls become the batch; read the entry; apply them    -> propose, or answer
+ *   catch up  (engine_barrier)   nothing is to be written, so no guard would tell of a stale copy: apply them again
  *   propose   (change/proposal)  COMMITTED: answer;  CONFLICT: begin again with the same batch;
  *                           REFUSED, UNKNOWN: all fail
  *   answer                  more calls wait: begin; else the slot goes
@@ -66,7 +67,8 @@ struct slot {
     uint32_t conflicts;
 
     /* Of the batch: */
-    bool stored; /* there is something in the store, expired or not */
+    bool is_current; /* the store has all that was written before its calls came */
+    bool stored;     /* there is something in the store, expired or not */
     struct engine_guard guards[2];
     struct engine_op op;
     struct buf value; /* of op */
@@ -78,6 +80,7 @@ struct slot {
 
 static void propose(struct slot *t);
 static void begin(struct slot *t);
+static void try_batch(struct slot *t);
 
 static struct str slot_ns(const struct slot *t)
 {
@@ -131,6 +134,7 @@ static void answer(struct slot *t, const struct err *error)
     while ((n = ilist_pop(&t->batch)) != NULL)
         ilist_push(&done, n);
     t->conflicts = 0;
+    t->is_current = false;
     if (ilist_empty(&t->waiting))
         slot_free(t);
     else
@@ -261,6 +265,16 @@ static bool apply_batch(struct slot *t, struct store_read *read)
     return wanted;
 }
 
+static void on_current(void *user, const struct engine_result *result)
+{
+    struct slot *t = user;
+    t->is_current = true;
+    if (result->outcome == ENGINE_COMMITTED)
+        try_batch(t);
+    else
+        answer(t, &result->error);
+}
+
 static void try_batch(struct slot *t)
 {
     struct store_read *read = NULL;
@@ -272,12 +286,10 @@ static void try_batch(struct slot *t)
     const bool there = look_at_namespace(t, read, &e);
     const bool wanted = there && apply_batch(t, read);
     store_read_end(read);
-    if (!there)
-        fail(t, &e);
-    else if (wanted)
+    if (wanted)
         propose(t);
-    else
-        answer(t, NULL);
+    else if (t->is_current || !engine_barrier(t->owner->engine, on_current, t))
+        answer(t, there ? NULL : &e);
 }
 
 static void begin(struct slot *t)
@@ -307,6 +319,7 @@ static void conflicted(struct slot *t, const struct err *why)
     struct err e = {0};
     drop_deltas(t);
     t->conflicts++;
+    t->is_current = true;
     if (t->conflicts <= t->owner->options.conflict_retries) {
         try_batch(t);
         return;
@@ -399,7 +412,7 @@ void entries_expect(struct entries *s, uint64_t ttl_ms)
     entry_sweep_note(s->sweep, store_clock_ms(&s->clock) + ttl_ms);
 }
 
-/* What another node wrote counts as if nothing had been there before: at most that much is used. Whoever comes to a limit
+/* What another node wrote or deleted counts as if nothing had been there before: at most that much is used. Whoever comes to a limit
  * by it counts anew (apply_batch()). */
 static void count_others(struct entries *s, struct str key)
 {
@@ -407,18 +420,21 @@ static void count_others(struct entries *s, struct str key)
     struct str value = {0};
     if (store_read_begin(s->store, &read, NULL) != ERR_OK)
         return;
-    if (store_get(read, STORE_ENTRIES, key, &value)) {
-        const size_t bytes = entry_value_key_name(key).len + entry_value_json(value).len;
-        entry_usages_add_others(&s->usages, entry_value_key_ns(key), (int64_t)bytes);
-    }
+    const bool found = store_get(read, STORE_ENTRIES, key, &value);
+    const size_t bytes = found ? entry_value_key_name(key).len + entry_value_json(value).len : 0;
+    entry_usages_add_others(&s->usages, entry_value_key_ns(key), (int64_t)bytes);
+    if (found && entry_value_expires(value) != 0)
+        entry_sweep_note(s->sweep, entry_value_expires(value));
     store_read_end(read);
 }
 
 void entries_on_applied(struct entries *s, const struct engine_applied *applied)
 {
     struct str name = {0};
-    if (applied->reset)
+    if (applied->reset) {
         entry_usages_clear(&s->usages);
+        entries_expect(s, 0);
+    }
     for (size_t i = 0; i < applied->key_count; i++) {
         const struct str key = applied->keys[i].key;
         if (applied->keys[i].table != STORE_ENTRIES)

@@ -29,13 +29,32 @@ static void on_proposed(void *user, const struct engine_result *result)
         p->done(p->user, result);
 }
 
+static uint64_t revision_now(const struct proposal *p)
+{
+    struct engine_status status = {0};
+    engine_status_get(p->engine, &status);
+    return status.revision;
+}
+
+/* With the same id: if it was on its way all the time it still counts once. But an id that may have been forgotten proves nothing. */
+static void repeat(struct proposal *p)
+{
+    struct engine_result result = {.outcome = ENGINE_UNKNOWN};
+    if (revision_now(p) - p->since < ENGINE_IDS_KEPT) {
+        propose(p);
+        return;
+    }
+    (void)err_set(&result.error, ERR_UNKNOWN_OUTCOME, "this node was away for too long");
+    p->done(p->user, &result);
+}
+
 static void on_looked_up(void *user, const struct engine_result *result)
 {
     struct proposal *p = user;
     if (result->outcome == ENGINE_COMMITTED)
         p->done(p->user, result);
     else if (result->outcome == ENGINE_REFUSED && result->error.code == ERR_NOT_FOUND)
-        propose(p); /* with the same id: if it was on its way all the time it still counts once */
+        repeat(p);
     else
         wonder(p, result);
 }
@@ -62,6 +81,7 @@ void proposal_send(struct proposal *p, const struct engine_proposal *what, engin
 {
     p->what = what;
     p->lookups = 0;
+    p->since = revision_now(p);
     p->done = done;
     p->user = user;
     propose(p);

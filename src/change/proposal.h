@@ -12,6 +12,7 @@ struct proposal {
     const struct engine_proposal *what;
     struct timeout timer;
     unsigned lookups;
+    uint64_t since; /* the revision before it was proposed */
     engine_done_fn done;
     void *user;
 };

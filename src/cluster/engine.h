@@ -21,6 +21,7 @@ struct engine;
  * values, guards and its log entry (engine_proposal_bytes()). Past them it is refused as TOO_LARGE. */
 enum { ENGINE_OPS_MAX = 100, ENGINE_GUARDS_MAX = 1000, ENGINE_BYTES_MAX = 4 * 1024 * 1024 };
 enum { ENGINE_ID_MAX = 100 };
+enum { ENGINE_IDS_KEPT = 10 * 1000 }; /* changes whose ids a cluster remembers */
 
 enum engine_op_type {
     ENGINE_PUT,
@@ -111,6 +112,7 @@ struct engine_status {
     bool chosen;      /* this node does what one of a cluster has to do; for a moment two may */
     const char *kind; /* "local", "replicated" */
     size_t pending;
+    uint64_t oldest_format; /* of stores, that all nodes can serve; 0: as this one */
 };
 
 /* The operations of one engine. */
@@ -136,7 +138,7 @@ void engine_propose(struct engine *g, const struct engine_proposal *p, engine_do
                     void *user);
 
 /* Whether the proposal with that id was committed: COMMITTED with its revision, or REFUSED (NOT_FOUND): it is not, and will not be
- * unless it is proposed again. UNKNOWN: as above. */
+ * unless it is proposed again. UNKNOWN: as above. It knows of the last ENGINE_IDS_KEPT changes only. */
 void engine_lookup(struct engine *g, struct str id, engine_done_fn done, void *user);
 /* Waits until the store has every change that was committed anywhere before this call: COMMITTED with the store's revision, or REFUSED
  * (UNAVAILABLE). False when there is nothing to wait for, always so on a single node: done is not called. */

@@ -344,7 +344,7 @@ enum err_code local_create(struct loop *loop, struct store *store,
     l->keep = (struct round_keep){log_keep, log_keep, options->history_bytes};
     ilist_init(&l->waiting);
     struct prepared prepared = {0};
-    enum err_code code = prepare_store(store, true, &prepared, e);
+    enum err_code code = prepare_store(store, &prepared, e);
     if (code != ERR_OK) {
         free(l);
         return code;

@@ -3,6 +3,7 @@
  *   send      the waiting jobs become the batch                           -> append
  *   append    DONE, UNKNOWN: it may come, and is the same until it does; UNKNOWN: append again
  *             REFUSED, before anything else: the jobs wait again, or are refused
+ *             no answer soon: append again beside it, as a leader that dies takes what it was sent with it
  *   applied   the jobs are answered; of a batch in parts the next part    -> append
  *
  * A job whose time is up is answered without its batch: REFUSED if that cannot have been written, else UNKNOWN.
@@ -16,6 +17,7 @@
 #include "base/mem.h"
 #include "cluster/batch.h"
 #include "cluster/session.h"
+#include "cluster/turns.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 
@@ -29,6 +31,9 @@ enum {
     MISSING_MS =
         3000, /* after which a batch that was written, and did not come, is appended again */
     CLOSE_MS = 2000,
+    SILENT_MS = 200, /* after which an append without an answer is repeated */
+    SILENT_REPEATS = 4,
+    REST_MAX_MS = 200, /* of a proposal that lets other nodes go first */
 };
 
 enum job_type { JOB_PROPOSAL, JOB_LOOKUP, JOB_BARRIER };
@@ -41,6 +46,7 @@ struct job {
     struct buf body; /* of a proposal */
     size_t index;    /* among the proposals of the batch */
     uint64_t due_ms;
+    uint64_t turn; /* its key in turns */
     struct engine_result result;
     engine_done_fn done;
     void *user;
@@ -59,6 +65,8 @@ struct mailbox {
     struct loop_task send;
     struct timeout retry;
     struct timeout due;
+    struct timeout rest; /* until it is the turn of a job that waits */
+    struct turns turns;
     bool open;
     struct err refusal; /* OK: jobs are taken */
     uint64_t silent_ms; /* since when there is no quorum; 0: there is one */
@@ -69,6 +77,9 @@ struct mailbox {
     bool written;    /* maybe */
     unsigned calls;  /* appends of it that are not answered */
     unsigned failures;
+    unsigned repeats; /* beside an append that was not answered */
+    uint64_t sent_ms;
+    uint64_t trip_ms; /* that the last one took to come back */
     struct buf body;
     size_t at; /* of the part on its way */
 
@@ -217,6 +228,7 @@ static void take_back(struct mailbox *o)
 
 static void refuse_sent(struct mailbox *o, const struct err *e)
 {
+    timeout_clear(&o->retry);
     o->flying = false;
     while (!ilist_empty(&o->sent))
         refuse(o, container_of(o->sent.head.next, struct job, node), e);
@@ -242,10 +254,13 @@ static void on_appended(void *user, enum shared_log_outcome outcome, const struc
     if (outcome == SHARED_LOG_DONE) {
         o->written = true;
         o->failures = 0;
+        o->repeats = SILENT_REPEATS;
         timeout_set(&o->retry, MISSING_MS);
     } else if (outcome == SHARED_LOG_UNKNOWN || o->written) {
         o->written = true;
         try_again(o);
+    } else if (o->calls > 0) { /* another one may write it yet */
+        o->repeats = SILENT_REPEATS;
     } else if (e->code == ERR_UNAVAILABLE) {
         take_back(o);
         try_again(o);
@@ -273,6 +288,8 @@ static void append(struct mailbox *o)
     const bool fits = buf_add(&bytes, str_slice(buf_str(&o->body), o->at, o->at + part_len(o)));
     assert(fits);
     o->calls++;
+    if (o->repeats < SILENT_REPEATS)
+        timeout_set(&o->retry, SILENT_MS);
     shared_log_append(o->log, session_of(o), o->number, buf_str(&bytes), on_appended, c);
     buf_finish(&bytes);
 }
@@ -283,8 +300,18 @@ static void start_part(struct mailbox *o)
     o->written = false;
     o->calls = 0;
     o->failures = 0;
-    timeout_clear(&o->retry);
+    o->repeats = 0;
+    o->sent_ms = loop_now_ms(o->loop);
     append(o);
+}
+
+static bool rests(struct mailbox *o, const struct job *j)
+{
+    const uint64_t now = loop_now_ms(o->loop);
+    const uint64_t next = turns_next_ms(&o->turns, j->turn);
+    if (next > now && (!timeout_is_set(&o->rest) || next < o->rest.due_ms))
+        timeout_set(&o->rest, next - now);
+    return next > now;
 }
 
 static void send(struct mailbox *o)
@@ -294,10 +321,12 @@ static void send(struct mailbox *o)
     if (!o->open || o->ended || o->flying || ilist_empty(&o->waiting) || timeout_is_set(&o->retry))
         return;
     buf_clear(&o->body);
-    while (n < BATCH_JOBS && !ilist_empty(&o->waiting)) {
-        struct job *j = container_of(o->waiting.head.next, struct job, node);
-        if (n > 0 && o->body.len + j->body.len > BATCH_BYTES)
+    ilist_for_each_safe (at, next, &o->waiting) {
+        struct job *j = container_of(at, struct job, node);
+        if (n == BATCH_JOBS || (n > 0 && o->body.len + j->body.len > BATCH_BYTES))
             break;
+        if (rests(o, j))
+            continue;
         const bool fits = buf_add(&o->body, buf_str(&j->body));
         assert(fits);
         if (j->type == JOB_PROPOSAL)
@@ -306,6 +335,8 @@ static void send(struct mailbox *o)
         ilist_push(&o->sent, &j->node);
         n++;
     }
+    if (n == 0)
+        return;
     o->flying = true;
     o->at = 0;
     start_part(o);
@@ -316,12 +347,17 @@ static void on_send(struct loop_task *t)
     send(container_of(t, struct mailbox, send));
 }
 
+static void on_rested(struct timeout *t)
+{
+    send(container_of(t, struct mailbox, rest));
+}
+
 static void on_retry(struct timeout *t)
 {
     struct mailbox *o = container_of(t, struct mailbox, retry);
     if (!o->flying)
         send(o);
-    else if (o->calls == 0)
+    else if (o->calls == 0 || o->repeats++ < SILENT_REPEATS)
         append(o);
 }
 
@@ -334,9 +370,9 @@ static void answer_id(struct mailbox *o, struct job *j, struct store_read *read)
     struct engine_result *r = &j->result;
     if (revision != 0) {
         *r = (struct engine_result){.outcome = ENGINE_COMMITTED, .revision = revision};
-    } else if (j->type == JOB_PROPOSAL) { /* nobody knows why: it is to be validated again */
-        r->outcome = ENGINE_CONFLICT;
-        (void)err_set(&r->error, ERR_CONFLICT, "it was refused while this node was away");
+    } else if (j->type == JOB_PROPOSAL) { /* refused, or so long ago that its id is forgotten */
+        r->outcome = ENGINE_UNKNOWN;
+        (void)err_set(&r->error, ERR_UNKNOWN_OUTCOME, "it was decided while this node was away");
     } else {
         r->outcome = ENGINE_REFUSED;
         (void)err_set(&r->error, ERR_NOT_FOUND, "no change has the id %.*s", (int)j->id_len, j->id);
@@ -362,6 +398,7 @@ static void answer_sent(struct mailbox *o, const struct round_outcome *results)
         struct job *j = container_of(n, struct job, node);
         if (j->type == JOB_PROPOSAL && results != NULL) {
             j->result = results[j->index].result;
+            turns_note_own(&o->turns, j->turn, j->result.outcome == ENGINE_COMMITTED);
             finish_job(o, j);
         } else if (!readable) {
             expire(o, j, true);
@@ -386,10 +423,26 @@ bool mailbox_is_own(const struct mailbox *o, const struct record *r)
     return strcmp(r->session, o->session) == 0;
 }
 
+/* Who lost needs one trip to try again, and may have to wait for another one before. */
+static void note_losses(struct mailbox *o, const struct record *r)
+{
+    const uint64_t rest_ms = 2 * o->trip_ms < REST_MAX_MS ? 2 * o->trip_ms + 1 : REST_MAX_MS;
+    for (size_t i = 0; r->state == RECORD_DONE && i < r->proposals.n; i++) {
+        if (r->outcomes[i].result.outcome == ENGINE_CONFLICT)
+            turns_note_loss(&o->turns, turns_key(&r->proposals.v[i]),
+                            loop_now_ms(o->loop) + rest_ms);
+    }
+}
+
 void mailbox_on_applied(struct mailbox *o, const struct record *r)
 {
-    if (!o->flying || o->ended || r->number != o->number || !mailbox_is_own(o, r))
+    if (!mailbox_is_own(o, r)) {
+        note_losses(o, r);
         return;
+    }
+    if (!o->flying || o->ended || r->number != o->number)
+        return;
+    o->trip_ms = loop_now_ms(o->loop) - o->sent_ms;
     if (r->state == RECORD_PART) {
         next_part(o);
     } else if (r->state == RECORD_DONE) {
@@ -466,6 +519,7 @@ void mailbox_propose(struct mailbox *o, const struct engine_proposal *p, engine_
         return;
     }
     set_id(j, p->id);
+    j->turn = turns_key(p);
     buf_init(&j->body, BODY_MAX);
     batch_write_proposal(&j->body, p);
     enqueue(o, j);
@@ -557,6 +611,7 @@ struct mailbox *mailbox_create(struct loop *loop, struct store *store, struct sh
     buf_init(&o->body, BODY_MAX + BATCH_BYTES);
     timeout_init(&o->retry, loop, on_retry);
     timeout_init(&o->due, loop, on_due);
+    timeout_init(&o->rest, loop, on_rested);
     return o;
 }
 
@@ -567,6 +622,7 @@ void mailbox_destroy(struct mailbox *o)
     loop_unschedule(&o->send);
     timeout_finish(&o->retry);
     timeout_finish(&o->due);
+    timeout_finish(&o->rest);
     buf_finish(&o->body);
     free(o);
 }

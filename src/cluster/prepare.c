@@ -53,7 +53,19 @@ static enum err_code mend(struct store_write *w, bool *changed, struct err *e)
     return code == ERR_OK ? store_put_number(w, STR("kept"), revision, e) : code;
 }
 
-enum err_code prepare_store(struct store *store, bool alone, struct prepared *ret, struct err *e)
+static enum err_code enter_log(struct store_write *w, uint64_t log, bool *changed, struct err *e)
+{
+    const uint64_t before = store_write_number(w, STR("place_in"));
+    if (before == log)
+        return ERR_OK;
+    const enum err_code code = before != 0 ? drop_others(w, changed, e) : ERR_OK;
+    *changed = true;
+    return code == ERR_OK ? store_put_number(w, STR("place_in"), log, e) : code;
+}
+
+/* log: 0 for none. */
+static enum err_code prepare(struct store *store, bool forgets, uint64_t log, struct prepared *ret,
+                             struct err *e)
 {
     struct store_write *w = NULL;
     struct str value = {0};
@@ -67,12 +79,25 @@ enum err_code prepare_store(struct store *store, bool alone, struct prepared *re
         code = make_cluster_id(w, e);
         changed = true;
     }
-    if (code == ERR_OK && alone)
+    if (code == ERR_OK && forgets)
         code = drop_others(w, &changed, e);
+    if (code == ERR_OK)
+        code = enter_log(w, log, &changed, e);
     if (code == ERR_OK)
         code = mend(w, &changed, e);
     if (code == ERR_OK && changed)
         return store_write_commit(w, e);
     store_write_abort(w);
     return code;
+}
+
+enum err_code prepare_store(struct store *store, struct prepared *ret, struct err *e)
+{
+    return prepare(store, true, 0, ret, e);
+}
+
+enum err_code prepare_node(struct store *store, bool joins, struct str name, struct prepared *ret,
+                           struct err *e)
+{
+    return prepare(store, joins, str_hash(name), ret, e);
 }

@@ -10,9 +10,13 @@ struct prepared {
     struct store_clock clock;
 };
 
-/* alone: nobody else has this state. What changes that were never committed have staged goes then, and so does the store's place
+/* Nobody else has this state. What changes that were never committed have staged goes, and so does the store's place
  * in a cluster's log. */
-enum err_code prepare_store(struct store *store, bool alone, struct prepared *ret, struct err *e)
+enum err_code prepare_store(struct store *store, struct prepared *ret, struct err *e)
     __attribute__((warn_unused_result));
+
+/* The same for a node of the cluster with that name. One that joins forgets its place, as does one that has it in another's log. */
+enum err_code prepare_node(struct store *store, bool joins, struct str name, struct prepared *ret,
+                           struct err *e) __attribute__((warn_unused_result));
 
 #endif

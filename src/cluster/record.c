@@ -148,7 +148,7 @@ static enum err_code sweep(struct store_write *w, uint64_t count, struct err *e)
 /* Whether it is the fault of the proposal, so that every node comes to it. */
 static bool is_refusal(enum err_code code)
 {
-    return code == ERR_INVALID || code == ERR_TOO_LARGE || code == ERR_NOT_FOUND;
+    return code == ERR_INVALID || code == ERR_NOT_FOUND;
 }
 
 static void refuse(struct record *r, size_t i, const struct err *e)

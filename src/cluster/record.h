@@ -3,6 +3,7 @@
  *
  * In META, beside what cluster/round.h says, numbers as big-endian u64:
  *   "place"                     how many batches the store has, and the log's mark
+ *   "place_in"                  a hash of the name of that log
  *   "session\0" SESSION         the number of its last batch, and the batch of the log that it was
  *   "part\0" SESSION NUMBER     what came so far of proposals that take several batches
  */
@@ -17,7 +18,6 @@
 enum {
     /* A batch that comes so many batches after it was made is not carried out: then its session's last number can be forgotten. */
     RECORD_LATE = 100 * 1000,
-    RECORD_IDS_KEPT = 10 * 1000, /* changes whose ids are remembered */
 };
 
 enum record_state {

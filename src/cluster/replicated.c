@@ -20,6 +20,8 @@
 #include "cluster/record.h"
 #include "cluster/snapshot_loader.h"
 #include "cluster/snapshot_maker.h"
+#include "cluster/stage_sweep.h"
+#include "codec/json.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 
@@ -28,7 +30,9 @@ enum {
     APPLY_BYTES = 4 * 1024 * 1024,
     WAITING_BYTES = 16 * 1024 * 1024, /* of records; the log is paused past it */
     ANSWER_MS = 4000,
-    AGAIN_MS = 1000, /* after a failure */
+    SWEEP_MS = 10 * 60 * 1000,
+    UNTOLD_FORMAT = 3, /* of versions whose nodes say nothing of themselves */
+    AGAIN_MS = 1000,   /* after a failure */
     SNAPSHOT_BYTES = 64 * 1024 * 1024,
     SNAPSHOT_REST_MS = 100, /* between two, as the log may be late to say that it is shorter */
     SNAPSHOT_AGAIN_MS = 10 * 1000, /* after one that failed */
@@ -58,6 +62,9 @@ struct replicated {
 
     struct err problem; /* OK: there is none */
     struct timeout again;
+    struct timeout sweep;
+    struct stage_sweep stages;
+    uint64_t oldest_format;
 
     struct snapshot_loader *loader;
     struct snapshot_maker *maker;
@@ -285,6 +292,7 @@ static void on_finish(struct loop_task *t)
     drop_records(r);
     mailbox_destroy(r->mailbox);
     timeout_finish(&r->again);
+    timeout_finish(&r->sweep);
     free(r);
     closed(user);
 }
@@ -330,12 +338,12 @@ static void step(struct replicated *r)
     }
     if (r->loader != NULL || timeout_is_set(&r->again))
         return;
+    if (r->follows && r->maker == NULL && !r->closing && wants_snapshot(r))
+        make_snapshot(r);
     if (r->applying_count > 0 || !ilist_empty(&r->records))
         carry_out(r);
     else if (!r->follows && r->maker == NULL)
         load_snapshot(r);
-    else if (r->follows && r->maker == NULL && !r->closing && wants_snapshot(r))
-        make_snapshot(r);
 }
 
 static void on_batch(void *user, const struct shared_log_batch *b)
@@ -357,9 +365,33 @@ static void on_cut(void *user)
     step(r);
 }
 
+static void on_sweep(struct timeout *t)
+{
+    struct replicated *r = container_of(t, struct replicated, sweep);
+    struct engine_status status = {0};
+    engine_status_get(&r->engine, &status);
+    if (status.chosen)
+        stage_sweep_look(&r->stages, r->store, &r->engine);
+    timeout_set(t, SWEEP_MS);
+}
+
+static bool note_format(void *user, const struct shared_log_node *n)
+{
+    struct replicated *r = user;
+    json_t *description = json_text_parse(n->description, NULL);
+    const json_int_t told = json_integer_value(json_object_get(description, "format"));
+    const uint64_t format = told > 0 ? (uint64_t)told : UNTOLD_FORMAT;
+    if (format < (r->oldest_format != 0 ? r->oldest_format : STORE_FORMAT))
+        r->oldest_format = format;
+    json_decref(description);
+    return true;
+}
+
 static void on_changed(void *user)
 {
     struct replicated *r = user;
+    r->oldest_format = 0;
+    replicated_each_node(&r->engine, note_format, r);
     mailbox_on_changed(r->mailbox);
     step(r);
 }
@@ -423,6 +455,7 @@ static void replicated_status(const struct engine *g, struct engine_status *ret)
         .chosen = s.follows && s.log.chosen,
         .kind = "replicated",
         .pending = mailbox_pending(r->mailbox),
+        .oldest_format = r->oldest_format,
     };
 }
 
@@ -431,6 +464,7 @@ static void replicated_close(struct engine *g, void (*closed)(void *user), void 
     struct replicated *r = container_of(g, struct replicated, engine);
     assert(!r->closing);
     r->closing = true;
+    timeout_clear(&r->sweep);
     r->closed = closed;
     r->closed_user = user;
     mailbox_close(r->mailbox, on_idle, r);
@@ -499,7 +533,7 @@ enum err_code replicated_create(struct loop *loop, struct store *store, struct s
     r->log = log;
     log->events = &EVENTS;
     log->user = r;
-    enum err_code code = prepare_store(store, options->joins, &prepared, e);
+    enum err_code code = prepare_node(store, options->joins, options->name, &prepared, e);
     if (code == ERR_OK)
         code = read_place(r, e);
     if (code != ERR_OK) {
@@ -510,13 +544,15 @@ enum err_code replicated_create(struct loop *loop, struct store *store, struct s
     r->revision = prepared.revision;
     r->clock = prepared.clock;
     r->keep = (struct round_keep){.log = options->log_keep > 0 ? options->log_keep : 1,
-                                  .ids = RECORD_IDS_KEPT,
+                                  .ids = ENGINE_IDS_KEPT,
                                   .history_bytes = options->history_bytes};
     r->founds = options->founds;
     r->snapshot_least = least > 0 ? least : SNAPSHOT_BYTES;
     r->snapshot_bytes = r->snapshot_least;
     ilist_init(&r->records);
     timeout_init(&r->again, loop, on_again);
+    timeout_init(&r->sweep, loop, on_sweep);
+    timeout_set(&r->sweep, SWEEP_MS);
     r->finish.run = on_finish;
     r->mailbox =
         mailbox_create(loop, store, log, options->answer_ms > 0 ? options->answer_ms : ANSWER_MS);

@@ -15,6 +15,7 @@ struct replicated_options {
     bool
         founds; /* a log without a snapshot gets this store's state; else the node waits until there is one */
     bool joins;              /* the store forgets the log that it followed before */
+    struct str name;         /* of the log: a store that followed another one forgets that, too */
     uint64_t snapshot_bytes; /* of the log, after which there is a new snapshot; 0: the default */
     uint32_t answer_ms;      /* after which who asks is answered in any case; 0: the default */
     engine_applied_fn on_applied; /* as in engine.h; may be NULL */
@@ -37,7 +38,7 @@ struct replicated_status {
 /* g was made by replicated_create(). */
 void replicated_status_get(const struct engine *g, struct replicated_status *ret);
 
-/* As shared_log_describe() and shared_log_each_node(). */
+/* As shared_log_describe() and shared_log_each_node(). "format" in a description is the node's STORE_FORMAT. */
 void replicated_describe(struct engine *g, struct str description);
 void replicated_each_node(const struct engine *g,
                           bool (*fn)(void *user, const struct shared_log_node *n), void *user);

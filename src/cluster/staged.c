@@ -92,6 +92,16 @@ static bool add_part(void *user, struct str key, struct str value)
     return buf_add(bytes, value);
 }
 
+/* Without it the stage was given up for lost (cluster/stage_sweep.h), and what is there came afterwards. */
+static bool has_first_part(struct store_write *w, struct str key)
+{
+    char first[STORE_KEY_MAX + STORE_U64_SIZE] = {0};
+    struct str value = {0};
+    assert(key.len <= STORE_KEY_MAX);
+    memcpy(first, key.p, key.len);
+    return store_write_get(w, STORE_META, (struct str){first, key.len + STORE_U64_SIZE}, &value);
+}
+
 enum err_code staged_read(struct store_write *w, struct str key, struct staged *ret, struct err *e)
 {
     struct ops ops = {0};
@@ -99,7 +109,8 @@ enum err_code staged_read(struct store_write *w, struct str key, struct staged *
     bool ok = true;
     *ret = (struct staged){0};
     buf_init(&ret->bytes, STAGE_BYTES_MAX);
-    store_write_each(w, STORE_META, key, add_part, &ret->bytes);
+    if (has_first_part(w, key))
+        store_write_each(w, STORE_META, key, add_part, &ret->bytes);
     struct ipc_reader in = {.rest = buf_str(&ret->bytes)};
     while (ok && in.rest.len > 0)
         ok = read_record(&in, &ops, &guards);

@@ -1,7 +1,7 @@
 /* Changes that are larger than one proposal: their operations and guards are put as parts under keys of META that nobody reads, in as
  * many proposals as it takes; then one proposal with an ENGINE_COMMIT of the stage carries all of them out, or none.
  *
- * A stage is "stage\0" ID "\0"; a part has a number behind that, u64 big-endian, by which they are ordered.
+ * A stage is "stage\0" ID "\0"; a part has a number behind that, u64 big-endian from 0, by which they are ordered.
  */
 #ifndef CLUSTER_STAGED_H
 #define CLUSTER_STAGED_H

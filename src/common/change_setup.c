@@ -2,7 +2,9 @@
 
 #include "script/compiler.h"
 
-enum { CONFLICT_RETRIES = 16 };
+enum {
+    CONFLICT_RETRIES = 64
+}; /* the nodes of a cluster take turns at a key that all of them write */
 
 struct change_options change_setup_options(const struct config *c)
 {

@@ -27,6 +27,7 @@ struct call {
     etcd_calls_piece_fn got_piece;
     void *user;
     struct etcd_snapshot snapshot; /* to be put */
+    struct etcd_key batch;         /* to be appended */
 };
 
 static struct call *begin(struct etcd_calls *c, void *user)
@@ -72,24 +73,57 @@ static void on_written(void *user, const struct etcd_answer *a)
            &a->error);
 }
 
+static void get(struct call *call, struct str key, etcd_answer_fn done)
+{
+    struct buf message;
+    buf_init(&message, REQUEST_MAX);
+    etcd_message_range(&message, &(struct etcd_range){.key = key});
+    ask(call, ETCD_RANGE, &message, done);
+}
+
+static void on_sought(void *user, const struct etcd_answer *a)
+{
+    struct call *call = user;
+    struct etcd_range_answer range;
+    struct err e = a->error;
+    call->request = NULL;
+    if (e.code != ERR_OK || !etcd_message_read_range(a->message, &range)) {
+        finish(call, SHARED_LOG_UNKNOWN, &e);
+    } else if (range.count > 0) {
+        finish(call, SHARED_LOG_DONE, &e);
+    } else {
+        (void)err_set(&e, ERR_NO_SPACE, "etcd is full, so nothing was changed");
+        finish(call, SHARED_LOG_REFUSED, &e);
+    }
+}
+
+/* etcd carries out the write that crosses its quota, and answers it as those that it refuses. */
+static void on_appended(void *user, const struct etcd_answer *a)
+{
+    struct call *call = user;
+    if (a->error.code == ERR_NO_SPACE && !a->unsure)
+        get(call, str_of(call->batch.text), on_sought);
+    else
+        on_written(call, a);
+}
+
 /* Without the compare a repeated batch would get another place than the one where others saw it. */
 void etcd_calls_append(struct etcd_calls *c, const struct shared_log_batch *b, uint64_t total,
                        shared_log_done_fn done, void *user)
 {
     struct call *call = begin(c, user);
-    struct etcd_key key;
     struct etcd_key head;
     struct buf message;
     struct buf bytes;
     buf_init(&message, REQUEST_MAX);
     buf_init(&bytes, sizeof(head));
     (void)!buf_addf(&bytes, "%llu", (unsigned long long)total);
-    const struct str batch = etcd_keys_batch(c->keys, &key, b->session, b->number);
+    const struct str batch = etcd_keys_batch(c->keys, &call->batch, b->session, b->number);
     etcd_message_if_created(&message, batch, 0);
     etcd_message_then_put(&message, batch, b->bytes, 0);
     etcd_message_then_put(&message, etcd_keys_write(c->keys, &head, "head"), buf_str(&bytes), 0);
     call->done = done;
-    ask(call, ETCD_TXN, &message, on_written);
+    ask(call, ETCD_TXN, &message, on_appended);
     buf_finish(&bytes);
 }
 
@@ -196,14 +230,6 @@ void etcd_calls_put_snapshot(struct etcd_calls *c, const struct etcd_snapshot *s
 }
 
 /* Reading */
-
-static void get(struct call *call, struct str key, etcd_answer_fn done)
-{
-    struct buf message;
-    buf_init(&message, REQUEST_MAX);
-    etcd_message_range(&message, &(struct etcd_range){.key = key});
-    ask(call, ETCD_RANGE, &message, done);
-}
 
 static void on_snapshot(void *user, const struct etcd_answer *a)
 {

@@ -24,7 +24,7 @@ struct etcd_cleaner {
     struct etcd_snapshot snapshot;
     uint64_t batches_for; /* the snapshot, by its revision, for which it has been done */
     uint64_t pieces_for;
-    unsigned seconds; /* since the snapshot became the current one */
+    unsigned seconds; /* since there are pieces to remove */
     struct runs {
         VEC_OF(struct run);
     } runs; /* to be deleted */
@@ -150,6 +150,7 @@ static void on_pieces(void *user, const struct etcd_answer *a)
         in_run = is_old ? add_key(c, pair.key, in_run) : 0;
     }
     c->pieces_for = c->snapshot.modified;
+    c->seconds = 0;
 }
 
 static void list(struct etcd_cleaner *c, const char *what, etcd_answer_fn done)
@@ -177,7 +178,7 @@ void etcd_cleaner_tick(struct etcd_cleaner *c, const struct etcd_snapshot *s)
     c->next = 0;
     if (!etcd_snapshot_exists(s))
         return;
-    c->seconds = s->modified == c->snapshot.modified ? c->seconds + 1 : 0;
+    c->seconds = c->pieces_for != s->modified ? c->seconds + 1 : 0;
     c->snapshot = *s;
     if (c->batches_for != s->modified)
         list(c, "log/", on_batches);

@@ -91,6 +91,8 @@ static void on_lease(void *user, const struct etcd_answer *a)
         return;
     n->is_written = n->is_written && n->lease == lease.id && lease.seconds > 0;
     n->lease = lease.seconds > 0 ? lease.id : 0;
+    if (!n->is_written) /* others wait for no node that they do not know */
+        etcd_nodes_tick(n);
 }
 
 static void on_written(void *user, const struct etcd_answer *a)

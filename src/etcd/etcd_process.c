@@ -18,6 +18,7 @@
 #include "etcd/etcd_output.h"
 #include "etcd/etcd_program.h"
 #include "io/child.h"
+#include "io/loop.h"
 #include "io/timeout.h"
 
 enum {
@@ -45,6 +46,7 @@ struct etcd_process {
     struct etcd_output *output;
     struct timeout timer; /* until it is started again, or killed */
     uint64_t pause_ms;
+    uint64_t started_ms;
     bool restarts; /* as soon as it has ended */
     void (*stopped)(void *user);
     void *stopped_user;
@@ -176,6 +178,8 @@ static void on_ended(void *user, int64_t status, int signum)
     }
     log_error("cluster", signum != 0 ? "etcd was ended by signal %d" : "etcd ended with status %d",
               signum != 0 ? signum : (int)status);
+    if (loop_now_ms(p->options.loop) - p->started_ms > PAUSE_MAX_MS)
+        p->pause_ms = PAUSE_MS;
     timeout_set(&p->timer, p->pause_ms);
     p->pause_ms = p->pause_ms * 2 < PAUSE_MAX_MS ? p->pause_ms * 2 : PAUSE_MAX_MS;
 }
@@ -200,6 +204,7 @@ static enum err_code spawn(struct etcd_process *p, struct err *e)
         (void)close(ends[0]);
         return code;
     }
+    p->started_ms = loop_now_ms(p->options.loop);
     (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
     p->output = etcd_output_open(p->options.loop, ends[0]);
     return ERR_OK;

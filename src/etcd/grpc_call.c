@@ -105,7 +105,9 @@ static void read_status(struct grpc_call *c, const struct http_fields *fields)
     c->end.error.code = ERR_OK;
     if (n != GRPC_OK)
         (void)err_set(&c->end.error, code_of(n, text), "%.*s", STR_ARG(text));
-    c->end.lost = c->end.error.code == ERR_UNAVAILABLE || c->end.error.code == ERR_TIMEOUT;
+    /* A member that stops, or whose time is up, may say "canceled" or "unknown" of what it has carried out. */
+    const enum err_code code = c->end.error.code;
+    c->end.lost = code == ERR_UNAVAILABLE || code == ERR_TIMEOUT || code == ERR_INTERNAL;
 }
 
 static void on_reset(struct exchange *x, const struct exchange_reset *why)

@@ -15,8 +15,11 @@ static void on_timer(struct timeout *t)
     replicated_status_get(c->engine, &status);
     engine_status_get(c->engine, &engine);
     const uint64_t waited = loop_now_ms(t->loop) - c->since_ms;
-    const bool is_current =
-        status.follows && engine.writable && status.place.count >= status.log.last.count;
+    if (!c->has_goal && engine.writable) { /* a busy log is always a little further */
+        c->has_goal = true;
+        c->goal = status.log.last.count;
+    }
+    const bool is_current = engine.writable && status.place.count >= c->goal;
     if (is_current || (waited > PATIENCE_MS && engine.revision > 0 && engine.has_state))
         c->done(c->user, is_current);
     else

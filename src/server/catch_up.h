@@ -10,6 +10,8 @@ struct catch_up {
     struct timeout timer;
     const struct engine *engine;
     uint64_t since_ms;
+    bool has_goal;
+    uint64_t goal; /* batches that the log had when a quorum answered first */
     void (*done)(void *user, bool is_current);
     void *user;
 };

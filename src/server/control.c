@@ -187,7 +187,7 @@ static void on_call(void *user, struct links_call *call, uint64_t op, struct str
     else if (op == MESSAGES_CALL_RENEWAL)
         session_renewals_run(c->renewals, call, args);
     else if (storage_calls_concern(op))
-        storage_calls_run(c->changes, c->entries, call, op, ns, args);
+        storage_calls_run(c->entries, call, op, ns, args);
     else
         module_calls_run(c->changes, call, op, ns, module, args);
 }
@@ -384,6 +384,7 @@ static enum err_code open_replicated(struct control *c, struct err *e)
                                                .history_bytes = (uint64_t)limits->history_bytes,
                                                .founds = cluster_is_founder(c->cluster),
                                                .joins = cluster_is_new(c->cluster),
+                                               .name = str_of(c->launch->config->cluster.name),
                                                .on_applied = on_applied,
                                                .user = c};
     return replicated_create(c->loop, c->store, cluster_log(c->cluster), &options, &c->engine, e);

@@ -2,7 +2,6 @@
 #ifndef SERVER_STORAGE_CALLS_H
 #define SERVER_STORAGE_CALLS_H
 
-#include "change/change.h"
 #include "change/entries.h"
 #include "server/links.h"
 
@@ -10,7 +9,7 @@
 bool storage_calls_concern(uint64_t op);
 
 /* Carries out one and answers it with links_reply(). A SCRIPT_STORAGE_READ sees all that was written anywhere before. */
-void storage_calls_run(struct change_sink *changes, struct entries *entries,
-                       struct links_call *call, uint64_t op, struct str ns, struct str args);
+void storage_calls_run(struct entries *entries, struct links_call *call, uint64_t op, struct str ns,
+                       struct str args);
 
 #endif
