@@ -102,6 +102,8 @@ static const struct fixed of_server[] = {
     {"/api/v1/cluster/join", {.post = admin_cluster_join, .judges = true, .keeps_all = true}},
     {"/api/v1/cluster/transfer", {.post = admin_cluster_transfer, .needs_no_quorum = true}},
     {"/api/v1/cluster/found-again", {.post = admin_cluster_found_again, .needs_no_quorum = true}},
+    {"/api/v1/cluster/enter", {.post = admin_cluster_enter, .needs_no_quorum = true}},
+    {"/api/v1/cluster/compare", {.get = admin_cluster_compare}},
     {"/api/v1/restore", {.post = admin_restore, .body_max = ADMIN_BACKUP_MAX}},
 };
 
@@ -300,7 +302,8 @@ static const struct endpoint *find_stats(struct admin_request *rq, struct str pa
 static const struct endpoint *find_member(struct admin_request *rq, struct str path)
 {
     static const struct endpoint all = {.get = admin_cluster_members};
-    static const struct endpoint one = {.delete = admin_cluster_remove, .needs_no_quorum = true};
+    static const struct endpoint one = {
+        .put = admin_cluster_promote, .delete = admin_cluster_remove, .needs_no_quorum = true};
     const struct str prefix = STR("/api/v1/cluster/members");
     const struct str rest = str_skip(path, str_starts(path, prefix) ? prefix.len : path.len);
     if (!str_starts(path, prefix) || (rest.len > 0 && rest.p[0] != '/') || !split_parts(rq, rest) ||

@@ -8,6 +8,8 @@
 #include "codec/ip_address.h"
 #include "codec/json.h"
 
+enum { COMPARE_MS = 15000 }; /* in which a node reads all that it has */
+
 static const char path_to_join[] = "/api/v1/cluster/join";
 
 bool admin_cluster_is_join(const struct admin_request *rq)
@@ -85,48 +87,120 @@ static void on_done(void *user, const struct err *e)
         admin_reply_err(rq, e);
 }
 
-void admin_cluster_remove(struct admin_request *rq)
+static void order(struct admin_request *rq, enum admin_cluster_order what, struct str name)
 {
-    const struct admin_cluster_host *h = host_of(rq);
-    if (!has_cluster(rq))
-        return;
-    char *node = mem_dup(rq->parts[0].p, rq->parts[0].len);
+    char *text = mem_dup(name.p, name.len);
     admin_request_begin_change(rq);
-    h->remove(h->user, node, on_done, rq);
-    free(node);
+    host_of(rq)->order(host_of(rq)->user, what, text, on_done, rq);
+    free(text);
 }
 
-/* Both take the name of a node in the body. */
-static void order(struct admin_request *rq, const char *missing,
-                  void (*run)(void *user, const char *node,
-                              void (*done)(void *done_user, const struct err *e), void *done_user))
+void admin_cluster_remove(struct admin_request *rq)
 {
-    json_t *body = admin_request_object(rq);
+    if (has_cluster(rq))
+        order(rq, ADMIN_CLUSTER_REMOVE, rq->parts[0]);
+}
+
+static void order_by_body(struct admin_request *rq, enum admin_cluster_order what,
+                          const char *field, const char *meaning)
+{
+    json_t *body = has_cluster(rq) ? admin_request_object(rq) : NULL;
     if (body == NULL)
         return;
-    const struct str name = json_text_str(json_object_get(body, "node_id"));
-    if (name.len == 0) {
-        admin_reply_error(rq, 400, "%s", missing);
-    } else {
-        char *node = mem_dup(name.p, name.len);
-        admin_request_begin_change(rq);
-        run(host_of(rq)->user, node, on_done, rq);
-        free(node);
-    }
+    const struct str name = json_text_str(json_object_get(body, field));
+    if (name.len == 0)
+        admin_reply_error(rq, 400, "%s is required: %s", field, meaning);
+    else
+        order(rq, what, name);
     json_decref(body);
 }
 
 void admin_cluster_transfer(struct admin_request *rq)
 {
-    if (has_cluster(rq))
-        order(rq, "node_id is required: the member that is to lead", host_of(rq)->transfer);
+    order_by_body(rq, ADMIN_CLUSTER_TRANSFER, "node_id", "the member that is to lead");
 }
 
 void admin_cluster_found_again(struct admin_request *rq)
 {
+    order_by_body(rq, ADMIN_CLUSTER_FOUND_AGAIN, "node_id",
+                  "the name of this node, which is to go on alone");
+}
+
+void admin_cluster_enter(struct admin_request *rq)
+{
+    order_by_body(rq, ADMIN_CLUSTER_ENTER, "address",
+                  "the admin API of a member, such as 10.0.0.1:9080");
+}
+
+/* Questions to all nodes */
+
+void admin_cluster_ask(struct admin_request *rq, json_t *question, uint64_t takes_ms,
+                       admin_cluster_answers_fn done)
+{
+    admin_request_begin_change(rq);
+    host_of(rq)->ask(host_of(rq)->user, question, takes_ms, done, rq);
+}
+
+bool admin_cluster_has_answers(struct admin_request *rq, const struct err *e)
+{
+    if (!admin_request_end_change(rq))
+        return false;
+    if (e != NULL)
+        admin_reply_err(rq, e);
+    return e == NULL;
+}
+
+static void on_promoted(void *user, json_t *answers, const struct err *e)
+{
+    struct admin_request *rq = user;
+    if (!admin_cluster_has_answers(rq, e))
+        return;
+    const struct str node = rq->parts[0];
+    const json_t *answer = json_object_getn(answers, node.p, node.len);
+    const char *why = json_string_value(json_object_get(answer, "error"));
+    if (answer == NULL)
+        admin_reply_error(
+            rq, 404, "the cluster has no node \"%.*s\": a server joins by its own cluster.join",
+            STR_ARG(node));
+    else if (why != NULL)
+        admin_reply_error(rq, 409, "%.*s cannot vote: %s", STR_ARG(node), why);
+    else
+        admin_reply_data(rq, 200, json_pack("{s:o}", "id", json_text_string(node)));
+}
+
+void admin_cluster_promote(struct admin_request *rq)
+{
+    if (!has_cluster(rq))
+        return;
+    json_t *question =
+        json_pack("{s:s, s:o}", "for", "vote", "node", json_text_string(rq->parts[0]));
+    admin_cluster_ask(rq, question, 0, on_promoted);
+}
+
+static void on_compared(void *user, json_t *answers, const struct err *e)
+{
+    struct admin_request *rq = user;
+    const char *node = NULL;
+    json_t *answer = NULL;
+    bool equal = true;
+    if (!admin_cluster_has_answers(rq, e))
+        return;
+    const json_t *first = json_object_iter_value(json_object_iter(answers));
+    json_t *nodes = json_array();
+    json_object_foreach(answers, node, answer)
+    {
+        json_t *row = json_pack("{s:s}", "id", node);
+        equal = equal && json_object_get(answer, "error") == NULL && json_equal(first, answer);
+        (void)json_object_update(row, answer);
+        (void)json_array_append_new(nodes, row);
+    }
+    admin_reply_data(rq, 200, json_pack("{s:b, s:o}", "equal", (int)equal, "nodes", nodes));
+}
+
+void admin_cluster_compare(struct admin_request *rq)
+{
     if (has_cluster(rq))
-        order(rq, "node_id is required: the name of this node, which is to go on alone",
-              host_of(rq)->found_again);
+        admin_cluster_ask(rq, json_pack("{s:s}", "for", "digest"), COMPARE_MS, on_compared);
 }
 
 const char *admin_cluster_refusal(const struct admin_request *rq)

@@ -7,6 +7,7 @@
 #include "admin/admin_metrics.h"
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
+#include "base/container.h"
 #include "base/log.h"
 #include "codec/json.h"
 #include "store/store.h"
@@ -56,15 +57,24 @@ static json_t *log_entries(struct store_read *read, size_t offset, size_t limit)
 }
 
 /* As DGate 1 has it in fields of answers; empty on a single server. */
-static struct str cluster_state(const struct admin_request *rq)
+static struct str cluster_state(const json_t *status)
+{
+    static const char *const names[][2] = {{"leader", "Leader"},
+                                           {"follower", "Follower"},
+                                           {"candidate", "Candidate"},
+                                           {"removed", "Shutdown"}};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (str_eq(json_text_str(json_object_get(status, "state")), str_of(names[i][0])))
+            return str_of(names[i][1]);
+    }
+    return STR("");
+}
+
+/* A new object, or NULL. */
+static json_t *cluster_status(const struct admin_request *rq)
 {
     const struct admin_cluster_host *h = &rq->admin->options.cluster;
-    json_t *status = h->status != NULL ? h->status(h->user) : NULL;
-    const struct str state = json_text_str(json_object_get(status, "state"));
-    const bool leads = str_eq(state, STR("leader"));
-    const bool follows = str_eq(state, STR("follower"));
-    json_decref(status);
-    return leads ? STR("Leader") : follows ? STR("Follower") : STR("");
+    return h->status != NULL ? h->status(h->user) : NULL;
 }
 
 void admin_info_root(struct admin_request *rq)
@@ -75,15 +85,17 @@ void admin_info_root(struct admin_request *rq)
         return;
     (void)snprintf(hash, sizeof(hash), "%" PRIu64, meta_number(read, STR("hash")));
     store_read_end(read);
+    json_t *status = cluster_status(rq);
     struct http_field v[] = {
         {STR("X-DGate-Version"), str_of(rq->admin->version), HTTP_FIELD_OTHER},
         {STR("X-DGate-ChangeHash"), str_of(hash), HTTP_FIELD_OTHER},
         {STR("X-DGate-WatchOnly"), rq->admin->options.read_only ? STR("true") : STR("false"),
          HTTP_FIELD_OTHER},
-        {STR("X-DGate-Raft-State"), cluster_state(rq), HTTP_FIELD_OTHER},
+        {STR("X-DGate-Raft-State"), cluster_state(status), HTTP_FIELD_OTHER},
     };
     struct http_fields extra = {.v = v, .n = v[3].value.len > 0 ? 4 : 3, .cap = 4};
     exchange_respond(rq->x, 200, &extra, STR("text/plain; charset=utf-8"), STR("DGate Admin API"));
+    json_decref(status);
 }
 
 void admin_info_healthz(struct admin_request *rq)
@@ -101,11 +113,15 @@ void admin_info_readyz(struct admin_request *rq)
 {
     const struct admin_options *o = &rq->admin->options;
     bool ready = o->ready(o->user);
-    struct http_field state = {STR("X-Raft-State"), cluster_state(rq), HTTP_FIELD_OTHER};
+    json_t *status = cluster_status(rq);
+    struct http_field state = {STR("X-Raft-State"), cluster_state(status), HTTP_FIELD_OTHER};
     struct http_fields extra = {.v = &state, .n = state.value.len > 0 ? 1 : 0, .cap = 1};
-    admin_reply_json(rq, ready ? 200 : 503, &extra,
-                     json_pack("{s:s, s:b, s:s}", "status", ready ? "ok" : "not ready", "ready",
-                               (int)ready, "version", rq->admin->version));
+    json_t *answer = json_pack("{s:s, s:b, s:s}", "status", ready ? "ok" : "not ready", "ready",
+                               (int)ready, "version", rq->admin->version);
+    if (state.value.len > 0)
+        (void)json_object_set(answer, "can_write", json_object_get(status, "can_write"));
+    admin_reply_json(rq, ready ? 200 : 503, &extra, answer);
+    json_decref(status);
 }
 
 void admin_info_proxy(struct admin_request *rq)

@@ -26,7 +26,9 @@ static json_t *unknown_param(const char *name)
 json_t *admin_reply_warnings(const struct admin_request *rq)
 {
     const bool ignored = rq->x != NULL && admin_repeat_is_ignored(rq);
-    json_t *texts = rq->unknown.n > 0 || ignored ? json_array() : NULL;
+    json_t *texts =
+        rq->unknown.n > 0 || ignored || json_array_size(rq->warnings) > 0 ? json_array() : NULL;
+    (void)json_array_extend(texts, rq->warnings);
     if (ignored) {
         (void)json_array_append_new(
             texts,

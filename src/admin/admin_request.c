@@ -88,6 +88,7 @@ static void release(struct admin_request *rq)
     buf_finish(&rq->query);
     forget_unknown(rq);
     json_decref(rq->patch);
+    json_decref(rq->warnings);
     json_decref(rq->roles);
     free_str(rq->author);
     free(rq->secret);
@@ -217,6 +218,7 @@ static const char *const param_names[ADMIN_REQUEST_PARAMS] = {
     [ADMIN_REQUEST_SORT] = "sort",
     [ADMIN_REQUEST_SECONDS] = "seconds",
     [ADMIN_REQUEST_MINUTES] = "minutes",
+    [ADMIN_REQUEST_NODES] = "nodes",
 };
 
 /* A NUL separates the parts of keys. */

@@ -63,6 +63,7 @@ enum admin_request_param {
     ADMIN_REQUEST_SORT,
     ADMIN_REQUEST_SECONDS,
     ADMIN_REQUEST_MINUTES,
+    ADMIN_REQUEST_NODES,
     ADMIN_REQUEST_PARAMS,
 };
 
@@ -106,6 +107,7 @@ struct admin_request {
     struct admin_stream *stream;       /* the answer that goes on, likewise */
     struct admin_events *events;       /* what it is of */
     json_t *patch;                     /* of a PATCH, else NULL; owned */
+    json_t *warnings;                  /* texts that its answer is to have; owned. NULL: none */
     unsigned attempts;                 /* to apply it */
     admin_request_fn changed;          /* instead of answering 412; NULL: answer */
     struct admin_stats *stats;         /* the answer that waits; NULL: none */

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/hmap.h"
 #include "base/mem.h"
 #include "node/node_segment.h"
 
@@ -21,8 +22,16 @@ struct before {
     struct node_series_sums sums;
 };
 
+struct given {
+    struct hmap_node node;
+    uint64_t key;
+    struct node_series_sums sums;
+};
+
 struct admin_series {
     struct node_segment *node;
+    bool is_given; /* instead of all below */
+    struct hmap given;
     struct entry *entries; /* by key */
     size_t entry_count;
     struct before *before; /* of each slot; NULL: all is shown */
@@ -170,10 +179,43 @@ struct admin_series *admin_series_open(struct node_segment *node)
     return s;
 }
 
+struct admin_series *admin_series_open_empty(struct node_segment *node)
+{
+    struct admin_series *s = mem_alloc(sizeof(*s));
+    *s = (struct admin_series){.node = node, .is_given = true};
+    return s;
+}
+
+static struct given *find_given(const struct admin_series *s, uint64_t key)
+{
+    struct hmap_node *n = hmap_get(&s->given, (struct str){(const char *)&key, sizeof(key)});
+    return n != NULL ? container_of(n, struct given, node) : NULL;
+}
+
+void admin_series_add(struct admin_series *s, const struct admin_series_name *name,
+                      uint32_t function, const struct node_series_sums *sums)
+{
+    const uint64_t key =
+        node_segment_series_key(s->node, name->kind, function, name->ns, name->name);
+    struct given *g = find_given(s, key);
+    assert(s->is_given);
+    if (g == NULL) {
+        g = mem_alloc(sizeof(*g));
+        g->key = key;
+        hmap_add(&s->given, &g->node, (struct str){(const char *)&g->key, sizeof(g->key)});
+    }
+    add_sums(&g->sums, sums);
+}
+
 void admin_series_close(struct admin_series *s)
 {
     if (s == NULL)
         return;
+    for (struct hmap_node *n = hmap_any(&s->given); n != NULL; n = hmap_any(&s->given)) {
+        hmap_remove(&s->given, n);
+        free(container_of(n, struct given, node));
+    }
+    hmap_finish(&s->given);
     free(s->entries);
     free(s->before);
     forget_totals(s);
@@ -232,6 +274,9 @@ static void read_key(const struct admin_series *s, uint64_t key, struct node_ser
     const struct node_series *table = node_segment_series(s->node);
     size_t from = 0;
     size_t to = s->entry_count;
+    const struct given *g = s->is_given ? find_given(s, key) : NULL;
+    if (g != NULL)
+        add_sums(sums, &g->sums);
     while (from < to) {
         const size_t middle = from + (to - from) / 2;
         if (s->entries[middle].key < key)
@@ -276,5 +321,8 @@ void admin_series_read(const struct admin_series *s, const struct admin_series_n
 void admin_series_read_other(const struct admin_series *s, enum node_series_kind kind,
                              struct node_series_sums *sums)
 {
-    read_total(s, node_series_other(kind), sums);
+    if (s->is_given)
+        admin_series_read_function(s, &(struct admin_series_name){.kind = kind}, 0, sums);
+    else
+        read_total(s, node_series_other(kind), sums);
 }

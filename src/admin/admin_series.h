@@ -16,6 +16,9 @@ struct str admin_series_function(uint32_t function);
 struct admin_series *admin_series_open(struct node_segment *node);
 void admin_series_close(struct admin_series *s);
 
+/* The same with nothing of this node's: it has what admin_series_add() gives it. */
+struct admin_series *admin_series_open_empty(struct node_segment *node);
+
 /* After admin_series_begin() only what is counted from that moment on is read. Until it is closed s holds so many bytes for that. */
 size_t admin_series_begin_size(const struct admin_series *s);
 void admin_series_begin(struct admin_series *s);
@@ -38,6 +41,10 @@ void admin_series_read(const struct admin_series *s, const struct admin_series_n
 #define ADMIN_SERIES_SERVER_KEY UINT64_C(0)
 typedef void (*admin_series_fn)(void *user, uint64_t key, const struct node_series_sums *sums);
 void admin_series_each(const struct admin_series *s, admin_series_fn fn, void *user);
+
+/* For one that was opened empty. A name that is "" stands for what admin_series_read_other() reads. */
+void admin_series_add(struct admin_series *s, const struct admin_series_name *name,
+                      uint32_t function, const struct node_series_sums *sums);
 
 /* One function of a module. */
 void admin_series_read_function(const struct admin_series *s, const struct admin_series_name *name,

@@ -11,10 +11,12 @@
 #include "admin/admin_request.h"
 #include "admin/admin_stats_row.h"
 #include "admin/admin_stored.h"
+#include "admin/admin_sums.h"
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/vec.h"
+#include "codec/json.h"
 #include "io/timeout.h"
 #include "store/store.h"
 
@@ -101,13 +103,19 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : compare_names(x->ref.name, y->ref.name);
 }
 
+static bool is_of_all_nodes(const struct admin_request *rq)
+{
+    return str_eq(admin_request_param(rq, ADMIN_REQUEST_NODES), STR("all"));
+}
+
 /* A row with when it was used last, and the minutes that are asked for. Not of what was counted while the request waited. */
 static json_t *row_of(const struct admin_request *rq, const struct admin_series *s,
                       const struct admin_series_name *name, const struct node_series_sums *sums)
 {
     char time[NOW_RFC3339_SIZE];
     uint64_t minutes = 0;
-    const struct admin_past *past = rq->stats == NULL ? rq->admin->past : NULL;
+    const struct admin_past *past =
+        rq->stats == NULL && !is_of_all_nodes(rq) ? rq->admin->past : NULL;
     json_t *row = admin_stats_row(s, name, sums);
     const int64_t used = past != NULL ? admin_past_last_use(past, name, sums) : 0;
     if (used > 0) {
@@ -330,7 +338,7 @@ static bool check(struct admin_request *rq, uint64_t *seconds)
     if (!admin_request_only(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(NAME) |
                                     ADMIN_REQUEST_BIT(SORT) | ADMIN_REQUEST_BIT(SECONDS) |
                                     ADMIN_REQUEST_BIT(MINUTES) | ADMIN_REQUEST_BIT(LIMIT) |
-                                    ADMIN_REQUEST_BIT(OFFSET)))
+                                    ADMIN_REQUEST_BIT(OFFSET) | ADMIN_REQUEST_BIT(NODES)))
         return false;
     if (rq->part_count > 0 && kind_of(rq) == NODE_SERIES_KIND_COUNT) {
         admin_reply_error(rq, 404,
@@ -364,12 +372,58 @@ static bool check(struct admin_request *rq, uint64_t *seconds)
     return true;
 }
 
+static bool check_nodes(struct admin_request *rq)
+{
+    const struct str nodes = admin_request_param(rq, ADMIN_REQUEST_NODES);
+    if (nodes.len > 0 && !is_of_all_nodes(rq))
+        admin_reply_error(rq, 400, "nodes: it is \"%.*s\", not all", STR_ARG(nodes));
+    else if (nodes.len > 0 && admin_request_param(rq, ADMIN_REQUEST_MINUTES).len > 0)
+        admin_reply_error(rq, 400, "minutes are those of one node: leave out nodes");
+    else
+        return true;
+    return false;
+}
+
+static void on_answers(void *user, json_t *answers, const struct err *e)
+{
+    struct admin_request *rq = user;
+    const char *node = NULL;
+    json_t *answer = NULL;
+    if (!admin_cluster_has_answers(rq, e))
+        return;
+    struct admin_series *series = admin_series_open_empty(rq->admin->options.node);
+    rq->warnings = json_array();
+    json_object_foreach(answers, node, answer)
+    {
+        const char *why = json_string_value(json_object_get(answer, "error"));
+        admin_sums_read(series, json_object_get(answer, "series"));
+        if (why != NULL)
+            (void)json_array_append_new(rq->warnings,
+                                        json_sprintf("node %s is left out: %s", node, why));
+    }
+    reply(rq, series);
+    admin_series_close(series);
+}
+
+static void ask_all_nodes(struct admin_request *rq, uint64_t seconds)
+{
+    const enum node_series_kind kind = rq->part_count > 0 ? kind_of(rq) : NODE_SERIES_KIND_COUNT;
+    const struct str ns = rq->part_count > 2 ? rq->parts[1] : admin_request_scope(rq);
+    json_t *question = json_pack("{s:s, s:i, s:o, s:i}", "for", "stats", "kind", (int)kind,
+                                 "namespace", json_text_string(ns), "seconds", (int)seconds);
+    admin_cluster_ask(rq, question, seconds * MS_PER_S, on_answers);
+}
+
 void admin_stats_get(struct admin_request *rq)
 {
     uint64_t seconds = 0;
     struct admin_request_page page;
-    if (!check(rq, &seconds) || !get_page(rq, &page))
+    if (!check(rq, &seconds) || !check_nodes(rq) || !get_page(rq, &page))
         return;
+    if (is_of_all_nodes(rq) && rq->admin->options.cluster.ask != NULL) {
+        ask_all_nodes(rq, seconds);
+        return;
+    }
     struct admin_series *series = admin_series_open(rq->admin->options.node);
     if (series == NULL) {
         admin_reply_error(rq, 404, "nothing is counted: metrics.series_max is 0");

@@ -32,20 +32,26 @@ static enum status save(const struct client_answer *answer, const char *path)
     return STATUS_REFUSED;
 }
 
-static enum status back_up(const struct general *g, const char *path)
+enum status backup_command_save(struct client *c, const char *path, const char *file)
+{
+    struct client_answer answer = {0};
+    const struct client_request get = {.method = "GET", .path = path};
+    enum status status = ask_server(c, &get, &answer);
+    if (status == STATUS_DONE)
+        status = save(&answer, file);
+    client_answer_finish(&answer);
+    return status;
+}
+
+static enum status back_up(const struct general *g, const char *file)
 {
     struct target t = {0};
-    struct client_answer answer = {0};
-    const struct client_request get = {.method = "GET", .path = "/api/v1/backup"};
     enum status status = target_resolve(g, &t);
     if (status == STATUS_DONE) {
         struct client *c = client_create(&t, g->verbose);
-        status = ask_server(c, &get, &answer);
+        status = backup_command_save(c, "/api/v1/backup", file);
         client_destroy(c);
     }
-    if (status == STATUS_DONE)
-        status = save(&answer, path);
-    client_answer_finish(&answer);
     target_finish(&t);
     return status;
 }

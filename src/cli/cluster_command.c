@@ -1,55 +1,123 @@
 #include "cli/cluster_command.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "base/container.h"
 #include "cli/ask.h"
+#include "cli/backup_command.h"
+#include "cli/cluster_table.h"
 #include "cli/print.h"
+#include "cli/restore_command.h"
 #include "cli/say.h"
+#include "cli/terminal.h"
+#include "codec/json.h"
 #include "codec/url.h"
 
-enum { PATH_MAX_BYTES = 2048 };
+enum { PATH_MAX_BYTES = 2048, LOOK_EVERY_US = 250 * 1000, LOOKS = 240 };
 
 static const struct usage USAGE = {
     .program = "dgate-cli cluster",
-    .synopsis = "[status | remove NODE | transfer NODE | found-again NODE]",
-    .summary = "show the cluster, take a node out of it, make another one lead, save the last one",
+    .synopsis = "[ACTION]",
+    .summary = "show and change the servers that are one gateway",
+    .text = "Actions:\n"
+            "  status            the nodes, who leads and who is down (default)\n"
+            "  join ADDRESS      make this server a node of the cluster at ADDRESS\n"
+            "  remove NODE       take out a member that is gone for good\n"
+            "  promote NODE      give a vote to a node that only watches\n"
+            "  transfer NODE     make another member lead\n"
+            "  compare           check that all nodes have the same state\n"
+            "  snapshot FILE     save all that any node has acknowledged\n"
+            "  restore FILE      bring all nodes to that state, as dgate-cli restore\n"
+            "  found-again NODE  let the last node that is left go on alone",
 };
 
-static enum status show(struct client *c, const struct general *g, const char *node)
+static const struct client_request GET_STATUS = {.method = "GET", .path = "/api/v1/cluster/status"};
+
+static enum status show(struct client *c, const struct general *g, const char *none)
 {
     struct client_answer answer = {0};
-    const struct client_request get = {.method = "GET", .path = "/api/v1/cluster/status"};
-    const enum status status = ask_server(c, &get, &answer);
-    (void)node;
-    if (status == STATUS_DONE)
+    const enum status status = ask_server(c, &GET_STATUS, &answer);
+    (void)none;
+    if (status == STATUS_DONE &&
+        (g->format == GENERAL_TABLE || (g->format == GENERAL_USUAL && terminal_shows_results())))
+        cluster_table_print(json_object_get(answer.json, "data"));
+    else if (status == STATUS_DONE)
         print_value(g->format, json_object_get(answer.json, "data"));
     client_answer_finish(&answer);
     return status;
 }
 
-static enum status remove_node(struct client *c, const struct general *g, const char *node)
+/* Whether node, or with NULL the one that answered, votes beside others. */
+static bool votes(const json_t *status, const char *node)
+{
+    const json_t *members = json_object_get(status, "members");
+    const struct str id =
+        node != NULL ? str_of(node) : json_text_str(json_object_get(status, "node_id"));
+    if (node == NULL &&
+        (json_array_size(members) < 2 || !json_is_true(json_object_get(status, "can_write"))))
+        return false;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *m = json_array_get(members, i);
+        if (str_eq(json_text_str(json_object_get(m, "id")), id))
+            return json_is_true(json_object_get(m, "votes"));
+    }
+    return false;
+}
+
+static enum status await_vote(struct client *c, const char *node)
+{
+    const char *who = node != NULL ? node : "the server";
+    for (int i = 0; i < LOOKS; i++) {
+        struct client_answer answer = {0};
+        (void)usleep(LOOK_EVERY_US);
+        const enum status status = ask_server(c, &GET_STATUS, &answer);
+        const bool is_there = votes(json_object_get(answer.json, "data"), node);
+        client_answer_finish(&answer);
+        if (is_there)
+            say_note("%s is a member, and votes", who);
+        if (is_there || status != STATUS_DONE)
+            return status;
+    }
+    say_error("%s does not vote after a minute: its log says why", who);
+    return STATUS_REFUSED;
+}
+
+static enum status ask_member(struct client *c, const char *method, const char *node)
 {
     struct client_answer answer = {0};
     struct buf path;
-    (void)g;
     buf_init(&path, PATH_MAX_BYTES);
     const bool fits =
         buf_addf(&path, "/api/v1/cluster/members/") && url_encode(&path, str_of(node));
-    const struct client_request request = {.method = "DELETE", .path = buf_cstr(&path)};
+    const struct client_request request = {.method = method, .path = buf_cstr(&path)};
     const enum status status =
         fits ? ask_server(c, &request, &answer) : say_usage("this name is too long");
-    if (status == STATUS_DONE)
-        say_note("%s is out of the cluster", node);
     client_answer_finish(&answer);
     buf_finish(&path);
     return status;
 }
 
-static enum status order(struct client *c, const char *path, const char *node)
+static enum status remove_node(struct client *c, const struct general *g, const char *node)
+{
+    (void)g;
+    const enum status status = ask_member(c, "DELETE", node);
+    if (status == STATUS_DONE)
+        say_note("%s is out of the cluster", node);
+    return status;
+}
+
+static enum status promote(struct client *c, const struct general *g, const char *node)
+{
+    (void)g;
+    const enum status status = ask_member(c, "PUT", node);
+    return status == STATUS_DONE ? await_vote(c, node) : status;
+}
+
+static enum status order(struct client *c, const char *path, const char *field, const char *value)
 {
     struct client_answer answer = {0};
-    json_t *body = json_pack("{s:s}", "node_id", node);
+    json_t *body = json_pack("{s:s}", field, value);
     const struct client_request request = {.method = "POST", .path = path, .body = body};
     const enum status status = ask_server(c, &request, &answer);
     client_answer_finish(&answer);
@@ -57,10 +125,67 @@ static enum status order(struct client *c, const char *path, const char *node)
     return status;
 }
 
+static enum status join(struct client *c, const struct general *g, const char *address)
+{
+    if (!g->yes && !terminal_can_ask())
+        return say_usage(
+            "the server would lose its own state for that of the cluster: --yes allows it");
+    if (!g->yes &&
+        !terminal_confirm("The server loses its own state for that of the cluster. Join? [y/N] "))
+        return STATUS_REFUSED;
+    const enum status status = order(c, "/api/v1/cluster/enter", "address", address);
+    return status == STATUS_DONE ? await_vote(c, NULL) : status;
+}
+
+static enum status snapshot(struct client *c, const struct general *g, const char *file)
+{
+    (void)g;
+    return backup_command_save(c, "/api/v1/backup?consistency=linearizable", file);
+}
+
+/* Prints the nodes that answered, and says what is wrong. */
+static enum status tell_comparison(const struct general *g, const json_t *data)
+{
+    const json_t *nodes = json_object_get(data, "nodes");
+    json_t *rows = json_array();
+    bool differ = false;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        json_t *node = json_array_get(nodes, i);
+        const char *why = json_string_value(json_object_get(node, "error"));
+        if (why != NULL) {
+            say_error("%s is not compared: %s", json_string_value(json_object_get(node, "id")),
+                      why);
+            continue;
+        }
+        (void)json_array_append(rows, node);
+        differ = differ || !json_equal(json_object_get(node, "hash"),
+                                       json_object_get(json_array_get(rows, 0), "hash"));
+    }
+    print_rows(g->format, rows);
+    json_decref(rows);
+    if (differ) {
+        say_error("the nodes differ");
+        say_hint("stop the one that is wrong, delete its storage directory and let it join again");
+    }
+    return json_is_true(json_object_get(data, "equal")) ? STATUS_DONE : STATUS_REFUSED;
+}
+
+static enum status compare(struct client *c, const struct general *g, const char *none)
+{
+    struct client_answer answer = {0};
+    const struct client_request get = {.method = "GET", .path = "/api/v1/cluster/compare"};
+    enum status status = ask_server(c, &get, &answer);
+    (void)none;
+    if (status == STATUS_DONE)
+        status = tell_comparison(g, json_object_get(answer.json, "data"));
+    client_answer_finish(&answer);
+    return status;
+}
+
 static enum status transfer(struct client *c, const struct general *g, const char *node)
 {
     (void)g;
-    const enum status status = order(c, "/api/v1/cluster/transfer", node);
+    const enum status status = order(c, "/api/v1/cluster/transfer", "node_id", node);
     if (status == STATUS_DONE)
         say_note("%s leads", node);
     return status;
@@ -69,7 +194,7 @@ static enum status transfer(struct client *c, const struct general *g, const cha
 static enum status found_again(struct client *c, const struct general *g, const char *node)
 {
     (void)g;
-    const enum status status = order(c, "/api/v1/cluster/found-again", node);
+    const enum status status = order(c, "/api/v1/cluster/found-again", "node_id", node);
     if (status == STATUS_DONE) {
         say_note(
             "%s is the only member now. What only the lost nodes had is gone; if one comes back, "
@@ -81,12 +206,14 @@ static enum status found_again(struct client *c, const struct general *g, const 
 
 static const struct {
     const char *name;
-    enum status (*run)(struct client *c, const struct general *g, const char *node);
-    bool takes_node;
-} actions[] = {{"status", show, false},
-               {"remove", remove_node, true},
-               {"transfer", transfer, true},
-               {"found-again", found_again, true}};
+    enum status (*run)(struct client *c, const struct general *g, const char *operand);
+    const char *operand; /* NULL: it takes none */
+} actions[] = {
+    {"status", show, NULL},          {"join", join, "ADDRESS"},
+    {"remove", remove_node, "NODE"}, {"promote", promote, "NODE"},
+    {"transfer", transfer, "NODE"},  {"compare", compare, NULL},
+    {"snapshot", snapshot, "FILE"},  {"found-again", found_again, "NODE"},
+};
 
 static enum status act(const struct general *g, struct target *t, const struct arguments *a)
 {
@@ -94,12 +221,14 @@ static enum status act(const struct general *g, struct target *t, const struct a
     size_t i = 0;
     while (i < ARRAY_LEN(actions) && strcmp(actions[i].name, word) != 0)
         i++;
+    if (strcmp(word, "restore") == 0)
+        return say_usage("cluster restore: options come after restore");
     if (i == ARRAY_LEN(actions))
-        return say_usage("unknown action %s; usage: %s %s", word, USAGE.program, USAGE.synopsis);
-    const size_t wanted = actions[i].takes_node ? 2 : a->operands.n > 0 ? 1 : 0;
+        return say_usage("unknown action %s; %s --help lists them", word, USAGE.program);
+    const size_t wanted = actions[i].operand != NULL ? 2 : a->operands.n > 0 ? 1 : 0;
     enum status status = command_limit(a, wanted);
     if (status == STATUS_DONE && a->operands.n < wanted)
-        status = say_usage("cluster %s: NODE is missing", word);
+        status = say_usage("cluster %s: %s is missing", word, actions[i].operand);
     if (status != STATUS_DONE)
         return status;
     struct client *c = client_create(t, g->verbose);
@@ -113,6 +242,8 @@ static enum status run(struct general *g, char **args)
     struct arguments a;
     struct target t = {0};
     bool helped = false;
+    if (args[0] != NULL && strcmp(args[0], "restore") == 0)
+        return restore_command.run(g, args + 1);
     enum status status = command_read(g, &USAGE, args, &a, &helped);
     if (status == STATUS_DONE && !helped)
         status = target_resolve(g, &t);

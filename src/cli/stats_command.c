@@ -8,7 +8,7 @@
 #include "cli/terminal.h"
 #include "codec/url.h"
 
-enum { SORT, LIMIT, SECONDS };
+enum { SORT, LIMIT, SECONDS, CLUSTER };
 enum { PATH_MAX_BYTES = 8192, USUAL = 20, MOST = 1000, SECONDS_MAX = 60 };
 
 static const struct usage_option OPTIONS[] = {
@@ -17,6 +17,7 @@ static const struct usage_option OPTIONS[] = {
               "upstream, modules, processor, received, sent; or by name"},
     [LIMIT] = {"--limit", NULL, "NUMBER", "the first so many of each kind (default: 20)"},
     [SECONDS] = {"--seconds", NULL, "NUMBER", "what is counted in that time from now on"},
+    [CLUSTER] = {"--cluster", NULL, NULL, "the sums of all nodes"},
 };
 
 static const struct usage USAGE = {
@@ -32,6 +33,7 @@ struct question {
     const char *name; /* NULL: all */
     const char *sort;
     uint64_t limit;
+    bool all_nodes;
     uint64_t seconds; /* 0: since the start */
 };
 
@@ -46,7 +48,8 @@ static bool write_path(struct buf *path, const struct question *q, const char *n
                     q->kind != NULL ? q->kind : "", (unsigned long long)q->limit) &&
            (q->seconds == 0 || buf_addf(path, "&seconds=%llu", (unsigned long long)q->seconds)) &&
            add_parameter(path, "name", q->name) && add_parameter(path, "sort", q->sort) &&
-           add_parameter(path, "namespace", ns);
+           add_parameter(path, "namespace", ns) &&
+           add_parameter(path, "nodes", q->all_nodes ? "all" : NULL);
 }
 
 static void print_table(const struct question *q, const json_t *data)
@@ -75,7 +78,8 @@ static enum status show(const struct general *g, struct target *t, const struct 
     struct buf path;
     buf_init(&path, PATH_MAX_BYTES);
     const bool ok = write_path(&path, q, t->ns);
-    const struct client_request get = {.method = "GET", .path = buf_cstr(&path)};
+    const struct client_request get = {
+        .method = "GET", .path = buf_cstr(&path), .takes_s = (unsigned)q->seconds};
     struct client *c = client_create(t, g->verbose);
     const enum status status =
         ok ? ask_server(c, &get, &answer) : say_usage("these names are too long");
@@ -116,6 +120,8 @@ static enum status run(struct general *g, char **args)
     while (status == STATUS_DONE && (option = general_next(g, &a)) >= 0) {
         if (option == SORT)
             q.sort = a.value;
+        else if (option == CLUSTER)
+            q.all_nodes = true;
         else if (option == LIMIT ? !arguments_number(&a, option, 1, MOST, &q.limit)
                                  : !arguments_number(&a, option, 1, SECONDS_MAX, &q.seconds))
             status = STATUS_USAGE;

@@ -11,12 +11,13 @@
 #include "cli/terminal.h"
 #include "codec/url.h"
 
-enum { SORT, SECONDS };
+enum { SORT, SECONDS, CLUSTER };
 enum { PATH_MAX_BYTES = 8192, USUAL_SECONDS = 2, SECONDS_MAX = 60, OTHER_LINES = 4 };
 
 static const struct usage_option OPTIONS[] = {
     [SORT] = {"--sort", NULL, "WHAT", "the largest first, as in stats (default: requests)"},
     [SECONDS] = {"--seconds", NULL, "NUMBER", "time that each table is about (default: 2)"},
+    [CLUSTER] = {"--cluster", NULL, NULL, "the sums of all nodes"},
 };
 
 static const struct usage USAGE = {
@@ -32,6 +33,7 @@ struct view {
     const char *kind;
     const char *sort;
     uint64_t seconds;
+    bool all_nodes;
 };
 
 static const char CLEAR[] = "\033[H\033[J";
@@ -61,7 +63,7 @@ static enum status show_once(struct client *c, const struct target *t, const str
     buf_init(&path, PATH_MAX_BYTES);
     bool ok =
         buf_addf(&path, "/api/v1/stats?seconds=%" PRIu64 "&limit=%zu&sort=", v->seconds, rows()) &&
-        url_encode(&path, str_of(v->sort));
+        url_encode(&path, str_of(v->sort)) && (!v->all_nodes || buf_add(&path, STR("&nodes=all")));
     if (ok && t->ns != NULL)
         ok = buf_add(&path, STR("&namespace=")) && url_encode(&path, str_of(t->ns));
     const struct client_request get = {
@@ -119,6 +121,8 @@ static enum status run(struct general *g, char **args)
     while (status == STATUS_DONE && (option = general_next(g, &a)) >= 0) {
         if (option == SORT)
             v.sort = a.value;
+        else if (option == CLUSTER)
+            v.all_nodes = true;
         else if (!arguments_number(&a, option, 1, SECONDS_MAX, &v.seconds))
             status = STATUS_USAGE;
     }

@@ -44,6 +44,7 @@ struct replicated {
     struct store *store;
     struct shared_log *log;
     struct mailbox *mailbox;
+    void (*on_note)(void *user, const struct note *n);
     struct round_keep keep;
     struct store_clock clock;
     uint64_t revision;
@@ -122,6 +123,11 @@ static void announce(struct replicated *r, const struct record *record)
     const bool others = !mailbox_is_own(r->mailbox, record);
     for (size_t i = 0; i < record->proposals.n && record->state == RECORD_DONE; i++) {
         const struct round_outcome *o = &record->outcomes[i];
+        struct note note;
+        if (r->on_note != NULL && note_read(&record->proposals.v[i], &note)) {
+            note.is_own = !others;
+            r->on_note(r->engine.user, &note);
+        }
         if (!o->applied)
             continue;
         r->revision = o->result.revision;
@@ -166,11 +172,20 @@ static void on_worked(void *user)
     step(r);
 }
 
+/* Whether the transaction has to end with the records that it has. */
+static bool is_complete(const struct replicated *r)
+{
+    const struct record *last = r->applying_count > 0 ? r->applying[r->applying_count - 1] : NULL;
+    return r->applying_count == APPLY_RECORDS ||
+           (last != NULL && note_may_be_exact((struct str){last->bytes, last->len}));
+}
+
 static void carry_out(struct replicated *r)
 {
     size_t bytes = 0;
-    while (r->applying_count < APPLY_RECORDS && bytes < APPLY_BYTES && !ilist_empty(&r->records)) {
-        struct record *record = container_of(ilist_pop(&r->records), struct record, node);
+    struct ilist_node *n = NULL;
+    while (bytes < APPLY_BYTES && !is_complete(r) && (n = ilist_pop(&r->records)) != NULL) {
+        struct record *record = container_of(n, struct record, node);
         r->applying[r->applying_count++] = record;
         bytes += record->len;
     }
@@ -547,6 +562,7 @@ enum err_code replicated_create(struct loop *loop, struct store *store, struct s
                                   .ids = ENGINE_IDS_KEPT,
                                   .history_bytes = options->history_bytes};
     r->founds = options->founds;
+    r->on_note = options->on_note;
     r->snapshot_least = least > 0 ? least : SNAPSHOT_BYTES;
     r->snapshot_bytes = r->snapshot_least;
     ilist_init(&r->records);

@@ -5,6 +5,7 @@
 #define CLUSTER_REPLICATED_H
 
 #include "cluster/engine.h"
+#include "cluster/note.h"
 #include "cluster/shared_log.h"
 
 struct loop;
@@ -18,7 +19,8 @@ struct replicated_options {
     struct str name;         /* of the log: a store that followed another one forgets that, too */
     uint64_t snapshot_bytes; /* of the log, after which there is a new snapshot; 0: the default */
     uint32_t answer_ms;      /* after which who asks is answered in any case; 0: the default */
-    engine_applied_fn on_applied; /* as in engine.h; may be NULL */
+    engine_applied_fn on_applied;                      /* as in engine.h; may be NULL */
+    void (*on_note)(void *user, const struct note *n); /* of this node, too; may be NULL */
     void *user;
 };
 

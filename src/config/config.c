@@ -62,6 +62,7 @@ static void finish_key(struct config *c, const struct keys_key *k)
     case KEYS_SWITCH_OFF:
     case KEYS_UNUSED:
     case KEYS_REFUSED:
+    case KEYS_TRANSLATED:
     default:
         break;
     }

@@ -134,6 +134,8 @@ struct config_limits {
 /* Several servers that are one gateway. */
 struct config_cluster {
     bool enabled;
+    bool bootstrap;  /* it founds the cluster if nobody in join answers */
+    bool watch_only; /* it runs no etcd */
     char *name;
     char *
         join; /* addresses of members' admin APIs, separated by commas; "": it founds the cluster */

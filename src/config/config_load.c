@@ -10,6 +10,7 @@
 #include "config/file_text.h"
 #include "config/file_tree.h"
 #include "config/names.h"
+#include "config/old_cluster.h"
 #include "config/old_keys.h"
 #include "config/reader.h"
 #include "config/report.h"
@@ -61,6 +62,7 @@ static enum err_code load_text(const char *file, struct str text, struct report 
         report_problem(r, "", "has no keys: {} stands for the defaults");
     names_settle(tree, r);
     old_keys_settle(tree, r);
+    old_cluster_settle(tree, r);
     *ret = build(tree, file, r);
     r->lines = NULL;
     json_decref(tree);

@@ -92,6 +92,7 @@ static json_t *of_key(const struct keys_key *k)
     case KEYS_SWITCH_OFF:
     case KEYS_UNUSED:
     case KEYS_REFUSED:
+    case KEYS_TRANSLATED:
     default:
         return of_type("string");
     }

@@ -29,11 +29,9 @@
     {                                                                                              \
         .path = (name), .type = KEYS_UNUSED, .later = (reason), .doc = (text)                      \
     }
-/* Harmless as long as the server is in no cluster. */
-#define REFUSED_IN_CLUSTER(name, reason, text)                                                     \
+#define TRANSLATED(name, result, text)                                                             \
     {                                                                                              \
-        .path = "cluster." name, .type = KEYS_REFUSED, .later = (reason),                          \
-        .instead = "cluster.enabled", .doc = (text)                                                \
+        .path = (name), .type = KEYS_TRANSLATED, .later = (result), .doc = (text)                  \
     }
 #define TRANSPORT(name) "proxy.client_transport." name
 #define NUMBER(name, value, least, most, text)                                                     \
@@ -51,14 +49,6 @@ enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE };
 static const char buffer_unused[] = "limits.exchange_buffer bounds what is buffered of a body";
 static const char idle_unused[] =
     "idle connections are bounded by limits.upstream_connections and limits.upstream_keepalive_ms";
-static const char replication_later[] = "write cluster.enabled: true, and node_id for its id, "
-                                        "cluster.join for cluster_address (nothing "
-                                        "on the server with bootstrap_cluster), cluster.token for "
-                                        "shared_key, cluster.host for the host "
-                                        "of advert_address";
-static const char members_later[] =
-    "write cluster.join with the admin addresses of other members, and nothing there on the first "
-    "server";
 static const char one_mode[] = "all clusters work as those of mode raft: a majority decides";
 
 static const struct keys_word log_levels[] = {
@@ -335,7 +325,7 @@ const struct keys_key keys_all[] = {
     KEY("admin.tls.auto_generate", KEYS_BOOL, admin.tls.auto_generate,
         .doc = "as proxy.tls.auto_generate"),
     RENAMED("admin.watch_only", "admin.read_only", "a node that takes no changes"),
-    REFUSED("admin.replication", replication_later, "DGate 1's cluster"),
+    TRANSLATED("admin.replication", "`node_id` and `cluster`", "DGate 1's cluster"),
 
     MAP("metrics", "what is counted, beside the server's own numbers"),
     KEY("metrics.routes", KEYS_WORD, metrics.routes, .default_int = CONFIG_ROUTE_METRICS_COUNTERS,
@@ -403,6 +393,11 @@ const struct keys_key keys_all[] = {
         .doc =
             "addresses of members' admin APIs, such as 10.0.0.1:9080, separated by commas: one of "
             "them lets this server in"),
+    KEY("cluster.bootstrap", KEYS_BOOL, cluster.bootstrap,
+        .doc = "on one server only: at its first start it founds the cluster if none of "
+               "cluster.join answers"),
+    KEY("cluster.watch_only", KEYS_BOOL, cluster.watch_only,
+        .doc = "this node has no vote and runs no etcd; it serves and takes changes as all do"),
     KEY("cluster.token", KEYS_STRING, cluster.token, .max = SECRET_BYTES,
         .check = text_checks_cluster_token, .guards = true,
         .doc =
@@ -431,14 +426,12 @@ const struct keys_key keys_all[] = {
         .check = text_checks_path, .doc = "PEM file with its private key"),
     UNUSED("cluster.mode", one_mode, "how DGate 2's nodes agree"),
     UNUSED("cluster.tempo", one_mode, "settings of mode tempo"),
-    REFUSED_IN_CLUSTER("node_id", "write node_id outside of cluster, such as node_id: \"1\"",
-                       "DGate 2's number of this server"),
-    REFUSED_IN_CLUSTER("advertise_addr", "write its host as cluster.host",
-                       "where others reach DGate 2's admin API"),
-    REFUSED_IN_CLUSTER("bootstrap", "remove it: the server without cluster.join founds the cluster",
-                       "the first server of DGate 2's cluster"),
-    REFUSED_IN_CLUSTER("initial_members", members_later, "the members of DGate 2's cluster"),
-    REFUSED_IN_CLUSTER("discovery", members_later, "how DGate 2's members find each other"),
+    TRANSLATED("cluster.node_id", "`node_id`", "DGate 2's number of this server"),
+    TRANSLATED("cluster.advertise_addr", "`cluster.host` and the ports of etcd",
+               "where others reach DGate 2's admin API"),
+    TRANSLATED("cluster.initial_members", "`cluster.join` and `cluster.bootstrap`",
+               "the members of DGate 2's cluster"),
+    TRANSLATED("cluster.discovery", "`cluster.join`", "how DGate 2's members find each other"),
 
     MAP("limits", "bounds of everything; sizes in bytes unless the name says otherwise"),
     NUMBER(request_line_max, 16 * KIB, 256, MIB, "request line"),
@@ -578,7 +571,7 @@ const struct keys_key *keys_find(struct str path)
 bool keys_is_old(const struct keys_key *k)
 {
     return k->type == KEYS_RENAMED || k->type == KEYS_SWITCH_OFF || k->type == KEYS_UNUSED ||
-           k->type == KEYS_REFUSED;
+           k->type == KEYS_REFUSED || k->type == KEYS_TRANSLATED;
 }
 
 bool keys_guards(const struct keys_key *k)
@@ -618,4 +611,10 @@ const char *keys_word_text(const struct keys_key *k, unsigned value)
             return w->text;
     }
     return "";
+}
+
+json_t *keys_value_at(json_t *tree, const char *path)
+{
+    json_t *value = json_object_get(keys_map_of(tree, path), keys_last_name(path));
+    return json_is_null(value) ? NULL : value;
 }

@@ -27,6 +27,7 @@ enum keys_type {
     KEYS_SWITCH_OFF, /* a boolean: true is 0 for instead */
     KEYS_UNUSED,     /* without effect, which a warning says, and why: later */
     KEYS_REFUSED,    /* refused with later */
+    KEYS_TRANSLATED, /* by config/old_cluster.h; later names the keys that it sets */
 };
 
 /* The default of console_log_level. */
@@ -46,8 +47,7 @@ struct keys_key {
     int64_t min;              /* INT, MS; MAP: keys without which it counts as absent */
     int64_t max;              /* of a string, and of each in a list: bytes */
     const char *later;
-    /* RENAMED, SWITCH_OFF: the key that it sets. UNUSED: NULL, or what it needs. REFUSED: NULL, or a switch without which it is
-     * harmless. */
+    /* RENAMED, SWITCH_OFF: the key that it sets. UNUSED: NULL, or what it needs. */
     const char *instead;
     const struct keys_word *words;                          /* WORD; ends with a NULL text */
     enum err_code (*check)(struct str text, struct err *e); /* of each string; may be NULL */
@@ -71,6 +71,9 @@ bool keys_guards(const struct keys_key *k);
 
 /* The map of tree that holds the last name of path; NULL when there is none. */
 json_t *keys_map_of(json_t *tree, const char *path);
+
+/* The value at path; NULL when there is none, or null. */
+json_t *keys_value_at(json_t *tree, const char *path);
 
 /* The part of a path behind its last point. */
 const char *keys_last_name(const char *path);

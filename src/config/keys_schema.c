@@ -90,6 +90,7 @@ static json_t *value_schema(const struct keys_key *k)
     case KEYS_SWITCH_OFF:
     case KEYS_UNUSED:
     case KEYS_REFUSED:
+    case KEYS_TRANSLATED:
         return json_object(); /* the server says more about it */
     case KEYS_STRING:
     default:

@@ -8,12 +8,6 @@
 
 enum { NS_PER_MS = 1000000 };
 
-static json_t *value_at(json_t *tree, const char *path)
-{
-    json_t *value = json_object_get(keys_map_of(tree, path), keys_last_name(path));
-    return json_is_null(value) ? NULL : value;
-}
-
 /* Whether it is there and says something: false, 0 and empty ones are what happens anyway. */
 static bool is_set(const json_t *value)
 {
@@ -24,13 +18,22 @@ static bool is_set(const json_t *value)
     return json_is_true(value) || json_array_size(value) > 0 || json_object_size(value) > 0;
 }
 
+bool old_keys_says_something(json_t *value)
+{
+    for (void *it = json_object_iter(value); it != NULL; it = json_object_iter_next(value, it)) {
+        if (is_set(json_object_iter_value(it)))
+            return true;
+    }
+    return !json_is_object(value) && is_set(value);
+}
+
 /* What the file says about the new key itself holds, and so does the first of several old ones. Takes value over. */
 static void set(json_t *tree, const struct keys_key *old, json_t *value, struct report *r)
 {
     const char *path = old->instead;
     const size_t len = strcspn(path, ".");
     const json_t *map = json_object_getn(tree, path, len);
-    if (value_at(tree, path) != NULL) {
+    if (keys_value_at(tree, path) != NULL) {
         report_warning(r, old->path, "has no effect beside the key that sets %s already", path);
         json_decref(value);
         return;
@@ -105,20 +108,15 @@ static void read_renamed(json_t *tree, const struct keys_key *old, const json_t 
 /* Where another key has to be there for it to be harmless, it is refused without that. */
 static void read_unused(json_t *tree, const struct keys_key *old, struct report *r)
 {
-    if (old->instead != NULL && !is_set(value_at(tree, old->instead)))
+    if (old->instead != NULL && !is_set(keys_value_at(tree, old->instead)))
         report_problem(r, old->path, "%s", old->later);
     else
         report_warning(r, old->path, "has no effect: %s", old->later);
 }
 
 /* A map may be spelt out as long as its values are what happens anyway. */
-static void refuse(json_t *tree, const struct keys_key *old, json_t *value, struct report *r)
+static void refuse(const struct keys_key *old, json_t *value, struct report *r)
 {
-    bool on = false;
-    if (old->instead != NULL && (!scalar_bool(value_at(tree, old->instead), true, &on) || !on)) {
-        report_warning(r, old->path, "has no effect without %s", old->instead);
-        return;
-    }
     if (!json_is_object(value)) {
         report_problem(r, old->path, "%s", old->later);
         return;
@@ -138,7 +136,7 @@ void old_keys_settle(json_t *tree, struct report *r)
 {
     for (size_t i = 0; i < keys_count; i++) {
         const struct keys_key *k = &keys_all[i];
-        json_t *value = keys_is_old(k) ? value_at(tree, k->path) : NULL;
+        json_t *value = keys_is_old(k) ? keys_value_at(tree, k->path) : NULL;
         if (!is_set(value))
             continue;
         if (k->type == KEYS_RENAMED)
@@ -147,7 +145,7 @@ void old_keys_settle(json_t *tree, struct report *r)
             read_switch(tree, k, value, r);
         else if (k->type == KEYS_UNUSED)
             read_unused(tree, k, r);
-        else
-            refuse(tree, k, value, r);
+        else if (k->type == KEYS_REFUSED)
+            refuse(k, value, r);
     }
 }

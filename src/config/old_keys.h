@@ -11,4 +11,7 @@
 /* Puts into tree what the old keys in it stand for. Names are settled (config/names.h), and nothing is read yet. */
 void old_keys_settle(json_t *tree, struct report *r);
 
+/* Whether it is there, and is not false, 0, empty or a map of such values. */
+bool old_keys_says_something(json_t *value);
+
 #endif

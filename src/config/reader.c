@@ -380,6 +380,7 @@ static void read_key(struct reading *d, const struct keys_key *k)
     case KEYS_SWITCH_OFF:
     case KEYS_UNUSED:
     case KEYS_REFUSED:
+    case KEYS_TRANSLATED:
     default:
         break; /* config/old_keys.h */
     }

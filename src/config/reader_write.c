@@ -76,6 +76,7 @@ static json_t *write_key(const struct config *c, const struct keys_key *k)
     case KEYS_SWITCH_OFF:
     case KEYS_UNUSED:
     case KEYS_REFUSED:
+    case KEYS_TRANSLATED:
     default:
         return NULL;
     }

@@ -137,6 +137,15 @@ uint64_t etcd_client_turn(const struct etcd_client *c)
     return c->turn;
 }
 
+void etcd_client_prefer(struct etcd_client *c, const char *url)
+{
+    const size_t i = find_member(&c->members, url);
+    if (i == c->members.n || i == c->now)
+        return;
+    c->now = i;
+    c->turn++;
+}
+
 void etcd_client_leave(struct etcd_client *c)
 {
     if (c->members.n > 0)

@@ -91,6 +91,9 @@ struct grpc_call *etcd_client_stream(struct etcd_client *c, const struct etcd_st
 /* Changes with the member that is asked: streams with the one before it had better be begun anew. */
 uint64_t etcd_client_turn(const struct etcd_client *c);
 
+/* To ask that member from now on, if it is one. */
+void etcd_client_prefer(struct etcd_client *c, const char *url);
+
 /* To ask the next member from now on: this one is of no use, though it may answer. */
 void etcd_client_leave(struct etcd_client *c);
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/container.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "etcd/etcd_calls.h"
 #include "etcd/etcd_cleaner.h"
@@ -83,6 +84,11 @@ static void on_looked(void *user, const struct etcd_answer *a)
                     etcd_message_next_range(&txn.rest, &chosen) &&
                     etcd_message_next_range(&txn.rest, &nodes);
     bool changed = ok != l->writable;
+    if (changed && !ok)
+        log_warn("cluster",
+                 "too few nodes answer: this one serves what it has, and takes no changes");
+    else if (changed && l->term > 0)
+        log_info("cluster", "enough nodes answer again");
     l->writable = ok;
     if (ok) {
         (void)etcd_message_next_pair(&heads.rest, &head);
@@ -216,12 +222,13 @@ static void log_status(const struct shared_log *log, struct shared_log_status *r
 {
     const struct etcd_log *l = of_const(log);
     const uint64_t before = l->snapshot.total;
-    *ret = (struct shared_log_status){.writable = l->writable,
-                                      .chosen = etcd_nodes_are_ours(l->nodes),
-                                      .bytes = l->total > before ? l->total - before : 0,
-                                      .last = l->last,
-                                      .term = l->term,
-                                      .leader = etcd_leader_name(l->leader)};
+    *ret =
+        (struct shared_log_status){.writable = l->writable,
+                                   .chosen = etcd_nodes_are_ours(l->nodes),
+                                   .bytes = l->total > before ? l->total - before : 0,
+                                   .last = l->last,
+                                   .term = l->term,
+                                   .leader = l->writable ? etcd_leader_name(l->leader) : STR("")};
 }
 
 static void log_each_node(const struct shared_log *log,

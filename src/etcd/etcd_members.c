@@ -1,5 +1,6 @@
 #include "etcd/etcd_members.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/container.h"
@@ -10,7 +11,9 @@
 #include "io/timeout.h"
 
 enum {
-    LOOK_EVERY_MS = 2000,
+    LOOK_EVERY_MS = 1000,
+    PROBE_MS = 800,
+    LOOK_SOON_MS = 250, /* while the own one is of no use */
     ASK_MS = 5000,
     URLS_MAX = 64 * 1024,
     REQUEST_MAX = 4096,
@@ -27,6 +30,10 @@ struct etcd_members {
     struct timeout timer;
     struct etcd_request *look;
     struct etcd_request *promotion;
+    struct etcd_request *probe; /* of the own one */
+    bool is_own_silent;
+    void (*on_voters)(void *user, struct str urls);
+    void *voters_user;
     struct buf list; /* the last answer about members */
     bool has_left;
 
@@ -73,6 +80,29 @@ static void on_promoted(void *user, const struct etcd_answer *a)
         log_debug("cluster", "does not vote yet: %s", a->error.msg);
 }
 
+static void on_probed(void *user, const struct etcd_answer *a)
+{
+    struct etcd_members *m = user;
+    m->probe = NULL;
+    m->is_own_silent = a->error.code != ERR_OK;
+    if (!m->is_own_silent)
+        etcd_client_prefer(m->client, m->own_url);
+}
+
+/* A read is answered only by a member that is current. */
+static void probe(struct etcd_members *m)
+{
+    struct buf message;
+    buf_init(&message, REQUEST_MAX);
+    etcd_message_range(&message, &(struct etcd_range){.key = STR("/")});
+    const struct etcd_question q = {.method = ETCD_RANGE,
+                                    .message = buf_str(&message),
+                                    .timeout_ms = PROBE_MS,
+                                    .member = str_of(m->own_url)};
+    m->probe = etcd_client_ask(m->client, &q, on_probed, m);
+    buf_finish(&message);
+}
+
 /* Those that learn answer nobody. */
 static void take(struct etcd_members *m)
 {
@@ -81,16 +111,23 @@ static void take(struct etcd_members *m)
     struct buf urls;
     struct err e = {0};
     buf_init(&urls, URLS_MAX);
-    bool fits = buf_addf(&urls, "%s", m->own_url);
+    bool fits = true;
     while (etcd_message_next_member(&rest, &one)) {
         const bool is_own = str_eq(one.client_url, str_of(m->own_url));
+        if (is_own && m->is_own_silent)
+            timeout_set(&m->timer, LOOK_SOON_MS);
         if (is_own && one.is_learner && m->promotion == NULL)
             m->promotion = ask_about(m, ETCD_PROMOTE_MEMBER, one.id, (struct str){0}, on_promoted);
-        if (!is_own && !one.is_learner && one.client_url.len > 0)
-            fits = fits && buf_addf(&urls, ",%.*s", STR_ARG(one.client_url));
+        if (is_own && !one.is_learner && m->probe == NULL)
+            probe(m);
+        if (!one.is_learner && one.client_url.len > 0)
+            fits =
+                fits && buf_addf(&urls, "%s%.*s", urls.len > 0 ? "," : "", STR_ARG(one.client_url));
     }
-    if (!fits || etcd_client_set_members(m->client, buf_str(&urls), &e) != ERR_OK)
+    if (!fits || urls.len == 0 || etcd_client_set_members(m->client, buf_str(&urls), &e) != ERR_OK)
         log_warn("cluster", "the members of etcd cannot be used: %s", e.msg);
+    else if (m->on_voters != NULL)
+        m->on_voters(m->voters_user, buf_str(&urls));
     buf_finish(&urls);
 }
 
@@ -132,6 +169,17 @@ void etcd_members_each(const struct etcd_members *m,
         fn(user, &one);
 }
 
+bool etcd_members_is_own_silent(const struct etcd_members *m)
+{
+    return m->is_own_silent;
+}
+
+struct str etcd_members_name(const struct etcd_member *member, char id[ETCD_MEMBERS_ID_SIZE])
+{
+    (void)snprintf(id, ETCD_MEMBERS_ID_SIZE, "%llx", (unsigned long long)member->id);
+    return member->name.len > 0 ? member->name : str_of(id);
+}
+
 /* Orders */
 
 static void finish(struct etcd_members *m, const struct err *e)
@@ -161,10 +209,16 @@ static struct etcd_member find(const struct etcd_members *m, struct str name, ui
 {
     struct str rest = buf_str(&m->list);
     struct etcd_member one;
+    char number[ETCD_MEMBERS_ID_SIZE];
     while (etcd_message_next_member(&rest, &one))
-        if (one.id == id || (id == 0 && str_eq(one.name, name)))
+        if (one.id == id || (id == 0 && str_eq(etcd_members_name(&one, number), name)))
             return one;
     return (struct etcd_member){0};
+}
+
+bool etcd_members_have(const struct etcd_members *m, struct str name)
+{
+    return find(m, name, 0).id != 0;
 }
 
 /* Only who leads can give that away. */
@@ -195,7 +249,7 @@ static void carry_out(struct etcd_members *m)
     const struct etcd_member one = find(m, str_of(m->name), 0);
     struct err e = {0};
     if (one.id == 0) {
-        (void)err_set(&e, ERR_NOT_FOUND, "the cluster has no member \"%s\"", m->name);
+        (void)err_set(&e, ERR_NOT_FOUND, "the cluster has no member \"%s\" with an etcd", m->name);
         finish(m, &e);
     } else if (m->order == ORDER_REMOVE) {
         m->request = ask_about(m, ETCD_REMOVE_MEMBER, one.id, (struct str){0}, on_done);
@@ -248,6 +302,9 @@ struct etcd_members *etcd_members_create(const struct etcd_members_options *opti
     *m = (struct etcd_members){.loop = options->loop,
                                .client = options->client,
                                .own_url = mem_dup(options->own_url.p, options->own_url.len),
+                               .on_voters = options->on_voters,
+                               .voters_user = options->user,
+                               .is_own_silent = true,
                                .begin.run = on_begin};
     buf_init(&m->list, SIZE_MAX / 8);
     timeout_init(&m->timer, options->loop, on_timer);
@@ -262,6 +319,7 @@ void etcd_members_destroy(struct etcd_members *m)
         return;
     etcd_client_cancel(m->look);
     etcd_client_cancel(m->promotion);
+    etcd_client_cancel(m->probe);
     etcd_client_cancel(m->request);
     loop_unschedule(&m->begin);
     timeout_finish(&m->timer);

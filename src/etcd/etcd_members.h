@@ -14,7 +14,9 @@ struct loop;
 struct etcd_members_options {
     struct loop *loop;
     struct etcd_client *client; /* borrowed; knows a member */
-    struct str own_url;         /* for clients: asked first; copied */
+    struct str own_url;         /* for clients: asked whenever it votes and answers; copied */
+    void (*on_voters)(void *user, struct str urls); /* told at each look; may be NULL */
+    void *user;
 };
 
 /* Never NULL. */
@@ -29,6 +31,15 @@ void etcd_members_leave(struct etcd_members *m);
 /* As far as is known. */
 void etcd_members_each(const struct etcd_members *m,
                        void (*fn)(void *user, const struct etcd_member *member), void *user);
+
+bool etcd_members_have(const struct etcd_members *m, struct str name);
+
+/* Whether the own one did not answer at the last look, or does not vote yet. */
+bool etcd_members_is_own_silent(const struct etcd_members *m);
+
+/* One that has never started goes by its number, which is written to id. */
+enum { ETCD_MEMBERS_ID_SIZE = 17 };
+struct str etcd_members_name(const struct etcd_member *member, char id[ETCD_MEMBERS_ID_SIZE]);
 
 /* Each is answered once. NOT_FOUND: there is no such member. One at a time: else CONFLICT, from within the call. */
 typedef void (*etcd_members_fn)(void *user, const struct err *e);

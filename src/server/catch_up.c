@@ -4,6 +4,7 @@
 #include "cluster/engine.h"
 #include "cluster/replicated.h"
 #include "io/loop.h"
+#include "server/cluster.h"
 
 enum { LOOK_EVERY_MS = 50, PATIENCE_MS = 10000 };
 
@@ -20,17 +21,16 @@ static void on_timer(struct timeout *t)
         c->goal = status.log.last.count;
     }
     const bool is_current = engine.writable && status.place.count >= c->goal;
-    if (is_current || (waited > PATIENCE_MS && engine.revision > 0 && engine.has_state))
+    const bool can_serve = is_current || (engine.revision > 0 && engine.has_state);
+    if (waited > PATIENCE_MS ? can_serve : is_current && !cluster_is_etcd_silent(c->cluster))
         c->done(c->user, is_current);
     else
         timeout_set(&c->timer, LOOK_EVERY_MS);
 }
 
-void catch_up_start(struct catch_up *c, struct loop *loop, const struct engine *engine,
-                    void (*done)(void *user, bool is_current), void *user)
+void catch_up_start(struct catch_up *c, struct loop *loop)
 {
-    *c = (struct catch_up){
-        .engine = engine, .since_ms = loop_now_ms(loop), .done = done, .user = user};
+    c->since_ms = loop_now_ms(loop);
     timeout_init(&c->timer, loop, on_timer);
     timeout_set(&c->timer, 0);
 }

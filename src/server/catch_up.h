@@ -4,10 +4,12 @@
 
 #include "io/timeout.h"
 
+struct cluster;
 struct engine;
 
 struct catch_up {
     struct timeout timer;
+    const struct cluster *cluster;
     const struct engine *engine;
     uint64_t since_ms;
     bool has_goal;
@@ -16,10 +18,9 @@ struct catch_up {
     void *user;
 };
 
-/* engine is a replicated one. done comes once, from the loop: when it is current; or after ten seconds, when the store has a state that
- * can be served: no quorum answers then. Without a state it waits on. */
-void catch_up_start(struct catch_up *c, struct loop *loop, const struct engine *engine,
-                    void (*done)(void *user, bool is_current), void *user);
+/* c has cluster, its engine, done and user. done comes once, from the loop: when the node is current and its own etcd votes, so that
+ * the next node may be stopped; or after ten seconds, when the store has a state that can be served. Without a state it waits on. */
+void catch_up_start(struct catch_up *c, struct loop *loop);
 void catch_up_stop(struct catch_up *c); /* c may be zeroed */
 
 #endif

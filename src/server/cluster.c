@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json.h"
-#include "common/http_setup.h"
+#include "config/address.h"
 #include "config/file_text.h"
 #include "etcd/etcd_alone.h"
 #include "etcd/etcd_client.h"
@@ -23,23 +23,20 @@
 #include "etcd/etcd_process.h"
 #include "etcd/etcd_program.h"
 #include "etcd/etcd_yield.h"
-#include "http/http_client.h"
 #include "http/tls_terms.h"
 #include "io/loop.h"
 #include "io/signals.h"
-#include "io/timeout.h"
-#include "server/cluster_ask.h"
+#include "server/cluster_admission.h"
 #include "server/cluster_entry.h"
 #include "server/cluster_key.h"
 #include "server/launch.h"
-#include "server/own_address.h"
 
-enum { ASK_AGAIN_MS = 1000, TEXT_MAX = 64 * 1024, URL_SIZE = 320, NODE_SIZE = 65 };
+enum { TEXT_MAX = 64 * 1024, URL_SIZE = 320, NODE_SIZE = 65 };
 
 struct cluster {
     struct cluster_options options;
     const struct config_cluster *config;
-    struct model_strings addresses; /* addresses of members */
+    char log_name[2 * NODE_SIZE];
     char node[NODE_SIZE];
     struct cluster_files files;
     struct etcd_program program;
@@ -49,21 +46,17 @@ struct cluster {
     char client_url[URL_SIZE];
     char peer_url[URL_SIZE];
 
-    struct http_client *http; /* while it asks to be let in, as the next ones */
-    struct cluster_ask *ask;
-    json_t *question;
-    size_t next; /* of cluster.join */
-    char problem[ERR_MESSAGE_MAX];
+    struct cluster_admission *admission;
+    struct cluster_files next; /* of the cluster that it changes to */
     struct etcd_join *join;
     struct err error;
     bool waits; /* cluster_open() runs the loop */
-    struct timeout timer;
 
     struct cluster_key *authority;
     bool is_removed; /* from the cluster, by another member */
     struct etcd_alone *alone;
-    cluster_done_fn founded; /* who waits for that */
-    void *founded_user;
+    cluster_done_fn done; /* who waits for that, or for the change to another cluster */
+    void *done_user;
     struct etcd_yield *yield; /* it is closing */
     void (*closed)(void *user);
     void *closed_user;
@@ -102,38 +95,12 @@ static void open_client(struct cluster *c, const struct tls_terms_texts *texts)
 
 /* Getting in: the certificate */
 
-static void ask_next(struct cluster *c);
-
-static void on_answer(void *user, const json_t *answer, const struct err *why)
+static void on_admitted(void *user, const struct err *e)
 {
     struct cluster *c = user;
-    const struct cluster_entry entry = us(c);
-    struct err e = *why;
-    c->ask = NULL;
-    if (answer != NULL &&
-        cluster_entry_read(&entry, &c->files, c->question, answer, &e) == ERR_OK) {
-        wake(c);
-        return;
-    }
-    if (strcmp(c->problem, e.msg) != 0)
-        log_warn("cluster", "cannot join yet: %s", e.msg);
-    memcpy(c->problem, e.msg, sizeof(c->problem));
-    timeout_set(&c->timer, ASK_AGAIN_MS);
-}
-
-static void ask_next(struct cluster *c)
-{
-    const struct model_strings *all = &c->addresses;
-    const char *address = all->v[c->next++ % all->n];
-    if (own_address_is(address, c->config->host, c->options.admin_port))
-        timeout_set(&c->timer, 0);
-    else
-        c->ask = cluster_ask_start(c->options.loop, c->http, address, c->question, on_answer, c);
-}
-
-static void on_timer(struct timeout *t)
-{
-    ask_next(container_of(t, struct cluster, timer));
+    c->admission = NULL;
+    c->error = *e;
+    wake(c);
 }
 
 static void on_term(void *user, int signum)
@@ -158,48 +125,24 @@ static enum err_code wait_for(struct cluster *c, struct err *e)
     return c->error.code == ERR_OK ? ERR_OK : err_set(e, c->error.code, "%s", c->error.msg);
 }
 
-static enum err_code be_let_in(struct cluster *c, struct err *e)
-{
-    struct buf order;
-    const struct cluster_entry entry = us(c);
-    buf_init(&order, TEXT_MAX);
-    enum err_code code = cluster_files_order(&c->files, entry.node, &order, e);
-    if (code == ERR_OK) {
-        const struct http_client_options http =
-            http_setup_client(&c->options.config->limits, c->options.resolver);
-        c->question = cluster_entry_ask(&entry, buf_str(&order));
-        c->http = http_client_create(c->options.loop, &http);
-        log_info("cluster", "asks %s to be let in", c->config->join);
-        timeout_set(&c->timer, 0);
-        code = wait_for(c, e);
-        cluster_ask_cancel(c->ask);
-        c->ask = NULL;
-        timeout_clear(&c->timer);
-        http_client_destroy(c->http);
-        c->http = NULL;
-        json_decref(c->question);
-        c->question = NULL;
-    }
-    buf_finish(&order);
-    return code;
-}
-
-/* Whether cluster.join names another server than this one. */
-static bool names_others(const struct cluster *c)
-{
-    const struct model_strings *all = &c->addresses;
-    for (size_t i = 0; i < all->n; i++)
-        if (!own_address_is(all->v[i], c->config->host, c->options.admin_port))
-            return true;
-    return false;
-}
-
 static enum err_code get_certificate(struct cluster *c, struct err *e)
 {
     if (cluster_files_know_us(&c->files))
         return ERR_OK;
-    if (names_others(c))
-        return be_let_in(c, e);
+    c->admission = cluster_admission_start(&(struct cluster_admission_options){
+        .server = &c->options,
+        .us = us(c),
+        .files = &c->files,
+        .addresses = c->config->join,
+        .patience = c->config->bootstrap ? CLUSTER_ADMISSION_IF_HEARD : CLUSTER_ADMISSION_FOR_EVER,
+        .done = on_admitted,
+        .user = c});
+    const enum err_code code = wait_for(c, e);
+    if (code != ERR_NOT_FOUND)
+        return code;
+    if (c->config->watch_only)
+        return err_set(e, ERR_INVALID,
+                       "cluster.watch_only: cluster.join has to name another server, which votes");
     log_info("cluster", "founds the cluster \"%s\"", c->config->name);
     return cluster_files_found(&c->files, c->config->name, c->node, c->config->host, e);
 }
@@ -245,30 +188,46 @@ static void on_joined(void *user, const char *members, const struct err *why)
     c->error = *why;
     if (members != NULL)
         (void)!start_etcd(c, members, true, &c->error);
+    if (!c->waits && c->error.code != ERR_OK)
+        log_error("cluster", "this node cannot vote: %s", c->error.msg);
     wake(c);
 }
 
-static enum err_code join_etcd(struct cluster *c, struct err *e)
+static void join_etcd(struct cluster *c)
 {
-    const enum err_code code = etcd_client_set_members(c->client, str_of(c->files.others), e);
-    if (code != ERR_OK)
-        return code;
     c->join = etcd_join_start(&(struct etcd_join_options){.loop = c->options.loop,
                                                           .client = c->client,
                                                           .name = str_of(c->node),
                                                           .peer_url = str_of(c->peer_url),
                                                           .done = on_joined,
                                                           .user = c});
-    return wait_for(c, e);
+}
+
+/* A member stays one, whatever the configuration says: the others count on its vote. */
+static bool only_watches(const struct cluster *c)
+{
+    return c->config->watch_only && !c->files.has_data;
 }
 
 static enum err_code run_etcd(struct cluster *c, struct err *e)
 {
     char own[URL_SIZE * 2];
-    if (!c->files.has_data && c->files.others[0] != '\0')
-        return join_etcd(c, e);
+    if (!c->files.has_data && !cluster_is_founder(c)) {
+        const enum err_code code = etcd_client_set_members(c->client, str_of(c->files.others), e);
+        if (code != ERR_OK || only_watches(c))
+            return code;
+        join_etcd(c);
+        return wait_for(c, e);
+    }
+    if (c->config->watch_only)
+        log_warn("cluster", "cluster.watch_only has no effect: this node is a member that votes");
     (void)snprintf(own, sizeof(own), "%s=%s", c->node, c->peer_url);
-    const enum err_code code = etcd_client_set_members(c->client, str_of(c->client_url), e);
+    /* Stopped before it got its vote, its own member answers nothing: the others have to promote it. */
+    struct buf urls;
+    buf_init(&urls, TEXT_MAX + URL_SIZE);
+    (void)!buf_addf(&urls, "%s,%s", c->client_url, c->files.others);
+    const enum err_code code = etcd_client_set_members(c->client, buf_str(&urls), e);
+    buf_finish(&urls);
     return code == ERR_OK ? start_etcd(c, own, false, e) : code;
 }
 
@@ -289,26 +248,31 @@ static enum err_code find_program(struct cluster *c, struct err *e)
 /* The whole */
 
 /* The machine's name has nothing that a node's may not. */
-static void read_config(struct cluster *c)
+static void find_name(struct cluster *c)
 {
-    struct str rest = str_of(c->config->join);
-    struct str address;
     const char *node = c->options.config->node_id;
     if (node[0] != '\0')
         (void)snprintf(c->node, sizeof(c->node), "%s", node);
     else if (gethostname(c->node, sizeof(c->node) - 1) != 0 || c->node[0] == '\0')
         (void)snprintf(c->node, sizeof(c->node), "node");
-    while (str_next_item(&rest, &address))
-        vec_push(&c->addresses, mem_dup(address.p, address.len));
+}
+
+/* Whom it asks at its next start, besides its own etcd. */
+static void on_voters(void *user, struct str urls)
+{
+    struct cluster *c = user;
+    struct err e = {0};
+    if (!cluster_is_founder(c) && cluster_files_note_others(&c->files, urls, &e) != ERR_OK)
+        log_warn("cluster", "%s", e.msg);
 }
 
 static enum err_code open_own(struct cluster *c, struct err *e)
 {
     if (c->options.config->storage == CONFIG_STORAGE_MEMORY)
         return err_set(e, ERR_INVALID, "a node of a cluster needs storage.type file");
-    enum err_code code = find_program(c, e);
-    if (code == ERR_OK)
-        code = cluster_files_open(&c->files, c->options.config->storage_dir, e);
+    enum err_code code = cluster_files_open(&c->files, c->options.config->storage_dir, e);
+    if (code == ERR_OK && !only_watches(c))
+        code = find_program(c, e);
     if (code == ERR_OK)
         code = get_certificate(c, e);
     if (code != ERR_OK)
@@ -319,8 +283,12 @@ static enum err_code open_own(struct cluster *c, struct err *e)
     code = run_etcd(c, e);
     if (code != ERR_OK)
         return code;
-    c->members = etcd_members_create(&(struct etcd_members_options){
-        .loop = c->options.loop, .client = c->client, .own_url = str_of(c->client_url)});
+    c->members =
+        etcd_members_create(&(struct etcd_members_options){.loop = c->options.loop,
+                                                           .client = c->client,
+                                                           .own_url = str_of(c->client_url),
+                                                           .on_voters = on_voters,
+                                                           .user = c});
     c->authority = cluster_key_share(c->options.loop, c->client, &c->files, c->config->name);
     return ERR_OK;
 }
@@ -356,12 +324,13 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
 {
     struct cluster *c = mem_alloc(sizeof(*c));
     *c = (struct cluster){.options = *options, .config = &options->config->cluster};
-    timeout_init(&c->timer, options->loop, on_timer);
-    read_config(c);
+    find_name(c);
     write_url(c->client_url, c->config->host, c->config->client_port);
     write_url(c->peer_url, c->config->host, c->config->peer_port);
     const enum err_code code =
         c->config->endpoints[0] != '\0' ? open_foreign(c, e) : open_own(c, e);
+    (void)snprintf(c->log_name, sizeof(c->log_name), "%s %llx", c->config->name,
+                   (unsigned long long)str_hash(str_of(c->files.authority)));
     if (code == ERR_OK)
         *ret = c;
     else
@@ -384,7 +353,12 @@ bool cluster_is_founder(const struct cluster *c)
 
 bool cluster_is_new(const struct cluster *c)
 {
-    return !cluster_is_founder(c) && !c->files.has_data;
+    return c->process != NULL && !c->files.has_data;
+}
+
+struct str cluster_log_name(const struct cluster *c)
+{
+    return str_of(c->log_name);
 }
 
 const char *cluster_node_id(const struct cluster *c)
@@ -394,19 +368,14 @@ const char *cluster_node_id(const struct cluster *c)
 
 static void finish(struct cluster *c)
 {
-    for (size_t i = 0; i < c->addresses.n; i++)
-        free(c->addresses.v[i]);
-    vec_finish(&c->addresses);
-    cluster_ask_cancel(c->ask);
+    cluster_admission_cancel(c->admission);
     etcd_join_cancel(c->join);
     etcd_yield_cancel(c->yield);
     etcd_alone_cancel(c->alone);
     cluster_key_destroy(c->authority);
     etcd_members_destroy(c->members);
     etcd_client_destroy(c->client);
-    http_client_destroy(c->http);
-    timeout_finish(&c->timer);
-    json_decref(c->question);
+    cluster_files_finish(&c->next);
     etcd_program_finish(&c->program);
     cluster_files_finish(&c->files);
     free(c);
@@ -435,6 +404,10 @@ void cluster_close(struct cluster *c, void (*closed)(void *user), void *user)
 {
     c->closed = closed;
     c->closed_user = user;
+    cluster_admission_cancel(c->admission);
+    c->admission = NULL;
+    etcd_join_cancel(c->join);
+    c->join = NULL;
     etcd_alone_cancel(c->alone);
     c->alone = NULL;
     cluster_key_destroy(c->authority);
@@ -489,6 +462,24 @@ static void add_url(void *user, const struct etcd_member *m)
         (void)!buf_addf(urls, "%s%.*s", urls->len > 0 ? "," : "", STR_ARG(m->client_url));
 }
 
+/* Said now, a server that could not become a member has changed nothing yet. */
+static enum err_code check_newcomer(const struct cluster *c, const json_t *question, struct err *e)
+{
+    const struct str node = json_text_str(json_object_get(question, "node_id"));
+    const struct str host = json_text_str(json_object_get(question, "host"));
+    if (!json_is_true(json_object_get(question, "is_new")))
+        return ERR_OK;
+    if (etcd_members_have(c->members, node))
+        return err_set(e, ERR_CONFLICT, "the cluster has a member \"%.*s\" already", STR_ARG(node));
+    if (c->process != NULL &&
+        address_is_loopback(host) != address_is_loopback(str_of(c->config->host))) {
+        return err_set(e, ERR_CONFLICT,
+                       "nodes with cluster.host %.*s and %s cannot reach each other", STR_ARG(host),
+                       c->config->host);
+    }
+    return ERR_OK;
+}
+
 json_t *cluster_let_in(struct cluster *c, const json_t *question, bool is_near, struct err *e)
 {
     const struct cluster_entry entry = us(c);
@@ -503,6 +494,10 @@ json_t *cluster_let_in(struct cluster *c, const json_t *question, bool is_near, 
     else
         (void)err_set(e, ERR_UNAVAILABLE, "this node is not in the cluster yet: try again");
     buf_finish(&urls);
+    if (answer != NULL && check_newcomer(c, question, e) != ERR_OK) {
+        json_decref(answer);
+        return NULL;
+    }
     if (answer != NULL)
         log_info("cluster", "lets %s in", json_string_value(json_object_get(question, "node_id")));
     return answer;
@@ -510,8 +505,10 @@ json_t *cluster_let_in(struct cluster *c, const json_t *question, bool is_near, 
 
 static void add_member(void *user, const struct etcd_member *m)
 {
-    json_t *one = json_pack("{s:o, s:o, s:b}", "id", json_text_string(m->name), "addr",
-                            json_text_string(m->peer_url), "learner", (int)m->is_learner);
+    char id[ETCD_MEMBERS_ID_SIZE];
+    json_t *one = json_pack(
+        "{s:o, s:o, s:b, s:b}", "id", json_text_string(etcd_members_name(m, id)), "addr",
+        json_text_string(m->peer_url), "learner", (int)m->is_learner, "votes", (int)!m->is_learner);
     (void)json_array_append_new(user, one);
 }
 
@@ -547,25 +544,36 @@ static void on_founded(void *user, const struct err *e)
     c->alone = NULL;
     if (e->code == ERR_OK)
         log_warn("cluster", "this node is the only member now: others can join");
-    c->founded(c->founded_user, e);
+    c->done(c->done_user, e);
+}
+
+/* Whether this node may leave the members that it has, in one of two ways. */
+static bool may_part(const struct cluster *c, struct err *e)
+{
+    if (!has_members(c, e))
+        return false;
+    if (c->process == NULL)
+        (void)err_set(e, ERR_CONFLICT, "this node only watches: ask one that votes");
+    else if (c->alone != NULL)
+        (void)err_set(e, ERR_CONFLICT, "this node is founding the cluster again already");
+    else if (c->next.dir != NULL)
+        (void)err_set(e, ERR_CONFLICT, "this node is joining another cluster already");
+    return e->code == ERR_OK;
 }
 
 void cluster_found_again(struct cluster *c, const char *node, cluster_done_fn done, void *user)
 {
     struct err e = {0};
-    if (!has_members(c, &e)) {
+    if (!may_part(c, &e)) {
         done(user, &e);
     } else if (strcmp(node, c->node) != 0) {
         (void)err_set(&e, ERR_INVALID,
                       "this node is \"%s\": ask \"%s\" itself if that one is to go on alone",
                       c->node, node);
         done(user, &e);
-    } else if (c->alone != NULL) {
-        (void)err_set(&e, ERR_CONFLICT, "this node is founding the cluster again already");
-        done(user, &e);
     } else {
-        c->founded = done;
-        c->founded_user = user;
+        c->done = done;
+        c->done_user = user;
         c->alone = etcd_alone_start(&(struct etcd_alone_options){.loop = c->options.loop,
                                                                  .client = c->client,
                                                                  .process = c->process,
@@ -573,4 +581,58 @@ void cluster_found_again(struct cluster *c, const char *node, cluster_done_fn do
                                                                  .done = on_founded,
                                                                  .user = c});
     }
+}
+
+static void on_entered(void *user, const struct err *e)
+{
+    struct cluster *c = user;
+    struct err told = *e;
+    c->admission = NULL;
+    if (e->code != ERR_OK) {
+        (void)err_set(&told, ERR_CONFLICT, "this server stays as it is: %s", e->msg);
+        (void)rmdir(c->next.dir);
+        cluster_files_finish(&c->next);
+    }
+    c->done(c->done_user, &told);
+    if (e->code == ERR_OK)
+        c->options.entered(c->options.user);
+}
+
+void cluster_enter(struct cluster *c, const char *address, cluster_done_fn done, void *user)
+{
+    struct err e = {0};
+    struct cluster_entry entry = us(c);
+    if (!may_part(c, &e) ||
+        cluster_files_open_next(&c->next, c->options.config->storage_dir, &e) != ERR_OK) {
+        done(user, &e);
+        return;
+    }
+    entry.is_new = true;
+    c->done = done;
+    c->done_user = user;
+    c->admission = cluster_admission_start(
+        &(struct cluster_admission_options){.server = &c->options,
+                                            .us = entry,
+                                            .files = &c->next,
+                                            .addresses = address,
+                                            .patience = CLUSTER_ADMISSION_ONCE,
+                                            .done = on_entered,
+                                            .user = c});
+}
+
+enum err_code cluster_vote(struct cluster *c, struct err *e)
+{
+    if (!has_members(c, e))
+        return e->code;
+    if (c->process != NULL || c->join != NULL)
+        return ERR_OK;
+    const enum err_code code = c->program.path == NULL ? find_program(c, e) : ERR_OK;
+    if (code == ERR_OK)
+        join_etcd(c);
+    return code;
+}
+
+bool cluster_is_etcd_silent(const struct cluster *c)
+{
+    return c->process != NULL && c->members != NULL && etcd_members_is_own_silent(c->members);
 }

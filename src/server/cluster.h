@@ -20,7 +20,9 @@ struct cluster_options {
     struct loop *loop;
     const struct config *config; /* with cluster.enabled; borrowed, as the resolver */
     struct resolver *resolver;
-    int64_t admin_port; /* as bound */
+    int64_t admin_port;          /* as bound */
+    void (*entered)(void *user); /* another cluster: it is to be closed, and opened again */
+    void *user;
 };
 
 /* Runs the loop until this node is a member, which takes as long as none of the others answers. CANCELED: the server was told to stop
@@ -36,6 +38,9 @@ bool cluster_is_founder(const struct cluster *c);
 bool cluster_is_new(const struct cluster *c); /* it joins one by this start */
 const char *cluster_node_id(const struct cluster *c);
 
+/* Differs from that of any other cluster's log. */
+struct str cluster_log_name(const struct cluster *c);
+
 /* Lets another node lead, and stops etcd. c is gone when closed is called. */
 void cluster_close(struct cluster *c, void (*closed)(void *user), void *user);
 void cluster_destroy(struct cluster *c); /* at once; c may be NULL */
@@ -46,7 +51,7 @@ void cluster_destroy(struct cluster *c); /* at once; c may be NULL */
 json_t *cluster_let_in(struct cluster *c, const json_t *question, bool is_near, struct err *e)
     __attribute__((warn_unused_result));
 
-/* The members of etcd as far as is known: [{"id":...,"address":...,"learner":...}], a new reference. */
+/* The members of etcd as far as is known: [{"id":...,"addr":...,"learner":...,"votes":...}], a new reference. */
 json_t *cluster_members(const struct cluster *c);
 
 /* Takes a member out, by its name, or makes it the leader. done comes once, from the loop. */
@@ -56,6 +61,15 @@ void cluster_transfer(struct cluster *c, const char *node, cluster_done_fn done,
 
 /* This node, which node has to name, goes on as the only member: the others are lost for good. CONFLICT: a majority of them answers. */
 void cluster_found_again(struct cluster *c, const char *node, cluster_done_fn done, void *user);
+
+/* This server, which is alone, asks to be let into the cluster at address. When that fails nothing has changed. */
+void cluster_enter(struct cluster *c, const char *address, cluster_done_fn done, void *user);
+
+/* A node that only watches begins to become a member of etcd; it votes some seconds later. */
+enum err_code cluster_vote(struct cluster *c, struct err *e) __attribute__((warn_unused_result));
+
+/* Whether this node runs an etcd that is of no use now. */
+bool cluster_is_etcd_silent(const struct cluster *c);
 
 /* Why this node takes no changes, for good; NULL: it does. */
 const char *cluster_refusal(const struct cluster *c);

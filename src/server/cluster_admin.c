@@ -1,53 +1,27 @@
 #include "server/cluster_admin.h"
 
-#include "cluster/engine.h"
-#include "cluster/replicated.h"
-#include "codec/json.h"
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/mem.h"
+#include "io/timeout.h"
 #include "server/cluster.h"
+#include "server/cluster_answers.h"
+#include "server/cluster_status.h"
 
-static void set(json_t *object, const char *name, json_t *value)
-{
-    (void)json_object_set_new(object, name, value);
-}
+enum { TELL_EVERY_MS = 2000 };
 
-/* With the names of DGate 2, which writes null for what there is not. */
-static json_t *describe(const struct cluster_admin *a)
-{
-    struct engine_status status = {0};
-    struct replicated_status r = {0};
-    engine_status_get(a->engine, &status);
-    json_t *all = json_pack("{s:b, s:s, s:n, s:b, s:b, s:n, s:n, s:n, s:n, s:s}", "enabled",
-                            (int)(a->cluster != NULL), "mode", "standalone", "node_id", "can_write",
-                            (int)status.writable, "is_leader", 1, "leader_id", "term",
-                            "last_applied_log", "commit_index", "state", "standalone");
-    if (a->cluster == NULL)
-        return all;
-    replicated_status_get(a->engine, &r);
-    const char *node = cluster_node_id(a->cluster);
-    const bool leads = str_eq(r.log.leader, str_of(node));
-    set(all, "mode", json_string("raft"));
-    set(all, "node_id", json_string(node));
-    set(all, "is_leader", json_boolean(leads));
-    set(all, "state", json_string(leads ? "leader" : "follower"));
-    set(all, "last_applied_log", json_integer((json_int_t)r.place.count));
-    set(all, "commit_index", json_integer((json_int_t)r.log.last.count));
-    if (r.log.leader.len > 0)
-        set(all, "leader_id", json_text_string(r.log.leader));
-    if (r.log.term > 0)
-        set(all, "term", json_integer((json_int_t)r.log.term));
-    if (r.problem != NULL && r.problem[0] != '\0')
-        set(all, "problem", json_string(r.problem));
-    if (cluster_refusal(a->cluster) != NULL) {
-        set(all, "state", json_string("removed"));
-        set(all, "problem", json_string(cluster_refusal(a->cluster)));
-    }
-    set(all, "members", cluster_members(a->cluster));
-    return all;
-}
+struct cluster_admin {
+    struct cluster *cluster;
+    struct engine *engine;
+    struct cluster_answers answers;
+    struct timeout tell;
+};
 
 static json_t *on_status(void *user)
 {
-    return describe(user);
+    const struct cluster_admin *a = user;
+    return cluster_status_get(a->cluster, a->engine);
 }
 
 static json_t *on_join(void *user, const json_t *question, bool is_near, struct err *e)
@@ -59,25 +33,61 @@ static json_t *on_join(void *user, const json_t *question, bool is_near, struct 
 static json_t *on_members(void *user)
 {
     const struct cluster_admin *a = user;
-    return cluster_members(a->cluster);
+    return cluster_status_members(a->cluster, a->engine);
 }
 
-static void on_remove(void *user, const char *node, cluster_done_fn done, void *done_user)
+static void on_order(void *user, enum admin_cluster_order what, const char *name,
+                     cluster_done_fn done, void *done_user)
 {
+    static void (*const orders[])(struct cluster *, const char *, cluster_done_fn, void *) = {
+        [ADMIN_CLUSTER_REMOVE] = cluster_remove,
+        [ADMIN_CLUSTER_TRANSFER] = cluster_transfer,
+        [ADMIN_CLUSTER_FOUND_AGAIN] = cluster_found_again,
+        [ADMIN_CLUSTER_ENTER] = cluster_enter,
+    };
     const struct cluster_admin *a = user;
-    cluster_remove(a->cluster, node, done, done_user);
+    struct err e = {0};
+    json_t *members = on_members(user);
+    const size_t nodes = json_array_size(members);
+    json_decref(members);
+    if (what == ADMIN_CLUSTER_ENTER && nodes != 1) {
+        (void)err_set(
+            &e, ERR_CONFLICT,
+            "this server is one of %zu nodes: only one that is alone can join another cluster",
+            nodes);
+        done(done_user, &e);
+        return;
+    }
+    orders[what](a->cluster, name, done, done_user);
 }
 
-static void on_transfer(void *user, const char *node, cluster_done_fn done, void *done_user)
+struct asking {
+    json_t *members;
+    admin_cluster_answers_fn done;
+    void *user;
+};
+
+/* Nobody waited for members that are down. */
+static void on_answers(void *user, json_t *answers, const struct err *e)
 {
-    const struct cluster_admin *a = user;
-    cluster_transfer(a->cluster, node, done, done_user);
+    struct asking *q = user;
+    for (size_t i = 0; answers != NULL && i < json_array_size(q->members); i++) {
+        const char *id = json_string_value(json_object_get(json_array_get(q->members, i), "id"));
+        if (json_object_get(answers, id) == NULL)
+            (void)json_object_set_new(answers, id, json_pack("{s:s}", "error", "it is down"));
+    }
+    q->done(q->user, answers, e);
+    json_decref(q->members);
+    free(q);
 }
 
-static void on_found_again(void *user, const char *node, cluster_done_fn done, void *done_user)
+static void on_ask(void *user, json_t *question, uint64_t takes_ms, admin_cluster_answers_fn done,
+                   void *done_user)
 {
     const struct cluster_admin *a = user;
-    cluster_found_again(a->cluster, node, done, done_user);
+    struct asking *q = mem_alloc(sizeof(*q));
+    *q = (struct asking){cluster_members(a->cluster), done, done_user};
+    inquiry_ask(a->answers.inquiry, question, takes_ms, on_answers, q);
 }
 
 static const char *on_refusal(void *user)
@@ -93,9 +103,52 @@ struct admin_cluster_host cluster_admin_host(struct cluster_admin *a)
         return host;
     host.let_in = on_join;
     host.members = on_members;
-    host.remove = on_remove;
-    host.transfer = on_transfer;
-    host.found_again = on_found_again;
+    host.order = on_order;
+    host.ask = on_ask;
     host.refusal = on_refusal;
     return host;
+}
+
+void cluster_admin_on_note(struct cluster_admin *a, const struct note *n)
+{
+    inquiry_on_note(a->answers.inquiry, n);
+}
+
+static void on_tell(struct timeout *t)
+{
+    struct cluster_admin *a = container_of(t, struct cluster_admin, tell);
+    cluster_status_tell(a->cluster, a->engine);
+    timeout_set(t, TELL_EVERY_MS);
+}
+
+struct cluster_admin *cluster_admin_create(const struct cluster_admin_options *options)
+{
+    const struct cluster_admin_options *o = options;
+    struct cluster_admin *a = mem_alloc(sizeof(*a));
+    *a = (struct cluster_admin){
+        .cluster = o->cluster,
+        .engine = o->engine,
+        .answers = {.loop = o->loop, .store = o->store, .node = o->node, .cluster = o->cluster}};
+    ilist_init(&a->answers.jobs);
+    if (a->cluster == NULL)
+        return a;
+    a->answers.inquiry =
+        inquiry_create(&(struct inquiry_options){.loop = o->loop,
+                                                 .engine = o->engine,
+                                                 .node_id = cluster_node_id(a->cluster),
+                                                 .on_question = cluster_answers_give,
+                                                 .user = &a->answers});
+    timeout_init(&a->tell, o->loop, on_tell);
+    on_tell(&a->tell);
+    return a;
+}
+
+void cluster_admin_destroy(struct cluster_admin *a)
+{
+    if (a == NULL)
+        return;
+    timeout_finish(&a->tell);
+    cluster_answers_finish(&a->answers);
+    inquiry_destroy(a->answers.inquiry);
+    free(a);
 }

@@ -9,7 +9,7 @@
 #include "io/timeout.h"
 #include "proxy/upstream_url.h"
 
-enum { TEXT_MAX = 1024 * 1024, TIMEOUT_MS = 10000, HTTP_OK = 200 };
+enum { TEXT_MAX = 1024 * 1024, TIMEOUT_MS = 3000, HTTP_OK = 200 };
 
 struct cluster_ask {
     struct http_client *client;

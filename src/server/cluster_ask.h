@@ -13,7 +13,7 @@ struct loop;
 /* answer: what is under "data", borrowed; NULL: e says why there is none. The question is over then. */
 typedef void (*cluster_ask_fn)(void *user, const json_t *answer, const struct err *e);
 
-/* address: "host:port", or an http or https URL. Comes from the loop, within ten seconds. Never NULL. */
+/* address: "host:port", or an http or https URL. Comes from the loop, within three seconds. Never NULL. */
 struct cluster_ask *cluster_ask_start(struct loop *loop, struct http_client *client,
                                       const char *address, const json_t *question,
                                       cluster_ask_fn done, void *user);

@@ -70,6 +70,7 @@ json_t *cluster_entry_ask(const struct cluster_entry *us, struct str order)
     buf_finish(&text);
     const struct claim claim = claim_of_question(question);
     prove(us, question, &claim);
+    (void)json_object_set_new(question, "is_new", json_boolean(us->is_new));
     return question;
 }
 

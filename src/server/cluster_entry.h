@@ -17,6 +17,7 @@ struct cluster_entry {
     const char *token;   /* "": none */
     const char *node;
     const char *host; /* by which others reach it */
+    bool is_new;      /* it asks, and does not mean to take the place of a member of its name */
 };
 
 /* The question; order is of cluster_files_order(). */

@@ -57,12 +57,13 @@ static enum err_code write_file(const struct cluster_files *f, const char *name,
                         strerror(errno));
 }
 
-enum err_code cluster_files_open(struct cluster_files *f, const char *storage_dir, struct err *e)
+static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, const char *name,
+                              struct err *e)
 {
     char *found = realpath(storage_dir, NULL);
     if (found == NULL)
         return err_set(e, err_from_errno(errno), "%s: %s", storage_dir, strerror(errno));
-    char *dir = path_of(found, "cluster");
+    char *dir = path_of(found, name);
     char *data = path_of(dir, "data/member/wal");
     free(found);
     if (mkdir(dir, PRIVATE) != 0 && errno != EEXIST) {
@@ -83,6 +84,29 @@ enum err_code cluster_files_open(struct cluster_files *f, const char *storage_di
     if (f->others == NULL)
         f->others = mem_strdup("");
     return ERR_OK;
+}
+
+enum err_code cluster_files_open(struct cluster_files *f, const char *storage_dir, struct err *e)
+{
+    char *dir = path_of(storage_dir, "cluster");
+    char *next = path_of(storage_dir, "cluster.next");
+    char *cert = read_file(next, "node.pem");
+    enum err_code code = ERR_OK;
+    if (cert != NULL) {
+        (void)cluster_files_leave(storage_dir);
+        if (rename(next, dir) != 0)
+            code = err_set(e, err_from_errno(errno), "cannot rename %s: %s", next, strerror(errno));
+    }
+    free(cert);
+    free(next);
+    free(dir);
+    return code == ERR_OK ? open_dir(f, storage_dir, "cluster", e) : code;
+}
+
+enum err_code cluster_files_open_next(struct cluster_files *f, const char *storage_dir,
+                                      struct err *e)
+{
+    return open_dir(f, storage_dir, "cluster.next", e);
 }
 
 void cluster_files_finish(struct cluster_files *f)
@@ -171,6 +195,14 @@ enum err_code cluster_files_let_in(struct cluster_files *f, struct str authority
     replace(&f->cert, cert);
     replace(&f->others, others);
     return ERR_OK;
+}
+
+enum err_code cluster_files_note_others(struct cluster_files *f, struct str others, struct err *e)
+{
+    if (str_eq(others, str_of(f->others)))
+        return ERR_OK;
+    replace(&f->others, others);
+    return write_file(f, "others", others, e);
 }
 
 enum err_code cluster_files_learn(struct cluster_files *f, struct str authority_key, struct err *e)

@@ -21,6 +21,10 @@ struct cluster_files {
 /* Reads what there is, and makes the directory. */
 enum err_code cluster_files_open(struct cluster_files *f, const char *storage_dir, struct err *e)
     __attribute__((warn_unused_result));
+/* The same for the cluster that this server is about to change to. Once it was let in, cluster_files_open() puts this directory in
+ * the place of the other. */
+enum err_code cluster_files_open_next(struct cluster_files *f, const char *storage_dir,
+                                      struct err *e) __attribute__((warn_unused_result));
 void cluster_files_finish(struct cluster_files *f);
 
 /* The server goes on by itself: removes the directory with all that is in it. False: there was none. */
@@ -44,6 +48,10 @@ enum err_code cluster_files_order(struct cluster_files *f, const char *node, str
                                   struct err *e) __attribute__((warn_unused_result));
 enum err_code cluster_files_let_in(struct cluster_files *f, struct str authority, struct str cert,
                                    struct str others, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* The members are others by now. */
+enum err_code cluster_files_note_others(struct cluster_files *f, struct str others, struct err *e)
     __attribute__((warn_unused_result));
 
 /* The authority's key, which a member learns from the others. */

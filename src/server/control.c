@@ -38,6 +38,7 @@
 #include "server/cluster.h"
 #include "server/cluster_admin.h"
 #include "server/cluster_files.h"
+#include "server/cluster_status.h"
 #include "server/compile_pool.h"
 #include "server/compile_setup.h"
 #include "server/doors.h"
@@ -87,7 +88,7 @@ struct control {
     struct store *store;
     struct cluster *cluster;       /* NULL: there is none */
     struct everywhere *everywhere; /* likewise */
-    struct cluster_admin cluster_admin;
+    struct cluster_admin *cluster_admin;
     struct catch_up catch_up;
     struct engine *engine;
     struct change_sink *changes;
@@ -174,6 +175,12 @@ static void on_applied(void *user, const struct engine_applied *applied)
         admin_events_applied(c->admin);
 }
 
+static void on_note(void *user, const struct note *n)
+{
+    struct control *c = user;
+    cluster_admin_on_note(c->cluster_admin, n);
+}
+
 static void on_call(void *user, struct links_call *call, uint64_t op, struct str ns,
                     struct str module, struct str args)
 {
@@ -210,7 +217,8 @@ static bool write_metrics(void *user, struct buf *out)
 {
     const struct control *c = user;
     return metrics_write(out, c->pages, c->node, version_text()) &&
-           expiries_write(c->expiries, out);
+           expiries_write(c->expiries, out) &&
+           (c->cluster == NULL || cluster_status_write(c->cluster, c->engine, out));
 }
 
 static json_t *list_certificates(void *user)
@@ -230,6 +238,8 @@ static void on_engine_closed(void *user)
 {
     struct control *c = user;
     c->engine = NULL;
+    catch_up_stop(&c->catch_up);
+    cluster_admin_destroy(c->cluster_admin);
     everywhere_destroy(c->everywhere);
     c->everywhere = NULL;
     entries_destroy(c->entries); /* it would sweep once more */
@@ -309,6 +319,14 @@ static void on_retire(void *user, int signum)
     doors_retire(c->doors, RETIRE_IDLE_MS, on_doors_closed, c);
 }
 
+static void on_entered(void *user)
+{
+    struct control *c = user;
+    log_info("cluster", "this server was let into another cluster: control starts anew");
+    c->status = LAUNCH_EXIT_AGAIN;
+    on_retire(c, 0);
+}
+
 static void stop_last(struct control *c)
 {
     if (!c->stopping && pages_has_workers(c->pages))
@@ -384,7 +402,8 @@ static enum err_code open_replicated(struct control *c, struct err *e)
                                                .history_bytes = (uint64_t)limits->history_bytes,
                                                .founds = cluster_is_founder(c->cluster),
                                                .joins = cluster_is_new(c->cluster),
-                                               .name = str_of(c->launch->config->cluster.name),
+                                               .name = cluster_log_name(c->cluster),
+                                               .on_note = on_note,
                                                .on_applied = on_applied,
                                                .user = c};
     return replicated_create(c->loop, c->store, cluster_log(c->cluster), &options, &c->engine, e);
@@ -415,7 +434,9 @@ static enum err_code open_cluster(struct control *c, struct err *e)
     const struct cluster_options options = {.loop = c->loop,
                                             .config = c->launch->config,
                                             .resolver = c->resolver,
-                                            .admin_port = c->launch->admin_port};
+                                            .admin_port = c->launch->admin_port,
+                                            .entered = on_entered,
+                                            .user = c};
     return c->launch->config->cluster.enabled ? cluster_open(&options, &c->cluster, e) : ERR_OK;
 }
 
@@ -444,6 +465,11 @@ static void open_changes(struct control *c)
         .user = c,
     };
     c->links = links_create(c->loop, &links);
+    c->cluster_admin = cluster_admin_create(&(struct cluster_admin_options){.loop = c->loop,
+                                                                            .store = c->store,
+                                                                            .node = c->node,
+                                                                            .cluster = c->cluster,
+                                                                            .engine = c->engine});
     if (c->cluster != NULL) {
         c->everywhere =
             everywhere_create(&(struct everywhere_options){.loop = c->loop,
@@ -535,7 +561,7 @@ static void open_admin_api(struct control *c)
     static const enum admin_auth_method methods[] = {[CONFIG_AUTH_NONE] = ADMIN_AUTH_NONE,
                                                      [CONFIG_AUTH_BASIC] = ADMIN_AUTH_BASIC,
                                                      [CONFIG_AUTH_KEY] = ADMIN_AUTH_KEY};
-    c->cluster_admin = (struct cluster_admin){.cluster = c->cluster, .engine = c->engine};
+
     struct admin_options options = {
         .loop = c->loop,
         .store = c->store,
@@ -564,7 +590,7 @@ static void open_admin_api(struct control *c)
         .metrics = config->disable_metrics ? NULL : write_metrics,
         .metrics_routes = route_metrics(config),
         .certificates = list_certificates,
-        .cluster = cluster_admin_host(&c->cluster_admin),
+        .cluster = cluster_admin_host(c->cluster_admin),
         .when_everywhere = c->everywhere != NULL ? when_everywhere : NULL,
         .user = c,
     };
@@ -627,6 +653,7 @@ static void open_health(struct control *c)
         .loop = c->loop,
         .auth = {.x_forwarded_for_depth = -1},
         .only_health = true,
+        .cluster = cluster_admin_host(c->cluster_admin),
         .version = version_text(),
         .ready = is_ready,
         .metrics = metrics ? write_metrics : NULL,
@@ -695,7 +722,6 @@ static void finish(struct control *c)
     signals_stop(c->term);
     signals_stop(c->retire);
     timeout_finish(&c->pause);
-    catch_up_stop(&c->catch_up);
     timeout_finish(&c->last);
     pages_unmap(c->pages);
     loop_destroy(c->loop);
@@ -729,8 +755,10 @@ int control_run(struct launch *l)
     open_health(&c);
     if (l->config->test_server.enabled)
         c.test_server = test_server_create(c.loop, l->config, LAUNCH_FD_TEST);
+    c.catch_up = (struct catch_up){
+        .cluster = c.cluster, .engine = c.engine, .done = on_caught_up, .user = &c};
     if (c.cluster != NULL)
-        catch_up_start(&c.catch_up, c.loop, c.engine, on_caught_up, &c);
+        catch_up_start(&c.catch_up, c.loop);
     else
         initialise(&c);
     loop_run(c.loop);

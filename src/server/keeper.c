@@ -129,6 +129,10 @@ static void forget_counts(const struct keeper_process *p)
 static void on_place_empty(struct keeper *k, int64_t status, int signum)
 {
     struct keeper_shared *s = k->shared;
+    if (k->role == LAUNCH_CONTROL && signum == 0 && status == LAUNCH_EXIT_AGAIN) {
+        keeper_start(k);
+        return;
+    }
     if (!s->on_empty(s->user, k, status, signum))
         return;
     uint64_t delay = next_delay(k, loop_now_ms(s->loop));

@@ -38,6 +38,9 @@ enum { LAUNCH_WORKERS_MAX = 256, LAUNCH_TOKEN_SIZE = 33, LAUNCH_ADDRESS_MAX = 10
  * (which may pass, as a disk is mended). Either ends a start; a server that runs tries again. */
 enum { LAUNCH_EXIT_NO_STATE = 74, LAUNCH_EXIT_REFUSED = 78 };
 
+/* Of one that has ended in order to be started again. */
+enum { LAUNCH_EXIT_AGAIN = 75 };
+
 enum launch_role { LAUNCH_SUPERVISOR, LAUNCH_CONTROL, LAUNCH_WORKER, LAUNCH_COMPILER };
 
 /* The place that a child fills. */

@@ -48,6 +48,7 @@ struct links {
     struct ilist all;
     struct link *of_slot[LAUNCH_WORKERS_MAX * LAUNCH_SLOTS_PER_WORKER];
     struct ilist orphans; /* calls whose worker is gone, not answered yet */
+    bool was_reset;       /* a worker that comes may have the same revision of another state */
     struct ilist waiters; /* in order of revision and of due_ms */
     struct timeout timer;
     uint64_t revision;
@@ -112,7 +113,7 @@ static void welcome(struct link *k)
     struct buf b;
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_u64(&b, l->revision) &&
-              ipc_write_u64(&b, k->applied != l->revision) && ipc_write_u64(&b, 0);
+              ipc_write_u64(&b, k->applied != l->revision || l->was_reset) && ipc_write_u64(&b, 0);
     if (ok)
         send(k, MESSAGE_WELCOME, &b);
     buf_finish(&b);
@@ -319,6 +320,13 @@ static bool write_state(struct buf *b, const struct engine_applied *applied)
 
 void links_publish(struct links *l, const struct engine_applied *applied)
 {
+    l->was_reset = l->was_reset || applied->reset;
+    /* The state of a cluster that this server joins may have fewer changes than its own had. */
+    for (uint32_t i = 0; applied->reset && i < launch_slots(l->options.launch); i++) {
+        struct pages_worker *page = &l->options.pages->worker[i];
+        if (atomic_load(&page->required) > applied->revision)
+            atomic_store(&page->required, applied->revision);
+    }
     l->revision = applied->revision;
     atomic_store(&l->options.pages->revision, applied->revision);
     struct buf b;
