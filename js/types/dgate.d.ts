@@ -642,6 +642,16 @@ declare module "dgate/storage" {
     ): Promise<boolean>;
     /** Adds by (1 if left out) to a number and returns the sum; ttl counts when there was none. */
     export function increment(key: string, by?: number, options?: Lifetime): Promise<number>;
+    export interface Lock {
+        /** Larger than that of every earlier holder: what the lock guards can refuse smaller ones. */
+        readonly token: number;
+        /** Holds it for ttl seconds from now, as at first if left out. False: it was lost. */
+        extend(options?: Lifetime): Promise<boolean>;
+        /** False: it was lost before. */
+        release(): Promise<boolean>;
+    }
+    /** Takes a lock for ttl seconds (30). null: somebody else still has it after wait seconds (0). */
+    export function lock(key: string, options?: { ttl?: number; wait?: number }): Promise<Lock | null>;
     const storage: typeof import("dgate/storage");
     export default storage;
 }

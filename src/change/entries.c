@@ -49,6 +49,7 @@ struct call {
     json_t *expected;
     double by;
     uint64_t ttl_ms;
+    bool fences;
     json_t *result;
     struct err error;
     entries_done_fn done;
@@ -245,6 +246,25 @@ static const struct entry_usage *find_usage(struct slot *t, struct store_read *r
     return entry_usages_get(&t->owner->usages, read, slot_ns(t));
 }
 
+static bool has_lock(const struct call *c)
+{
+    return c->fences && json_is_true(c->result);
+}
+
+/* Who gets a lock needs a revision of their own: later calls wait for the next batch. */
+static void apply_calls(struct slot *t, struct entry_applying *a)
+{
+    ilist_for_each (n, &t->batch) {
+        struct call *c = container_of(n, struct call, node);
+        apply(a, c);
+        while (has_lock(c) && t->batch.head.prev != n) {
+            struct ilist_node *last = t->batch.head.prev;
+            ilist_remove(last);
+            ilist_push_front(&t->waiting, last);
+        }
+    }
+}
+
 /* Applies the batch to what is stored now. True if that is to be proposed. */
 static bool apply_batch(struct slot *t, struct store_read *read)
 {
@@ -256,8 +276,7 @@ static bool apply_batch(struct slot *t, struct store_read *read)
                                .bytes = usage->bytes,
                                .now_ms = store_clock_ms(&t->owner->clock)};
     look_at_entry(t, read, &a);
-    ilist_for_each (n, &t->batch)
-        apply(&a, container_of(n, struct call, node));
+    apply_calls(t, &a);
     const bool wanted = a.content.changed && (a.content.value != NULL || t->stored);
     if (wanted)
         plan(t, &a);
@@ -307,8 +326,13 @@ static void on_begin(struct loop_task *task)
 
 /* --- the engine --- */
 
-static void committed(struct slot *t)
+static void committed(struct slot *t, uint64_t revision)
 {
+    ilist_for_each (n, &t->batch) {
+        struct call *c = container_of(n, struct call, node);
+        if (has_lock(c))
+            c->result = json_integer((json_int_t)revision);
+    }
     t->entries_delta = 0;
     t->bytes_delta = 0;
     answer(t, NULL);
@@ -346,7 +370,7 @@ static void on_proposed(void *user, const struct engine_result *result)
 {
     struct slot *t = user;
     if (result->outcome == ENGINE_COMMITTED)
-        committed(t);
+        committed(t, result->revision);
     else if (result->outcome == ENGINE_CONFLICT)
         conflicted(t, &result->error);
     else if (result->outcome == ENGINE_REFUSED)
@@ -504,6 +528,7 @@ void entries_submit(struct entries *s, const struct entries_request *request, en
         .expected = request->expected != NULL ? json_deep_copy(request->expected) : json_null(),
         .by = request->by,
         .ttl_ms = request->ttl_ms,
+        .fences = request->fences,
         .done = done,
         .user = user};
     s->pending++;

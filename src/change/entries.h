@@ -49,6 +49,7 @@ struct entries_request {
     const json_t *expected;
     double by;
     uint64_t ttl_ms; /* 0: for ever */
+    bool fences;     /* COMPARE: -> the revision of the change instead of true */
 };
 
 /* result is borrowed, NULL when error.code is not OK:

@@ -142,7 +142,7 @@ static json_t *apply(struct memory_storage *s, const struct entries_request *q, 
     if (a.content.changed)
         store(s, at, q->key, &a.content);
     json_decref(a.content.value);
-    return result;
+    return q->fences && json_is_true(result) ? json_integer(++s->locks) : result;
 }
 
 static json_t *list(const struct memory_storage *s, const json_t *args, struct err *e)

@@ -22,6 +22,7 @@ struct memory_storage {
     struct {
         VEC_OF(struct memory_storage_entry);
     } entries;           /* in the order of their keys' bytes */
+    int64_t locks;       /* that were taken */
     int64_t bytes;       /* of keys and JSON */
     uint64_t expires_ms; /* of the one that expires first; 0: none does */
 };

@@ -5,6 +5,7 @@ import { jsonText } from "../body";
 import { parseJson } from "../digits";
 import { GatewayError } from "../errors";
 import { host, StateOp } from "../host";
+import { lock } from "./lock";
 
 type Json = Record<string, unknown>;
 
@@ -90,6 +91,10 @@ export function makeStorage(module: string): Record<string, unknown> {
                 value: value ?? null,
                 ttl: lifetime(options),
             }),
+        lock: (key?: unknown, options?: unknown) => {
+            const name = storageKey(key);
+            return lock((args) => ask(StateOp.StorageCompare, { key: name, ...args }), options);
+        },
         increment: (key?: unknown, by: unknown = 1, options?: unknown) => {
             const name = storageKey(key);
             if (typeof by !== "number" || !Number.isFinite(by))
