@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/vec.h"
 #include "model/model.h"
+#include "model/rate.h"
 
 struct config_pair {
     char *name;
@@ -200,6 +201,7 @@ struct config {
             int64_t requests; /* per period and client; 0: no limit */
             int64_t period_ms;
             int64_t burst; /* 0: as requests */
+            enum rate_scope scope;
         } rate_limit;
         int64_t max_connections_per_client; /* 0: no limit */
         int64_t max_requests_per_client;    /* at the same time; 0: no limit */

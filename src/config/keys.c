@@ -51,6 +51,12 @@ static const char idle_unused[] =
     "idle connections are bounded by limits.upstream_connections and limits.upstream_keepalive_ms";
 static const char one_mode[] = "all clusters work as those of mode raft: a majority decides";
 
+static const struct keys_word rate_scopes[] = {
+    {"node", RATE_NODE},
+    {"cluster", RATE_CLUSTER},
+    {NULL, 0},
+};
+
 static const struct keys_word log_levels[] = {
     {"debug", LOG_DEBUG},  {"info", LOG_INFO},
     {"warn", LOG_WARN},    {"error", LOG_ERROR},
@@ -178,6 +184,8 @@ const struct keys_key keys_all[] = {
     KEY("proxy.rate_limit.burst", KEYS_INT, proxy.rate_limit.burst, .max = RATE_REQUESTS_MAX,
         .guards = true,
         .doc = "requests that may come at once after a pause; 0: as many as requests"),
+    KEY("proxy.rate_limit.scope", KEYS_WORD, proxy.rate_limit.scope, .words = rate_scopes,
+        .doc = "whether each node counts for itself, or all nodes of the cluster together"),
     KEY("proxy.max_connections_per_client", KEYS_INT, proxy.max_connections_per_client, .max = MIB,
         .guards = true, .doc = "open connections of one client address; 0: no limit"),
     KEY("proxy.max_requests_per_client", KEYS_INT, proxy.max_requests_per_client, .max = MIB,

@@ -525,6 +525,9 @@ static void check_rate(struct reading *d)
     if (rate.requests == 0 && c->proxy.rate_limit.period_ms != usual)
         report_problem(d->r, "proxy.rate_limit.period",
                        "has no effect without proxy.rate_limit.requests");
+    if (rate.requests == 0 && c->proxy.rate_limit.scope != RATE_NODE)
+        report_problem(d->r, "proxy.rate_limit.scope",
+                       "has no effect without proxy.rate_limit.requests");
     if (rate_check(&rate, &e) != ERR_OK)
         report_problem(d->r, "proxy.rate_limit.burst", "%s", e.msg);
 }

@@ -44,6 +44,12 @@ static const struct fields_word balances[] = {
     {NULL, 0},
 };
 
+static const struct fields_word rate_scopes[] = {
+    {"node", RATE_NODE},
+    {"cluster", RATE_CLUSTER},
+    {NULL, 0},
+};
+
 static const struct fields_word client_certs[] = {
     {"required", MODEL_CLIENT_CERT_REQUIRED},
     {"optional", MODEL_CLIENT_CERT_OPTIONAL},
@@ -427,6 +433,22 @@ static const struct fields_field route_fields[] = {
      AT(route.rate_burst),
      .max = RATE_REQUESTS_MAX,
      .doc = "requests that may come at once after a pause; 0: rateLimit"},
+    {.name = "rateScope",
+     .alias = "rate_scope",
+     .since = 4,
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.rate_scope),
+     .words = rate_scopes,
+     .doc = "whether each node has rateLimit for itself, or all nodes of the cluster together"},
+    {.name = "rateBlock",
+     .alias = "rate_block",
+     .since = 4,
+     .type = FIELDS_INT,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.rate_block),
+     .max = RATE_REQUESTS_MAX,
+     .doc = "requests that a node lets in before the others know of them; 0: chosen by the rate"},
     {.name = "maxConcurrent",
      .alias = "max_concurrent",
      .type = FIELDS_INT,

@@ -146,6 +146,8 @@ struct model_route {
     int64_t rate_limit; /* requests per rate_period_ns; 0: no limit */
     int64_t rate_period_ns;
     int64_t rate_burst;     /* 0: as rate_limit */
+    int64_t rate_scope;     /* enum rate_scope */
+    int64_t rate_block;     /* 0: as rate_block() says */
     int64_t max_concurrent; /* 0: no limit */
     char
         *limit_by; /* whose requests are counted together: "client" or "", "route", "header:NAME" */

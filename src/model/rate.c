@@ -18,6 +18,19 @@ uint32_t rate_burst(const struct rate *r)
     return (uint32_t)burst;
 }
 
+uint32_t rate_block(const struct rate *r, int64_t wanted)
+{
+    enum { LEAST = 10, PARTS = 10, TRIP_NS = 250 * 1000 * 1000 };
+    const uint64_t burst = rate_burst(r);
+    const uint64_t of_trip = TRIP_NS / rate_interval_ns(r);
+    uint64_t block = burst / PARTS > LEAST ? burst / PARTS : LEAST;
+    if (wanted > 0)
+        block = (uint64_t)wanted;
+    else if (of_trip > block)
+        block = of_trip;
+    return (uint32_t)(block < burst ? block : burst);
+}
+
 enum err_code rate_check(const struct rate *r, struct err *e)
 {
     if (r->requests == 0)

@@ -71,6 +71,10 @@ static void check_limits(struct rules *r, const struct model_route *route)
         complain(r, "rateBurst", "has no effect without rateLimit");
     if (route->rate_limit == 0 && route->rate_period_ns != MODEL_RATE_PERIOD_NS)
         complain(r, "ratePeriod", "has no effect without rateLimit");
+    if (route->rate_limit == 0 && route->rate_scope != RATE_NODE)
+        complain(r, "rateScope", "has no effect without rateLimit");
+    if (route->rate_scope == RATE_NODE && route->rate_block > 0)
+        complain(r, "rateBlock", "has no effect without rateScope cluster");
     if (!limited && route->limit_by[0] != '\0')
         complain(r, "limitBy", "has no effect without rateLimit or maxConcurrent");
     if (rate_check(&rate, &e) != ERR_OK)

@@ -60,6 +60,21 @@ uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rat
     }
 }
 
+void node_rate_charge(struct node_rate *r, uint64_t key, uint64_t cost_ns, uint64_t most_ns,
+                      uint64_t now_ns)
+{
+    struct node_rate_bucket *b = bucket_of(r, key);
+    uint64_t old = atomic_load_explicit(&b->full_at_ns, memory_order_relaxed);
+    for (;;) {
+        const uint64_t owed = (old > now_ns ? old - now_ns : 0) + cost_ns;
+        const uint64_t next = now_ns + (owed < most_ns ? owed : most_ns);
+        if (next <= old ||
+            atomic_compare_exchange_weak_explicit(&b->full_at_ns, &old, next, memory_order_relaxed,
+                                                  memory_order_relaxed))
+            return;
+    }
+}
+
 void node_rate_give(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit)
 {
     struct node_rate_bucket *set = &r->buckets[node_slots_first(key, r->mask)];

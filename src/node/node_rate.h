@@ -32,6 +32,10 @@ struct node_rate_limit {
 uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
                         uint64_t now_ns);
 
+/* Takes what comes back in cost_ns, whether it is there or not; but all is back in most_ns at the latest. */
+void node_rate_charge(struct node_rate *r, uint64_t key, uint64_t cost_ns, uint64_t most_ns,
+                      uint64_t now_ns);
+
 /* Brings back a token that was taken. */
 void node_rate_give(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit);
 

@@ -18,6 +18,13 @@ static void make_scope(struct catalog_limits *l, const char *ns, const char *nam
     l->scope = (struct str){l->text, a + b};
 }
 
+static void set_rate(struct catalog_limits *l, const struct model_route *route,
+                     const struct rate *rate)
+{
+    l->rate = (struct node_rate_limit){rate_interval_ns(rate), rate_burst(rate)};
+    l->block = route->rate_scope == RATE_CLUSTER ? rate_block(rate, route->rate_block) : 0;
+}
+
 struct catalog_limits *catalog_limits_create(const struct model_route *route)
 {
     if (route->rate_limit == 0 && route->max_concurrent == 0)
@@ -27,7 +34,7 @@ struct catalog_limits *catalog_limits_create(const struct model_route *route)
     struct str prefix = STR(MODEL_LIMIT_BY_HEADER);
     struct rate rate = {route->rate_limit, route->rate_period_ns, route->rate_burst};
     if (route->rate_limit > 0)
-        l->rate = (struct node_rate_limit){rate_interval_ns(&rate), rate_burst(&rate)};
+        set_rate(l, route, &rate);
     l->concurrent_max = (uint32_t)route->max_concurrent;
     if (str_starts(by, prefix)) {
         l->by = CATALOG_LIMITS_HEADER;
@@ -41,10 +48,12 @@ struct catalog_limits *catalog_limits_create(const struct model_route *route)
     return l;
 }
 
-struct node_rate_limit catalog_limits_rate(const struct model_route *route, int64_t requests)
+struct catalog_limits catalog_limits_with(const struct catalog_limits *l,
+                                          const struct model_route *route, int64_t requests)
 {
-    const struct rate rate = {requests, route->rate_period_ns, 0};
-    return (struct node_rate_limit){rate_interval_ns(&rate), rate_burst(&rate)};
+    struct catalog_limits other = *l;
+    set_rate(&other, route, &(struct rate){requests, route->rate_period_ns, 0});
+    return other;
 }
 
 void catalog_limits_destroy(struct catalog_limits *l)

@@ -17,6 +17,7 @@ enum catalog_limits_by {
 
 struct catalog_limits {
     struct node_rate_limit rate; /* period_ns is 0: none */
+    uint32_t block;              /* of a rate of the whole cluster; else 0 */
     uint32_t concurrent_max;     /* 0: no limit */
     enum catalog_limits_by by;
     struct str header; /* HEADER: its name; borrowed from the route */
@@ -27,8 +28,9 @@ struct catalog_limits {
 /* NULL when the route has none. The route must live longer. */
 struct catalog_limits *catalog_limits_create(const struct model_route *route);
 
-/* The rate when so many requests are allowed in the route's period. */
-struct node_rate_limit catalog_limits_rate(const struct model_route *route, int64_t requests);
+/* l, but so many requests are allowed in the route's period. It borrows from l. */
+struct catalog_limits catalog_limits_with(const struct catalog_limits *l,
+                                          const struct model_route *route, int64_t requests);
 void catalog_limits_destroy(struct catalog_limits *l);
 
 #endif

@@ -12,6 +12,7 @@
 #include "proxy/proxy_auth.h"
 #include "proxy/proxy_client.h"
 #include "proxy/proxy_error.h"
+#include "proxy/shared_rates.h"
 
 /* What keeps the keys of different limits apart: see node_segment_key(). */
 enum { KEY_CLIENT = 'c', KEY_ROUTE = 'r' };
@@ -21,7 +22,7 @@ enum { KEY_CLIENT = 'c', KEY_ROUTE = 'r' };
 /* One who is limited. */
 struct subject {
     uint64_t key;
-    const struct node_rate_limit *rate;
+    struct shared_rates_subject of;
     uint32_t concurrent_max;
     enum proxy_counter rate_refusals;
     enum proxy_counter concurrent_refusals;
@@ -84,10 +85,13 @@ static enum proxy_turn judge(struct proxy_request *r, const struct subject *s)
 {
     if (s->concurrent_max > 0 && is_one_too_many(r, s))
         return refuse(r, s->concurrent_refusals, 1);
-    if (s->rate->period_ns == 0)
+    if (s->of.rate.period_ns == 0)
         return PROXY_NEXT;
-    struct node_rate *rates = node_segment_rate(r->proxy->options.node);
-    uint64_t wait_ns = node_rate_take(rates, s->key, s->rate, now_mono_ns());
+    const struct proxy_options *o = &r->proxy->options;
+    const uint64_t wait_ns =
+        s->of.block > 0 && o->shared_rates != NULL
+            ? shared_rates_take(o->shared_rates, &s->of, now_mono_ns())
+            : node_rate_take(node_segment_rate(o->node), s->key, &s->of.rate, now_mono_ns());
     if (wait_ns > 0)
         return refuse(r, s->rate_refusals, seconds_of(wait_ns));
     return PROXY_NEXT;
@@ -96,9 +100,10 @@ static enum proxy_turn judge(struct proxy_request *r, const struct subject *s)
 enum proxy_turn proxy_limits_admit(struct proxy_request *r)
 {
     const struct proxy_options *o = &r->proxy->options;
+    const struct str who = proxy_client_address(r);
     struct subject s = {
-        .key = node_segment_key(o->node, KEY_CLIENT, proxy_client_address(r), (struct str){0}),
-        .rate = &o->client_rate,
+        .key = node_segment_key(o->node, KEY_CLIENT, who, (struct str){0}),
+        .of = {.who = who, .rate = o->client_rate, .block = o->client_block},
         .concurrent_max = o->client_requests_max,
         .rate_refusals = PROXY_COUNTER_LIMITED_CLIENT_RATE,
         .concurrent_refusals = PROXY_COUNTER_LIMITED_CLIENT_REQUESTS,
@@ -129,12 +134,12 @@ static struct str told_apart_by(const struct proxy_request *r, const struct cata
     }
 }
 
-static enum proxy_turn judge_route(struct proxy_request *r, const struct node_rate_limit *rate)
+static enum proxy_turn judge_route(struct proxy_request *r, const struct catalog_limits *l)
 {
-    const struct catalog_limits *l = r->route->limits;
+    const struct str who = told_apart_by(r, l);
     struct subject s = {
-        .key = node_segment_key(r->proxy->options.node, KEY_ROUTE, l->scope, told_apart_by(r, l)),
-        .rate = rate,
+        .key = node_segment_key(r->proxy->options.node, KEY_ROUTE, l->scope, who),
+        .of = {.scope = l->scope, .who = who, .rate = l->rate, .block = l->block},
         .concurrent_max = l->concurrent_max,
         .rate_refusals = PROXY_COUNTER_LIMITED_ROUTE_RATE,
         .concurrent_refusals = PROXY_COUNTER_LIMITED_ROUTE_REQUESTS,
@@ -152,7 +157,7 @@ static bool waits_for_caller(const struct proxy_request *r)
 
 enum proxy_turn proxy_limits_route(struct proxy_request *r)
 {
-    return waits_for_caller(r) ? PROXY_NEXT : judge_route(r, &r->route->limits->rate);
+    return waits_for_caller(r) ? PROXY_NEXT : judge_route(r, r->route->limits);
 }
 
 enum proxy_turn proxy_limits_caller(struct proxy_request *r)
@@ -160,8 +165,8 @@ enum proxy_turn proxy_limits_caller(struct proxy_request *r)
     const struct policy_caller *c = proxy_auth_caller(r);
     if (!waits_for_caller(r))
         return PROXY_NEXT;
-    struct node_rate_limit rate = r->route->limits->rate;
-    if (rate.period_ns > 0 && c != NULL && c->rate_limit > 0)
-        rate = catalog_limits_rate(r->route->model, c->rate_limit);
-    return judge_route(r, &rate);
+    struct catalog_limits l = *r->route->limits;
+    if (l.rate.period_ns > 0 && c != NULL && c->rate_limit > 0)
+        l = catalog_limits_with(&l, r->route->model, c->rate_limit);
+    return judge_route(r, &l);
 }

@@ -14,6 +14,7 @@ struct line_writer;
 struct model_ref;
 struct model_strings;
 struct node_segment;
+struct shared_rates;
 
 struct proxy_header {
     struct str name;
@@ -52,6 +53,8 @@ struct proxy_options {
     uint64_t request_body_timeout_ms; /* between bytes of a body that is collected; 0: none */
     /* Of every client; they need the node. */
     struct node_rate_limit client_rate; /* period_ns is 0: none */
+    uint32_t client_block;              /* if that is of the whole cluster; else 0 */
+    struct shared_rates *shared_rates;  /* borrowed; NULL: there is no cluster */
     uint32_t client_requests_max;       /* at the same time; 0: no limit */
     struct http_client *
         module_client; /* for upstreams that modules choose at these two ports; borrowed, NULL: as for all */

@@ -54,6 +54,7 @@
 #include "server/metric_export.h"
 #include "server/metrics.h"
 #include "server/module_calls.h"
+#include "server/rate_reports.h"
 #include "server/recompile.h"
 #include "server/series_sweep.h"
 #include "server/session_calls.h"
@@ -178,6 +179,7 @@ static void on_applied(void *user, const struct engine_applied *applied)
 static void on_note(void *user, const struct note *n)
 {
     struct control *c = user;
+    rate_reports_on_note(c->node, n);
     cluster_admin_on_note(c->cluster_admin, n);
 }
 
@@ -193,6 +195,8 @@ static void on_call(void *user, struct links_call *call, uint64_t op, struct str
         session_calls_run(&c->session_calls, call, args);
     else if (op == MESSAGES_CALL_RENEWAL)
         session_renewals_run(c->renewals, call, args);
+    else if (op == MESSAGES_CALL_RATES)
+        rate_reports_pass_on(c->cluster != NULL ? c->engine : NULL, call, args);
     else if (storage_calls_concern(op))
         storage_calls_run(c->entries, call, op, ns, args);
     else

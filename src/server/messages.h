@@ -22,6 +22,7 @@ enum {
     MESSAGES_CALL_KEYS = 2000, /* server/key_sets.h */
     MESSAGES_CALL_SESSION,     /* server/session_calls.h */
     MESSAGES_CALL_RENEWAL,     /* server/session_renewals.h */
+    MESSAGES_CALL_RATES,       /* server/rate_reports.h */
 };
 
 #endif

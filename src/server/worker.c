@@ -47,6 +47,7 @@
 #include "server/module_lines.h"
 #include "server/otlp_batch.h"
 #include "server/pages.h"
+#include "server/rate_reports.h"
 #include "server/replica.h"
 #include "server/sockets.h"
 #include "server/trace_export.h"
@@ -84,6 +85,7 @@ struct worker {
     struct http_server *http;
     struct identities *identities; /* NULL: no TLS */
     struct proxy *proxy;
+    struct shared_rates *rates;     /* NULL: there is no cluster */
     struct line_writer *access_log; /* NULL: off */
     struct otlp_batch *traces;      /* NULL: off */
     struct listeners *listeners[LAUNCH_WORKERS_MAX];
@@ -499,6 +501,28 @@ static void open_access_log(struct worker *w)
         log_error("worker", "%s", e.msg);
 }
 
+static void report_rates(void *user, struct str report)
+{
+    const struct worker *w = user;
+    rate_reports_send(w->replica, w->rates, report);
+}
+
+static void open_limits(struct worker *w, struct proxy_options *options)
+{
+    const struct config *c = w->launch->config;
+    const struct rate rate = {c->proxy.rate_limit.requests, c->proxy.rate_limit.period_ms * 1000000,
+                              c->proxy.rate_limit.burst};
+    const struct shared_rates_options rates = {
+        .loop = w->loop, .node = w->node, .report = report_rates, .user = w};
+    w->rates = c->cluster.enabled ? shared_rates_create(&rates) : NULL;
+    options->shared_rates = w->rates;
+    options->client_requests_max = (uint32_t)c->proxy.max_requests_per_client;
+    if (rate.requests == 0)
+        return;
+    options->client_rate = (struct node_rate_limit){rate_interval_ns(&rate), rate_burst(&rate)};
+    options->client_block = c->proxy.rate_limit.scope == RATE_CLUSTER ? rate_block(&rate, 0) : 0;
+}
+
 static void open_proxy(struct worker *w)
 {
     const struct config *c = w->launch->config;
@@ -543,11 +567,7 @@ static void open_proxy(struct worker *w)
     options.global_header_count = c->proxy.global_headers.n;
     options.tags = w->tags;
     options.tag_count = c->tags.n;
-    options.client_requests_max = (uint32_t)c->proxy.max_requests_per_client;
-    struct rate rate = {c->proxy.rate_limit.requests, c->proxy.rate_limit.period_ms * 1000000,
-                        c->proxy.rate_limit.burst};
-    if (rate.requests > 0)
-        options.client_rate = (struct node_rate_limit){rate_interval_ns(&rate), rate_burst(&rate)};
+    open_limits(w, &options);
     w->traces = trace_export_create(w->loop, c, w->resolver);
     options.traced = w->traces != NULL ? trace_export_add : NULL;
     options.traced_user = w->traces;
@@ -599,6 +619,7 @@ static void finish(struct worker *w)
     http_client_destroy(w->client);
     http_client_destroy(w->module_client);
     replica_destroy(w->replica);
+    shared_rates_destroy(w->rates);
     catalog_destroy(w->catalog);
     script_vm_destroy(w->vm);
     own_listener_finish(&w->admin);

@@ -1,0 +1,45 @@
+/* Rate limits of a whole cluster (docs/decisions/0017). Each node has a copy of each bucket, and a lease on one block of tokens: so
+ * many it may spend before the others know. Workers report what they spent; when a report has come back through the cluster's log, so
+ * much of the block is free again. A request waits for none of that.
+ */
+#ifndef PROXY_SHARED_RATES_H
+#define PROXY_SHARED_RATES_H
+
+#include "base/str.h"
+#include "node/node_rate.h"
+
+struct loop;
+struct node_segment;
+struct shared_rates;
+
+struct shared_rates_options {
+    struct loop *loop; /* borrowed, as the node */
+    struct node_segment *node;
+    /* Is to be answered with shared_rates_reported(), now or later. An empty report only asks for the number of nodes. */
+    void (*report)(void *user, struct str report);
+    void *user;
+};
+
+/* One for each worker. */
+struct shared_rates *shared_rates_create(const struct shared_rates_options *options);
+void shared_rates_destroy(struct shared_rates *s); /* s may be NULL */
+
+struct shared_rates_subject {
+    struct str scope; /* of the limit */
+    struct str who;
+    struct node_rate_limit rate;
+    uint32_t block; /* at most the burst */
+};
+
+/* As node_rate_take(). */
+uint64_t shared_rates_take(struct shared_rates *s, const struct shared_rates_subject *of,
+                           uint64_t now_ns);
+
+/* nodes: how many live; 0: the report did not come back. */
+void shared_rates_reported(struct shared_rates *s, uint32_t nodes);
+
+/* Takes from this node's buckets what another node has reported so long ago. */
+void shared_rates_charge(struct node_segment *node, struct str report, uint64_t age_ms,
+                         uint64_t now_ns);
+
+#endif
