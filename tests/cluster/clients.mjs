@@ -1,0 +1,143 @@
+// Clients that read and write the same few keys through all nodes, and note when they asked what, and what came of it: the history
+// that checker/ judges. Keys are replaced after some calls, which keeps each one's history short enough to judge.
+import http from 'node:http';
+import { setTimeout as rest } from 'node:timers/promises';
+
+const CALLS_PER_KEY = 120;
+const UNKNOWN_PER_KEY = 6;
+const ANSWER_MS = 30000; // a node that takes longer hangs
+
+const MODULE = `
+import * as storage from "dgate/storage";
+const OPERATIONS = {
+    read: (c) => storage.read(c.key),
+    put: (c) => storage.put(c.key, c.value),
+    delete: (c) => storage.delete(c.key),
+    increment: (c) => storage.increment(c.key, c.value),
+    compare: (c) => storage.compareAndSet(c.key, c.expected || null, c.value),
+    lock: async (c) => (await storage.lock(c.key, { ttl: 86400 }))?.token,
+};
+export async function requestHandler(ctx) {
+    const call = await ctx.request().readJson();
+    try {
+        ctx.response().json({ result: Number((await OPERATIONS[call.op](call)) ?? 0) });
+    } catch (error) {
+        ctx.response().status(503).json({ error: error.message });
+    }
+}`;
+
+const options = { agent: new http.Agent({ keepAlive: true }), timeout: ANSWER_MS };
+const now = () => Math.round(performance.now() * 1000);
+
+function expect(answer, ...statuses) {
+    if (!statuses.includes(answer.status)) throw Object.assign(new Error(`${answer.status} ${answer.text}`), { status: answer.status });
+    return answer.status < 300;
+}
+
+async function throughModule(node, call) {
+    const answer = await node.proxy('/call', { ...options, method: 'POST', body: JSON.stringify(call) });
+    expect(answer, 200);
+    return answer.json.result;
+}
+
+const throughApi = (folder, write, read) => async (node, { key, op, value }) => {
+    const ask = (method, body, query = '') => node.admin(method, `/api/v1/${folder}/${key}${query}`, body, options);
+    if (op === 'put') return expect(await ask('PUT', write(value)), 200, 201), 0;
+    if (op === 'patch') return Number(expect(await ask('PATCH', write(value)), 200, 201, 404));
+    if (op === 'delete') return Number(expect(await ask('DELETE'), 200, 404));
+    const answer = await ask('GET', undefined, '?consistency=linearizable');
+    return expect(answer, 200, 404) ? read(answer.json.data) : 0;
+};
+
+// Few values: so calls often compare with, or write, what was there a moment ago. last is what is asked of each key in the end.
+const KINDS = {
+    entry: { run: throughModule, ops: ['read', 'put', 'delete', 'compare', 'compare'], values: 3 },
+    counter: { run: throughModule, ops: ['read', 'increment', 'increment'], values: 1e6 },
+    lock: { run: throughModule, ops: ['lock', 'lock', 'delete'], values: 1, last: 'lock' },
+    document: { run: throughApi('document/default/things', (n) => ({ data: { n } }), (d) => d.data.n), ops: ['read', 'put', 'put', 'delete'], values: 1e6 },
+    service: {
+        run: throughApi('service/default', (n) => ({ urls: [`http://localhost/${n}`] }), (s) => Number(s.urls[0].split('/').at(-1))),
+        ops: ['read', 'read', 'put', 'put', 'patch', 'delete'],
+        values: 3,
+    },
+};
+
+export async function prepare(node, upstream) {
+    await node.put('collection', { name: 'things' });
+    await node.put('collection', { name: 'ballast' });
+    await node.module('calls', MODULE);
+    await node.put('route', { name: 'calls', paths: ['/call'], methods: ['POST'], modules: ['calls'] });
+    await node.put('service', { name: 'upstream', urls: [upstream] });
+    await node.put('route', { name: 'proxied', paths: ['/proxied'], methods: ['GET'], service: 'upstream' });
+}
+
+export class Clients {
+    history = [];
+    problems = [];
+    counts = { answered: 0, refused: 0, unknown: 0, proxied: 0 };
+    spared = []; // nodes on which no call may fail now
+    #keys = [];
+    #current = {};
+    #going = true;
+    #loops;
+
+    // random(n) is below n.
+    constructor(nodes, random, restMs) {
+        this.random = random;
+        const repeat = async (fn) => {
+            while (this.#going) await Promise.all([fn(), rest(random(2 * restMs))]);
+        };
+        this.#loops = nodes.flatMap((node) => [
+            repeat(() => this.#proxy(node)),
+            ...Object.keys(KINDS).map((kind) => repeat(() => this.#call(node, this.#keyOf(kind), KINDS[kind].ops[random(KINDS[kind].ops.length)]))),
+        ]);
+    }
+
+    #keyOf(kind) {
+        const key = this.#current[kind];
+        if (key?.calls < CALLS_PER_KEY && key.unknown < UNKNOWN_PER_KEY) return key;
+        this.#keys.push({ kind, name: `${kind}${this.#keys.length}`, calls: 0, unknown: 0 });
+        return (this.#current[kind] = this.#keys.at(-1));
+    }
+
+    #complain(node, what, error) {
+        this.problems.push(`${new Date().toISOString()} ${node.name}, ${what}: ${error.message}`);
+    }
+
+    async #proxy(node) {
+        const { outages } = node;
+        try {
+            expect(await node.proxy('/proxied', options), 200);
+            this.counts.proxied++;
+        } catch (error) {
+            if (outages === node.outages && outages % 2 === 0) this.#complain(node, 'a proxied request', error);
+        }
+    }
+
+    // What is said to be refused stays out of the history: if it took effect after all, the checker finds a value that nobody wrote.
+    async #call(node, key, op) {
+        const { run, values } = KINDS[key.kind];
+        const { spared } = this;
+        const call = { key: key.name, op, value: 1 + this.random(values), expected: this.random(values + 1), node: node.name, began: now() };
+        try {
+            this.history.push({ ...call, result: await run(node, call), ended: now() });
+            this.counts.answered++;
+            key.calls++;
+        } catch (error) {
+            if (error.status < 500 || error.message === 'timeout' || (spared === this.spared && spared.includes(node))) this.#complain(node, `${op} ${key.name}`, error);
+            const refused = op === 'read' || error.code === 'ECONNREFUSED' || error.status === 507 || /try again later|came in between/.test(error.message);
+            this.counts[refused ? 'refused' : 'unknown']++;
+            if (refused) return;
+            this.history.push({ ...call, unknown: true, error: error.message });
+            key.unknown++;
+        }
+    }
+
+    // In the end each node is asked for each key: an acknowledged write that was lost shows here at the latest.
+    async finish(nodes) {
+        this.#going = false;
+        await Promise.all(this.#loops);
+        this.spared = nodes;
+        for (const key of this.#keys) await Promise.all(nodes.map((node) => this.#call(node, key, KINDS[key.kind].last ?? 'read')));
+    }
+}

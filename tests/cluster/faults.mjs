@@ -1,0 +1,120 @@
+// What is done to a cluster. Each fault gets the nodes in a random order, the leader first as often as not, and hold(), which lets
+// the clients work for a while. It returns when it has taken the fault back.
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { until } from '../e2e/lib/gateway.mjs';
+import { PATIENCE_MS } from './nodes.mjs';
+
+const all = (nodes, fn) => Promise.all(nodes.map(fn));
+const minority = (nodes) => nodes.slice(0, (nodes.length - 1) / 2);
+const majority = (nodes) => nodes.slice(0, (nodes.length + 1) / 2);
+
+// Their proxies need not answer meanwhile. All others have to, whatever the fault.
+async function away(nodes, fn) {
+    for (const node of nodes) node.outages++;
+    await fn();
+    for (const node of nodes) node.outages++;
+}
+
+const kill = (nodes, hold) => away(nodes, async () => {
+    await all(nodes, (node) => node.killAll());
+    await hold();
+    await all(nodes, (node) => node.start());
+});
+
+async function pause(pids, hold) {
+    for (const pid of pids) process.kill(pid, 'SIGSTOP');
+    await hold();
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+}
+
+async function cut(nodes, isLost, hold) {
+    for (const to of nodes) to.host.ignore(nodes.filter((from) => from !== to && isLost(from, to)).map((from) => from.host));
+    await hold();
+    for (const node of nodes) node.host.ignore([]);
+}
+
+// Each sync of the store and of etcd takes a quarter of a second.
+async function slowDisks(nodes, hold) {
+    const pids = nodes.flatMap((node) => ['-p', node.control, '-p', node.etcd]);
+    const tracer = spawn('strace', ['-f', '-e', 'trace=fsync,fdatasync', '-e', 'inject=fsync,fdatasync:delay_exit=250ms', ...pids]);
+    let said = '';
+    tracer.stderr.on('data', (text) => (said += text));
+    await until('a sync is slow', () => said.includes('DELAYED'), PATIENCE_MS);
+    await hold();
+    tracer.kill('SIGKILL');
+    await once(tracer, 'exit');
+}
+
+// Files have room in them, so another node writes until that is used up.
+async function fullDisk([node, other], hold) {
+    const from = node.log.length;
+    let count = 0;
+    await until('the disk is full', () => (node.host.fillDisk(), true));
+    await until(`${node.name} has no room`, async () => {
+        await other.admin('PUT', '/api/v1/document', { id: `ballast${count++}`, collection: 'ballast', data: randomBytes(200000).toString('hex') });
+        return /does not follow the others|etcd (was )?ended/.test(node.log.slice(from));
+    }, PATIENCE_MS);
+    await hold();
+    node.host.freeDisk();
+    while (count > 0) await other.admin('DELETE', `/api/v1/document/default/ballast/ballast${--count}`);
+}
+
+const order = (node, method, path, body) => until(`${method} ${path}`, async () => {
+    const answer = await node.admin(method, `/api/v1/cluster/${path}`, body);
+    if (answer.status !== 200 && answer.status !== 404) throw new Error(answer.text);
+    return true;
+}, PATIENCE_MS, 200);
+
+const replace = ([node, ...others], remove) => away([node], async () => {
+    await node.killAll();
+    if (remove) await order(others[0], 'DELETE', `members/${node.name}`);
+    node.loseDisk();
+    node.joinAt(others.map((other) => other.host));
+    await node.start();
+});
+
+async function signal(node, name, done) {
+    const from = node.log.length;
+    node.child.kill(name);
+    await until(`${node.name} says ${done}`, () => done.test(node.log.slice(from)), PATIENCE_MS);
+}
+
+export const restart = (node) => away([node], async () => {
+    await node.stop();
+    await node.start();
+});
+
+// What an operator does on purpose: no call to another node may fail.
+export const GENTLE = {
+    restart: ([node]) => restart(node),
+    reload: ([node]) => {
+        writeFileSync(node.file, JSON.stringify({ ...node.config, tags: [randomBytes(4).toString('hex')] }));
+        return signal(node, 'SIGHUP', /server: reloaded/);
+    },
+    upgrade: ([node]) => signal(node, 'SIGUSR2', /server: upgraded/),
+    transfer: ([node, other]) => order(node, 'POST', 'transfer', { node_id: other.name }),
+};
+
+export const FAULTS = {
+    'kill-minority': (nodes, hold) => kill(minority(nodes), hold),
+    'split-minority': (nodes, hold) => cut(nodes, (a, b) => minority(nodes).includes(a) !== minority(nodes).includes(b), hold),
+    'slow-disks': (nodes, hold) => slowDisks(minority(nodes), hold),
+    'pause-node': ([node], hold) => away([node], () => pause(node.pids, hold)),
+    'split-all': (nodes, hold) => cut(nodes, () => true, hold),
+    'kill-all': kill,
+    deaf: (nodes, hold) => cut(nodes, (from, to) => to === nodes[0], hold),
+    'full-disk': fullDisk,
+    mute: (nodes, hold) => cut(nodes, (from) => from === nodes[0], hold),
+    'split-two': (nodes, hold) => cut(nodes, (a, b) => nodes.indexOf(a) < 2 && nodes.indexOf(b) < 2, hold),
+    'kill-majority': (nodes, hold) => kill(majority(nodes), hold),
+    'kill-etcd': ([node], hold) => (process.kill(node.etcd, 'SIGKILL'), hold()),
+    'kill-control': ([node], hold) => (process.kill(node.control, 'SIGKILL'), hold()),
+    'pause-etcd': ([node], hold) => pause([node.etcd], hold),
+    'pause-control': ([node], hold) => pause([node.control], hold),
+    'replace-node': (nodes) => replace(nodes, true),
+    'lose-disk': (nodes) => replace(nodes, false),
+    ...GENTLE,
+};

@@ -1,0 +1,53 @@
+// Machines for tests of clusters: each a network namespace on one bridge, with a small disk of its own. All of it lies within
+// namespaces of the test itself, which reach no other network and end with it.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+
+const DISK = '1g';
+const run = (command, input) => execFileSync('sh', ['-ec', command], { input, encoding: 'utf8' });
+
+export const OUR_ADDRESS = '192.0.2.254';
+
+// Starts this program again as the first process of new namespaces, and returns only there.
+export function isolate() {
+    if (process.pid !== 1) {
+        const options = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
+        process.exit(spawnSync('unshare', [...options, ...process.argv], { stdio: 'inherit' }).status ?? 1);
+    }
+    process.once('SIGINT', () => process.exit(1));
+    run(`mount -t tmpfs none /run
+        ip link set lo up
+        ip link add switch up type bridge
+        ip address add ${OUR_ADDRESS}/24 dev switch`);
+}
+
+export class Host {
+    constructor(number) {
+        this.name = `n${number}`;
+        this.address = `192.0.2.${number}`;
+        this.dir = `/run/${this.name}`;
+        this.enter = ['nsenter', `--net=/run/netns/${this.name}`];
+        mkdirSync(this.dir);
+        run(`mount -t tmpfs -o size=${DISK} none ${this.dir}
+            ip netns add ${this.name}
+            ip link add ${this.name} up master switch type veth peer name eth0 netns ${this.name}
+            ip -n ${this.name} address add ${this.address}/24 dev eth0
+            ip -n ${this.name} link set eth0 up
+            ip -n ${this.name} link set lo up`);
+    }
+
+    // Packets from these hosts are lost; those to them arrive.
+    ignore(others) {
+        const rules = others.map((other) => `ip saddr ${other.address} drop;`).join(' ');
+        run(`${this.enter.join(' ')} nft -f -`, `flush ruleset\ntable ip faults { chain in { type filter hook input priority 0; ${rules} }; }`);
+    }
+
+    // Throws if the disk has grown meanwhile.
+    fillDisk() {
+        run(`mount -o remount,size=$(df --output=used -k ${this.dir} | tail -n 1 | tr -d ' ')k ${this.dir} 2>&1`);
+    }
+
+    freeDisk() {
+        run(`mount -o remount,size=${DISK} ${this.dir}`);
+    }
+}

@@ -1,0 +1,93 @@
+// A cluster under faults, one after the other, while clients use all of its nodes. It needs root and Go.
+//
+//     NODES=3 ETCD=3.4 FAULTS=200 SEED=1 node tests/cluster/run.mjs
+//
+// FAULT_SECONDS ends it earlier, and ONLY=deaf,mute takes these faults only. With ETCD=3.4,3.5,3.6 the nodes go from one version
+// to the next, one after the other. Logs and history stay in build/cluster/SEED/.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import http from 'node:http';
+import { join, resolve } from 'node:path';
+import { setTimeout as rest } from 'node:timers/promises';
+import { Clients, prepare } from './clients.mjs';
+import { FAULTS, GENTLE, restart } from './faults.mjs';
+import { Host, isolate, OUR_ADDRESS } from './hosts.mjs';
+import { Node } from './nodes.mjs';
+
+const setting = (name, usual) => Number(process.env[name] ?? usual);
+const [NODES, COUNT, SECONDS, SEED] = [setting('NODES', 3), setting('FAULTS', 200), setting('FAULT_SECONDS', 7200), setting('SEED', 1)];
+const KINDS = process.env.ONLY?.split(',') ?? Object.keys(FAULTS);
+const VERSIONS = (process.env.ETCD ?? '3.4').split(',');
+const OUT = resolve(process.env.DGATE_BUILD ?? 'build', 'cluster', String(SEED));
+const CHECKER = join(OUT, 'checker');
+
+if (KINDS.some((kind) => !(kind in FAULTS))) throw new Error(`ONLY: there are ${Object.keys(FAULTS).join(', ')}`);
+mkdirSync(OUT, { recursive: true });
+execFileSync('go', ['build', '-buildvcs=false', '-o', CHECKER], { cwd: 'tests/cluster/checker' });
+const programs = VERSIONS.map((version) => execFileSync('tools/etcd', [version], { encoding: 'utf8' }).trim());
+isolate();
+
+const seeded = (state) => (n) => Math.floor(((state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32) * n);
+const random = seeded(SEED);
+const hosts = Array.from({ length: NODES }, (_, i) => new Host(i + 1));
+const nodes = hosts.map((host) => new Node(host, [hosts[0]], programs[0]));
+const whole = () => Promise.all(nodes.map((node) => node.whole(NODES)));
+const injected = {};
+
+// Mostly about as long as an election, and now and then until calls have run out of time.
+const hold = () => rest(random(10) === 0 ? 4000 + random(4000) : 300 + random(1500));
+
+async function shuffled() {
+    const leader = random(2) === 0 ? (await nodes[0].status()).leader_id : null;
+    const places = new Map(nodes.map((node) => [node, random(1000) - (node.name === leader ? 1000 : 0)]));
+    return [...nodes].sort((a, b) => places.get(a) - places.get(b));
+}
+
+async function inject(clients, kind, order, fault, isGentle) {
+    console.log(`${new Date().toISOString()} ${kind}: ${order.map((node) => node.name).join(' ')}`);
+    clients.spared = isGentle ? order.slice(1) : [];
+    await fault(order, hold);
+    await whole();
+    injected[kind] = (injected[kind] ?? 0) + 1;
+}
+
+async function injectAll(clients) {
+    const end = Date.now() + SECONDS * 1000;
+    for (let i = 0; i < COUNT && Date.now() < end; i++) {
+        const program = programs[Math.floor((i * programs.length) / COUNT)];
+        for (const node of nodes.filter((one) => one.config.cluster.etcd !== program)) {
+            node.config.cluster.etcd = program;
+            await inject(clients, 'upgrade-etcd', [node, ...nodes.filter((other) => other !== node)], () => restart(node), true);
+        }
+        const kind = KINDS[i < KINDS.length ? i : random(KINDS.length)];
+        await inject(clients, kind, await shuffled(), FAULTS[kind], kind in GENTLE);
+    }
+}
+
+async function judge({ history, problems, counts }) {
+    const input = history.map((call) => JSON.stringify(call)).join('\n');
+    writeFileSync(join(OUT, 'history.jsonl'), input);
+    const verdicts = JSON.parse(execFileSync(CHECKER, { input }));
+    const compared = await nodes[0].admin('GET', '/api/v1/cluster/compare');
+    console.log(JSON.stringify({ nodes: NODES, etcd: VERSIONS, injected, calls: counts, linearizable: verdicts.Ok.length }));
+    return [
+        ...verdicts.Illegal.map((key) => `${key} is not linearizable`),
+        ...verdicts.Unknown.map((key) => `${key} could not be judged in time`),
+        ...(compared.json.data?.equal ? [] : [`the nodes differ: ${compared.text}`]),
+        ...nodes.flatMap((node) => (node.earlier + node.log).match(/.*(Assertion|supervisor.* signal (6|7|11)\b).*/g) ?? []),
+        ...problems,
+    ];
+}
+
+process.once('exit', () => nodes.forEach((node) => writeFileSync(join(OUT, `${node.name}.log`), node.earlier + node.log)));
+http.createServer({ keepAliveTimeout: 0 }, (request, response) => response.end('ok')).listen(8000, OUR_ADDRESS);
+await nodes[0].start();
+await prepare(nodes[0], `http://${OUR_ADDRESS}:8000`);
+await Promise.all(nodes.slice(1).map((node) => node.start()));
+await whole();
+const clients = new Clients(nodes, seeded(SEED), setting('REST_MS', 40));
+await injectAll(clients);
+await clients.finish(nodes);
+const problems = await judge(clients);
+console.log(problems.length === 0 ? 'cluster: all passed' : `${problems.slice(0, 30).join('\n')}\ncluster: FAILED, ${problems.length} problems; see ${OUT}`);
+process.exit(problems.length === 0 ? 0 : 1);
