@@ -23,11 +23,14 @@ struct ipc {
     struct ipc_options options;
     const struct ipc_events *events;
     void *user;
-    struct loop_task failed; /* reports a failure found while sending */
+    struct loop_task failed;   /* reports a failure found while sending */
+    struct loop_task gathered; /* without a function: frames are written at once */
     const char *failure;
     bool in_callback;
     bool closed;
 };
+
+static void flush(struct ipc *i);
 
 static void release(struct ipc *i)
 {
@@ -40,7 +43,10 @@ void ipc_close(struct ipc *i)
 {
     if (i == NULL || i->closed)
         return;
+    if (ilist_linked(&i->gathered.node))
+        flush(i);
     i->closed = true;
+    loop_unschedule(&i->gathered);
     loop_unschedule(&i->failed);
     poller_destroy(i->poller);
     (void)close(i->fd);
@@ -174,6 +180,16 @@ struct ipc *ipc_create(struct loop *l, int fd, const struct ipc_options *options
     return i;
 }
 
+static void on_gathered(struct loop_task *t)
+{
+    flush(container_of(t, struct ipc, gathered));
+}
+
+void ipc_gather(struct ipc *i)
+{
+    i->gathered.run = on_gathered;
+}
+
 void ipc_send(struct ipc *i, uint8_t type, struct str payload)
 {
     if (i->closed || i->failure != NULL)
@@ -187,7 +203,9 @@ void ipc_send(struct ipc *i, uint8_t type, struct str payload)
         head[k] = (char)(unsigned char)(payload.len >> (8 * k));
     head[4] = (char)type;
     bool ok = buf_add(&i->out, (struct str){head, sizeof(head)}) && buf_add(&i->out, payload);
-    if (ok)
+    if (ok && i->gathered.run != NULL)
+        loop_schedule(i->loop, &i->gathered);
+    else if (ok)
         flush(i);
 }
 

@@ -33,6 +33,9 @@ struct ipc *ipc_create(struct loop *l, int fd, const struct ipc_options *options
  * later turn. */
 void ipc_send(struct ipc *i, uint8_t type, struct str payload);
 
+/* From now on frames are written before the loop waits, all in one piece, or when the link is closed. */
+void ipc_gather(struct ipc *i);
+
 /* Closes at once; no event follows. NULL is allowed. */
 void ipc_close(struct ipc *i);
 

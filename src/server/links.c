@@ -204,6 +204,7 @@ static void on_acceptable(void *user, int events)
     ilist_init(&k->calls);
     ilist_push(&l->all, &k->node);
     k->ipc = ipc_create(l->loop, fd, &LINK_OPTIONS, &LINK_EVENTS, k);
+    ipc_gather(k->ipc);
 }
 
 /* Whether worker i may still answer requests from a state older than revision. One that neither beats nor has loaded a

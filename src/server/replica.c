@@ -404,6 +404,7 @@ static void connect_control(struct replica *r)
         return;
     }
     r->link = ipc_create(r->loop, fd, &LINK_OPTIONS, &LINK_EVENTS, r);
+    ipc_gather(r->link);
     struct buf b;
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_bytes(&b, str_of(l->token)) &&
