@@ -68,6 +68,20 @@ void store_view_remove(const char *view)
     (void)rmdir(view);
 }
 
+/* A server in another container may share the memory, and have its store where we do not see it. LMDB locks the file of readers. */
+static bool is_in_use(const char *view)
+{
+    char path[PATH_MAX];
+    struct flock lock = {.l_type = F_WRLCK};
+    const int fd = join(path, view, "lock.mdb")
+                       ? open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC)
+                       : -1;
+    const bool used = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    if (fd >= 0)
+        (void)close(fd);
+    return used;
+}
+
 /* Removes the views of servers that were killed, of stores that are gone. Others go when their store is used again. */
 static void sweep(const char *root)
 {
@@ -82,7 +96,7 @@ static void sweep(const char *root)
         struct stat st;
         if (str_starts(str_of(entry->d_name), str_of(PREFIX)) && join(view, root, entry->d_name) &&
             join(lock, view, "lock") && lstat(lock, &st) == 0 && stat(lock, &st) != 0 &&
-            errno == ENOENT)
+            errno == ENOENT && !is_in_use(view))
             store_view_remove(view);
     }
     (void)closedir(d);

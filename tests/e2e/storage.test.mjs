@@ -38,6 +38,15 @@ function assertHas(got, want, where) {
     if (want !== null && typeof want === 'object') for (const key of Object.keys(want)) assertHas(got[key], want[key], `${where}.${key}`);
 }
 
+test('a server leaves alone what another has in memory, whose store it cannot see', () => withGateway({ workers: 1 }, async (first) => {
+    const [data, hidden] = ['data', 'hidden'].map((name) => join(first.dir, name));
+    const readers = /\/\S+\/lock\.mdb/.exec(readFileSync(`/proc/${first.children('control')[0].pid}/maps`, 'utf8'))[0];
+    renameSync(data, hidden);
+    await withGateway({ workers: 1 }, () => {});
+    renameSync(hidden, data);
+    assert.ok(existsSync(readers));
+}));
+
 for (const version of readdirSync(RELEASED)) {
     const { want, calls } = JSON.parse(readFileSync(join(RELEASED, version, 'want.json'), 'utf8'));
 
