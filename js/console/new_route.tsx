@@ -1,5 +1,5 @@
 // The shortest way to a route that answers: a path, and a server or a few lines of JavaScript.
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { call, Refusal, type Fields } from './api.js';
 import { home } from './list_page.js';
 import { reload, resources } from './lists.js';
@@ -34,6 +34,8 @@ export function NewRoute({ other }: { other: () => void }) {
     const [code, setCode] = useState(SAMPLE);
     const [failure, setFailure] = useState<Failure>();
     const [busy, setBusy] = useState(false);
+    const first = useRef<HTMLInputElement>(null);
+    useEffect(() => first.current?.focus(), []); // browsers heed autofocus only while a page loads
     const problems = failure?.error instanceof Refusal ? failure.error.problems : [];
     const errorsOf = (field: string) => problems.filter(p => FIELDS.find(([pattern]) => pattern.test(p.path))?.[1] === field).map(p => p.error);
     const errors = (field: string) => errorsOf(field).map(text => <p class="error" role="alert" id={`${field}-error`}>{text}</p>);
@@ -62,7 +64,7 @@ export function NewRoute({ other }: { other: () => void }) {
             {failure && <Refused error={failure.error} shown={p => FIELDS.some(([pattern]) => pattern.test(p))} />}
             <div class="field">
                 <label for="path">Path</label>
-                <input id="path" value={path} spellcheck={false} autocomplete="off" autoFocus aria-invalid={errorsOf('path').length > 0} aria-describedby="path-about path-error" onInput={e => setPath(e.currentTarget.value)} />
+                <input id="path" value={path} spellcheck={false} autocomplete="off" ref={first} aria-invalid={errorsOf('path').length > 0} aria-describedby="path-about path-error" onInput={e => setPath(e.currentTarget.value)} />
                 {errors('path')}
                 <p class="about" id="path-about">What is asked for. <code>{'/users/{id}'}</code> takes any one part, <code>/files/**</code> all that is below.</p>
             </div>

@@ -1,16 +1,14 @@
 // The console in Chromium, against one server. Skipped where there is none (Debian's package chromium).
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { chromium } from 'playwright-core';
+import { driveChromium, missing } from './lib/chromium.mjs';
+import { settled, withServers } from './lib/cluster.mjs';
 import { Gateway, request, until } from './lib/gateway.mjs';
 
-const executablePath = spawnSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).stdout.trim();
-const missing = executablePath ? false : 'chromium is not installed';
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const WAIT = 60000; // of a machine that is slow and busy
 const HOSTILE = '<img src=x onerror=document.title=1>';
@@ -29,7 +27,7 @@ before(async () => {
     await api('PUT', 'service/test', { urls: [`http://127.0.0.1:${gateway.testPort}`] });
     await api('PUT', `route/${encodeURIComponent(HOSTILE)}`, { paths: ['/x'], methods: ['GET'], service: 'test', tags: [HOSTILE] });
     await api('PUT', 'user/eve', { password: 'only looks', roles: { '*': 'viewer' } });
-    if (!missing) browser = await chromium.launch({ executablePath, args: ['--disable-dev-shm-usage', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])] });
+    if (!missing) browser = await driveChromium();
 });
 after(async () => {
     await browser?.close();
@@ -37,14 +35,14 @@ after(async () => {
 });
 
 // A page in a browser profile of its own, which fails the test for any error of a script or of the policy.
-async function open(path = '', options = {}) {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
+async function open(path = '', server = gateway) {
+    const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
     context.setDefaultTimeout(WAIT);
     const page = await context.newPage();
     page.problems = [];
     page.on('pageerror', error => page.problems.push(error.stack));
     page.on('console', message => /Content Security Policy|Trusted/.test(message.text()) && page.problems.push(message.text()));
-    await page.goto(`${gateway.adminUrl}/ui/${path}`);
+    await page.goto(`${server.adminUrl}/ui/${path}`);
     return page;
 }
 
@@ -147,6 +145,7 @@ test('a newcomer logs in and makes a route that answers', { skip: missing }, asy
     await check(page);
     await logIn(page);
     await page.getByRole('link', { name: 'New route' }).click();
+    await page.locator('#path:focus').waitFor();
     await page.getByLabel('Path').fill('hello');
     await page.getByRole('button', { name: 'Make route' }).click();
     await page.getByText("must begin with '/'").waitFor();
@@ -248,13 +247,6 @@ test('history with differences and the way back, statistics, documents', { skip:
     await page.getByRole('dialog').getByRole('button', { name: 'Undo' }).click();
     await page.getByText('It is as it was before').waitFor();
     assert.deepEqual((await api('GET', 'service/moved')).urls, [`${upstream}/old`]);
-    // As a server answers that is one of several: tests of clusters start some.
-    const status = { enabled: true, node_id: 'b', leader_id: 'a', can_write: true, last_applied_log: 12, commit_index: 15, members: [{ id: 'a', addr: 'https://10.0.0.1:2380' }, { id: 'b', addr: 'https://10.0.0.2:2380' }] };
-    await page.route('**/cluster/status', route => route.fulfill({ json: { data: status } }));
-    await page.reload();
-    await page.getByRole('link', { name: 'Cluster' }).click();
-    await page.getByText('this one, 3 changes behind').waitFor();
-    await check(page);
     await page.getByRole('link', { name: 'Statistics' }).click();
     await page.getByRole('img', { name: /^Requests in the last/ }).waitFor();
     await check(page);
@@ -271,6 +263,25 @@ test('history with differences and the way back, statistics, documents', { skip:
     assert.deepEqual((await api('GET', 'document/default/notes/a%2Fb')).data, { text: HOSTILE });
     await close(page);
 });
+
+test('the nodes of a cluster, one that goes down, and the loss of the majority', { skip: missing }, () => withServers(async (servers) => {
+    const a = await servers.node('a');
+    const [b, c, d] = await Promise.all([servers.node('b', a), servers.node('c', a), servers.node('d', a, { cluster: { watch_only: true } })]);
+    await settled([a, b, c, d]);
+    const page = await open('', d);
+    const row = (id) => page.getByRole('listitem').filter({ has: page.getByText(id, { exact: true }) });
+    await page.getByRole('link', { name: 'Cluster' }).click();
+    await row('d').getByText('watches, this one').waitFor();
+    await page.getByText('leads').waitFor();
+    await c.stop();
+    await row('c').getByText('down').waitFor();
+    await page.getByText('Changes are taken here.').waitFor();
+    await check(page);
+    await b.killAll();
+    await page.getByText('too few nodes answer').waitFor();
+    await check(page);
+    await close(page);
+}));
 
 test('what nobody is shown stays when other fields change', { skip: missing }, async () => {
     await api('PUT', 'user/ada', { password: 'stays as it is', roles: { '*': 'editor', default: 'admin' } });

@@ -1,4 +1,4 @@
-// A real browser for tests that a page ends itself, by telling its server what it saw. Debian's package chromium.
+// A real browser for tests: Debian's package chromium.
 import { spawn, spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { temporaryDirectory, until } from './gateway.mjs';
@@ -6,7 +6,15 @@ import { temporaryDirectory, until } from './gateway.mjs';
 // For test(…, { skip }).
 export const missing = spawnSync('chromium', ['--version']).status === 0 ? false : 'chromium is not installed';
 
-// Shows a page; returns what closes the browser. Its processes are a group of their own: each of them writes into the profile until it ends.
+// For tests that click and type.
+export async function driveChromium() {
+    const { chromium } = await import('playwright-core');
+    const executablePath = spawnSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).stdout.trim();
+    return chromium.launch({ executablePath, args: ['--disable-dev-shm-usage', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])] });
+}
+
+// Shows a page that ends the test itself, by telling its server what it saw.
+// Returns what closes the browser. Its processes are a group of their own: each of them writes into the profile until it ends.
 export function openChromium(url) {
     const dir = temporaryDirectory();
     const root = process.getuid?.() === 0 ? ['--no-sandbox'] : [];

@@ -1,0 +1,52 @@
+// Servers on this machine that form clusters, each with a real etcd: the one in PATH, or DGATE_ETCD.
+import { freePort, Gateway, until } from './gateway.mjs';
+
+export const PATIENCE_MS = 60000;
+
+export const status = async (gateway) => (await gateway.admin('GET', '/api/v1/cluster/status')).json.data;
+export const voters = async (gateway) => (await status(gateway)).members.filter((m) => m.votes).map((m) => m.id).sort();
+export const addressOf = (gateway) => `127.0.0.1:${gateway.adminPort}`;
+
+export class Servers {
+    all = [];
+
+    start(config, options) {
+        this.all.push(new Gateway({ workers: 1, ...config }, { startMs: PATIENCE_MS, ...options }));
+        return this.all.at(-1).start();
+    }
+
+    // It joins the cluster of first, or founds one.
+    async node(id, first, { cluster, ...config } = {}) {
+        const own = { client_port: await freePort(), peer_port: await freePort(), etcd: process.env.DGATE_ETCD };
+        return this.start({ node_id: id, ...config, cluster: { enabled: true, ...own, join: first && addressOf(first), ...cluster } });
+    }
+
+    // One that has ended, with what it has stored.
+    again(gateway, config) {
+        return this.start({ ...gateway.config, ...config }, { ...gateway.options, dir: gateway.dir });
+    }
+
+    async remove() {
+        await Promise.all(this.all.filter((n) => n.child).map((n) => n.stop()));
+        await Promise.all(this.all.filter((n) => n.child).map((n) => n.remove()));
+    }
+}
+
+// Until each of them sees all of them, and a leader.
+export const settled = (nodes) => Promise.all(nodes.map((node) => until('all nodes know each other', async () => {
+    const { members, leader_id: leader, problem } = await status(node);
+    return leader && !problem && members.filter((m) => m.alive && !m.learner && !m.problem).length === nodes.length;
+}, PATIENCE_MS)));
+
+// Runs fn, and always removes the servers that it has started; a failure shows the ends of their logs.
+export async function withServers(fn) {
+    const servers = new Servers();
+    try {
+        await fn(servers);
+    } catch (error) {
+        error.message += servers.all.map((n) => `\n--- log of ${n.config.node_id} ---\n${n.log.slice(-3000)}`).join('');
+        throw error;
+    } finally {
+        await servers.remove();
+    }
+}
