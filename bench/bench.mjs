@@ -11,6 +11,8 @@ import { temporaryDirectory } from '../tests/e2e/lib/gateway.mjs';
 import { writeResults } from './lib/report.mjs';
 import { setVerbose, startUpstream } from './lib/sides.mjs';
 import * as changes from './scenarios/changes.mjs';
+import * as cluster from './scenarios/cluster.mjs';
+import * as browser from './scenarios/console.mjs';
 import * as crossings from './scenarios/crossings.mjs';
 import * as memory from './scenarios/memory.mjs';
 import * as modules from './scenarios/modules.mjs';
@@ -19,7 +21,7 @@ import * as proxy from './scenarios/proxy.mjs';
 import * as size from './scenarios/size.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, size, tls, changes, modules, memory, crossings];
+const groups = [proxy, policies, size, tls, changes, modules, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

@@ -145,6 +145,7 @@ function withRoutes(text, count) {
     return text.replace(/^admin:/m, `${Array.from({ length: count - there }, (_, i) => route(i)).join('\n')}\n$&`);
 }
 
+export const pidsOf = (gateway) => [gateway.supervisorPid, ...descendants(gateway.supervisorPid)];
 export const tlsPort = (gateway) => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
 
 // options: workers, routes (in all), command (another dgate-server).
@@ -162,7 +163,7 @@ export async function startGateway(dir, upstream, name = 'dgate', options = {}) 
         port: gateway.proxyPort,
         tlsUrl: `https://127.0.0.1:${tlsPort(gateway)}`,
         gateway,
-        pids: () => [gateway.supervisorPid, ...descendants(gateway.supervisorPid)],
+        pids: () => pidsOf(gateway),
         workers: () => gateway.children('worker').map((c) => c.pid),
         stop: () => gateway.stop(),
     };

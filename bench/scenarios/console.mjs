@@ -1,0 +1,25 @@
+// The console with 5,000 routes, in a browser that has nothing of it yet.
+import { join } from 'node:path';
+import { driveChromium } from '../../tests/e2e/lib/chromium.mjs';
+import { median, RUNS, spread } from '../lib/measure.mjs';
+import { addValue } from '../lib/report.mjs';
+import { startGateway } from '../lib/sides.mjs';
+
+export const names = ['console'];
+
+export async function run({ dir, upstream }) {
+    const { gateway, stop } = await startGateway(join(dir, 'dgate-console'), upstream, 'dgate', { routes: 5000 });
+    const browser = await driveChromium();
+    const times = [];
+    for (let i = 0; i < RUNS; i++) {
+        const page = await browser.newPage();
+        const began = performance.now();
+        await page.goto(`${gateway.adminUrl}/ui/`, { waitUntil: 'commit' });
+        await page.locator('a[href^="#/route/default/"]').first().waitFor();
+        times.push(performance.now() - began);
+        await page.close();
+    }
+    addValue('console', 'console with 5,000 routes, until the first of them are shown', median(times), 'ms', { target: 1000, note: spread(times).map(Math.round).join('–') });
+    await browser.close();
+    await stop();
+}
