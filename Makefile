@@ -10,7 +10,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .SHELLFLAGS := -euo pipefail -c
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
-.PHONY: all release dev run test lint fuzz fuzz-targets soak interop bench format clean help
+.PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: install uninstall types deb image test-packages
 .PHONY: deps-run deps-test deps-lint deps-bench deps-package
 
@@ -58,6 +58,13 @@ soak: deps-test release ## run for long under load and watch memory and descript
 	node tests/soak/websockets.mjs
 	node tests/soak/bodies.mjs
 	node tests/soak/soak.mjs
+
+test-cluster: deps-test release ## a cluster under faults for 20 s, judged by a checker of histories (root, Go)
+	FAULT_SECONDS=20 node tests/cluster/run.mjs
+
+soak-cluster: deps-test release ## the same with 200 faults: three and five nodes, etcd 3.4 to 3.6
+	FAULTS=100 NODES=3 SEED=3 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
+	FAULTS=100 NODES=5 SEED=5 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 
 interop: deps-test release ## run tests that others wrote: h2spec, those of gRPC, and http-cache-tests; Go and npm install them
 	node tests/interop/h2spec.mjs

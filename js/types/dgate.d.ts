@@ -246,6 +246,8 @@ interface DGateRoute {
     readonly ratePeriod: number;
     /** Requests that may come at once after a pause; 0: rateLimit. */
     readonly rateBurst: number;
+    readonly rateScope: "node" | "cluster";
+    readonly rateBlock: number;
     /** Requests at the same time; 0: no limit. */
     readonly maxConcurrent: number;
     /** What has these limits each: "" and "client", "route", or "header:NAME". */

@@ -412,7 +412,7 @@ const struct keys_key keys_all[] = {
             "what servers that join have to know, at least 16 characters; empty: only servers of "
             "the same machine can join"),
     KEY("cluster.host", KEYS_STRING, cluster.host, .default_text = "127.0.0.1", .max = HOST_BYTES,
-        .check = text_checks_host_name,
+        .check = text_checks_host,
         .doc = "IP address or name by which the other nodes reach this one"),
     KEY("cluster.client_port", KEYS_INT, cluster.client_port, .default_int = 2379, .min = 1,
         .max = UINT16_MAX, .doc = "port of etcd for the nodes"),

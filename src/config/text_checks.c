@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "base/container.h"
+#include "codec/ip_address.h"
 #include "codec/url.h"
 #include "model/checks.h"
 #include "route/host_pattern.h"
@@ -131,6 +132,14 @@ enum err_code text_checks_host_name(struct str text, struct err *e)
     }
     return valid ? ERR_OK
                  : err_set(e, ERR_INVALID, "must be the name of a host, such as admin.example.org");
+}
+
+enum err_code text_checks_host(struct str text, struct err *e)
+{
+    struct ip_address address;
+    if (ip_address_parse(text, &address) || text_checks_host_name(text, NULL) == ERR_OK)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID, "must be an IP address or the name of a host, without a port");
 }
 
 enum err_code text_checks_host_pattern(struct str text, struct err *e)

@@ -41,6 +41,7 @@ enum err_code text_checks_cluster_token(struct str text, struct err *e);
 
 /* The name of a host, without a port. */
 enum err_code text_checks_host_name(struct str text, struct err *e);
+enum err_code text_checks_host(struct str text, struct err *e); /* or an IP address */
 
 /* A pattern of hosts, as in domains, that compiles. */
 enum err_code text_checks_host_pattern(struct str text, struct err *e);

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { setTimeout as rest } from 'node:timers/promises';
 import { until } from '../e2e/lib/gateway.mjs';
 import { PATIENCE_MS } from './nodes.mjs';
 
@@ -62,6 +63,12 @@ async function fullDisk([node, other], hold) {
     while (count > 0) await other.admin('DELETE', `/api/v1/document/default/ballast/ballast${--count}`);
 }
 
+// Until the others have put a snapshot in the place of the log that it has missed.
+const longAway = ([node, other]) => kill([node], async () => {
+    for (let i = 0; i < 200; i++) await other.admin('PUT', '/api/v1/document', { id: 'large', collection: 'ballast', data: String(i).padEnd(400000) });
+    await rest(3000);
+});
+
 const order = (node, method, path, body) => until(`${method} ${path}`, async () => {
     const answer = await node.admin(method, `/api/v1/cluster/${path}`, body);
     if (answer.status !== 200 && answer.status !== 404) throw new Error(answer.text);
@@ -99,11 +106,11 @@ export const GENTLE = {
 };
 
 export const FAULTS = {
+    'split-all': (nodes, hold) => cut(nodes, () => true, hold),
     'kill-minority': (nodes, hold) => kill(minority(nodes), hold),
     'split-minority': (nodes, hold) => cut(nodes, (a, b) => minority(nodes).includes(a) !== minority(nodes).includes(b), hold),
     'slow-disks': (nodes, hold) => slowDisks(minority(nodes), hold),
     'pause-node': ([node], hold) => away([node], () => pause(node.pids, hold)),
-    'split-all': (nodes, hold) => cut(nodes, () => true, hold),
     'kill-all': kill,
     deaf: (nodes, hold) => cut(nodes, (from, to) => to === nodes[0], hold),
     'full-disk': fullDisk,
@@ -114,6 +121,7 @@ export const FAULTS = {
     'kill-control': ([node], hold) => (process.kill(node.control, 'SIGKILL'), hold()),
     'pause-etcd': ([node], hold) => pause([node.etcd], hold),
     'pause-control': ([node], hold) => pause([node.control], hold),
+    'long-away': longAway,
     'replace-node': (nodes) => replace(nodes, true),
     'lose-disk': (nodes) => replace(nodes, false),
     ...GENTLE,

@@ -16,6 +16,7 @@ export function isolate() {
     }
     process.once('SIGINT', () => process.exit(1));
     run(`mount -t tmpfs none /run
+        mount -t tmpfs none /dev/shm
         ip link set lo up
         ip link add switch up type bridge
         ip address add ${OUR_ADDRESS}/24 dev switch`);
@@ -34,6 +35,10 @@ export class Host {
             ip -n ${this.name} address add ${this.address}/24 dev eth0
             ip -n ${this.name} link set eth0 up
             ip -n ${this.name} link set lo up`);
+    }
+
+    listens() {
+        return run(`${this.enter.join(' ')} ss -Htl`) !== '';
     }
 
     // Packets from these hosts are lost; those to them arrive.

@@ -59,6 +59,11 @@ export class Node extends Gateway {
         return super.start();
     }
 
+    async killAll() {
+        await super.killAll();
+        await until('its ports are free', () => !this.host.listens());
+    }
+
     loseDisk() {
         rmSync(join(this.dir, 'data'), { recursive: true });
     }

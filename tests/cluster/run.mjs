@@ -17,6 +17,7 @@ import { Node } from './nodes.mjs';
 const setting = (name, usual) => Number(process.env[name] ?? usual);
 const [NODES, COUNT, SECONDS, SEED] = [setting('NODES', 3), setting('FAULTS', 200), setting('FAULT_SECONDS', 7200), setting('SEED', 1)];
 const KINDS = process.env.ONLY?.split(',') ?? Object.keys(FAULTS);
+const AGAIN = KINDS.filter((kind) => kind !== 'long-away' || KINDS.length === 1); // that one takes as long as twenty others
 const VERSIONS = (process.env.ETCD ?? '3.4').split(',');
 const OUT = resolve(process.env.DGATE_BUILD ?? 'build', 'cluster', String(SEED));
 const CHECKER = join(OUT, 'checker');
@@ -34,8 +35,9 @@ const nodes = hosts.map((host) => new Node(host, [hosts[0]], programs[0]));
 const whole = () => Promise.all(nodes.map((node) => node.whole(NODES)));
 const injected = {};
 
-// Mostly about as long as an election, and now and then until calls have run out of time.
-const hold = () => rest(random(10) === 0 ? 4000 + random(4000) : 300 + random(1500));
+// Mostly about as long as an election, and now and then until calls have run out of time: so does the first, for short runs.
+let holds = 0;
+const hold = () => rest(holds++ === 0 || random(12) === 0 ? 4500 + random(3500) : 300 + random(1500));
 
 async function shuffled() {
     const leader = random(2) === 0 ? (await nodes[0].status()).leader_id : null;
@@ -59,7 +61,7 @@ async function injectAll(clients) {
             node.config.cluster.etcd = program;
             await inject(clients, 'upgrade-etcd', [node, ...nodes.filter((other) => other !== node)], () => restart(node), true);
         }
-        const kind = KINDS[i < KINDS.length ? i : random(KINDS.length)];
+        const kind = KINDS[i] ?? AGAIN[random(AGAIN.length)];
         await inject(clients, kind, await shuffled(), FAULTS[kind], kind in GENTLE);
     }
 }

@@ -85,6 +85,28 @@ test('a node is killed and comes back: nothing acknowledged is lost', async () =
     await until('it serves them', () => serves(nodes[2], acknowledged.at(-1)));
 });
 
+test('a field is refused while a node lives that could not serve it', async () => {
+    const kv = (verb, more) => request(`${endpoint}/v3/kv/${verb}`, { method: 'POST', body: JSON.stringify({ key: btoa('/dgate/dgate/nodes/old'), ...more }) });
+    const limited = { ...answering('limited'), rateLimit: 1, rateScope: 'cluster' };
+    await kv('put', { value: btoa('{}') }); // as a version with format 3 describes itself
+    await until('a knows it', async () => (await nodes[0].admin('GET', '/api/v1/cluster/members')).text.includes('"old"'));
+    await assert.rejects(nodes[0].put('route', limited), /409 .*not all nodes of the cluster know/);
+    await kv('deleterange');
+    await until('it is taken', () => nodes[0].put('route', limited));
+});
+
+test('a node that was in another cluster has the state of this one again', async () => {
+    const moveTo = async (name) => {
+        const { config, dir } = nodes[2];
+        await nodes[2].stop();
+        nodes[2] = await new Gateway({ ...config, cluster: { ...config.cluster, name } }, { dir }).start();
+    };
+    await moveTo('other');
+    await nodes[2].put('route', answering('elsewhere'));
+    await moveTo('dgate');
+    assert.deepEqual([await serves(nodes[2], 'r0'), await serves(nodes[2], 'elsewhere')], [true, false]);
+});
+
 test('without etcd the nodes serve what they have, and refuse changes in time', async () => {
     etcd.kill('SIGSTOP');
     try {

@@ -1,6 +1,7 @@
 #include "cluster/engine_contract.h"
 #include "cluster/memory_log.h"
 #include "cluster/replicated.h"
+#include "cluster/stage_sweep.h"
 #include "store/store_temp.h"
 #include "testing.h"
 
@@ -55,6 +56,32 @@ static int teardown(void **state)
     store_temp_remove(c->dir);
     free(c);
     return 0;
+}
+
+static void test_a_stage_that_was_swept_is_never_committed(void **state)
+{
+    struct contract *c = *state;
+    struct stage_sweep sweep = {0};
+    struct buf part;
+    char keys[2][STAGED_KEY_MAX];
+    const struct str first = staged_part_key(STR("s"), 0, keys[0]);
+    contract_stage(c, 0);
+    for (int look = 0; look < 2; look++) {
+        assert_int_not_equal(contract_revision(c, STORE_META, first), 0);
+        stage_sweep_look(&sweep, c->store, c->engine);
+        (void)contract_put(c, STR("route\0default\0other"));
+    }
+    assert_int_equal(contract_revision(c, STORE_META, first), 0);
+    struct engine_op op = contract_op(ENGINE_PUT, STR("route\0default\0late"));
+    buf_init(&part, STAGED_PART_MAX);
+    assert_true(staged_add_op(&part, &op));
+    op = (struct engine_op){ENGINE_PUT, STORE_META, staged_part_key(STR("s"), 2, keys[1]),
+                            buf_str(&part), 0};
+    assert_int_equal(contract_change(c, &op, 1, NULL, 0).outcome, ENGINE_COMMITTED);
+    op = (struct engine_op){
+        .type = ENGINE_COMMIT, .table = STORE_META, .key = staged_key(STR("s"), keys[1])};
+    assert_int_equal(contract_change(c, &op, 1, NULL, 0).outcome, ENGINE_REFUSED);
+    buf_finish(&part);
 }
 
 /* --- three nodes --- */
@@ -296,6 +323,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ENGINE_CONTRACT_TESTS(setup, teardown),
         ENGINE_CONTRACT_TESTS(setup_unsure, teardown),
+        cmocka_unit_test_setup_teardown(test_a_stage_that_was_swept_is_never_committed, setup,
+                                        teardown),
         cmocka_unit_test(test_three_nodes_come_to_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

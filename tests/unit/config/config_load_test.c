@@ -105,6 +105,39 @@ static void expect_warning(const char *text, const char *warning)
     finish(&o);
 }
 
+static void test_clusters_of_dgate_1_and_2(void **state)
+{
+#define MEMBERS "initial_members: [{id: 1, addr: 'a:1', admin_port: 81}, {id: 2, addr: 'b:2'}]}"
+    /* node_id, host, ports, join, and whether it may found and only watches */
+    static const char *const cases[][2] = {
+        {"admin: {replication: {id: a, bootstrap_cluster: true}}", "a 127.0.0.1 19080 29080  1 0"},
+        {"admin: {watch_only: true, replication: {id: 4, advert_address: '[::1]:50000', "
+         "advert_scheme: https, discovery_domain: all, cluster_address: ['a:1']}}",
+         "4 ::1 40000 30000 https://all:9443,https://a:1 0 1"},
+        {"cluster: {enabled: true, " MEMBERS, "1 a 10081 20081 b:2 1 0"},
+        {"cluster: {enabled: true, mode: tempo, node_id: 2, " MEMBERS, "2 b 10002 20002 a:81 0 0"},
+        {"cluster: {enabled: true, mode: raft, " MEMBERS, "1 a 10001 20001 b:2 0 0"},
+        {"cluster: {enabled: true, mode: raft, node_id: 2, bootstrap: true, " MEMBERS,
+         "2 b 10002 20002 a:1 0 0"},
+        {"cluster: {enabled: true, peer_port: 7, advertise_addr: 'c:3', discovery: {type: dns, "
+         "dns_name: all}}",
+         " c 10003 7 all:9090 0 0"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        char got[PATH_BYTES];
+        struct outcome o = load("c.yaml", cases[i][0]);
+        assert_string_equal(o.problems, "");
+        const struct config_cluster *c = &o.c->cluster;
+        (void)snprintf(got, sizeof(got), "%s %s %d %d %s %d %d", o.c->node_id, c->host,
+                       (int)c->client_port, (int)c->peer_port, c->join, c->bootstrap,
+                       c->watch_only);
+        assert_true(c->enabled);
+        assert_string_equal(got, cases[i][1]);
+        finish(&o);
+    }
+}
+
 static void test_defaults(void **state)
 {
     (void)state;
@@ -427,14 +460,17 @@ static void test_wrong_values(void **state)
         {"admin: {jwt_auth: {secret: a}}", "admin.jwt_auth.secret: JWT authentication is not"},
         {"admin: {tls: {port: 1}}", "admin.tls: needs cert_file and key_file, or auto"},
         {"admin: {watch_only: 7}", "admin.watch_only: expected true or false"},
-        {"admin: {replication: {id: a}}", "admin.replication.id: write cluster.enabled: true"},
-        {"cluster: {enabled: true, node_id: 1}", "cluster.node_id: write node_id outside"},
-        {"cluster: {enabled: true, advertise_addr: \"10.0.0.1:9080\"}",
-         "cluster.advertise_addr: write its host as cluster.host"},
-        {"cluster: {enabled: true, bootstrap: true}", "cluster.bootstrap: remove it"},
-        {"cluster: {enabled: true, initial_members: [{id: 1, addr: \"10.0.0.1:9080\"}]}",
-         "cluster.initial_members: write cluster.join"},
-        {"cluster: {enabled: true, discovery: {type: dns, dns_name: a}}", "write cluster.join"},
+        {"admin: {replication: {id: a}}", "admin.replication: needs bootstrap_cluster: true"},
+        {"admin: {replication: on}", "admin.replication: expected a map"},
+        {"admin: {replication: {sharedkey: a}}", "admin.replication.sharedkey: unknown key"},
+        {"admin: {replication: {shared_key: a}}", "replication.shared_key: must have at least 16"},
+        {"admin: {replication: {cluster_address: [a]}}", "cluster_address: expected an address"},
+        {"admin: {replication: {advert_scheme: ftp}}", "advert_scheme: must be http or https"},
+        {"cluster: {enabled: true, node_id: a}", "cluster.node_id: expected an integer"},
+        {"cluster: {enabled: true, advertise_addr: a}", "advertise_addr: expected an address"},
+        {"cluster: {enabled: true, initial_members: [{addr: 'a:1'}]}", "initial_members[0]: id,"},
+        {"cluster: {enabled: true, discovery: {type: dns}}", "dns with a dns_name"},
+        {"proxy: {rate_limit: {scope: cluster}}", "rate_limit.scope: has no effect without"},
         {"admin:\n  host: 0.0.0.0", "c.yaml:2: admin.host: other machines could change everything"},
         {"admin: {host: \"::\", auth_method: none}", "admin.host: other machines could"},
         {"admin: {host: [127.0.0.1, \"::1\", 10.1.2.3]}",
@@ -854,6 +890,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_defaults),
+        cmocka_unit_test(test_clusters_of_dgate_1_and_2),
         cmocka_unit_test(test_values),
         cmocka_unit_test(test_several_hosts),
         cmocka_unit_test(test_open_names_are_warned_of),

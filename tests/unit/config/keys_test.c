@@ -22,7 +22,8 @@ static void the_table_is_sound(void **state)
         if (number && (k->default_int < k->min || k->default_int > k->max || k->min >= k->max))
             fail_msg("%s has bad limits", k->path);
         assert_int_equal(k->words != NULL, k->type == KEYS_WORD);
-        assert_int_equal(k->later != NULL, k->type == KEYS_REFUSED || k->type == KEYS_UNUSED);
+        assert_int_equal(k->later != NULL, k->type == KEYS_REFUSED || k->type == KEYS_UNUSED ||
+                                               k->type == KEYS_TRANSLATED);
         const struct keys_key *instead = k->instead != NULL ? keys_find(str_of(k->instead)) : NULL;
         if (k->type == KEYS_RENAMED || k->type == KEYS_SWITCH_OFF)
             assert_true(instead != NULL && (instead->type == KEYS_MS || instead->type == KEYS_INT ||
@@ -43,6 +44,8 @@ static void print_row(struct buf *b, const struct keys_key *k)
         ok = ok && buf_addf(b, "%s | ", k->doc);
         if (k->type == KEYS_RENAMED)
             ok = ok && buf_addf(b, "sets `%s` |\n", k->instead);
+        else if (k->type == KEYS_TRANSLATED)
+            ok = ok && buf_addf(b, "sets %s |\n", k->later);
         else if (k->type == KEYS_SWITCH_OFF)
             ok = ok && buf_addf(b, "`true` sets `%s` to 0 |\n", k->instead);
         else

@@ -32,7 +32,8 @@ static const struct said SAID[] = {
      "{\"name\":\"api\",\"paths\":[\"/things/"
      "{id}\"],\"methods\":[\"GET\"],\"preserveHost\":false,\"stripPath\":false,\"service\":"
      "\"backend\",\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
-     "\"rateBurst\":0,\"maxConcurrent\":0,\"limitBy\":\"\",\"maxRequestBody\":0,\"tags\":[]}"},
+     "\"rateBurst\":0,\"rateScope\":\"node\",\"rateBlock\":0,"
+     "\"maxConcurrent\":0,\"limitBy\":\"\",\"maxRequestBody\":0,\"tags\":[]}"},
     {"[ctx.route().getName(), ctx.service().name, ctx.service().retries, ctx.service().urls, "
      "ctx.namespace()]",
      "[\"api\",\"backend\",2,[\"http://127.0.0.1:1\"],{\"name\":\"default\"}]"},

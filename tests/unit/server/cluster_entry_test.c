@@ -11,8 +11,8 @@ static struct cluster_files member;
 static struct cluster_files other;
 static struct buf order;
 
-static const struct cluster_entry one = {"dgate", "a long secret", "one", "10.0.0.1"};
-static const struct cluster_entry two = {"dgate", "a long secret", "two", "10.0.0.2"};
+static const struct cluster_entry one = {"dgate", "a long secret", "one", "10.0.0.1", false};
+static const struct cluster_entry two = {"dgate", "a long secret", "two", "10.0.0.2", false};
 
 static int setup(void **state)
 {
@@ -79,16 +79,16 @@ static void test_refuses_others(void **state)
         bool is_near;
         enum err_code code;
     } rows[] = {
-        {{"dgate", "a guess", "two", "h"}, one, true, ERR_FORBIDDEN},
-        {{"dgate", "", "two", "h"}, {"dgate", "", "one", "h"}, false, ERR_FORBIDDEN},
-        {{"dgate", "", "two", "h"},
-         {"dgate", "", "one", "h"},
+        {{"dgate", "a guess", "two", "h", false}, one, true, ERR_FORBIDDEN},
+        {{"dgate", "", "two", "h", false}, {"dgate", "", "one", "h", false}, false, ERR_FORBIDDEN},
+        {{"dgate", "", "two", "h", false},
+         {"dgate", "", "one", "h", false},
          true,
          ERR_FORBIDDEN}, /* by a proxy? */
-        {{"dgate", "", "two", "h"}, {"dgate", "", "one", "localhost"}, true, ERR_OK},
-        {{"other", "a long secret", "two", "h"}, one, true, ERR_CONFLICT},
-        {{"dgate", "a long secret", "one", "h"}, one, true, ERR_CONFLICT},
-        {{"dgate", "a long secret", "two", ""}, one, true, ERR_INVALID},
+        {{"dgate", "", "two", "h", false}, {"dgate", "", "one", "localhost", false}, true, ERR_OK},
+        {{"other", "a long secret", "two", "h", false}, one, true, ERR_CONFLICT},
+        {{"dgate", "a long secret", "one", "h", false}, one, true, ERR_CONFLICT},
+        {{"dgate", "a long secret", "two", "", false}, one, true, ERR_INVALID},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct err e = {0};
