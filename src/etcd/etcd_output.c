@@ -28,8 +28,11 @@ struct etcd_output {
 };
 
 /* Said at each start, or whenever another member comes: they tell nothing that somebody has to know. */
-static const char *const usual[] = {"simple token is not cryptographically signed",
-                                    "established TCP streaming connection with remote peer"};
+static const char *const usual[] = {
+    "simple token is not cryptographically signed",
+    "established TCP streaming connection with remote peer",
+    "closed TCP streaming connection with remote peer", "request stats",
+    "Running http and grpc server on single port. This is not recommended for production."};
 
 /* Without a quorum it says the same several times a second. */
 static bool is_news(struct etcd_output *o, struct str message)
@@ -59,7 +62,7 @@ static void say(struct etcd_output *o, struct str line)
     const struct str why = json_text_str(json_object_get(json, "error"));
     enum log_level level = LOG_WARN;
     if (message.len == 0) { /* before its log is open */
-        const bool is_shown = !o->is_quiet && !str_contains(line, STR("[core] grpc"));
+        const bool is_shown = !o->is_quiet && !str_contains(line, STR("[core] "));
         log_write(is_shown ? LOG_WARN : LOG_DEBUG, "etcd", "%.*s", STR_ARG(line));
         json_decref(json);
         return;

@@ -22,10 +22,13 @@ static void on_timer(struct timeout *t)
     }
     const bool is_current = engine.writable && status.place.count >= c->goal;
     const bool can_serve = is_current || (engine.revision > 0 && engine.has_state);
-    if (waited > PATIENCE_MS ? can_serve : is_current && !cluster_is_etcd_silent(c->cluster))
+    if (waited > PATIENCE_MS ? can_serve : is_current && !cluster_is_etcd_silent(c->cluster)) {
         c->done(c->user, is_current);
-    else
-        timeout_set(&c->timer, LOOK_EVERY_MS);
+        return;
+    }
+    if (is_current)
+        c->current(c->user);
+    timeout_set(&c->timer, LOOK_EVERY_MS);
 }
 
 void catch_up_start(struct catch_up *c, struct loop *loop)

@@ -376,6 +376,14 @@ static void leave_cluster(const struct config *config)
                             "cluster.enabled is not set");
 }
 
+static void open_links(struct control *c)
+{
+    struct engine_status status = {0};
+    engine_status_get(c->engine, &status);
+    links_open(c->links, status.revision);
+    atomic_store(&c->pages->revision, status.revision);
+}
+
 static void on_initialised(void *user, const struct err *e)
 {
     struct control *c = user;
@@ -387,10 +395,7 @@ static void on_initialised(void *user, const struct err *e)
         stop(c);
         return;
     }
-    struct engine_status status = {0};
-    engine_status_get(c->engine, &status);
-    links_open(c->links, status.revision);
-    atomic_store(&c->pages->revision, status.revision);
+    open_links(c);
     atomic_store(&c->pages->control_ready, 1);
     c->ready = true;
     leave_cluster(c->launch->config);
@@ -685,6 +690,14 @@ static void initialise(struct control *c)
     init_node_apply(&node, on_initialised, c);
 }
 
+/* Workers that served under the control before this one hold their modules' writes: etcd may take seconds to read its log. */
+static void on_current(void *user)
+{
+    struct control *c = user;
+    if (!c->stopping && pages_serve(c->pages))
+        open_links(c);
+}
+
 /* A node that was away serves what it has as soon as that is current; or, while no quorum answers, what it had. */
 static void on_caught_up(void *user, bool is_current)
 {
@@ -759,8 +772,11 @@ int control_run(struct launch *l)
     open_health(&c);
     if (l->config->test_server.enabled)
         c.test_server = test_server_create(c.loop, l->config, LAUNCH_FD_TEST);
-    c.catch_up = (struct catch_up){
-        .cluster = c.cluster, .engine = c.engine, .done = on_caught_up, .user = &c};
+    c.catch_up = (struct catch_up){.cluster = c.cluster,
+                                   .engine = c.engine,
+                                   .current = on_current,
+                                   .done = on_caught_up,
+                                   .user = &c};
     if (c.cluster != NULL)
         catch_up_start(&c.catch_up, c.loop);
     else

@@ -13,7 +13,7 @@
 #include "io/timeout.h"
 #include "server/messages.h"
 
-enum { LATE_MS = 500, CALLS_MAX = 4096, RECHECK_MS = 20 };
+enum { LATE_MS = 500, CALLS_MAX = 4096, RECHECK_MS = 20, QUIET_MS = 10000 };
 
 struct link {
     struct ilist_node node;
@@ -52,6 +52,7 @@ struct links {
     struct ilist waiters; /* in order of revision and of due_ms */
     struct timeout timer;
     uint64_t revision;
+    uint64_t quiet_until_ms; /* about workers that lag */
     uint32_t calls;
     void (*on_paused)(void *user); /* NULL: not asked for, or done */
     void *paused_user;
@@ -231,6 +232,9 @@ static void skip_laggards(struct links *l, uint64_t revision)
         if (!is_behind(l, i, revision))
             continue;
         pages_require(&l->options.pages->worker[i], revision);
+        if (loop_now_ms(l->loop) < l->quiet_until_ms)
+            continue;
+        l->quiet_until_ms = loop_now_ms(l->loop) + QUIET_MS;
         log_warn("state",
                  "worker-%u has not confirmed revision %" PRIu64
                  " in time: it serves nothing before it has",
