@@ -37,7 +37,8 @@ struct tls_context {
     BIO_METHOD *method;
     struct tls_server_options server;
     struct tls_tickets tickets;
-    bool has_system; /* the system's authorities were read */
+    EVP_CIPHER *ticket_cipher; /* OpenSSL would look for it at each use */
+    bool has_system;           /* the system's authorities were read */
     size_t piled;
     char pile[PILE + RECORD_MAX];
 };
@@ -141,7 +142,7 @@ static int on_ticket(SSL *s, unsigned char name[16], unsigned char *iv, EVP_CIPH
     if (sealing) {
         tls_tickets_now(&c->tickets, now_s, &key);
         memcpy(name, key.name, sizeof(key.name));
-        if (RAND_bytes(iv, EVP_CIPHER_get_iv_length(EVP_aes_256_cbc())) != 1)
+        if (RAND_bytes(iv, EVP_CIPHER_get_iv_length(c->ticket_cipher)) != 1)
             return -1;
     } else if (!tls_tickets_find(&c->tickets, now_s, name, &key, &old)) {
         return 0;
@@ -149,9 +150,8 @@ static int on_ticket(SSL *s, unsigned char name[16], unsigned char *iv, EVP_CIPH
     const OSSL_PARAM params[] = {
         OSSL_PARAM_construct_octet_string(OSSL_MAC_PARAM_KEY, key.mac, sizeof(key.mac)),
         OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, sha256, 0), OSSL_PARAM_END};
-    const bool ok =
-        EVP_MAC_CTX_set_params(mac, params) == 1 &&
-        EVP_CipherInit_ex(cipher, EVP_aes_256_cbc(), NULL, key.cipher, iv, sealing) == 1;
+    const bool ok = EVP_MAC_CTX_set_params(mac, params) == 1 &&
+                    EVP_CipherInit_ex(cipher, c->ticket_cipher, NULL, key.cipher, iv, sealing) == 1;
     OPENSSL_cleanse(&key, sizeof(key));
     if (!ok)
         return -1;
@@ -186,7 +186,10 @@ struct tls_context *tls_context_for_server(const struct tls_server_options *opti
     assert(options->ticket_secret.len <= sizeof(c->tickets.secret));
     memcpy(c->tickets.secret, options->ticket_secret.p, options->ticket_secret.len);
     c->tickets.len = options->ticket_secret.len;
+    c->ticket_cipher = EVP_CIPHER_fetch(NULL, "AES-256-CBC", NULL);
+    assert(c->ticket_cipher != NULL);
     tls_welcome_set(c->ssl, &c->server);
+    (void)SSL_CTX_set_mode(c->ssl, SSL_MODE_NO_AUTO_CHAIN); /* certificates bring theirs */
     (void)SSL_CTX_set_session_cache_mode(c->ssl, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_timeout(c->ssl, SESSION_S);
     /* OpenSSL makes two, which takes a twentieth of the handshake; clients go on with the last one. */
@@ -235,6 +238,7 @@ void tls_context_destroy(struct tls_context *c)
         return;
     SSL_CTX_free(c->ssl);
     BIO_meth_free(c->method);
+    EVP_CIPHER_free(c->ticket_cipher);
     OPENSSL_cleanse(&c->tickets, sizeof(c->tickets));
     free(c);
 }
@@ -392,6 +396,13 @@ static bool has_protocol(struct tls *t)
     return false;
 }
 
+/* It is all that is left to send, and a request is here whose answer takes it along. */
+static bool ticket_can_wait(const struct tls *t)
+{
+    return SSL_is_server(t->ssl) && SSL_version(t->ssl) == TLS1_3_VERSION &&
+           SSL_has_pending(t->ssl);
+}
+
 enum sock_result tls_handshake(struct tls *t)
 {
     forget_errors();
@@ -403,7 +414,9 @@ enum sock_result tls_handshake(struct tls *t)
         result = SOCK_ERROR;
     const bool failed = t->sock->failed;
     t->sock->failed = false; /* the peer is told why */
+    t->sock->corked = result == SOCK_OK && ticket_can_wait(t);
     send_pile(t);
+    t->sock->corked = false;
     t->sock->failed = t->sock->failed || failed;
     if (result == SOCK_OK) {
         t->ready = true;

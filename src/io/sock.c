@@ -119,12 +119,12 @@ static ssize_t receive(int fd, void *to, size_t size)
     return syscall(SYS_recvfrom, fd, to, size, 0, NULL, NULL);
 }
 
-static ssize_t transmit(int fd, struct iovec *iov, int n)
+static ssize_t transmit(int fd, struct iovec *iov, int n, int flags)
 {
     if (n == 1)
-        return syscall(SYS_sendto, fd, iov->iov_base, iov->iov_len, MSG_NOSIGNAL, NULL, 0);
+        return syscall(SYS_sendto, fd, iov->iov_base, iov->iov_len, flags, NULL, 0);
     const struct msghdr m = {.msg_iov = iov, .msg_iovlen = (size_t)n};
-    return syscall(SYS_sendmsg, fd, &m, MSG_NOSIGNAL);
+    return syscall(SYS_sendmsg, fd, &m, flags);
 }
 
 /* A short read has emptied the socket: what comes later makes a new edge. Not so when the peer's end
@@ -173,7 +173,7 @@ enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *pu
         asked += iov[i].iov_len;
     ssize_t sent = 0;
     do
-        sent = transmit(s->fd, iov, n);
+        sent = transmit(s->fd, iov, n, MSG_NOSIGNAL | (s->corked ? MSG_MORE : 0));
     while (sent < 0 && errno == EINTR);
     if (sent >= 0) {
         *put = (size_t)sent;
@@ -195,6 +195,7 @@ void sock_shutdown(struct sock *s)
 {
     if (s->fd >= 0)
         (void)shutdown(s->fd, SHUT_WR);
+    s->corked = false;
 }
 
 /* tcpi_bytes_acked counts the SYN as one byte on the side that connects. */
@@ -219,6 +220,8 @@ void sock_close(struct sock *s)
 {
     if (s->fd < 0)
         return;
+    if (s->corked) /* close() drops what waits, if the peer has sent something that was not read */
+        sock_shutdown(s);
     loop_watch_remove(s->loop, &s->watch, s->fd, false);
     (void)close(s->fd);
     s->fd = -1;
@@ -232,5 +235,6 @@ void sock_abort(struct sock *s)
         return;
     const struct linger now = {.l_onoff = 1, .l_linger = 0};
     (void)setsockopt(s->fd, SOL_SOCKET, SO_LINGER, &now, sizeof(now));
+    s->corked = false;
     sock_close(s);
 }

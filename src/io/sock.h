@@ -27,6 +27,8 @@ struct sock {
     bool failed; /* the connection is broken in both directions; bytes may be left to read */
     bool wants_out;
     bool connecting;
+    /* Set by the owner: more follows soon, or the end, and a packet that is not full waits for it (MSG_MORE; 200 ms at most). */
+    bool corked;
 };
 
 enum sock_result {

@@ -120,6 +120,19 @@ static void test_closing(void **state)
     sock_shutdown(&seen.sock);
 }
 
+static void test_corked_bytes_go_out_before_a_reset(void **state)
+{
+    (void)state;
+    size_t put = 0;
+    peer_text(&other, "never read");
+    until(seen.sock.readable);
+    seen.sock.corked = true;
+    assert_int_equal(write_some(10, &put), SOCK_OK);
+    sock_close(&seen.sock);
+    until(peer_closed(&other));
+    assert_int_equal(other.got.len, 10);
+}
+
 static void test_abort(void **state)
 {
     (void)state;
@@ -177,8 +190,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        T(test_reading), T(test_writing), T(test_reset_by_the_peer),
-        T(test_closing), T(test_abort),   T(test_connect),
+        T(test_reading),
+        T(test_writing),
+        T(test_reset_by_the_peer),
+        T(test_closing),
+        T(test_abort),
+        T(test_connect),
+        T(test_corked_bytes_go_out_before_a_reset),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
