@@ -81,6 +81,23 @@ for (const version of readdirSync(RELEASED)) {
     });
 }
 
+// Each has what needs its format, and what those before it have.
+const FORMATS = {
+    2: ['service/default/stock', { hideVia: true }],
+    3: ['service/default/quick', { failFast: true }],
+    4: ['route/default/limited', { rateLimit: 100, rateScope: 'cluster', rateBlock: 20 }],
+};
+for (const format of Object.keys(FORMATS)) {
+    test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
+        assert.equal(spawnSync('tar', ['xzf', `tests/formats/${format}.tar.gz`, '-C', home]).status, 0);
+        await withGateway({ workers: 1 }, async (gateway) => {
+            for (const [since, [path, want]] of Object.entries(FORMATS))
+                if (since <= format) assertHas((await gateway.admin('GET', `/api/v1/${path}`)).json.data, want, path);
+            assert.deepEqual((await gateway.proxy('/count')).json, { visits: Number(format) });
+        }, { dir: home });
+    }));
+}
+
 test('a backup of a running server is whole, and another server starts with it', async () => {
     await withHome(async (home) => {
         await withGateway({ workers: 1 }, async (gateway) => {
