@@ -20,16 +20,13 @@ static const struct usage USAGE = {
     .program = "dgate-cli cluster",
     .synopsis = "[ACTION]",
     .summary = "show and change the servers that are one gateway",
-    .text = "Actions:\n"
-            "  status            the nodes, who leads and who is down (default)\n"
-            "  join ADDRESS      make this server a node of the cluster at ADDRESS\n"
-            "  remove NODE       take out a member that is gone for good\n"
-            "  promote NODE      give a vote to a node that only watches\n"
-            "  transfer NODE     make another member lead\n"
-            "  compare           check that all nodes have the same state\n"
-            "  snapshot FILE     save all that any node has acknowledged\n"
-            "  restore FILE      bring all nodes to that state, as dgate-cli restore\n"
-            "  found-again NODE  let the last node that is left go on alone",
+    .text =
+        "status, the default, shows the nodes, who leads and who is down; compare checks that all "
+        "have the same state. join ADDRESS makes this server a node of the cluster there. "
+        "remove NODE takes out a member that is gone for good, promote NODE gives a vote to one "
+        "that only watches, and transfer NODE makes another one lead. snapshot FILE saves all "
+        "that any node has acknowledged, and restore FILE brings all nodes to that state. "
+        "found-again NODE lets the last node that is left go on alone.",
 };
 
 static const struct client_request GET_STATUS = {.method = "GET", .path = "/api/v1/cluster/status"};

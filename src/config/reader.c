@@ -36,12 +36,6 @@ static void *slot_of(struct config *c, const struct keys_key *k)
 }
 
 /* The value at a path of the table, or NULL when it is absent or null. */
-static json_t *value_at(json_t *tree, const char *path)
-{
-    json_t *value = json_object_get(keys_map_of(tree, path), keys_last_name(path));
-    return json_is_null(value) ? NULL : value;
-}
-
 static void wrong_type(struct reading *d, const char *path, const char *expected,
                        const json_t *value)
 {
@@ -338,7 +332,7 @@ static void warn_of_null(struct reading *d, const struct keys_key *k)
 
 static void read_key(struct reading *d, const struct keys_key *k)
 {
-    json_t *value = value_at(d->tree, k->path);
+    json_t *value = keys_value_at(d->tree, k->path);
     if (value == NULL)
         warn_of_null(d, k);
     switch (k->type) {
@@ -396,9 +390,9 @@ static void settle_host(char **host)
 static void derive(struct reading *d)
 {
     struct config *c = d->c;
-    if (c->debug && value_at(d->tree, "log_level") == NULL)
+    if (c->debug && keys_value_at(d->tree, "log_level") == NULL)
         c->log_level = LOG_DEBUG;
-    if (value_at(d->tree, "proxy.console_log_level") == NULL)
+    if (keys_value_at(d->tree, "proxy.console_log_level") == NULL)
         c->proxy.console_log_level = c->log_level;
     settle_host(&c->test_server.host);
     size_t len = strlen(c->storage_dir);
@@ -409,7 +403,7 @@ static void derive(struct reading *d)
 /* Whether a text for auth_method is none of its words, which is reported already. */
 static bool is_bad_method(struct reading *d)
 {
-    const json_t *method = value_at(d->tree, "admin.auth_method");
+    const json_t *method = keys_value_at(d->tree, "admin.auth_method");
     const struct keys_key *k = keys_find(STR("admin.auth_method"));
     return json_string_length(method) > 0 && find_word(k, method) == NULL;
 }
