@@ -158,14 +158,15 @@ static void on_promoted(void *user, json_t *answers, const struct err *e)
     const struct str node = rq->parts[0];
     const json_t *answer = json_object_getn(answers, node.p, node.len);
     const char *why = json_string_value(json_object_get(answer, "error"));
-    if (answer == NULL)
+    if (answer == NULL) {
         admin_reply_error(
             rq, 404, "the cluster has no node \"%.*s\": a server joins by its own cluster.join",
             STR_ARG(node));
-    else if (why != NULL)
+    } else if (why != NULL) {
         admin_reply_error(rq, 409, "%.*s cannot vote: %s", STR_ARG(node), why);
-    else
+    } else {
         admin_reply_data(rq, 200, json_pack("{s:o}", "id", json_text_string(node)));
+    }
 }
 
 void admin_cluster_promote(struct admin_request *rq)

@@ -192,10 +192,11 @@ static void read_dgate1(struct reading *d, json_t *map)
         REPLICATION("shared_key"));
     set(d, "cluster.bootstrap", json_boolean(founds), from);
     set(d, "cluster.watch_only", json_boolean(!founds && is_on(d, "admin.watch_only")), from);
-    if (!founds && d->join.len == 0 && keys_value_at(d->tree, "cluster.join") == NULL)
+    if (!founds && d->join.len == 0 && keys_value_at(d->tree, "cluster.join") == NULL) {
         report_problem(d->r, from,
                        "needs bootstrap_cluster: true on the first server, and cluster_address or "
                        "discovery_domain on the others");
+    }
 }
 
 /* --- DGate 2 --- */

@@ -84,11 +84,12 @@ static void on_looked(void *user, const struct etcd_answer *a)
                     etcd_message_next_range(&txn.rest, &chosen) &&
                     etcd_message_next_range(&txn.rest, &nodes);
     bool changed = ok != l->writable;
-    if (changed && !ok)
+    if (changed && !ok) {
         log_warn("cluster",
                  "too few nodes answer: this one serves what it has, and takes no changes");
-    else if (changed && l->term > 0)
+    } else if (changed && l->term > 0) {
         log_info("cluster", "enough nodes answer again");
+    }
     l->writable = ok;
     if (ok) {
         (void)etcd_message_next_pair(&heads.rest, &head);
