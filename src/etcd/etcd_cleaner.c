@@ -9,7 +9,7 @@
 #include "etcd/etcd_keys.h"
 #include "etcd/etcd_snapshot.h"
 
-enum { ASK_MS = 30000, KEYS_AT_ONCE = 4000, GRACE_S = 60, REQUEST_MAX = 1024 * 1024 };
+enum { ASK_MS = 300 * 1000, KEYS_AT_ONCE = 4000, GRACE_S = 60, REQUEST_MAX = 1024 * 1024 };
 
 /* Keys that follow each other. */
 struct run {
@@ -44,7 +44,7 @@ static void ask(struct etcd_cleaner *c, enum etcd_method method, struct buf *mes
                 etcd_answer_fn done)
 {
     const struct etcd_question q = {
-        .method = method, .message = buf_str(message), .timeout_ms = ASK_MS};
+        .method = method, .message = buf_str(message), .timeout_ms = ASK_MS, .is_heavy = true};
     c->request = etcd_client_ask(c->client, &q, done, c);
     buf_finish(message);
 }

@@ -28,6 +28,7 @@ enum {
     CONNECTIONS = 4,
     QUEUE = 1000,
     ROUNDS_MAX = 5,
+    HEAVY_ROUNDS = 3, /* that a heavy question begins with */
 };
 
 static const struct {
@@ -268,6 +269,7 @@ struct etcd_request *etcd_client_ask(struct etcd_client *c, const struct etcd_qu
     *r = (struct etcd_request){.client = c,
                                .method = q->method,
                                .due_ms = loop_now_ms(c->loop) + q->timeout_ms,
+                               .rounds = q->is_heavy ? HEAVY_ROUNDS : 0,
                                .done = done,
                                .user = user};
     (void)err_set(&r->error, ERR_UNAVAILABLE, "no member of etcd is known");

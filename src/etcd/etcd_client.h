@@ -70,6 +70,8 @@ struct etcd_question {
     struct str message; /* copied */
     uint64_t timeout_ms;
     struct str member; /* its address, to ask nobody else; empty: any */
+    bool
+        is_heavy; /* a member that is well may take seconds for it: the next one would not be faster */
 };
 
 /* Never NULL. */

@@ -19,10 +19,14 @@
 #include "io/timeout.h"
 
 enum {
-    ASK_MS = 10000,
+    ASK_MS = 300 * 1000, /* in which members get more and more time */
+    COMPARE_MS = 10000,
     PAUSE_MS = 100,
     SILENT_MAX = 3, /* calls of etcd_follow_expect() without any progress */
     READ_AT_ONCE = 16,
+    READ_SMALL_AT_ONCE = 128, /* all that etcd takes in a transaction */
+    SMALL_ANSWER = 1024 * 1024,
+    FAR = 10000, /* batches: a watch gives 1000 in 100 ms, and reads all that follow each time */
     REQUEST_MAX = 64 * 1024,
 };
 
@@ -60,6 +64,7 @@ struct etcd_follow {
         VEC_OF(struct found);
     } found;
     size_t next;
+    bool are_small; /* those that were read last */
 
     struct shared_log_batch batch; /* that came, but not its number yet */
     struct buf kept;               /* its bytes, when they came in another message */
@@ -104,8 +109,10 @@ static bool hand_over(struct etcd_follow *f, const struct shared_log_batch *b)
 static void ask(struct etcd_follow *f, enum etcd_method method, const struct buf *message,
                 etcd_answer_fn done)
 {
-    const struct etcd_question q = {
-        .method = method, .message = buf_str(message), .timeout_ms = ASK_MS};
+    const struct etcd_question q = {.method = method,
+                                    .message = buf_str(message),
+                                    .timeout_ms = f->step == COMPARE ? COMPARE_MS : ASK_MS,
+                                    .is_heavy = f->step != COMPARE};
     f->request = etcd_client_ask(f->owner.client, &q, done, f);
 }
 
@@ -126,7 +133,7 @@ static void on_compared(void *user, const struct etcd_answer *a)
     if (head.version < f->last.count ||
         (head.version == f->last.count && head.modified != f->last.mark)) {
         cut(f);
-    } else if (f->last.count == 0 && head.version > 0) {
+    } else if (head.version - f->last.count > (f->last.count > 0 ? FAR : 0)) {
         go(f, LIST, 0);
     } else {
         if (f->last.count == 0)
@@ -224,6 +231,7 @@ static void on_read(void *user, const struct etcd_answer *a)
         go(f, READ, PAUSE_MS);
         return;
     }
+    f->are_small = a->message.len < SMALL_ANSWER;
     while (etcd_message_next_range(&txn.rest, &range)) {
         struct etcd_pair pair;
         if (!etcd_message_next_pair(&range.rest, &pair)) {
@@ -255,7 +263,8 @@ static void read_next(struct etcd_follow *f)
     if (f->paused)
         return;
     buf_init(&message, REQUEST_MAX);
-    for (size_t i = f->next; i < f->found.n && i < f->next + READ_AT_ONCE; i++) {
+    const size_t end = f->next + (f->are_small ? READ_SMALL_AT_ONCE : READ_AT_ONCE);
+    for (size_t i = f->next; i < f->found.n && i < end; i++) {
         const struct found *found = &f->found.v[i];
         const struct str session = {found->session, sizeof(found->session)};
         struct etcd_key key;
@@ -417,5 +426,5 @@ void etcd_follow_expect(struct etcd_follow *f, uint64_t count)
     f->heard = f->last.count;
     f->silent = waits && !moved ? f->silent + 1 : 0;
     if (waits && (f->silent > SILENT_MAX || f->turn != etcd_client_turn(f->owner.client)))
-        go(f, WATCH, 0);
+        go(f, count > f->last.count + FAR ? LIST : WATCH, 0);
 }

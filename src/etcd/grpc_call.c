@@ -13,9 +13,9 @@
 #include "io/timeout.h"
 
 enum {
-    PREFIX = 5, /* of a message: whether it is compressed, and its length */
-    MESSAGE_MAX = 64 * 1024 * 1024,
-    WINDOW = 1024 * 1024, /* bytes that may come before they are taken */
+    PREFIX = 5,                      /* of a message: whether it is compressed, and its length */
+    MESSAGE_MAX = 160 * 1024 * 1024, /* a transaction may read 128 of the largest batches */
+    WINDOW = 1024 * 1024,            /* bytes that may come before they are taken */
     CONNECT_MS = 1000,
     FOREVER_MS = 1000 * 1000 * 1000,
     HTTP_OK = 200,

@@ -15,14 +15,18 @@ static void on_timer(struct timeout *t)
     struct engine_status engine = {0};
     replicated_status_get(c->engine, &status);
     engine_status_get(c->engine, &engine);
-    const uint64_t waited = loop_now_ms(t->loop) - c->since_ms;
+    const uint64_t now = loop_now_ms(t->loop);
+    if (engine.writable)
+        c->heard_ms = now;
     if (!c->has_goal && engine.writable) { /* a busy log is always a little further */
         c->has_goal = true;
         c->goal = status.log.last.count;
     }
     const bool is_current = engine.writable && status.place.count >= c->goal;
-    const bool can_serve = is_current || (engine.revision > 0 && engine.has_state);
-    if (waited > PATIENCE_MS ? can_serve : is_current && !cluster_is_etcd_silent(c->cluster)) {
+    const bool awaits_etcd = now - c->since_ms <= PATIENCE_MS && cluster_is_etcd_silent(c->cluster);
+    const bool goes_alone =
+        now - c->heard_ms > PATIENCE_MS && engine.revision > 0 && engine.has_state;
+    if (is_current ? !awaits_etcd : goes_alone) {
         c->done(c->user, is_current);
         return;
     }
@@ -34,6 +38,7 @@ static void on_timer(struct timeout *t)
 void catch_up_start(struct catch_up *c, struct loop *loop)
 {
     c->since_ms = loop_now_ms(loop);
+    c->heard_ms = c->since_ms;
     timeout_init(&c->timer, loop, on_timer);
     timeout_set(&c->timer, 0);
 }

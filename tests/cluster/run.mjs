@@ -70,7 +70,7 @@ async function judge({ history, problems, counts }) {
     const input = history.map((call) => JSON.stringify(call)).join('\n');
     writeFileSync(join(OUT, 'history.jsonl'), input);
     const verdicts = JSON.parse(execFileSync(CHECKER, { input }));
-    const compared = await nodes[0].admin('GET', '/api/v1/cluster/compare');
+    const compared = await nodes[0].admin('GET', '/api/v1/cluster/compare').catch((error) => ({ json: {}, text: error.message }));
     console.log(JSON.stringify({ nodes: NODES, etcd: VERSIONS, injected, calls: counts, linearizable: verdicts.Ok.length }));
     return [
         ...verdicts.Illegal.map((key) => `${key} is not linearizable`),
@@ -88,8 +88,9 @@ await prepare(nodes[0], `http://${OUR_ADDRESS}:8000`);
 await Promise.all(nodes.slice(1).map((node) => node.start()));
 await whole();
 const clients = new Clients(nodes, seeded(SEED), setting('REST_MS', 40));
-await injectAll(clients);
-await clients.finish(nodes);
+// A cluster that does not recover fails the run, and its history until then is judged all the same.
+const recovered = await injectAll(clients).then(() => true, (error) => void clients.problems.unshift(error.message));
+await clients.finish(recovered ? nodes : []);
 const problems = await judge(clients);
 console.log(problems.length === 0 ? 'cluster: all passed' : `${problems.slice(0, 30).join('\n')}\ncluster: FAILED, ${problems.length} problems; see ${OUT}`);
 process.exit(problems.length === 0 ? 0 : 1);

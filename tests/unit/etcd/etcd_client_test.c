@@ -155,6 +155,26 @@ static void test_knows_itself(void **state)
     assert_int_equal(ask_etcd(ETCD_REVOKE, &message), ERR_OK);
 }
 
+static void test_a_heavy_question_stays_with_a_slow_member(void **state)
+{
+    (void)state;
+    const uint64_t turn = etcd_client_turn(client);
+    const int before = answers;
+    const struct etcd_question heavy = {
+        .method = ETCD_STATUS, .timeout_ms = 60000, .is_heavy = true};
+    const struct etcd_question light = {
+        .method = ETCD_STATUS, .timeout_ms = 1500, .member = str_of(etcd.url)};
+    assert_int_equal(kill(etcd.pid, SIGSTOP), 0);
+    assert_int_equal(waitpid(etcd.pid, NULL, WUNTRACED), etcd.pid);
+    (void)etcd_client_ask(client, &heavy, on_answer, NULL);
+    (void)etcd_client_ask(client, &light, on_answer, NULL);
+    until(answers == before + 1);
+    assert_int_equal(kill(etcd.pid, SIGCONT), 0);
+    until(answers == before + 2);
+    assert_int_equal(answer.error.code, ERR_OK);
+    assert_int_equal(etcd_client_turn(client), turn);
+}
+
 /* The first member is not there, and the second one goes away and comes back. */
 static void test_asks_the_next_one(void **state)
 {
@@ -184,8 +204,11 @@ static void test_asks_the_next_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_reads_what_it_wrote), cmocka_unit_test(test_watches),
-        cmocka_unit_test(test_says_what_is_wrong),  cmocka_unit_test(test_knows_itself),
+        cmocka_unit_test(test_reads_what_it_wrote),
+        cmocka_unit_test(test_watches),
+        cmocka_unit_test(test_says_what_is_wrong),
+        cmocka_unit_test(test_knows_itself),
+        cmocka_unit_test(test_a_heavy_question_stays_with_a_slow_member),
         cmocka_unit_test(test_asks_the_next_one),
     };
     buf_init(&message, 4 * 1024 * 1024);

@@ -160,7 +160,7 @@ static void test_holds_batches_back(void **state)
     (void)state;
     struct node *a = &nodes[0];
     open_node(a, "pause", "a");
-    for (uint64_t i = 1; i <= 40; i++)
+    for (uint64_t i = 1; i <= 200; i++)
         assert_int_equal(append(a, A, i, STR("x")), SHARED_LOG_DONE);
     a->pauses = true;
     shared_log_follow(a->log, a->place); /* reads keys, some at a time */
@@ -169,7 +169,7 @@ static void test_holds_batches_back(void **state)
     assert_true(a->place.count < 40);
     a->pauses = false;
     shared_log_pause(a->log, false);
-    until(a->place.count == 40);
+    until(a->place.count == 200);
     close_node(a);
 }
 
