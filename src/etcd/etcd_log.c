@@ -25,7 +25,9 @@ enum {
     LOOK_EVERY_MS = 1000,
     LOOK_MS = 1500,
     REQUEST_MAX = 4096,
-    BATCH_COST = 256, /* bytes that etcd needs for a batch beside its own */
+    /* What a batch counts beside its bytes. etcd needs an eighth of it, but each one takes time of a node that catches up: so the log of a
+     * small state has at most 32,768. */
+    BATCH_COST = 2048,
 };
 
 struct etcd_log {

@@ -118,13 +118,15 @@ export class Clients {
     async #call(node, key, op) {
         const { run, values } = KINDS[key.kind];
         const { spared } = this;
+        const { outages } = node;
         const call = { key: key.name, op, value: 1 + this.random(values), expected: this.random(values + 1), node: node.name, began: now() };
         try {
             this.history.push({ ...call, result: await run(node, call), ended: now() });
             this.counts.answered++;
             key.calls++;
         } catch (error) {
-            if (error.status < 500 || error.message === 'timeout' || (spared === this.spared && spared.includes(node))) this.#complain(node, `${op} ${key.name}`, error);
+            const hangs = error.message === 'timeout' && outages % 2 === 0; // one that starts lets connections wait until it is ready
+            if (error.status < 500 || hangs || (spared === this.spared && spared.includes(node))) this.#complain(node, `${op} ${key.name}`, error);
             const refused = op === 'read' || error.code === 'ECONNREFUSED' || error.status === 507 || /try again later|came in between/.test(error.message);
             this.counts[refused ? 'refused' : 'unknown']++;
             if (refused) return;

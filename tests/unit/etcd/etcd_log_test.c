@@ -267,7 +267,7 @@ static void test_a_snapshot_replaces_batches(void **state)
     a->place = found;
     shared_log_follow(a->log, found);
     until(a->place.count == 4);
-    assert_true(status(a).bytes > 0 && status(a).bytes < 600);
+    assert_true(status(a).bytes > 0 && status(a).bytes < 3 * 2048);
     close_node(a);
 }
 
