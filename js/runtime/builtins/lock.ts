@@ -26,6 +26,8 @@ function seconds(options: unknown, name: string, least: number, usual: number): 
 
 export async function lock(compare: Compare, options: unknown): Promise<Lock | null> {
     const ttl = seconds(options, "ttl", 0.001, USUAL_TTL_S);
+    const other = Object.keys(options ?? {}).find((name) => name !== "ttl" && name !== "wait");
+    if (other !== undefined) throw new TypeError(`a lock has the options ttl and wait, not ${other}`);
     const end = Date.now() + 1000 * seconds(options, "wait", 0, 0);
     const holder = host.randomUUID();
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
