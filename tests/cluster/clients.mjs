@@ -93,6 +93,16 @@ export class Clients {
         ]);
     }
 
+    // Each node has a write on its way at any moment until then: whatever becomes of it shows in a sum.
+    press(nodes, then) {
+        let going = true;
+        const stop = () => (going = false);
+        then.then(stop, stop);
+        this.#loops.push(...nodes.map(async (node) => {
+            while (going) await this.#call(node, this.#keyOf('counter'), 'increment');
+        }));
+    }
+
     #keyOf(kind) {
         const key = this.#current[kind];
         if (key?.calls < CALLS_PER_KEY && key.unknown < UNKNOWN_PER_KEY) return key;

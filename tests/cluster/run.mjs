@@ -9,10 +9,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join, resolve } from 'node:path';
 import { setTimeout as rest } from 'node:timers/promises';
+import { until } from '../e2e/lib/gateway.mjs';
 import { Clients, prepare } from './clients.mjs';
 import { FAULTS, GENTLE, restart } from './faults.mjs';
 import { Host, isolate, OUR_ADDRESS } from './hosts.mjs';
-import { Node } from './nodes.mjs';
+import { Node, PATIENCE_MS } from './nodes.mjs';
 
 const setting = (name, usual) => Number(process.env[name] ?? usual);
 const [NODES, COUNT, SECONDS, SEED] = [setting('NODES', 3), setting('FAULTS', 200), setting('FAULT_SECONDS', 7200), setting('SEED', 1)];
@@ -62,7 +63,9 @@ async function injectAll(clients) {
             await inject(clients, 'upgrade-etcd', [node, ...nodes.filter((other) => other !== node)], () => restart(node), true);
         }
         const kind = KINDS[i] ?? AGAIN[random(AGAIN.length)];
-        await inject(clients, kind, await shuffled(), FAULTS[kind], kind in GENTLE);
+        const over = shuffled().then((order) => inject(clients, kind, order, FAULTS[kind], kind in GENTLE));
+        if (i === 0) clients.press(nodes, over);
+        await over;
     }
 }
 
@@ -88,6 +91,7 @@ await prepare(nodes[0], `http://${OUR_ADDRESS}:8000`);
 await Promise.all(nodes.slice(1).map((node) => node.start()));
 await whole();
 const clients = new Clients(nodes, seeded(SEED), setting('REST_MS', 40));
+await until('the clients are at work', () => clients.counts.answered > 200, PATIENCE_MS);
 // A cluster that does not recover fails the run, and its history until then is judged all the same.
 const recovered = await injectAll(clients).then(() => true, (error) => void clients.problems.unshift(error.message));
 await clients.finish(recovered ? nodes : []);
