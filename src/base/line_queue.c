@@ -29,6 +29,7 @@ struct line_queue {
     struct line_queue_options options;
     char *path; /* or NULL */
     pthread_t thread;
+    sem_t started; /* it holds no copy of a descriptor that others may close */
     sem_t wake;
     atomic_int state;
     atomic_size_t left;    /* bytes that are not written yet, and one if the path is to be opened */
@@ -193,6 +194,7 @@ static void release(struct line_queue *q)
     buf_finish(&q->in);
     buf_finish(&q->out);
     (void)pthread_mutex_destroy(&q->lock);
+    (void)sem_destroy(&q->started);
     (void)sem_destroy(&q->wake);
     free(q);
 }
@@ -203,10 +205,20 @@ static void nap(void)
     (void)nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);
 }
 
+/* While threads share their descriptors, the kernel counts each use of one with two atomic operations: a fiftieth of what a proxied
+ * request costs. A thread that needs only the standard ones takes a table of its own, where the kernel can do that (Linux 5.9). */
+static void keep_apart(const struct line_queue *q)
+{
+    if (q->fd == STDOUT_FILENO)
+        (void)close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_UNSHARE);
+}
+
 static void *run(void *user)
 {
     struct line_queue *q = user;
     bool goes_on = true;
+    keep_apart(q);
+    (void)sem_post(&q->started);
     while (goes_on) {
         int expected;
         await(q);
@@ -239,6 +251,8 @@ static bool start(struct line_queue *q)
     (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     const bool ok = pthread_create(&q->thread, &attributes, run, q) == 0;
+    while (ok && sem_wait(&q->started) != 0)
+        continue;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     (void)pthread_attr_destroy(&attributes);
     return ok;
@@ -258,6 +272,7 @@ struct line_queue *line_queue_create(const struct line_queue_options *options)
     buf_init(&q->in, options->buffer_max);
     buf_init(&q->out, options->buffer_max);
     (void)pthread_mutex_init(&q->lock, NULL);
+    (void)sem_init(&q->started, 0, 0);
     (void)sem_init(&q->wake, 0, 0);
     if (!start(q)) {
         q->fd = -1;
