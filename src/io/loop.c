@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <time.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -11,11 +12,16 @@
 
 enum { BATCH_MAX = 128, TIME_CALLBACKS = 4, NS_PER_MS = 1000000 };
 
+/* The kernel adds up to as much to a sleep (timer slack, prctl(2)). */
+enum { SOON_NS = 50000 };
+
 /* Sockets are in our own epoll set, the descriptor of libuv's in it as one of them: a turn waits there, and enters
  * libuv only when one of its timers or descriptors is due. */
 struct loop {
     uv_loop_t uv;
     struct ilist tasks;
+    struct ilist soon; /* tasks from soon_ns on */
+    uint64_t soon_ns;
     bool stopped;
     bool uv_ready;
     int epoll;
@@ -44,6 +50,7 @@ struct loop *loop_create(void)
 {
     struct loop *l = mem_alloc(sizeof(*l));
     ilist_init(&l->tasks);
+    ilist_init(&l->soon);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (l->epoll < 0 || uv_loop_init(&l->uv) != 0)
         abort();
@@ -108,7 +115,15 @@ static void dispatch(struct loop *l)
 
 static bool is_alive(const struct loop *l)
 {
-    return l->watch_count > 0 || !ilist_empty(&l->tasks) || uv_loop_alive(&l->uv);
+    return l->watch_count > 0 || !ilist_empty(&l->tasks) || !ilist_empty(&l->soon) ||
+           uv_loop_alive(&l->uv);
+}
+
+static void sleep_until_soon(const struct loop *l)
+{
+    const uint64_t now = now_mono_ns();
+    if (now < l->soon_ns)
+        (void)nanosleep(&(struct timespec){.tv_nsec = (long)(l->soon_ns - now)}, NULL);
 }
 
 void loop_turn(struct loop *l, bool wait)
@@ -118,11 +133,17 @@ void loop_turn(struct loop *l, bool wait)
     int ms = uv_wait_ms(l);
     if (!wait || !ilist_empty(&l->tasks) || l->stopped || !is_alive(l))
         ms = 0;
+    if (ms != 0 && !ilist_empty(&l->soon)) {
+        sleep_until_soon(l);
+        ms = 0;
+    }
     const int n = epoll_wait(l->epoll, l->batch, BATCH_MAX, ms);
     l->batch_next = 0;
     l->batch_count = n > 0 ? n : 0;
     read_clock(l);
     dispatch(l);
+    while (!ilist_empty(&l->soon) && l->now_ns >= l->soon_ns)
+        ilist_push(&l->tasks, ilist_pop(&l->soon));
     if (l->uv_ready || uv_rest_ms(l) == 0) {
         l->uv_ready = false;
         (void)uv_run(&l->uv, UV_RUN_NOWAIT);
@@ -196,6 +217,16 @@ void loop_schedule(struct loop *l, struct loop_task *t)
     assert(t->run != NULL);
     if (!ilist_linked(&t->node))
         ilist_push(&l->tasks, &t->node);
+}
+
+void loop_schedule_soon(struct loop *l, struct loop_task *t)
+{
+    assert(t->run != NULL);
+    if (ilist_linked(&t->node))
+        return;
+    if (ilist_empty(&l->soon))
+        l->soon_ns = now_mono_ns() + SOON_NS;
+    ilist_push(&l->soon, &t->node);
 }
 
 void loop_unschedule(struct loop_task *t)

@@ -44,6 +44,10 @@ struct loop_task {
 };
 void loop_schedule(struct loop *l, struct loop_task *t);
 
+/* The same at the end of a turn some 100 microseconds from now, or sooner. A loop that has nothing else to do until then sleeps
+ * without being woken, and then sees at once all that came: for who has reason to expect several events. */
+void loop_schedule_soon(struct loop *l, struct loop_task *t);
+
 /* Takes a task back; no effect when it is not scheduled. */
 void loop_unschedule(struct loop_task *t);
 

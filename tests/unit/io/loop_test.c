@@ -49,6 +49,31 @@ static void test_tasks_of_tasks_run_in_the_next_turn(void **state)
     loop_unschedule(&itself.task);
 }
 
+/* Neither at once, nor only when something else happens, nor never on a loop that is busy. */
+static void test_soon(void **state)
+{
+    (void)state;
+    struct noting_task t = {.task.run = on_task};
+    struct noting_task busy = {.task.run = on_task, .then = &busy};
+    timeout_finish(&tick);
+    const uint64_t began = now_mono_ns();
+    loop_schedule_soon(loop, &t.task);
+    loop_schedule_soon(loop, &t.task);
+    loop_run(loop);
+    assert_int_equal(t.runs, 1);
+    assert_true(now_mono_ns() - began >= 50000);
+
+    loop_schedule(loop, &busy.task);
+    loop_schedule_soon(loop, &t.task);
+    until(t.runs == 2);
+    loop_unschedule(&busy.task);
+
+    loop_schedule_soon(loop, &t.task);
+    loop_unschedule(&t.task);
+    loop_run(loop);
+    assert_int_equal(t.runs, 2);
+}
+
 static void test_unscheduled_task_does_not_run_nor_keep_the_loop_busy(void **state)
 {
     (void)state;
@@ -177,6 +202,7 @@ int main(void)
         T(test_tasks_run_once_at_the_end_of_the_turn),
         T(test_tasks_of_tasks_run_in_the_next_turn),
         T(test_unscheduled_task_does_not_run_nor_keep_the_loop_busy),
+        T(test_soon),
         T(test_stop),
         T(test_work),
         T(test_watch_is_edge_triggered),
