@@ -16,7 +16,7 @@ if(DGATE_TESTS)
         if(folder STREQUAL "server")
             set(folder serverlib)
         endif()
-        target_link_libraries(${name} PRIVATE PkgConfig::CMOCKA dgate_${folder} PkgConfig::JANSSON)
+        target_link_libraries(${name} PRIVATE PkgConfig::CMOCKA dgate_${folder} PkgConfig::JANSSON PkgConfig::NGHTTP2)
         set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
         add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
         set_tests_properties(${name} PROPERTIES TIMEOUT 120

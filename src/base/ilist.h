@@ -46,14 +46,20 @@ static inline void ilist_push(struct ilist *l, struct ilist_node *n)
     l->head.prev = n;
 }
 
+/* Puts n, which must be in no list, behind a node or the head of one. */
+static inline void ilist_insert_after(struct ilist_node *before, struct ilist_node *n)
+{
+    assert(!ilist_linked(n));
+    n->prev = before;
+    n->next = before->next;
+    before->next->prev = n;
+    before->next = n;
+}
+
 /* Puts n, which must be in no list, first. */
 static inline void ilist_push_front(struct ilist *l, struct ilist_node *n)
 {
-    assert(!ilist_linked(n));
-    n->prev = &l->head;
-    n->next = l->head.next;
-    l->head.next->prev = n;
-    l->head.next = n;
+    ilist_insert_after(&l->head, n);
 }
 
 /* Takes n out of its list; no effect when it is in none. */

@@ -37,42 +37,73 @@ void http2_head_begin_trailers(struct http2_head *h, const struct http1_limits *
     h->is_trailers = true;
 }
 
+/* Where a pseudo field of a request belongs; NULL: it has none of that name. */
+static struct str *place_of(struct http2_head *h, struct str name)
+{
+    if (str_eq(name, STR(":path")))
+        return &h->head.target;
+    if (str_eq(name, STR(":method")))
+        return &h->head.method;
+    if (str_eq(name, STR(":scheme")))
+        return &h->head.scheme;
+    if (str_eq(name, STR(":authority")))
+        return &h->head.authority;
+    return str_eq(name, STR(":protocol")) ? &h->protocol : NULL;
+}
+
+static const struct http1_error *add_status(struct http2_head *h, struct str value)
+{
+    uint64_t status = 0;
+    if (value.len != 3 || !str_to_u64(value, 999, &status) || status < 100)
+        return &http1_error_bad_status_line;
+    h->head.status = (uint16_t)status;
+    return NULL;
+}
+
+/* Scheme and authority are checked in the end. */
 static const struct http1_error *add_pseudo(struct http2_head *h, struct str name, struct str value)
 {
-    struct http_head *head = &h->head;
-    uint64_t status = 0;
-    if (str_eq(name, STR(":path"))) {
-        if (value.len > h->limits->line_max)
-            return &http1_error_line_too_long;
-        head->target = value;
-        return octets_are(value.p, value.len, OCTETS_TARGET) ? NULL : &http1_error_bad_target;
+    if (!h->is_request && !h->is_trailers)
+        return add_status(h, value);
+    struct str *place = h->is_request && h->count == 0 ? place_of(h, name) : NULL;
+    if (place == NULL || place->p != NULL || value.len == 0) {
+        h->is_malformed = true;
+        return &http1_error_bad_field_name;
     }
-    if (str_eq(name, STR(":method"))) {
-        head->method = value;
+    if (!arena_copy(h->arena, value, place))
+        return &http1_error_head_too_large;
+    if (place == &h->head.method)
         return http_head_is_token(value) ? NULL : &http1_error_bad_method;
-    }
-    if (str_eq(name, STR(":scheme"))) {
-        head->scheme = value;
-    } else if (str_eq(name, STR(":authority"))) {
-        head->authority = value;
-    } else if (str_eq(name, STR(":protocol"))) {
-        h->protocol = value;
-    } else if (str_eq(name, STR(":status"))) {
-        if (value.len != 3 || !str_to_u64(value, 999, &status) || status < 100)
-            return &http1_error_bad_status_line;
-        head->status = (uint16_t)status;
-    }
-    return NULL;
+    if (place == &h->protocol)
+        return http_head_is_value(value) ? NULL : &http1_error_bad_field_value;
+    if (place != &h->head.target)
+        return NULL;
+    if (value.len > h->limits->line_max)
+        return &http1_error_line_too_long;
+    return octets_are(value.p, value.len, OCTETS_TARGET) ? NULL : &http1_error_bad_target;
+}
+
+/* RFC 9113 sections 8.2.1 and 8.2.2. */
+static bool is_forbidden(enum http_field_id id, struct str name, struct str value)
+{
+    bool has_upper = false;
+    for (size_t i = 0; i < name.len; i++)
+        has_upper |= name.p[i] >= 'A' && name.p[i] <= 'Z';
+    return has_upper || id == HTTP_FIELD_CONNECTION || id == HTTP_FIELD_KEEP_ALIVE ||
+           id == HTTP_FIELD_PROXY_CONNECTION || id == HTTP_FIELD_TRANSFER_ENCODING ||
+           id == HTTP_FIELD_UPGRADE ||
+           (id == HTTP_FIELD_TE && !str_eq_nocase(value, STR("trailers")));
 }
 
 static const struct http1_error *read_length(struct http2_head *h, struct str value)
 {
     uint64_t length = 0;
-    if (h->has_length)
-        return &http1_error_several_content_lengths;
+    if (h->has_length || !str_to_u64(value, INT64_MAX, &length)) {
+        h->is_malformed = true;
+        return h->has_length ? &http1_error_several_content_lengths
+                             : &http1_error_bad_content_length;
+    }
     h->has_length = true;
-    if (!str_to_u64(value, INT64_MAX, &length))
-        return &http1_error_bad_content_length;
     h->head.content_length = (int64_t)length;
     return NULL;
 }
@@ -118,20 +149,21 @@ static const struct http1_error *take(struct http2_head *h, enum http_field_id i
 
 static const struct http1_error *add(struct http2_head *h, struct str name, struct str value)
 {
+    if (name.len > 0 && name.p[0] == ':')
+        return add_pseudo(h, name, value);
     const enum http_field_id id = http_head_field_id(name);
     bool keep = false;
     struct str text;
+    h->is_malformed = h->is_malformed || is_forbidden(id, name, value);
     if (!http_head_is_value(value))
         return &http1_error_bad_field_value;
     if (!arena_copy(h->arena, value, &text))
         return &http1_error_head_too_large;
-    if (name.len > 0 && name.p[0] == ':')
-        return add_pseudo(h, name, text);
     h->count += id != HTTP_FIELD_COOKIE || !h->has_cookie;
     h->has_cookie = h->has_cookie || id == HTTP_FIELD_COOKIE;
     if (h->count > h->limits->fields_max)
         return &http1_error_too_many_fields;
-    if (!http_head_is_token(name))
+    if (id == HTTP_FIELD_OTHER && !http_head_is_token(name))
         return &http1_error_bad_field_name;
     const struct http1_error *error = NULL;
     if (h->is_trailers)
@@ -224,14 +256,29 @@ static const struct http1_error *settle_target(struct http2_head *h)
     return whole ? NULL : &http1_error_bad_target;
 }
 
+/* RFC 9113 sections 8.3.1 and 8.5, RFC 8441 section 4. */
+static bool is_whole(const struct http2_head *h, bool ends)
+{
+    const struct http_head *head = &h->head;
+    const bool has_target = head->scheme.p != NULL && head->target.p != NULL;
+    if (!str_eq(head->method, STR("CONNECT")))
+        return head->method.p != NULL && has_target && h->protocol.p == NULL &&
+               (head->authority.p != NULL || h->host.len > 0) &&
+               !(ends && head->content_length > 0);
+    return head->authority.p != NULL &&
+           (h->protocol.p != NULL ? has_target : head->scheme.p == NULL && head->target.p == NULL);
+}
+
 void http2_head_end_request(struct http2_head *h, bool ends)
 {
     struct http_head *head = &h->head;
+    if (h->error == NULL && !is_whole(h, ends))
+        h->is_malformed = true;
     if (h->error == NULL)
         h->error = settle_authority(h);
     if (h->error == NULL)
         h->error = settle_target(h);
-    if (h->error == NULL)
+    if (h->error == NULL && h->has_cookie)
         h->error = join_cookies(h);
     if (h->protocol.p != NULL) {
         head->method = STR("GET");

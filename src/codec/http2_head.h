@@ -1,6 +1,6 @@
 /* Heads and trailers of HTTP/2 (RFC 9113 section 8), as they come off HPACK: field by field, pseudo fields first. What comes
- * out means the same as the head of an HTTP/1 message, and what that would be refused for is refused here too. Whoever
- * reads frames has checked the order and the number of pseudo fields, and that names are lower-case (nghttp2 does).
+ * out means the same as the head of an HTTP/1 message, and what that would be refused for is refused here too. What
+ * only HTTP/2 forbids makes a request or trailers malformed (section 8.1.1); of responses nghttp2 has checked that.
  *
  * Crumbs of Cookie are joined (section 8.2.3). An extended CONNECT (RFC 8441) becomes a GET that offers to upgrade.
  */
@@ -22,6 +22,7 @@ struct http2_head {
     bool has_length;
     bool has_cookie;
     bool expects;
+    bool is_malformed;               /* its stream is to be reset, whatever error says */
     struct str protocol;             /* of an extended CONNECT */
     struct str host;                 /* of a Host field */
     const struct http1_error *error; /* the first one; what comes then is not looked at */

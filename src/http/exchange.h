@@ -25,6 +25,7 @@
 #define HTTP_EXCHANGE_H
 
 #include "base/arena.h"
+#include "codec/http2_frame.h"
 #include "codec/http_head.h"
 
 struct exchange;
@@ -52,16 +53,6 @@ enum exchange_reset_code {
 #define X(name, text, status, http2) EXCHANGE_##name,
     EXCHANGE_RESETS(X)
 #undef X
-};
-
-/* Errors of HTTP/2, RFC 9113 section 7. */
-enum http2_error {
-    HTTP2_NO_ERROR = 0,
-    HTTP2_PROTOCOL_ERROR = 1,
-    HTTP2_INTERNAL_ERROR = 2,
-    HTTP2_REFUSED_STREAM = 7,
-    HTTP2_CANCEL = 8,
-    HTTP2_ENHANCE_YOUR_CALM = 11,
 };
 
 struct exchange_reset {

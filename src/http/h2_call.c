@@ -449,7 +449,7 @@ struct h2_call *h2_call_create(struct h2_call_shared *shared, const struct http_
     ilist_push(&shared->all, &c->each);
     timeout_init(&c->timer, shared->loop, on_timer);
     buf_init(&c->in, 2 * (size_t)WINDOW_WIDE);
-    h2_out_init(&c->out, &c->x.arena, false);
+    h2_out_init(&c->out, &c->x.arena);
     /* What switches to a tunnel goes on after its head. */
     c->out.ending = head->no_body && !c->extended && !str_eq(head->method, STR("CONNECT"));
     if (r->connect_timeout_ms > 0)

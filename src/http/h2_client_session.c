@@ -29,7 +29,8 @@ static int on_begin_frame(nghttp2_session *session, const nghttp2_frame_hd *fram
     struct h2_client *c = user;
     (void)session;
     h2_client_on_heard(c);
-    if (!h2_guard_frame(&c->guard, frame, c->heard_ms))
+    if (h2_guard_is_talk(frame->type, frame->flags, frame->length) &&
+        !h2_guard_talk(&c->guard, c->heard_ms))
         h2_client_give_up(c, NGHTTP2_ENHANCE_YOUR_CALM, "too many frames that bring nothing");
     return 0;
 }

@@ -62,12 +62,12 @@ static bool lower(struct arena *a, struct str name, struct str *ret)
     return true;
 }
 
-bool h2_fields_add_all(struct h2_fields *f, const struct http_fields *fields, bool is_response)
+bool h2_fields_add_all(struct h2_fields *f, const struct http_fields *fields)
 {
     for (uint32_t i = 0; i < fields->n; i++) {
         const struct http_field *field = &fields->v[i];
         struct str name;
-        if (http_head_is_managed(field->id, is_response))
+        if (http_head_is_managed(field->id, false))
             continue;
         if (field->id != HTTP_FIELD_OTHER)
             name = http_head_field_name(field->id);

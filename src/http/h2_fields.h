@@ -1,4 +1,4 @@
-/* Heads and trailers as nghttp2 takes them: pseudo fields first, names in lower case, and without what is the connection's. */
+/* Heads and trailers of requests as nghttp2 takes them: pseudo fields first, names in lower case, and without what is the connection's. */
 #ifndef HTTP_H2_FIELDS_H
 #define HTTP_H2_FIELDS_H
 
@@ -29,7 +29,7 @@ bool h2_fields_add_number(struct h2_fields *f, struct str name, uint64_t n)
     __attribute__((warn_unused_result));
 
 /* Adds all that belong into a message; false also when one is not legal. */
-bool h2_fields_add_all(struct h2_fields *f, const struct http_fields *fields, bool is_response)
+bool h2_fields_add_all(struct h2_fields *f, const struct http_fields *fields)
     __attribute__((warn_unused_result));
 
 #endif

@@ -26,11 +26,14 @@ static void settle(struct h2_guard *g, uint64_t now_ms)
     g->leaked_ms += seconds * SECOND;
 }
 
-bool h2_guard_frame(struct h2_guard *g, const nghttp2_frame_hd *frame, uint64_t now_ms)
+bool h2_guard_is_talk(uint8_t type, uint8_t flags, size_t size)
 {
-    const bool is_empty = frame->length == 0 && (frame->flags & NGHTTP2_FLAG_END_STREAM) == 0;
-    if (frame->type == NGHTTP2_HEADERS || (frame->type == NGHTTP2_DATA && !is_empty))
-        return true;
+    const bool is_empty = size == 0 && (flags & HTTP2_END_STREAM) == 0;
+    return type != HTTP2_HEADERS && (type != HTTP2_DATA || is_empty);
+}
+
+bool h2_guard_talk(struct h2_guard *g, uint64_t now_ms)
+{
     settle(g, now_ms);
     return ++g->talk <= TALK_MAX;
 }

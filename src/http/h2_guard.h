@@ -4,10 +4,7 @@
 #ifndef HTTP_H2_GUARD_H
 #define HTTP_H2_GUARD_H
 
-#include <nghttp2/nghttp2.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "codec/http2_frame.h"
 
 /* Embedded, zeroed at first; all members are private. */
 struct h2_guard {
@@ -16,9 +13,11 @@ struct h2_guard {
     uint64_t leaked_ms;
 };
 
-/* A frame came (RFC 9113 section 6). False: it is one too many. */
-bool h2_guard_frame(struct h2_guard *g, const nghttp2_frame_hd *frame, uint64_t now_ms)
-    __attribute__((warn_unused_result));
+/* Whether a frame is no part of a message. */
+bool h2_guard_is_talk(uint8_t type, uint8_t flags, size_t size);
+
+/* Such a frame came, or one of a request that is not taken. False: it is one too many. */
+bool h2_guard_talk(struct h2_guard *g, uint64_t now_ms) __attribute__((warn_unused_result));
 
 /* A frame with part of a body was sent: the client answers it with WINDOW_UPDATE, and may ask for the time it took. */
 void h2_guard_sent(struct h2_guard *g);

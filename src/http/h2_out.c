@@ -4,9 +4,9 @@
 
 #include "http/h2_fields.h"
 
-void h2_out_init(struct h2_out *o, struct arena *a, bool is_response)
+void h2_out_init(struct h2_out *o, struct arena *a)
 {
-    *o = (struct h2_out){.arena = a, .is_response = is_response};
+    *o = (struct h2_out){.arena = a};
     buf_init(&o->data, SIZE_MAX / 8);
 }
 
@@ -19,7 +19,7 @@ static void submit_trailers(struct h2_out *o, nghttp2_session *session, int32_t 
 {
     struct h2_fields f;
     if (o->trailers == NULL || !h2_fields_begin(&f, o->arena, o->trailers->n) ||
-        !h2_fields_add_all(&f, o->trailers, o->is_response) || f.n == 0)
+        !h2_fields_add_all(&f, o->trailers) || f.n == 0)
         return;
     if (nghttp2_submit_trailer(session, id, f.v, f.n) == 0)
         *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;

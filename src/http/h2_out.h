@@ -1,4 +1,4 @@
-/* The body that is sent on one stream of HTTP/2, with its trailers: what was not written yet waits here. */
+/* The body that is sent to an upstream on one stream of HTTP/2, with its trailers: what was not written yet waits here. */
 #ifndef HTTP_H2_OUT_H
 #define HTTP_H2_OUT_H
 
@@ -14,13 +14,12 @@ struct h2_out {
     struct buf data;
     struct arena *arena;
     const struct http_fields *trailers; /* NULL: none */
-    bool is_response;
-    bool ending;   /* nothing is added any more */
-    bool deferred; /* the session waits for bytes */
+    bool ending;                        /* nothing is added any more */
+    bool deferred;                      /* the session waits for bytes */
 };
 
 /* The arena is borrowed. exchange_room() is what bounds the bytes. */
-void h2_out_init(struct h2_out *o, struct arena *a, bool is_response);
+void h2_out_init(struct h2_out *o, struct arena *a);
 void h2_out_finish(struct h2_out *o);
 
 /* For the session, which calls back with o as source when it writes. */

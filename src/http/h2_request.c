@@ -50,7 +50,7 @@ static bool describe(struct h2_call *c, struct h2_fields *f)
     h2_fields_add(f, STR(":authority"), is_connect ? r->target : r->authority);
     if (c->extended)
         h2_fields_add(f, STR(":protocol"), r->upgrade);
-    if (!h2_fields_add_all(f, &r->fields, false))
+    if (!h2_fields_add_all(f, &r->fields))
         return false;
     if (r->te_trailers)
         h2_fields_add(f, STR("te"), STR("trailers"));

@@ -4,7 +4,8 @@
 
 #include "base/container.h"
 #include "http/exchange_impl.h"
-#include "http/h2_fields.h"
+#include "http/h2_send.h"
+#include "http/h2_session.h"
 #include "http/h2_stream.h"
 #include "http/http_conn.h"
 #include "http/websocket_key.h"
@@ -14,14 +15,6 @@ static_assert(offsetof(struct h2_stream, x) == 0, "served_room() relies on it");
 static struct h2_stream *of(struct exchange *x)
 {
     return container_of(x, struct h2_stream, x);
-}
-
-void h2_served_cut(struct h2_stream *s, uint32_t error)
-{
-    if (s->id == 0 || s->cut)
-        return;
-    s->cut = true;
-    (void)nghttp2_submit_rst_stream(s->shared->session, NGHTTP2_FLAG_NONE, s->id, error);
 }
 
 static void set_fault(struct h2_stream *s, const char *detail, uint16_t status)
@@ -34,71 +27,33 @@ static void set_fault(struct h2_stream *s, const char *detail, uint16_t status)
     h2_stream_schedule(s);
 }
 
-/* NOLINTNEXTLINE(readability-non-const-parameter): the type is nghttp2's */
-static ssize_t read_body(nghttp2_session *session, int32_t id, uint8_t *to, size_t size,
-                         uint32_t *flags, nghttp2_data_source *source, void *user)
+/* Writes a head; body: something may follow it. */
+static bool write_head(struct h2_stream *s, const struct http_head *head, uint16_t status,
+                       bool body)
 {
-    struct h2_stream *s = source->ptr;
-    (void)to;
-    (void)user;
-    const size_t n = s->out.len < size ? s->out.len : size;
-    if (n == 0 && !s->out_ending) {
-        s->deferred = true;
-        return NGHTTP2_ERR_DEFERRED;
-    }
-    if (n > 0)
-        *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-    if (n < s->out.len || !s->out_ending)
-        return (ssize_t)n;
-    *flags |= NGHTTP2_DATA_FLAG_EOF;
-    struct h2_fields f;
-    if (s->out_trailers != NULL && h2_fields_begin(&f, &s->x.arena, s->out_trailers->n) &&
-        h2_fields_add_all(&f, s->out_trailers, true) && f.n > 0) {
-        *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
-        (void)nghttp2_submit_trailer(session, id, f.v, f.n);
-    }
-    return (ssize_t)n;
-}
-
-void h2_served_write(struct h2_stream *s, const uint8_t *head, size_t n, struct buf *to)
-{
-    const bool written = buf_add(to, (struct str){(const char *)head, H2_STREAM_FRAME_HEAD}) &&
-                         buf_add(to, str_slice(buf_str(&s->out), 0, n));
-    assert(written);
-    (void)written;
-    buf_consume(&s->out, n);
-    s->moved_ms = h2_stream_now_ms(s);
-    if (s->want_room && s->out.len <= h2_stream_options(s)->buffer / 2)
-        h2_stream_schedule(s);
-}
-
-static void end_out(struct h2_stream *s)
-{
-    s->out_ending = true;
-    if (s->out.len == 0)
-        s->moved_ms = h2_stream_now_ms(s);
-}
-
-/* Submits a head; body: something may follow it. */
-static bool submit(struct h2_stream *s, const struct http_head *head, uint16_t status, bool body)
-{
-    struct h2_fields f;
     const bool is_final = status >= 200;
-    const bool has_length =
-        is_final && status != 204 && !s->tunnel && head->content_length != HTTP_LENGTH_UNKNOWN;
-    if (!h2_fields_begin(&f, &s->x.arena, head->fields.n + 2) ||
-        !h2_fields_add_number(&f, STR(":status"), status) ||
-        !h2_fields_add_all(&f, &head->fields, true) ||
-        (has_length &&
-         !h2_fields_add_number(&f, STR("content-length"), (uint64_t)head->content_length)))
+    const bool has_length = is_final && status != 204 && !s->tunnel;
+    const struct http2_write_block block = {
+        .stream = s->id,
+        .status = status,
+        .content_length = has_length ? head->content_length : HTTP_LENGTH_UNKNOWN,
+        .fields = &head->fields,
+        .ends = is_final && !body,
+    };
+    if (s->id != 0 &&
+        !http2_write_fields(h1_wire_out(&s->session->conn->wire), &s->session->table, &block))
         return false;
-    nghttp2_session *session = s->shared->session;
-    const nghttp2_data_provider provider = {.source.ptr = s, .read_callback = read_body};
-    if (s->id == 0)
-        return true;
-    (void)(is_final
-               ? nghttp2_submit_response(session, s->id, f.v, f.n, body ? &provider : NULL)
-               : nghttp2_submit_headers(session, NGHTTP2_FLAG_NONE, s->id, NULL, f.v, f.n, NULL));
+    if (is_final) {
+        s->head_written = true;
+        s->session->unanswered -= s->has_exchange;
+        s->session->answers++;
+    }
+    h2_stream_schedule(s);
+    if (block.ends && s->id != 0) {
+        s->out_ending = true;
+        h2_guard_sent(&s->session->guard);
+        h2_stream_sent(s);
+    }
     return true;
 }
 
@@ -106,7 +61,7 @@ static void send_continue(struct h2_stream *s)
 {
     static const struct http_head interim = {.status = 100};
     s->expect = false;
-    (void)submit(s, &interim, 100, false);
+    (void)write_head(s, &interim, 100, false);
 }
 
 static void served_grant(struct exchange *x, size_t n)
@@ -128,8 +83,8 @@ static void served_send_info(struct exchange *x, const struct http_head *head)
     if (head->status == 100)
         s->expect = false;
     /* An interim response that cannot be written is dropped: it is no part of the answer. */
-    if (submit(s, head, head->status, false))
-        h2_stream_schedule(s);
+    if (head->status == 100 || !h2_session_is_clogged(s->session))
+        (void)write_head(s, head, head->status, false);
 }
 
 /* Whether the handshake of a WebSocket was answered by who read the key. */
@@ -158,11 +113,10 @@ static void open_tunnel(struct h2_stream *s, const struct http_head *head)
     }
     if (s->extended)
         (void)http_head_remove(&sent.fields, STR("Sec-WebSocket-Accept"));
-    if (!submit(s, &sent, s->extended ? 200 : head->status, true)) {
+    if (!write_head(s, &sent, s->extended ? 200 : head->status, true)) {
         set_fault(s, "the response's head cannot be written", 500);
         return;
     }
-    s->submitted = true;
     s->x.end_received = false;
 }
 
@@ -185,21 +139,10 @@ static void served_send_head(struct exchange *x, const struct http_head *head)
     s->bodiless = http_head_is_bodiless(method, head->status);
     const bool ends = s->bodiless || head->ends || head->no_body;
     s->left = s->bodiless ? HTTP_LENGTH_UNKNOWN : ends ? 0 : head->content_length;
-    if (head->status < 200 || head->status > 999 || !submit(s, head, head->status, !ends)) {
+    if (head->status < 200 || head->status > 999 || !write_head(s, head, head->status, !ends)) {
         set_fault(s, "the response's head cannot be written", 500);
         return;
     }
-    s->submitted = true;
-    if (ends)
-        end_out(s);
-}
-
-static void resume(struct h2_stream *s)
-{
-    if (!s->deferred || s->id == 0)
-        return;
-    s->deferred = false;
-    (void)nghttp2_session_resume_data(s->shared->session, s->id);
 }
 
 static void served_send_data(struct exchange *x, struct str data)
@@ -221,8 +164,7 @@ static void served_send_data(struct exchange *x, struct str data)
     (void)added;
     if (s->out.len > h2_stream_options(s)->buffer / 2)
         s->want_room = true;
-    resume(s);
-    h2_stream_schedule(s);
+    h2_send_look(s);
 }
 
 static void served_send_end(struct exchange *x, const struct http_fields *trailers)
@@ -245,8 +187,7 @@ static void served_send_end(struct exchange *x, const struct http_fields *traile
         }
         s->out_trailers = &copy->fields;
     }
-    end_out(s);
-    resume(s);
+    h2_send_end(s);
     h2_stream_schedule(s);
 }
 
@@ -260,7 +201,7 @@ static size_t served_room(const struct exchange *x)
 static void served_reset(struct exchange *x, enum exchange_reset_code code)
 {
     struct h2_stream *s = of(x);
-    h2_served_cut(s, exchange_reset_http2(code));
+    h2_stream_cut(s, exchange_reset_http2(code));
     h2_stream_schedule(s);
 }
 
@@ -289,12 +230,15 @@ void h2_served_refuse(struct h2_stream *s, uint16_t status, const char *text)
     const struct http_head head = {
         .status = status, .content_length = n, .fields = {.v = &type, .n = 1, .cap = 1}};
     const bool bodiless = http_head_is_bodiless(s->head.head.method, status);
-    if (!submit(s, &head, status, !bodiless)) {
-        h2_served_cut(s, NGHTTP2_INTERNAL_ERROR);
+    if (!write_head(s, &head, status, !bodiless)) {
+        h2_stream_cut(s, HTTP2_INTERNAL_ERROR);
         return;
     }
-    s->submitted = true;
-    s->out_ending = true;
-    if (!bodiless && !buf_add(&s->out, (struct str){body, (size_t)n}))
-        h2_served_cut(s, NGHTTP2_INTERNAL_ERROR);
+    if (bodiless)
+        return;
+    const bool added = buf_add(&s->out, (struct str){body, (size_t)n});
+    assert(added);
+    (void)added;
+    h2_send_look(s);
+    h2_send_end(s);
 }

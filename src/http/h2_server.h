@@ -1,4 +1,4 @@
-/* HTTP/2 on a client's connection (RFC 9113): the session, of which the frames are nghttp2's business, and its streams. */
+/* HTTP/2 on a client's connection (RFC 9113): its turns and its times. */
 #ifndef HTTP_H2_SERVER_H
 #define HTTP_H2_SERVER_H
 

@@ -7,49 +7,102 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "http/exchange_impl.h"
+#include "http/h2_send.h"
 #include "http/h2_served.h"
+#include "http/h2_session.h"
 #include "http/http_conn.h"
 #include "http/websocket_key.h"
-#include "io/loop.h"
 
 /* How long the rest of a request is waited for after its response. */
 enum { LINGER_MS = 2000 };
 
+enum { SPARES_MAX = 256 };
+
 const struct http_server_options *h2_stream_options(const struct h2_stream *s)
 {
-    return s->shared->conn->shared->options;
+    return s->session->conn->shared->options;
 }
 
 static struct http_server_stats *stats_of(const struct h2_stream *s)
 {
-    return s->shared->conn->shared->stats;
+    return s->session->conn->shared->stats;
 }
 
 uint64_t h2_stream_now_ms(const struct h2_stream *s)
 {
-    return loop_now_ms(s->shared->conn->shared->loop);
+    return h2_session_now_ms(s->session);
 }
 
 void h2_stream_schedule(struct h2_stream *s)
 {
     if (!ilist_linked(&s->ready))
-        ilist_push(&s->shared->ready, &s->ready);
-    http_conn_schedule(s->shared->conn);
+        ilist_push(&s->session->ready, &s->ready);
+    h2_session_schedule(s->session);
 }
 
-struct h2_stream *h2_stream_create(struct h2_streams *shared, int32_t id)
+static struct h2_stream *take_spare(struct http_server_shared *shared)
 {
-    struct h2_stream *s = mem_alloc(sizeof(*s));
-    s->shared = shared;
+    struct ilist_node *n = ilist_pop(&shared->spare_streams);
+    if (n == NULL)
+        return mem_alloc(sizeof(struct h2_stream));
+    shared->spare_stream_count--;
+    return memset(container_of(n, struct h2_stream, node), 0, sizeof(struct h2_stream));
+}
+
+void h2_stream_free_spares(struct http_server_shared *shared)
+{
+    while (shared->spare_stream_count > 0)
+        free(take_spare(shared));
+}
+
+void h2_stream_create(struct h2_session *session, uint32_t id)
+{
+    struct h2_stream *s = take_spare(session->conn->shared);
+    s->session = session;
     s->id = id;
+    s->allowed = H2_STREAM_WINDOW;
+    s->announced = HTTP_LENGTH_UNKNOWN;
+    s->window = session->first_window;
     s->left = HTTP_LENGTH_UNKNOWN;
     h2_served_init(s);
-    buf_init(&s->in, 2 * (size_t)H2_STREAM_WINDOW_MAX);
+    buf_init(&s->in, H2_STREAM_WINDOW_MAX);
     buf_init(&s->out, SIZE_MAX / 8);
     http2_head_begin_request(&s->head, &h2_stream_options(s)->limits, &s->x.arena);
-    ilist_push(&shared->all, &s->node);
-    shared->count++;
-    return s;
+    ilist_push(&session->all, &s->node);
+    session->count++;
+    h2_session_add(session, s);
+}
+
+/* No frame is written for it any more, and none that comes finds it. */
+static void close_it(struct h2_stream *s)
+{
+    h2_session_remove(s->session, s);
+    ilist_remove(&s->sending);
+    s->id = 0;
+}
+
+/* Its exchange fails, if that needed it still. */
+static void close_early(struct h2_stream *s, enum exchange_reset_code code, uint32_t peer_code)
+{
+    close_it(s);
+    if (!s->out_ended || (s->tunnel && !s->in_ended)) {
+        s->faulty = true;
+        s->fault = (struct h2_stream_fault){.code = code, .peer_code = peer_code};
+    }
+    h2_stream_schedule(s);
+}
+
+void h2_stream_reset(struct h2_stream *s, uint32_t error)
+{
+    close_early(s, EXCHANGE_PEER_RESET, error);
+}
+
+void h2_stream_cut(struct h2_stream *s, enum http2_error error)
+{
+    if (s->id == 0)
+        return;
+    h2_session_reset(s->session, s->id, error);
+    close_early(s, EXCHANGE_PROTOCOL, 0);
 }
 
 /* The key that a WebSocket over HTTP/1 has and one over HTTP/2 has not. */
@@ -64,12 +117,12 @@ static bool add_key(struct h2_stream *s)
 
 void h2_stream_begin(struct h2_stream *s, bool ends)
 {
-    struct http_conn *c = s->shared->conn;
+    struct http_conn *c = s->session->conn;
     const struct http_server_options *o = h2_stream_options(s);
     s->head_read = true;
     s->in_ended = ends;
     s->moved_ms = h2_stream_now_ms(s);
-    http2_head_end_request(&s->head, ends);
+    h2_send_rank(s);
     s->extended = s->head.protocol.p != NULL;
     if (s->head.error == NULL && !add_key(s))
         s->head.error = &http1_error_head_too_large;
@@ -79,6 +132,8 @@ void h2_stream_begin(struct h2_stream *s, bool ends)
         h2_stream_schedule(s);
         return;
     }
+    if (!s->extended && !str_eq(s->head.head.method, STR("CONNECT")))
+        s->announced = s->head.head.content_length;
     s->expect = s->head.head.expect_continue;
     s->x.request = &s->head.head;
     s->x.end_received = s->head.head.no_body;
@@ -86,7 +141,7 @@ void h2_stream_begin(struct h2_stream *s, bool ends)
     s->x.secure = c->secure;
     http_conn_tell_client(c, &s->x);
     s->has_exchange = true;
-    s->shared->exchanges++;
+    s->session->unanswered++;
     h1_pace_begin(&s->pace, o->body_rate_min, o->idle_timeout_ms);
     stats_of(s)->requests++;
     stats_of(s)->http2_requests++;
@@ -96,11 +151,16 @@ void h2_stream_begin(struct h2_stream *s, bool ends)
     h2_stream_schedule(s);
 }
 
-/* The client may send n more bytes. */
-static void consume(struct h2_stream *s, size_t n)
+/* The client is told when it is half of the window. */
+void h2_stream_consume(struct h2_stream *s, size_t n)
 {
-    if (s->id != 0)
-        (void)nghttp2_session_consume_stream(s->shared->session, s->id, n);
+    s->consumed += (uint32_t)n;
+    if (s->id == 0 || s->in_ended ||
+        s->consumed < (s->wide ? H2_STREAM_WINDOW_MAX : H2_STREAM_WINDOW) / 2)
+        return;
+    h2_session_allow(s->session, s->id, s->consumed);
+    s->allowed += s->consumed;
+    s->consumed = 0;
 }
 
 static void hand_over(struct h2_stream *s, struct str data)
@@ -108,15 +168,14 @@ static void hand_over(struct h2_stream *s, struct str data)
     s->credit -= data.len;
     s->taken += data.len;
     exchange_impl_data(&s->x, data);
-    consume(s, data.len);
+    h2_stream_consume(s, data.len);
     /* A body that is taken as it comes gets a larger window than one that may only be looked at. */
     if (s->wide || s->taken < H2_STREAM_WINDOW / 2 || s->id == 0 ||
-        s->shared->wide >= H2_STREAM_WIDE_MAX)
+        s->session->wide >= H2_STREAM_WIDE_MAX)
         return;
     s->wide = true;
-    s->shared->wide++;
-    (void)nghttp2_session_set_local_window_size(s->shared->session, NGHTTP2_FLAG_NONE, s->id,
-                                                H2_STREAM_WINDOW_MAX);
+    s->session->wide++;
+    h2_stream_consume(s, H2_STREAM_WINDOW_MAX - H2_STREAM_WINDOW);
 }
 
 static bool takes_data(const struct h2_stream *s)
@@ -128,9 +187,9 @@ static bool takes_data(const struct h2_stream *s)
 static void drop(struct h2_stream *s, size_t n)
 {
     s->dropped += n;
-    consume(s, n);
+    h2_stream_consume(s, n);
     if (s->dropped > h2_stream_options(s)->drain_max)
-        h2_served_cut(s, NGHTTP2_NO_ERROR);
+        h2_stream_cut(s, HTTP2_NO_ERROR);
 }
 
 void h2_stream_receive(struct h2_stream *s, struct str data)
@@ -157,6 +216,8 @@ void h2_stream_receive_end(struct h2_stream *s)
 {
     const struct http1_error *error = s->trailers.error;
     s->in_ended = true;
+    if (s->out_ended)
+        close_it(s);
     if (error != NULL && s->has_exchange && !s->faulty) {
         stats_of(s)->refused++;
         s->faulty = true;
@@ -169,18 +230,8 @@ void h2_stream_receive_end(struct h2_stream *s)
 void h2_stream_sent(struct h2_stream *s)
 {
     s->out_ended = true;
-    h2_stream_schedule(s);
-}
-
-void h2_stream_closed(struct h2_stream *s, uint32_t error)
-{
-    s->id = 0;
-    if (!s->out_ended || (s->tunnel && !s->in_ended)) {
-        s->faulty = true;
-        s->fault = (struct h2_stream_fault){.code = s->peer_reset ? EXCHANGE_PEER_RESET
-                                                                  : EXCHANGE_PROTOCOL,
-                                            .peer_code = s->peer_reset ? error : 0};
-    }
+    if (s->in_ended)
+        close_it(s);
     h2_stream_schedule(s);
 }
 
@@ -188,23 +239,29 @@ void h2_stream_closed(struct h2_stream *s, uint32_t error)
 
 static void destroy(struct h2_stream *s)
 {
+    struct http_server_shared *shared = s->session->conn->shared;
     assert(!s->has_exchange);
     ilist_remove(&s->node);
     ilist_remove(&s->ready);
-    s->shared->count--;
-    s->shared->wide -= s->wide;
+    s->session->count--;
+    s->session->wide -= s->wide;
     if (s->id != 0)
-        (void)nghttp2_session_set_stream_user_data(s->shared->session, s->id, NULL);
+        close_it(s);
     arena_finish(&s->x.arena);
     buf_finish(&s->in);
     buf_finish(&s->out);
-    free(s);
+    if (MEM_RECYCLE && shared->spare_stream_count < SPARES_MAX) {
+        shared->spare_stream_count++;
+        ilist_push_front(&shared->spare_streams, &s->node);
+    } else {
+        free(s);
+    }
 }
 
 static void finish(struct h2_stream *s)
 {
     s->has_exchange = false;
-    s->shared->exchanges--;
+    s->session->unanswered -= !s->head_written;
     stats_of(s)->exchanges--;
     s->moved_ms = h2_stream_now_ms(s);
     exchange_impl_done(&s->x);
@@ -220,8 +277,8 @@ static void fail(struct h2_stream *s, const struct h2_stream_fault *fault)
         .code = fault->code, .detail = fault->detail, .peer_code = fault->peer_code};
     const char *text = fault->detail != NULL ? fault->detail : exchange_reset_text(fault->code);
     exchange_impl_reset(&s->x, &why);
-    if (s->submitted || fault->status == 0)
-        h2_served_cut(s, exchange_reset_http2(fault->code));
+    if (s->head_written || fault->status == 0)
+        h2_stream_cut(s, exchange_reset_http2(fault->code));
     else
         h2_served_refuse(s, fault->status, text);
     finish(s);
@@ -281,8 +338,7 @@ void h2_stream_run(struct h2_stream *s)
 static bool is_late(struct h2_stream *s, uint64_t now)
 {
     const bool reading = is_waited_for(s);
-    /* The end waits for the client's window too. */
-    const bool writing = s->out.len > 0 || (s->out_ending && !s->out_ended);
+    const bool writing = s->out.len > 0;
     const uint64_t patience = reading && !writing && s->x.patience_ms > 0
                                   ? s->x.patience_ms
                                   : h2_stream_options(s)->idle_timeout_ms;
@@ -295,7 +351,7 @@ void h2_stream_check_time(struct h2_stream *s, uint64_t now)
     if (!s->has_exchange) {
         const uint64_t patience = s->out_ended ? LINGER_MS : h2_stream_options(s)->idle_timeout_ms;
         if (s->head_read && now - s->moved_ms >= patience)
-            h2_served_cut(s, s->out_ended ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL);
+            h2_stream_cut(s, s->out_ended ? HTTP2_NO_ERROR : HTTP2_CANCEL);
         return;
     }
     if (s->x.reset_done || s->faulty || !is_late(s, now))

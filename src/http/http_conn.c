@@ -328,6 +328,11 @@ static void run(struct http_conn *c)
     c->running = false;
 }
 
+static bool has_to_flush(const struct http_conn *c)
+{
+    return h1_wire_waiting(&c->wire) > 0 && !c->protocol->flushes;
+}
+
 static void flush(struct http_conn *c)
 {
     const uint64_t before = c->wire.sent;
@@ -339,7 +344,7 @@ static void flush(struct http_conn *c)
 static void on_ready(struct sock *s)
 {
     struct http_conn *c = container_of(s, struct http_conn, wire.sock);
-    if (s->writable && h1_wire_waiting(&c->wire) > 0 && !ilist_linked(&c->task.node))
+    if (s->writable && has_to_flush(c) && !ilist_linked(&c->task.node))
         flush(c);
     run(c);
 }
@@ -376,13 +381,15 @@ static void release(struct http_conn *c)
 static void on_task(struct loop_task *t)
 {
     struct http_conn *c = container_of(t, struct http_conn, task);
-    if (h1_wire_waiting(&c->wire) > 0)
+    c->in_task = true;
+    if (has_to_flush(c))
         flush(c);
     run(c);
-    if (h1_wire_waiting(&c->wire) > 0) {
+    if (has_to_flush(c)) {
         flush(c);
         run(c);
     }
+    c->in_task = false;
     if (c->step == HTTP_CONN_CLOSED)
         release(c);
 }

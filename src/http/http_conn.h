@@ -33,6 +33,8 @@ struct http_server_shared {
     struct ilist connections; /* in the order in which they were accepted */
     struct ilist spares;      /* memory of closed ones, to be used again */
     size_t spare_count;
+    struct ilist spare_streams; /* the same of HTTP/2 */
+    size_t spare_stream_count;
     uint32_t limited; /* open connections that the gate did not let in */
     bool retired;     /* each response is the last of its connection */
     bool draining;    /* ... and connections without a request are closed; retired is set too */
@@ -65,6 +67,7 @@ enum http_conn_wait {
 
 /* A version of HTTP, while the connection is in HTTP_CONN_SERVE. */
 struct http_protocol {
+    bool flushes; /* run writes the wire itself, when it is in_task */
     /* Does what can be done now. */
     enum http_conn_turn (*run)(struct http_conn *c);
     /* The time is up. False: the connection is to be closed. */
@@ -95,6 +98,7 @@ struct http_conn {
     bool served;        /* a request was complete before: keep-alive */
     bool peer_known;
     bool running;
+    bool in_task;     /* it runs at the end of a turn */
     bool half_closed; /* the client ended its direction */
     bool entered;     /* the gate let it in: ticket is to be given back */
     bool limited;     /* the gate did not */

@@ -5,10 +5,9 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "http/h2_stream.h"
 #include "http/http_conn.h"
 #include "io/loop.h"
-
-enum { FRAMES_MAX = 1 << 20 };
 
 struct http_server {
     struct http_server_shared shared;
@@ -55,7 +54,8 @@ struct http_server *http_server_create(struct loop *loop, const struct http_serv
     };
     ilist_init(&s->shared.connections);
     ilist_init(&s->shared.spares);
-    buf_init(&s->shared.frames, FRAMES_MAX);
+    ilist_init(&s->shared.spare_streams);
+    buf_init(&s->shared.frames, SIZE_MAX / 8); /* h2_send.c bounds it, but for the last trailers */
     return s;
 }
 
@@ -108,6 +108,7 @@ void http_server_destroy(struct http_server *s)
     while (!ilist_empty(&s->shared.connections))
         http_conn_kill(http_conn_of(s->shared.connections.head.next));
     http_conn_free_spares(&s->shared);
+    h2_stream_free_spares(&s->shared);
     loop_unschedule(&s->drained);
     buf_pool_finish(&s->shared.pool);
     buf_finish(&s->shared.frames);

@@ -2,11 +2,11 @@
  * echoes others, and lets tunnels through. Whatever comes, every exchange ends, and all memory is given back.
  */
 #include <assert.h>
-#include <nghttp2/nghttp2.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "http/h2_receive.h"
 #include "http/http_server.h"
 #include "io/loop.h"
 
@@ -100,7 +100,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     struct http_server *server = http_server_create(loop, &options, on_request, NULL);
     http_server_accept(server, fds[1], NULL);
-    play(loop, fds[0], STR(NGHTTP2_CLIENT_MAGIC));
+    play(loop, fds[0], H2_RECEIVE_PREFACE);
     play(loop, fds[0], (struct str){(const char *)data, size});
     (void)close(fds[0]);
     http_server_destroy(server);

@@ -1,5 +1,4 @@
-// make interop: h2spec, which others wrote, against the server side of HTTP/2. Every test must pass but those below, which
-// nghttp2 decides otherwise; one of them that passes is named too.
+// make interop: h2spec, which others wrote, against the server side of HTTP/2. Every test must pass.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -8,18 +7,6 @@ import { Authority } from '../e2e/lib/certificates.mjs';
 import { until, withGateway } from '../e2e/lib/gateway.mjs';
 
 const VERSION = 'v2.2.1+incompatible';
-
-// A stream that has ended is forgotten, and frames that still come for it are dropped: a client may have sent them before it
-// knew (RFC 9113 section 5.1), and cannot be told from one that errs.
-const forgotten = 'frames for a stream that has ended are dropped';
-const KNOWN = new Map([
-    ['http2/5.1 closed: Sends a DATA frame after sending RST_STREAM frame', forgotten],
-    ['http2/5.1 closed: Sends a HEADERS frame after sending RST_STREAM frame', forgotten],
-    ['http2/5.1 closed: Sends a DATA frame', forgotten],
-    ['http2/5.1 closed: Sends a HEADERS frame', forgotten],
-    ['http2/5.1.1 Sends stream identifier that is numerically smaller than previous', forgotten],
-    ['http2/5.3.1 Sends PRIORITY frame that depend on itself', 'RFC 9113 has no priorities any more, and the frame has no effect'],
-]);
 
 function install() {
     const dir = resolve(process.env.DGATE_BUILD ?? 'build', 'interop');
@@ -48,10 +35,8 @@ const ok = await withGateway(config, async (gateway) => {
     child.stdout.on('data', (chunk) => (text += chunk));
     await once(child, 'close');
     const failed = failures(report);
-    const unexpected = [...failed].filter((name) => !KNOWN.has(name));
-    for (const name of unexpected) console.log(`FAILED: ${name}`);
-    for (const name of KNOWN.keys()) if (!failed.has(name)) console.log(`passes, so it needs no excuse: ${name}`);
-    console.log(`h2spec: ${/\d+ tests, \d+ passed.*/.exec(text)?.[0] ?? text}, ${KNOWN.size} known`);
-    return unexpected.length === 0 && text.includes(' tests, ');
+    for (const name of failed) console.log(`FAILED: ${name}`);
+    console.log(`h2spec: ${/\d+ tests, \d+ passed.*/.exec(text)?.[0] ?? text}`);
+    return failed.size === 0 && text.includes(' tests, ');
 });
 process.exit(ok ? 0 : 1);

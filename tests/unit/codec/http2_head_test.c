@@ -131,6 +131,49 @@ static void test_refused(void **state)
         assert_ptr_equal(request(heads[i].fields, false), heads[i].error);
 }
 
+/* What only HTTP/2 forbids. */
+static void test_malformed(void **state)
+{
+    static const char *const heads[] = {
+        ":scheme: https\n:authority: h\n:path: /\n",
+        ":method: GET\n:authority: h\n:path: /\n",
+        ":method: GET\n:scheme: https\n:authority: h\n",
+        ":method: GET\n:scheme: https\n:path: /\n",
+        ":method: GET\n:scheme: https\n:authority: h\n:path: \n",
+        ":method: GET\n:scheme: https\n:authority: h\na: 1\n:path: /\n",
+        ":method: GET\n:scheme: https\nhost: h\n:path: /\n",
+        ":method: CONNECT\n",
+        ":method: CONNECT\n:authority: h:1\n:path: /\n",
+        ":method: CONNECT\n:protocol: websocket\n:authority: h\n:path: /\n",
+        GET ":path: /b\n",
+        GET ":status: 200\n",
+        GET ":other: 1\n",
+        GET ":protocol: websocket\n",
+        GET "Host: h:1\n",
+        GET "x-A: 1\n",
+        GET "connection: close\n",
+        GET "keep-alive: 1\n",
+        GET "proxy-connection: close\n",
+        GET "transfer-encoding: chunked\n",
+        GET "upgrade: h2c\n",
+        GET "te: gzip\n",
+        GET "content-length: 1\n",
+        GET "content-length: x\n",
+        GET "content-length: 0\ncontent-length: 0\n",
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(heads); i++) {
+        (void)request(heads[i], true);
+        if (!head.is_malformed)
+            fail_msg("taken: %s", heads[i]);
+    }
+    assert_null(request(GET "content-length: 0\nte: Trailers\n", true));
+    assert_false(head.is_malformed);
+    http2_head_begin_trailers(&head, &limits, &arena);
+    add(":path: /\n");
+    assert_true(head.is_malformed);
+}
+
 static void test_response(void **state)
 {
     (void)state;
@@ -169,9 +212,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        T(test_request),  T(test_crumbs_are_one_field),
-        T(test_connect),  T(test_refused),
-        T(test_response), T(test_trailers),
+        T(test_request),   T(test_crumbs_are_one_field),
+        T(test_connect),   T(test_refused),
+        T(test_response),  T(test_trailers),
+        T(test_malformed),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

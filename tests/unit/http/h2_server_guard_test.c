@@ -104,7 +104,7 @@ static void test_floods_after_a_drain(void **state)
     assert_int_equal(stats.misused, 1);
 }
 
-/* The end of a response, and trailers, wait for the window like its bytes. */
+/* The end of a response, and trailers, wait for the window with its last bytes. */
 static void test_window_closed_before_the_end(void **state)
 {
     struct http_field field = {STR("x-sum"), STR("7"), HTTP_FIELD_OTHER};
@@ -120,6 +120,7 @@ static void test_window_closed_before_the_end(void **state)
         struct h2_peer_stream *s = h2_peer_request(&peer, H2_PEER_GET("/"), false);
         until_h2(requests == i + 1);
         exchange_send_head(owners[i].x, &head);
+        exchange_send_data(owners[i].x, STR("x"));
         exchange_send_end(owners[i].x, i == 0 ? NULL : &trailers);
         until_h2(owners[i].x == NULL);
         assert_str(buf_str(&owners[i].log), "reset TIMEOUT\ndone\n");

@@ -209,7 +209,7 @@ static void test_trailers_after_the_response(void **state)
     until_h2(saw(s, "end\n"));
 }
 
-/* More than nghttp2 writes of itself. */
+/* Of many frames. */
 static void test_large_response_heads(void **state)
 {
     enum { FIELDS = 25, SIZE = 4000 };

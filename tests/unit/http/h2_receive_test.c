@@ -1,0 +1,199 @@
+/* Frames that a client with nghttp2 would not send. */
+#include "http/h2_raw.h"
+
+static char bytes[HTTP2_FRAME_MAX];
+
+/* Nothing of the body can be taken for the next request at an upstream. */
+static void test_length_is_kept_to(void **state)
+{
+    const struct str of_three = STR(RAW_POST "\x0f\x0d\x01"
+                                             "3");
+    (void)state;
+    raw_connect();
+    for (uint32_t id = 1; id <= 7; id += 2)
+        raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, id, of_three);
+    raw_expect("");
+    for (int i = 0; i < 4; i++)
+        exchange_grant(owners[i].x, 100);
+    raw_frame(HTTP2_DATA, 0, 1, STR("abcd"));
+    raw_frame(HTTP2_DATA, HTTP2_END_STREAM, 3, STR("ab"));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 5, STR("\0\1x\1y"));
+    raw_frame(HTTP2_DATA, HTTP2_END_STREAM | HTTP2_PADDED, 7, STR("\2abc__"));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 9, of_three);
+    raw_expect("reset 1 1\nreset 3 1\nreset 5 1\nreset 9 1\n");
+    for (int i = 0; i < 3; i++)
+        assert_str(buf_str(&owners[i].log), "reset PROTOCOL\ndone\n");
+    assert_str(buf_str(&owners[0].data), "");
+    assert_str(buf_str(&owners[3].data), "abc");
+    assert_true(owners[3].ended);
+    assert_int_equal(requests, 4);
+}
+
+static void test_window_is_kept_to(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, 1, STR(RAW_POST));
+    for (int i = 0; i < 4; i++)
+        raw_frame(HTTP2_DATA, 0, 1, (struct str){bytes, sizeof(bytes)});
+    raw_expect("");
+    raw_frame(HTTP2_DATA, 0, 1, STR("x"));
+    raw_expect("reset 1 3\n");
+    /* What was on its way is dropped, and counts for the connection. */
+    for (int i = 0; i < 28; i++)
+        raw_frame(HTTP2_DATA, 0, 1, (struct str){bytes, sizeof(bytes)});
+    raw_expect("window 0 524289\n");
+}
+
+static void test_padding_is_given_back(void **state)
+{
+    char padded[257] = {(char)255};
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, 1, STR(RAW_POST));
+    for (int i = 0; i < 128; i++)
+        raw_frame(HTTP2_DATA, HTTP2_PADDED, 1, (struct str){padded, sizeof(padded)});
+    raw_expect("window 1 32768\n");
+}
+
+/* Its block is decoded all the same: the next request names an entry of it. */
+static void test_trailers_of_a_stream_that_we_reset(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, 1, STR(RAW_POST));
+    raw_expect("");
+    exchange_reset(owners[0].x, EXCHANGE_CANCELED);
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR("\x40\1x\1y"));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET "\xbe"));
+    raw_expect("reset 1 8\n");
+    assert_str(http_head_find_name(&owners[1].x->request->fields, STR("x"))->value, "y");
+}
+
+static void test_closed_streams(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET));
+    raw_number(HTTP2_RST_STREAM, 1, 0x1234);
+    raw_number(HTTP2_RST_STREAM, 3, HTTP2_CANCEL);
+    raw_number(HTTP2_RST_STREAM, 3, HTTP2_CANCEL);
+    raw_number(HTTP2_WINDOW_UPDATE, 3, 1);
+    raw_frame(HTTP2_DATA, 0, 1, STR("x"));
+    raw_frame(HTTP2_DATA, 0, 1, STR("x"));
+    raw_expect("reset 1 5\n");
+    assert_int_equal(owners[0].why.code, EXCHANGE_PEER_RESET);
+    assert_int_equal(owners[0].why.peer_code, 0x1234);
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET));
+    until(raw_saw("goaway 5\n"));
+    assert_int_equal(requests, 2);
+}
+
+/* For more requests than there are owners. */
+static void let_wait(struct exchange *x)
+{
+    requests = 0;
+    owners[0].x = NULL;
+    exchange_forget(x);
+}
+
+static void test_too_many_streams(void **state)
+{
+    (void)state;
+    raw_connect();
+    handler = let_wait;
+    for (uint32_t i = 0; i < 129; i++)
+        raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, 1 + 2 * i, STR(RAW_POST));
+    raw_frame(HTTP2_DATA, 0, 257, STR("x"));
+    raw_number(HTTP2_RST_STREAM, 65, HTTP2_CANCEL);
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 259, STR(RAW_GET));
+    raw_expect("reset 257 7\n");
+}
+
+static void test_rapid_reset(void **state)
+{
+    (void)state;
+    raw_connect();
+    handler = let_wait;
+    for (uint32_t i = 0; i < 1500; i++) {
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1 + 2 * i, STR(RAW_GET));
+        raw_number(HTTP2_RST_STREAM, 1 + 2 * i, HTTP2_CANCEL);
+    }
+    until(raw_saw("goaway 11\n"));
+}
+
+static void test_endless_heads(void **state)
+{
+    const struct str pieces[] = {STR(""), {bytes, sizeof(bytes)}};
+    const int counts[] = {1500, 30};
+    (void)state;
+    memset(bytes, 0x90, sizeof(bytes));
+    for (size_t k = 0; k < ARRAY_LEN(pieces); k++) {
+        raw_connect();
+        raw_frame(HTTP2_HEADERS, 0, 1, STR(RAW_GET));
+        for (int i = 0; i < counts[k]; i++)
+            raw_frame(HTTP2_CONTINUATION, 0, 1, pieces[k]);
+        until(raw_saw("goaway 11\n"));
+    }
+    assert_int_equal(requests, 0);
+}
+
+static void answer_with_large_head(struct exchange *x)
+{
+    struct http_field f = {STR("x"), {bytes, sizeof(bytes)}, HTTP_FIELD_OTHER};
+    let_wait(x);
+    exchange_send_head(x,
+                       &(struct http_head){.status = 204, .fields = {.v = &f, .n = 1, .cap = 1}});
+    exchange_send_end(x, NULL);
+}
+
+/* Heads know no window: a client that asks and takes nothing is not read, until it does. */
+static void test_answers_do_not_pile_up(void **state)
+{
+    enum { COUNT = 2000 };
+    struct http_server_stats stats;
+    (void)state;
+    memset(bytes, 'a', sizeof(bytes));
+    raw_connect();
+    handler = answer_with_large_head;
+    for (uint32_t i = 0; i < COUNT; i++)
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1 + 2 * i, STR(RAW_GET));
+    peer_turns(200);
+    http_server_stats_get(server, &stats);
+    assert_in_range(stats.requests, 1, COUNT / 2);
+    until(raw_saw("end 3999\n"));
+    assert_false(raw_saw("reset"));
+}
+
+static void test_client_that_leaves(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_frame(HTTP2_GOAWAY, 0, 0, STR("\0\0\0\0\0\0\0\0"));
+    raw_expect("");
+    hello(owners[0].x);
+    until(peer_closed(&client));
+    assert_true(raw_saw("head 1\ndata 1 5\nend 1\n"));
+    assert_str(buf_str(&owners[0].log), "done\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+#define T(name) cmocka_unit_test_setup_teardown(name, raw_setup, raw_teardown)
+        T(test_length_is_kept_to),
+        T(test_window_is_kept_to),
+        T(test_padding_is_given_back),
+        T(test_trailers_of_a_stream_that_we_reset),
+        T(test_closed_streams),
+        T(test_too_many_streams),
+        T(test_rapid_reset),
+        T(test_endless_heads),
+        T(test_answers_do_not_pile_up),
+        T(test_client_that_leaves),
+#undef T
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,114 @@
+#include "http/h2_raw.h"
+
+static void respond(int i, size_t size)
+{
+    static char bytes[70000];
+    exchange_respond(owners[i].x, 200, NULL, STR("text/plain"), (struct str){bytes, size});
+}
+
+static void test_streams_take_turns(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET));
+    raw_expect("");
+    respond(0, 20000);
+    respond(1, 20000);
+    raw_expect(
+        "head 1\nhead 3\ndata 1 16384\ndata 3 16384\ndata 1 3616\nend 1\ndata 3 3616\nend 3\n");
+}
+
+static void test_priorities(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET "\0\10priority\6u=5, i"));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET "\0\10priority\3u=9"));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 5, STR(RAW_GET));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 7, STR(RAW_GET "\0\10priority\3u=0"));
+    raw_expect("");
+    for (int i = 0; i < 4; i++)
+        respond(i, i == 1 ? 20000 : 1);
+    raw_expect("head 1\nhead 3\nhead 5\nhead 7\ndata 7 1\nend 7\ndata 3 16384\ndata 3 3616\nend 3\n"
+               "data 5 1\nend 5\ndata 1 1\nend 1\n");
+}
+
+/* Also one that becomes less than none. */
+static void test_window_of_a_stream(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 10);
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_expect("");
+    respond(0, 100);
+    raw_expect("head 1\ndata 1 10\n");
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 2);
+    raw_number(HTTP2_WINDOW_UPDATE, 1, 8);
+    raw_expect("");
+    raw_number(HTTP2_WINDOW_UPDATE, 1, 3);
+    raw_expect("data 1 3\n");
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 1000);
+    raw_expect("data 1 87\nend 1\n");
+}
+
+static void test_window_of_the_connection(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 1 << 20);
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_expect("");
+    respond(0, 70000);
+    until(raw_saw("data 1 16383\n"));
+    raw_expect("head 1\ndata 1 16384\ndata 1 16384\ndata 1 16384\ndata 1 16383\n");
+    raw_number(HTTP2_WINDOW_UPDATE, 0, 4465);
+    raw_expect("data 1 4465\nend 1\n");
+}
+
+/* RFC 9113 section 6.9.1; trailers of which nothing is left are none. */
+static void test_end_needs_no_window(void **state)
+{
+    struct http_field fields[] = {{STR("x-sum"), STR("7"), HTTP_FIELD_OTHER},
+                                  {STR("te"), STR("x"), HTTP_FIELD_TE}};
+    const struct http_head head = {.status = 200, .content_length = HTTP_LENGTH_UNKNOWN};
+    (void)state;
+    raw_connect();
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 0);
+    for (uint32_t id = 1; id <= 5; id += 2)
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, id, STR(RAW_GET));
+    raw_expect("");
+    for (int i = 0; i < 3; i++) {
+        const struct http_fields trailers = {.v = &fields[i % 2], .n = 1, .cap = 1};
+        exchange_send_head(owners[i].x, &head);
+        exchange_send_end(owners[i].x, i < 2 ? &trailers : NULL);
+    }
+    raw_expect("head 1\nhead 1\nend 1\nhead 3\ndata 3 0\nend 3\nhead 5\ndata 5 0\nend 5\n");
+}
+
+/* Nothing else has to happen for it. */
+static void test_answer_beside_one_that_does_not_come(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET));
+    raw_expect("");
+    respond(1, 1);
+    loop_turn(loop, false);
+    assert_false(raw_saw("head"));
+    until(raw_saw("head 3\ndata 3 1\nend 3\n"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+#define T(name) cmocka_unit_test_setup_teardown(name, raw_setup, raw_teardown)
+        T(test_streams_take_turns),  T(test_priorities),
+        T(test_window_of_a_stream),  T(test_window_of_the_connection),
+        T(test_end_needs_no_window), T(test_answer_beside_one_that_does_not_come),
+#undef T
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
