@@ -1,12 +1,14 @@
 #include "http/h2_guard.h"
 
-/* What the buckets hold, and what runs out of them in a second. A frame of a body that was sent is good for two of the
+/* What the buckets hold, and what runs out of them in a second. A frame of a message that was sent is good for two of the
  * client's. */
 enum {
     TALK_MAX = 1000,
     TALK_LEAK = 100,
     ERRORS_MAX = 100,
     ERRORS_LEAK = 1,
+    CANCELS_MAX = 1000,
+    CANCELS_LEAK = 33,
     EARNED = 2,
     SECOND = 1000
 };
@@ -23,6 +25,7 @@ static void settle(struct h2_guard *g, uint64_t now_ms)
         return;
     leak(&g->talk, seconds * TALK_LEAK);
     leak(&g->errors, seconds * ERRORS_LEAK);
+    leak(&g->cancels, seconds * CANCELS_LEAK);
     g->leaked_ms += seconds * SECOND;
 }
 
@@ -47,4 +50,10 @@ bool h2_guard_error(struct h2_guard *g, uint64_t now_ms)
 {
     settle(g, now_ms);
     return ++g->errors <= ERRORS_MAX;
+}
+
+bool h2_guard_cancel(struct h2_guard *g, uint64_t now_ms)
+{
+    settle(g, now_ms);
+    return ++g->cancels <= CANCELS_MAX;
 }

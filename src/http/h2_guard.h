@@ -1,5 +1,5 @@
-/* What a client with HTTP/2 may make us do without a request that is worth it: two buckets that leak. Frames that cost us
- * something and bring nothing fill one, errors of the client that make us reset streams the other. No clock of its own.
+/* What a client with HTTP/2 may make us do without a request that is worth it: three buckets that leak. Frames that cost us
+ * something and bring nothing fill one, errors of the client that make us reset streams another, and requests that it takes back the third. No clock of its own.
  */
 #ifndef HTTP_H2_GUARD_H
 #define HTTP_H2_GUARD_H
@@ -10,6 +10,7 @@
 struct h2_guard {
     uint32_t talk;
     uint32_t errors;
+    uint32_t cancels;
     uint64_t leaked_ms;
 };
 
@@ -19,10 +20,13 @@ bool h2_guard_is_talk(uint8_t type, uint8_t flags, size_t size);
 /* Such a frame came, or one of a request that is not taken. False: it is one too many. */
 bool h2_guard_talk(struct h2_guard *g, uint64_t now_ms) __attribute__((warn_unused_result));
 
-/* A frame with part of a body was sent: the client answers it with WINDOW_UPDATE, and may ask for the time it took. */
+/* A frame with part of a message was sent: the client answers it with WINDOW_UPDATE, and may ask for the time it took. */
 void h2_guard_sent(struct h2_guard *g);
 
 /* A stream is reset for something that the client did. False: it is one too many. */
 bool h2_guard_error(struct h2_guard *g, uint64_t now_ms) __attribute__((warn_unused_result));
+
+/* The client reset a stream before its answer. Only time makes up for that (CVE-2023-44487). False: it is one too many. */
+bool h2_guard_cancel(struct h2_guard *g, uint64_t now_ms) __attribute__((warn_unused_result));
 
 #endif

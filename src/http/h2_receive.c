@@ -38,6 +38,7 @@ FAULT(long_block, ENHANCE_YOUR_CALM, "a field block is far too long");
 FAULT(many_settings, ENHANCE_YOUR_CALM, "too many settings");
 FAULT(much_talk, ENHANCE_YOUR_CALM, "too many frames that bring nothing");
 FAULT(many_errors, ENHANCE_YOUR_CALM, "too many errors");
+FAULT(many_cancels, ENHANCE_YOUR_CALM, "too many requests are taken back");
 #undef FAULT
 
 void h2_receive_init(struct h2_receive *r, struct h2_session *session)
@@ -246,8 +247,11 @@ static void on_data(struct h2_receive *r, const struct http2_frame *f)
 static void on_reset(struct h2_receive *r, const struct http2_frame *f)
 {
     struct h2_stream *s = stream_of(r, f);
-    if (s != NULL)
-        h2_stream_reset(s, http2_frame_number(f->piece.p));
+    if (s == NULL)
+        return;
+    h2_stream_reset(s, http2_frame_number(f->piece.p));
+    if (!s->head_written && !h2_guard_cancel(&r->session->guard, h2_session_now_ms(r->session)))
+        h2_session_end(r->session, &many_cancels);
 }
 
 static void on_window(struct h2_receive *r, const struct http2_frame *f)

@@ -65,7 +65,9 @@ static void write_end(struct h2_stream *s, struct buf *to)
                                                .content_length = HTTP_LENGTH_UNKNOWN,
                                                .fields = s->out_trailers,
                                                .ends = true};
-    if (s->out_trailers == NULL || !http2_write_fields(to, &s->session->table, &trailers))
+    if (s->out_trailers != NULL && http2_write_fields(to, &s->session->table, &trailers))
+        h2_guard_sent(&s->session->guard);
+    else
         write_data(s, to, 0, HTTP2_END_STREAM);
     h2_stream_sent(s);
 }
@@ -85,6 +87,7 @@ static void write_next(struct h2_stream *s, struct buf *to)
     const bool is_last = s->out_ending && n == s->out.len;
     write_data(s, to, n, is_last && s->out_trailers == NULL ? HTTP2_END_STREAM : 0);
     s->moved_ms = h2_session_now_ms(s->session);
+    s->session->sent_ms = s->moved_ms;
     if (s->takes_turns)
         ilist_remove(&s->sending);
     h2_send_look(s);

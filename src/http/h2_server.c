@@ -138,7 +138,7 @@ static bool has_work(const struct h2_server *h)
     const struct h1_wire *w = &h->session.conn->wire;
     const bool has_output =
         (h1_wire_waiting(w) > 0 && !h->hold.holds) || h2_send_is_due(&h->session);
-    return !ilist_empty(&h->session.ready) || (has_output && w->sock.writable);
+    return !ilist_empty(&h->session.ready) || (has_output && w->sock.writable) || w->sock.failed;
 }
 
 static enum http_conn_turn run(struct http_conn *c)
@@ -153,6 +153,8 @@ static enum http_conn_turn run(struct http_conn *c)
         return conclude(h, EXCHANGE_PROTOCOL);
     if (c->shared->draining || (c->shared->retired && session->count > 0))
         h2_session_notice(session);
+    if (session->count > 0) /* they may be over at once */
+        watch(h);
     run_streams(session);
     if (c->in_task)
         write_out(h);

@@ -43,6 +43,7 @@ struct h2_session {
 
     int64_t window;        /* bytes of bodies that the client still takes */
     uint32_t first_window; /* the same of a new stream */
+    uint64_t sent_ms;      /* when it last took some */
     struct http2_write_table table;
 };
 

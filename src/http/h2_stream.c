@@ -342,7 +342,9 @@ static bool is_late(struct h2_stream *s, uint64_t now)
     const uint64_t patience = reading && !writing && s->x.patience_ms > 0
                                   ? s->x.patience_ms
                                   : h2_stream_options(s)->idle_timeout_ms;
-    const bool idle = now - s->moved_ms >= patience;
+    /* It is not the client that keeps a stream waiting for its turn. */
+    const bool is_behind = ilist_linked(&s->sending) && s->session->sent_ms > s->moved_ms;
+    const bool idle = now - (is_behind ? s->session->sent_ms : s->moved_ms) >= patience;
     return ((reading || writing) && idle) || h1_pace_left_ms(&s->pace, now) == 0;
 }
 

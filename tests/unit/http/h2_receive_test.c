@@ -123,6 +123,68 @@ static void test_rapid_reset(void **state)
     until(raw_saw("goaway 11\n"));
 }
 
+static void answer_gets(struct exchange *x)
+{
+    let_wait(x);
+    if (!x->request->no_body)
+        return;
+    exchange_send_head(x, &(struct http_head){.status = 204});
+    exchange_send_end(x, NULL);
+}
+
+static void test_resets_are_not_earned_by_answers(void **state)
+{
+    (void)state;
+    raw_connect();
+    handler = answer_gets;
+    for (uint32_t id = 1; id < 4 * 2000; id += 4) {
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, id, STR(RAW_GET));
+        raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, id + 2, STR(RAW_POST));
+        raw_number(HTTP2_RST_STREAM, id + 2, HTTP2_CANCEL);
+        loop_turn(loop, false);
+    }
+    until(raw_saw("goaway 11\n"));
+}
+
+static void answer_all(struct exchange *x)
+{
+    let_wait(x);
+    hello(x);
+}
+
+/* As clients of gRPC do. */
+static void test_talk_beside_each_request(void **state)
+{
+    (void)state;
+    raw_connect();
+    handler = answer_all;
+    for (uint32_t id = 1; id < 2 * 2000; id += 2) {
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, id, STR(RAW_GET));
+        until(raw_saw("end"));
+        buf_clear(&raw_log);
+        raw_number(HTTP2_WINDOW_UPDATE, 0, 5);
+        raw_number(HTTP2_RST_STREAM, id, HTTP2_NO_ERROR);
+        raw_frame(HTTP2_PING, 0, 0, STR("12345678"));
+    }
+    raw_expect("");
+}
+
+static void test_requests_that_end_at_once_keep_the_connection(void **state)
+{
+    (void)state;
+    options.header_timeout_ms = 500;
+    options.idle_timeout_ms = 500;
+    raw_connect();
+    handler = answer_gets;
+    const uint64_t end = now_mono_ns() + 800 * 1000000ULL;
+    for (uint32_t id = 1; now_mono_ns() < end; id += 2) {
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, id, STR(RAW_GET));
+        peer_turns(3);
+        assert_false(raw_saw("goaway"));
+    }
+    until(raw_saw("goaway 0\n"));
+}
+
 static void test_endless_heads(void **state)
 {
     const struct str pieces[] = {STR(""), {bytes, sizeof(bytes)}};
@@ -190,6 +252,9 @@ int main(void)
         T(test_closed_streams),
         T(test_too_many_streams),
         T(test_rapid_reset),
+        T(test_resets_are_not_earned_by_answers),
+        T(test_talk_beside_each_request),
+        T(test_requests_that_end_at_once_keep_the_connection),
         T(test_endless_heads),
         T(test_answers_do_not_pile_up),
         T(test_client_that_leaves),

@@ -34,6 +34,26 @@ static void test_priorities(void **state)
                "data 5 1\nend 5\ndata 1 1\nend 1\n");
 }
 
+static void test_waiting_for_a_turn_is_not_slowness(void **state)
+{
+    (void)state;
+    options.idle_timeout_ms = 500;
+    raw_connect();
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 1 << 20);
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET "\0\10priority\3u=0"));
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 3, STR(RAW_GET));
+    raw_expect("");
+    respond(0, 70000);
+    respond(1, 1);
+    const uint64_t end = now_mono_ns() + 800 * 1000000ULL;
+    while (now_mono_ns() < end) {
+        raw_number(HTTP2_WINDOW_UPDATE, 0, 1);
+        peer_turns(5);
+    }
+    assert_false(raw_saw("reset"));
+    until(raw_saw("reset 3 8\n")); /* it takes nothing any more */
+}
+
 /* Also one that becomes less than none. */
 static void test_window_of_a_stream(void **state)
 {
@@ -105,9 +125,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, raw_setup, raw_teardown)
-        T(test_streams_take_turns),  T(test_priorities),
-        T(test_window_of_a_stream),  T(test_window_of_the_connection),
-        T(test_end_needs_no_window), T(test_answer_beside_one_that_does_not_come),
+        T(test_streams_take_turns),
+        T(test_priorities),
+        T(test_waiting_for_a_turn_is_not_slowness),
+        T(test_window_of_a_stream),
+        T(test_window_of_the_connection),
+        T(test_end_needs_no_window),
+        T(test_answer_beside_one_that_does_not_come),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
