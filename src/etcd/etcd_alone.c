@@ -11,7 +11,7 @@
 #include "io/loop.h"
 #include "io/timeout.h"
 
-enum { LOOK_MS = 3000, ASK_MS = 2000, PAUSE_MS = 200, PATIENCE_MS = 30000, REQUEST_MAX = 64 };
+enum { LOOK_MS = 3000, ASK_MS = 2000, PAUSE_MS = 200, PATIENCE_MS = 30000 };
 
 struct etcd_alone {
     struct etcd_alone_options options;
@@ -36,20 +36,6 @@ static void finish(struct etcd_alone *a, const struct err *e)
     o.done(o.user, e);
 }
 
-static void read_something(struct etcd_alone *a, struct str member, uint64_t timeout_ms,
-                           etcd_answer_fn done)
-{
-    struct buf message;
-    buf_init(&message, REQUEST_MAX);
-    etcd_message_range(&message, &(struct etcd_range){.key = STR("/")});
-    const struct etcd_question q = {.method = ETCD_RANGE,
-                                    .message = buf_str(&message),
-                                    .timeout_ms = timeout_ms,
-                                    .member = member};
-    a->request = etcd_client_ask(a->options.client, &q, done, a);
-    buf_finish(&message);
-}
-
 static void on_founded(void *user, const struct etcd_answer *answer)
 {
     struct etcd_alone *a = user;
@@ -65,7 +51,7 @@ static void on_founded(void *user, const struct etcd_answer *answer)
 static void on_again(struct timeout *t)
 {
     struct etcd_alone *a = container_of(t, struct etcd_alone, again);
-    read_something(a, str_of(a->own_url), ASK_MS, on_founded);
+    a->request = etcd_client_probe(a->options.client, str_of(a->own_url), ASK_MS, on_founded, a);
 }
 
 static void on_looked(void *user, const struct etcd_answer *answer)
@@ -93,7 +79,7 @@ struct etcd_alone *etcd_alone_start(const struct etcd_alone_options *options)
     *a = (struct etcd_alone){.options = *options,
                              .own_url = mem_dup(options->own_url.p, options->own_url.len)};
     timeout_init(&a->again, options->loop, on_again);
-    read_something(a, (struct str){0}, LOOK_MS, on_looked);
+    a->request = etcd_client_probe(a->options.client, (struct str){0}, LOOK_MS, on_looked, a);
     return a;
 }
 

@@ -289,6 +289,22 @@ struct etcd_request *etcd_client_ask(struct etcd_client *c, const struct etcd_qu
     return r;
 }
 
+struct etcd_request *etcd_client_probe(struct etcd_client *c, struct str member,
+                                       uint64_t timeout_ms, etcd_answer_fn done, void *user)
+{
+    enum { PROBE_MAX = 4096 };
+    struct buf message;
+    buf_init(&message, PROBE_MAX);
+    etcd_message_range(&message, &(struct etcd_range){.key = STR("/")});
+    const struct etcd_question q = {.method = ETCD_RANGE,
+                                    .message = buf_str(&message),
+                                    .timeout_ms = timeout_ms,
+                                    .member = member};
+    struct etcd_request *r = etcd_client_ask(c, &q, done, user);
+    buf_finish(&message);
+    return r;
+}
+
 void etcd_client_cancel(struct etcd_request *r)
 {
     if (r != NULL)

@@ -77,6 +77,11 @@ struct etcd_question {
 /* Never NULL. */
 struct etcd_request *etcd_client_ask(struct etcd_client *c, const struct etcd_question *q,
                                      etcd_answer_fn done, void *user);
+
+/* A read of nothing, which only a member answers that is current and has a majority. member as above. */
+struct etcd_request *etcd_client_probe(struct etcd_client *c, struct str member,
+                                       uint64_t timeout_ms, etcd_answer_fn done, void *user);
+
 void etcd_client_cancel(struct etcd_request *r); /* r may be NULL */
 
 /* A stream with the member that is asked now; the caller's to cancel. */

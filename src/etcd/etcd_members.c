@@ -89,20 +89,6 @@ static void on_probed(void *user, const struct etcd_answer *a)
         etcd_client_prefer(m->client, m->own_url);
 }
 
-/* A read is answered only by a member that is current. */
-static void probe(struct etcd_members *m)
-{
-    struct buf message;
-    buf_init(&message, REQUEST_MAX);
-    etcd_message_range(&message, &(struct etcd_range){.key = STR("/")});
-    const struct etcd_question q = {.method = ETCD_RANGE,
-                                    .message = buf_str(&message),
-                                    .timeout_ms = PROBE_MS,
-                                    .member = str_of(m->own_url)};
-    m->probe = etcd_client_ask(m->client, &q, on_probed, m);
-    buf_finish(&message);
-}
-
 /* Those that learn answer nobody. */
 static void take(struct etcd_members *m)
 {
@@ -119,7 +105,7 @@ static void take(struct etcd_members *m)
         if (is_own && one.is_learner && m->promotion == NULL)
             m->promotion = ask_about(m, ETCD_PROMOTE_MEMBER, one.id, (struct str){0}, on_promoted);
         if (is_own && !one.is_learner && m->probe == NULL)
-            probe(m);
+            m->probe = etcd_client_probe(m->client, str_of(m->own_url), PROBE_MS, on_probed, m);
         if (!one.is_learner && one.client_url.len > 0)
             fits =
                 fits && buf_addf(&urls, "%s%.*s", urls.len > 0 ? "," : "", STR_ARG(one.client_url));
