@@ -47,6 +47,10 @@ set(CMAKE_C_FLAGS_RELEASE "-O3")
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
     # Most of what a request costs us is calls of small functions across files.
     set(CMAKE_INTERPROCEDURAL_OPTIMIZATION_RELEASE ON)
+    if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+        # gcc would clear and copy structs with "rep", which is slow to begin; the C library knows the processor.
+        add_compile_options(-mstringop-strategy=libcall)
+    endif()
 endif()
 # Lines are enough for sanitizers, and built in three quarters of the time.
 set(DGATE_DEBUG_INFO "-g1" CACHE STRING "of debug builds; -g3 shows a debugger variables and macros, too")

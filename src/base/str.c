@@ -14,7 +14,7 @@ bool str_eq_nocase(struct str a, struct str b)
     if (a.len != b.len)
         return false;
     for (size_t i = 0; i < a.len; i++) {
-        if (to_lower(a.p[i]) != to_lower(b.p[i]))
+        if (a.p[i] != b.p[i] && to_lower(a.p[i]) != to_lower(b.p[i]))
             return false;
     }
     return true;

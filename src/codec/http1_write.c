@@ -18,10 +18,18 @@ struct pen {
     bool ok;
 };
 
+/* Most names and values are so short that two pieces, which may overlap, take less time than a call. */
 static void put(struct pen *pen, struct str s)
 {
-    if (s.len > 0)
+    if (s.len >= 8 && s.len <= 16) {
+        memcpy(pen->p, s.p, 8);
+        memcpy(pen->p + s.len - 8, s.p + s.len - 8, 8);
+    } else if (s.len > 16 && s.len <= 32) {
+        memcpy(pen->p, s.p, 16);
+        memcpy(pen->p + s.len - 16, s.p + s.len - 16, 16);
+    } else if (s.len > 0) {
         memcpy(pen->p, s.p, s.len);
+    }
     pen->p += s.len;
 }
 

@@ -65,15 +65,24 @@ const char *octets_skip_value(const char *p, const char *end)
     return p;
 }
 
+/* Whether none of sixteen octets is below 0x20 or is 0x7f. */
+static bool are_plain(uint64_t first, uint64_t second)
+{
+    typedef uint8_t octets __attribute__((vector_size(16)));
+    typedef uint64_t words __attribute__((vector_size(16)));
+    const octets v = (octets)(words){first, second};
+    const words marked = (words)((v < 0x20) | (v == 0x7f));
+    return (marked[0] | marked[1]) == 0;
+}
+
+/* Pieces may overlap. A tab is left to the slow way. */
 bool octets_are_value(const char *p, size_t n)
 {
-    if (n >= sizeof(uint64_t)) {
-        const char *last = p + n - sizeof(uint64_t);
-        uint64_t marked = controls(octets_word(last));
-        for (const char *q = p; q < last; q += sizeof(uint64_t))
-            marked |= controls(octets_word(q));
-        if (marked == 0)
-            return true;
-    }
-    return n == 0 || octets_skip_value(p, p + n) == p + n;
+    size_t at = 0;
+    while (n - at > 16 && are_plain(octets_word(p + at), octets_word(p + at + 8)))
+        at += 16;
+    if (n >= 8 && n - at <= 16 &&
+        are_plain(octets_word(p + (n - at >= 8 ? at : n - 8)), octets_word(p + n - 8)))
+        return true;
+    return n == 0 || octets_are(p + at, n - at, OCTETS_VALUE);
 }

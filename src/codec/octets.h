@@ -49,6 +49,7 @@ static inline bool octets_is(char c, unsigned classes)
 static inline bool octets_are(const char *p, size_t n, unsigned class)
 {
     unsigned common = class;
+#pragma GCC unroll 4
     for (size_t i = 0; i < n; i++)
         common &= octets_class[(unsigned char)p[i]];
     return common != 0;

@@ -174,7 +174,7 @@ struct ilist_node *client_hosts_next(struct client_host *h)
 
 bool client_hosts_look(struct client_host *h, uint64_t now_ms)
 {
-    struct resolver_answer answer;
+    struct resolver_answer answer __attribute__((uninitialized));
     if (now_ms < h->look_ms ||
         !resolver_recall(h->all->shared->options->resolver, h->name, &answer))
         return false;
