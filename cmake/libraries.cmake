@@ -2,6 +2,7 @@
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
+pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
@@ -18,7 +19,7 @@ pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 
 set(DGATE_LIBS_base "")
-set(DGATE_LIBS_io PkgConfig::UV PkgConfig::CARES Threads::Threads)
+set(DGATE_LIBS_io PkgConfig::UV PkgConfig::URING PkgConfig::CARES Threads::Threads)
 set(DGATE_LIBS_codec PkgConfig::JANSSON PkgConfig::YAML PkgConfig::ZLIB PkgConfig::BROTLI PkgConfig::ZSTD PkgConfig::SSL
     PkgConfig::CRYPTO)
 set(DGATE_LIBS_auth PkgConfig::CRYPT PkgConfig::CRYPTO)

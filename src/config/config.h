@@ -214,6 +214,7 @@ struct config {
         struct config_tls tls;
         bool enable_http2;
         bool enable_h2c;
+        bool io_uring;
         char *init_set; /* that init_resources belong to; "": none */
         bool strict_mode;
         bool disable_private_ips;

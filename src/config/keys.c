@@ -217,6 +217,9 @@ const struct keys_key keys_all[] = {
         .doc = "let clients choose HTTP/2 over TLS; for the admin API's TLS port too"),
     KEY("proxy.enable_h2c", KEYS_BOOL, proxy.enable_h2c,
         .doc = "let clients speak HTTP/2 without TLS, by prior knowledge, on proxy.port"),
+    KEY("proxy.io_uring", KEYS_BOOL, proxy.io_uring, .default_int = 1,
+        .doc = "write to several connections in one system call, where the system allows io_uring; "
+               "false where a filter of system calls ends processes that try it"),
     MAP("proxy.client_transport", "the client towards upstreams; see also limits.*"),
     KEY("proxy.client_transport.disable_private_ips", KEYS_BOOL, proxy.disable_private_ips,
         .guards = true,

@@ -39,6 +39,7 @@ struct h1_call {
     struct h1_wire *wire; /* the connection's, or staging */
     struct h1_wire staging;
     struct loop_task task;
+    struct send_batch_item post;
     struct timeout timer;
     uint8_t step;
     uint8_t wait;

@@ -330,12 +330,13 @@ static void run(struct http_conn *c)
 
 static bool has_to_flush(const struct http_conn *c)
 {
-    return h1_wire_waiting(&c->wire) > 0 && !c->protocol->flushes;
+    return h1_wire_waiting(&c->wire) > 0 && (!c->protocol->flushes || c->step != HTTP_CONN_SERVE);
 }
 
-static void flush(struct http_conn *c)
+/* put: bytes that were just written in another way. */
+static void flush(struct http_conn *c, size_t put)
 {
-    const uint64_t before = c->wire.sent;
+    const uint64_t before = c->wire.sent - put;
     h1_wire_flush(&c->wire);
     if (c->wire.sent != before && c->wait == HTTP_CONN_WAIT_PEER)
         http_conn_set_wait(c, HTTP_CONN_WAIT_PEER, c->protocol->patience_ms(c));
@@ -345,7 +346,7 @@ static void on_ready(struct sock *s)
 {
     struct http_conn *c = container_of(s, struct http_conn, wire.sock);
     if (s->writable && has_to_flush(c) && !ilist_linked(&c->task.node))
-        flush(c);
+        flush(c, 0);
     run(c);
 }
 
@@ -365,6 +366,7 @@ static void release(struct http_conn *c)
     struct http_server_shared *shared = c->shared;
     leave(c);
     loop_unschedule(&c->task);
+    send_batch_cancel(&c->post);
     h1_wire_finish(&c->wire);
     ilist_remove(&c->node);
     if (MEM_RECYCLE && shared->spare_count < SPARES_MAX) {
@@ -378,20 +380,31 @@ static void release(struct http_conn *c)
     shared->on_closed(shared);
 }
 
-static void on_task(struct loop_task *t)
+static void end_turn(struct http_conn *c, size_t put)
 {
-    struct http_conn *c = container_of(t, struct http_conn, task);
     c->in_task = true;
-    if (has_to_flush(c))
-        flush(c);
+    if (put > 0 || has_to_flush(c))
+        flush(c, put);
     run(c);
     if (has_to_flush(c)) {
-        flush(c);
+        flush(c, 0);
         run(c);
     }
     c->in_task = false;
     if (c->step == HTTP_CONN_CLOSED)
         release(c);
+}
+
+static void on_posted(struct send_batch_item *item)
+{
+    end_turn(container_of(item, struct http_conn, post), item->put);
+}
+
+static void on_task(struct loop_task *t)
+{
+    struct http_conn *c = container_of(t, struct http_conn, task);
+    if (!has_to_flush(c) || !h1_wire_post(&c->wire, &c->post))
+        end_turn(c, 0);
 }
 
 static void on_timer(struct timeout *t)
@@ -428,6 +441,7 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
     struct http_conn *c = take_spare(shared);
     c->shared = shared;
     c->task.run = on_task;
+    c->post.done = on_posted;
     h1_wire_init(&c->wire, &shared->pool,
                  2 * (size_t)BUF_POOL_BLOCK + shared->options->limits.head_max);
     ilist_push(&shared->connections, &c->node);

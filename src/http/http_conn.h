@@ -87,6 +87,7 @@ struct http_conn {
     struct http_server_shared *shared;
     struct h1_wire wire;
     struct loop_task task;
+    struct send_batch_item post;
     struct timeout timer;
     enum http_conn_wait wait;
     enum http_conn_step step;

@@ -9,11 +9,12 @@
 
 #include "base/mem.h"
 #include "base/now.h"
+#include "io/send_batch.h"
 
 enum { BATCH_MAX = 128, TIME_CALLBACKS = 4, NS_PER_MS = 1000000 };
 
-/* The kernel adds up to as much to a sleep (timer slack, prctl(2)). */
-enum { SOON_NS = 50000 };
+/* The kernel adds up to 50 microseconds to a sleep (timer slack, prctl(2)). */
+enum { SOON_NS = 100000 };
 
 /* Sockets are in our own epoll set, the descriptor of libuv's in it as one of them: a turn waits there, and enters
  * libuv only when one of its timers or descriptors is due. */
@@ -22,6 +23,7 @@ struct loop {
     struct ilist tasks;
     struct ilist soon; /* tasks from soon_ns on */
     uint64_t soon_ns;
+    struct send_batch *sends; /* NULL: none */
     bool stopped;
     bool uv_ready;
     int epoll;
@@ -76,6 +78,8 @@ static void run_tasks(struct loop *l)
         l->time_left--;
         t->run(t);
     }
+    if (l->sends != NULL)
+        send_batch_run(l->sends);
 }
 
 /* Milliseconds until libuv wants to run, by our time; -1 for no limit. */
@@ -189,6 +193,7 @@ void loop_destroy(struct loop *l)
     int rc = uv_loop_close(&l->uv);
     assert(rc == 0);
     (void)rc;
+    send_batch_destroy(l->sends);
     (void)close(l->epoll);
     free(l);
 }
@@ -232,6 +237,18 @@ void loop_schedule_soon(struct loop *l, struct loop_task *t)
 void loop_unschedule(struct loop_task *t)
 {
     ilist_remove(&t->node);
+}
+
+bool loop_batch_sends(struct loop *l)
+{
+    assert(l->sends == NULL);
+    l->sends = send_batch_create();
+    return l->sends != NULL;
+}
+
+struct send_batch *loop_send_batch(const struct loop *l)
+{
+    return l->sends;
 }
 
 bool loop_watch_add(struct loop *l, struct loop_watch *w, int fd, uint32_t events)

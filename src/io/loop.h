@@ -12,6 +12,7 @@
 #include "base/ilist.h"
 
 struct loop;
+struct send_batch;
 
 /* Never NULL. */
 struct loop *loop_create(void);
@@ -44,12 +45,18 @@ struct loop_task {
 };
 void loop_schedule(struct loop *l, struct loop_task *t);
 
-/* The same at the end of a turn some 100 microseconds from now, or sooner. A loop that has nothing else to do until then sleeps
+/* The same at the end of a turn some 150 microseconds from now, or sooner. A loop that has nothing else to do until then sleeps
  * without being woken, and then sees at once all that came: for who has reason to expect several events. */
 void loop_schedule_soon(struct loop *l, struct loop_task *t);
 
 /* Takes a task back; no effect when it is not scheduled. */
 void loop_unschedule(struct loop_task *t);
+
+/* From now on it has a batch for writes, which it runs after the tasks of each turn. False, with errno set: the system has none. */
+bool loop_batch_sends(struct loop *l);
+
+/* For tasks to add to; NULL: there is none. */
+struct send_batch *loop_send_batch(const struct loop *l);
 
 /* An edge-triggered watch of a socket, registered once for its life: no system call when interest
  * changes. For sock.c and listener.c; others use poller.h. Embedded in the object; events is a set of EPOLL*. */

@@ -165,6 +165,29 @@ static void wait_writable(struct sock *s)
     loop_watch_change(s->loop, &s->watch, s->fd, WATCH_BOTH);
 }
 
+int sock_write_flags(const struct sock *s)
+{
+    return MSG_NOSIGNAL | (s->corked ? MSG_MORE : 0);
+}
+
+enum sock_result sock_wrote(struct sock *s, size_t asked, ssize_t result, size_t *put)
+{
+    if (result >= 0) {
+        *put = (size_t)result;
+        if (*put < asked)
+            wait_writable(s);
+        return SOCK_OK;
+    }
+    if (result == -EAGAIN) {
+        wait_writable(s);
+        return SOCK_AGAIN;
+    }
+    s->failed = true;
+    s->readable =
+        true; /* what came before may still be read, then reading tells of the failure too */
+    return SOCK_ERROR;
+}
+
 enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *put)
 {
     assert(s->fd >= 0 && n > 0);
@@ -173,22 +196,9 @@ enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *pu
         asked += iov[i].iov_len;
     ssize_t sent = 0;
     do
-        sent = transmit(s->fd, iov, n, MSG_NOSIGNAL | (s->corked ? MSG_MORE : 0));
+        sent = transmit(s->fd, iov, n, sock_write_flags(s));
     while (sent < 0 && errno == EINTR);
-    if (sent >= 0) {
-        *put = (size_t)sent;
-        if (*put < asked)
-            wait_writable(s);
-        return SOCK_OK;
-    }
-    if (errno == EAGAIN) {
-        wait_writable(s);
-        return SOCK_AGAIN;
-    }
-    s->failed = true;
-    s->readable =
-        true; /* what came before may still be read, then reading tells of the failure too */
-    return SOCK_ERROR;
+    return sock_wrote(s, asked, sent >= 0 ? sent : -errno, put);
 }
 
 void sock_shutdown(struct sock *s)

@@ -65,6 +65,17 @@ enum sock_result sock_read(struct sock *s, void *to, size_t size, size_t *got)
 enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *put)
     __attribute__((warn_unused_result));
 
+/* Whether a write is worth trying. */
+static inline bool sock_takes_bytes(const struct sock *s)
+{
+    return s->fd >= 0 && s->writable && !s->failed;
+}
+
+/* For who writes in another way: the flags of send(), and what follows from its result, the bytes or a negative errno. */
+int sock_write_flags(const struct sock *s);
+enum sock_result sock_wrote(struct sock *s, size_t asked, ssize_t result, size_t *put)
+    __attribute__((warn_unused_result));
+
 /* Ends our direction. */
 void sock_shutdown(struct sock *s);
 

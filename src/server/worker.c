@@ -10,6 +10,7 @@
  */
 #include "server/worker.h"
 
+#include <errno.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -652,6 +653,9 @@ int worker_run(struct launch *l, const struct launch_seat *seat)
         loop_destroy(w.loop);
         return EXIT_FAILURE;
     }
+    if (l->config->proxy.io_uring && !loop_batch_sends(w.loop))
+        log_debug("worker", "each write is a call of its own, without io_uring: %s",
+                  strerrordesc_np(errno));
     w.page = &w.pages->worker[w.slot];
     counters_begin(&w.counters, w.page);
     node_counts_forget(node_segment_counts(w.node), w.slot);

@@ -1,7 +1,7 @@
 // What containers, service managers and hardened systems do to the server's processes.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { SERVER, childrenOf, temporaryDirectory, until, withGateway, withUpstream } from './lib/gateway.mjs';
@@ -86,4 +86,35 @@ test('where memory may not be executable, one warning says that modules are slow
             if (command.length === 2) await gateway.logged('memory may not be executable');
             assert.equal([...gateway.log.matchAll(warning)].length, command.length - 1);
         }, { command });
+});
+
+// Many requests at once, and the workers' descriptors.
+async function proxyMany(config, options) {
+    return withUpstream((req, res) => res.end(req.url), (url) => withGateway({ workers: 1, ...config }, async (gateway) => {
+        await gateway.put('service', { name: 's', urls: [url] });
+        await gateway.put('route', { name: 'r', paths: ['/*'], methods: ['GET'], service: 's' });
+        const paths = Array.from({ length: 50 }, (_, i) => `/${i}`);
+        assert.deepEqual(await Promise.all(paths.map(async (path) => (await gateway.proxy(path)).text)), paths);
+        const [{ pid }] = gateway.children('worker');
+        const target = (fd) => {
+            try {
+                return readlinkSync(`/proc/${pid}/fd/${fd}`);
+            } catch {
+                return ''; // a connection that has ended
+            }
+        };
+        const hasRing = readdirSync(`/proc/${pid}/fd`).some((fd) => target(fd).includes('io_uring'));
+        await gateway.stop();
+        return { hasRing, log: gateway.log };
+    }, options));
+}
+
+test('workers write by io_uring, unless the configuration or the system says no', async () => {
+    const usual = await proxyMany({ log_level: 'debug' });
+    assert.equal(usual.hasRing, !usual.log.includes('without io_uring'));
+    assert.equal((await proxyMany({ proxy: { io_uring: false } })).hasRing, false);
+    const command = ['strace', '-D', '-f', '-o', '/dev/null', '-e', 'trace=io_uring_setup', '-e', 'inject=io_uring_setup:error=EPERM', SERVER];
+    const refused = await proxyMany({ log_level: 'debug' }, { command });
+    assert.equal(refused.hasRing, false);
+    assert.match(refused.log, /without io_uring: Operation not permitted/);
 });

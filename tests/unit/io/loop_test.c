@@ -61,7 +61,7 @@ static void test_soon(void **state)
     loop_schedule_soon(loop, &t.task);
     loop_run(loop);
     assert_int_equal(t.runs, 1);
-    assert_true(now_mono_ns() - began >= 50000);
+    assert_true(now_mono_ns() - began >= 100000);
 
     loop_schedule(loop, &busy.task);
     loop_schedule_soon(loop, &t.task);

@@ -1,0 +1,132 @@
+/* With MSG_DONTWAIT the kernel completes a send before the call that submits it returns. Should it ever not take all that is
+ * submitted, the ring is given up with what is still in it: owners write by themselves what was not written for them.
+ */
+#include "io/send_batch.h"
+
+#include <errno.h>
+#include <liburing.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "io/sock.h"
+
+enum { AT_ONCE = 64 };
+
+struct send_batch {
+    struct io_uring ring;
+    bool has_ring;
+    struct ilist waiting;
+    struct ilist written;
+};
+
+/* Linux has rings since 5.1, and sends in them since 5.6. */
+static bool can_send(struct io_uring *ring)
+{
+    struct io_uring_probe *probe = io_uring_get_probe_ring(ring);
+    const bool can = probe != NULL && io_uring_opcode_supported(probe, IORING_OP_SEND);
+    io_uring_free_probe(probe);
+    return can;
+}
+
+struct send_batch *send_batch_create(void)
+{
+    struct send_batch *b = mem_alloc(sizeof(*b));
+    const int result = io_uring_queue_init(AT_ONCE, &b->ring, 0);
+    b->has_ring = result == 0;
+    ilist_init(&b->waiting);
+    ilist_init(&b->written);
+    if (b->has_ring && can_send(&b->ring))
+        return b;
+    send_batch_destroy(b);
+    errno = result < 0 ? -result : ENOTSUP;
+    return NULL;
+}
+
+static void end_ring(struct send_batch *b)
+{
+    if (b->has_ring)
+        io_uring_queue_exit(&b->ring);
+    b->has_ring = false;
+}
+
+void send_batch_destroy(struct send_batch *b)
+{
+    if (b == NULL)
+        return;
+    assert(ilist_empty(&b->waiting) && ilist_empty(&b->written));
+    end_ring(b);
+    free(b);
+}
+
+void send_batch_add(struct send_batch *b, struct send_batch_item *item)
+{
+    assert(ilist_empty(&b->written));
+    item->put = 0;
+    ilist_push(&b->waiting, &item->node);
+}
+
+void send_batch_cancel(struct send_batch_item *item)
+{
+    ilist_remove(&item->node);
+}
+
+static struct send_batch_item *of(struct ilist_node *n)
+{
+    return container_of(n, struct send_batch_item, node);
+}
+
+/* Returns how many writes it put into the ring. */
+static unsigned prepare(struct send_batch *b)
+{
+    unsigned count = 0;
+    while (count < AT_ONCE && !ilist_empty(&b->waiting)) {
+        struct send_batch_item *item = of(ilist_pop(&b->waiting));
+        const struct str bytes = buf_str(item->bytes);
+        ilist_push(&b->written, &item->node);
+        /* For a single one the ring is the slower way. */
+        const bool is_alone = count == 0 && ilist_empty(&b->waiting);
+        if (!b->has_ring || is_alone || bytes.len == 0 || bytes.len > INT32_MAX ||
+            !sock_takes_bytes(item->sock))
+            continue;
+        struct io_uring_sqe *entry = io_uring_get_sqe(&b->ring);
+        assert(entry != NULL);
+        io_uring_prep_send(entry, item->sock->fd, bytes.p, bytes.len,
+                           sock_write_flags(item->sock) | MSG_DONTWAIT);
+        io_uring_sqe_set_data(entry, item);
+        count++;
+    }
+    return count;
+}
+
+static void complete(struct send_batch *b)
+{
+    struct io_uring_cqe *entry = NULL;
+    int result = 0;
+    do
+        result = io_uring_wait_cqe(&b->ring, &entry);
+    while (result == -EINTR);
+    assert(result == 0);
+    struct send_batch_item *item = io_uring_cqe_get_data(entry);
+    if (entry->res != -EINTR &&
+        sock_wrote(item->sock, item->bytes->len, entry->res, &item->put) == SOCK_OK) {
+        buf_consume(item->bytes, item->put);
+        *item->sent += item->put;
+    }
+    io_uring_cqe_seen(&b->ring, entry);
+}
+
+void send_batch_run(struct send_batch *b)
+{
+    while (!ilist_empty(&b->waiting)) {
+        const unsigned count = prepare(b);
+        const int taken = count > 0 ? io_uring_submit(&b->ring) : 0;
+        for (int i = 0; i < taken; i++)
+            complete(b);
+        if (taken != (int)count)
+            end_ring(b);
+    }
+    while (!ilist_empty(&b->written)) {
+        struct send_batch_item *item = of(ilist_pop(&b->written));
+        item->done(item);
+    }
+}
