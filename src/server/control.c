@@ -24,9 +24,6 @@
 #include "cluster/replicated.h"
 #include "common/change_setup.h"
 #include "common/http_setup.h"
-#include "common/script_setup.h"
-#include "config/address.h"
-#include "config/keys_schema.h"
 #include "http/http_client.h"
 #include "io/loop.h"
 #include "io/resolver.h"
@@ -38,9 +35,10 @@
 #include "server/cluster.h"
 #include "server/cluster_admin.h"
 #include "server/cluster_files.h"
-#include "server/cluster_status.h"
 #include "server/compile_pool.h"
 #include "server/compile_setup.h"
+#include "server/control_admin.h"
+#include "server/control_parts.h"
 #include "server/doors.h"
 #include "server/expiries.h"
 #include "server/health_checks.h"
@@ -52,71 +50,20 @@
 #include "server/log_export.h"
 #include "server/messages.h"
 #include "server/metric_export.h"
-#include "server/metrics.h"
 #include "server/module_calls.h"
 #include "server/rate_reports.h"
 #include "server/recompile.h"
 #include "server/series_sweep.h"
 #include "server/session_calls.h"
 #include "server/session_renewals.h"
-#include "server/sockets.h"
 #include "server/storage_calls.h"
 #include "server/test_server.h"
-#include "server/version.h"
 
 enum {
-    ADMIN_CONNECTIONS_MAX = 1024,
-    ADMIN_DRAIN_MAX = 64 * 1024,
     RETIRE_IDLE_MS = 200,
     PAUSE_MS = 2000, /* for writes of modules, once retired */
     LAST_LOOK_MS = 10,
     SERIES_SWEEP_MS = 10000,
-};
-
-struct control {
-    struct loop *loop;
-    struct launch *launch;
-    struct pages *pages;
-    struct node_segment *node;
-    struct resolver *resolver;
-    struct http_client *client; /* of health checks */
-    struct health_checks *upstreams;
-    struct series_sweep *series;
-    struct expiries *expiries; /* of certificates */
-    struct acme *acme;         /* NULL until the state is ready */
-    struct log_export *log_export;
-    struct metric_export *metric_export;
-    struct store *store;
-    struct cluster *cluster;       /* NULL: there is none */
-    struct everywhere *everywhere; /* likewise */
-    struct cluster_admin *cluster_admin;
-    struct catch_up catch_up;
-    struct engine *engine;
-    struct change_sink *changes;
-    struct recompile *recompile; /* NULL until the state is ready */
-    struct entries *entries;
-    struct key_sets *key_sets; /* of who signs tokens */
-    struct links *links;
-    struct session_calls session_calls; /* of who logged in */
-    struct session_renewals *renewals;
-    struct compile_pool *compilers;
-    struct compile_pool *validators; /* of JSON Schema */
-    struct journal *journal;         /* what modules logged */
-    struct admin *admin;
-    struct admin *health; /* of admin.health_port; NULL: there is none */
-    struct doors *doors;
-    struct identities *identities; /* NULL: no TLS */
-    struct test_server *test_server;
-    struct signals *term;
-    struct signals *retire;
-    uint32_t exporting;  /* logs, metrics: until the last are sent */
-    struct timeout last; /* until no worker is left */
-    struct timeout pause;
-    bool ready;
-    bool ending; /* the whole server does */
-    bool stopping;
-    bool retired;
-    int status;
 };
 
 static void compile(void *user, const struct model_module *m, struct str source,
@@ -208,27 +155,6 @@ static void on_worker(void *user)
 {
     struct control *c = user;
     (void)store_reap_readers(c->store);
-}
-
-static bool is_ready(void *user)
-{
-    const struct control *c = user;
-    const bool is_removed = c->cluster != NULL && cluster_refusal(c->cluster) != NULL;
-    return c->ready && !c->ending && !is_removed && pages_serve(c->pages);
-}
-
-static bool write_metrics(void *user, struct buf *out)
-{
-    const struct control *c = user;
-    return metrics_write(out, c->pages, c->node, version_text()) &&
-           expiries_write(c->expiries, out) &&
-           (c->cluster == NULL || cluster_status_write(c->cluster, c->engine, out));
-}
-
-static json_t *list_certificates(void *user)
-{
-    const struct control *c = user;
-    return expiries_list(c->expiries);
 }
 
 static void on_cluster_closed(void *user)
@@ -535,146 +461,6 @@ static void open_journal(struct control *c)
     c->metric_export = metric_export_create(&metrics);
 }
 
-static enum admin_metrics_routes route_metrics(const struct config *c)
-{
-    static const enum admin_metrics_routes all[] = {
-        [CONFIG_ROUTE_METRICS_OFF] = ADMIN_METRICS_NO_ROUTES,
-        [CONFIG_ROUTE_METRICS_COUNTERS] = ADMIN_METRICS_COUNTERS,
-        [CONFIG_ROUTE_METRICS_HISTOGRAMS] = ADMIN_METRICS_HISTOGRAMS};
-    return all[c->metrics.routes];
-}
-
-static void when_everywhere(void *user, everywhere_done_fn done, void *done_user)
-{
-    struct control *c = user;
-    if (c->everywhere != NULL)
-        everywhere_wait(c->everywhere, done, done_user);
-    else
-        done(done_user, NULL);
-}
-
-static json_t *module_config(void *user)
-{
-    const struct control *c = user;
-    return script_setup_config(c->launch->config);
-}
-
-static void open_admin_api(struct control *c)
-{
-    const struct config *config = c->launch->config;
-    struct admin_auth_user *users = mem_calloc(config->admin.users.n + 1, sizeof(*users));
-    for (size_t i = 0; i < config->admin.users.n; i++) {
-        users[i].name = config->admin.users.v[i].username;
-        users[i].password = config->admin.users.v[i].password;
-    }
-    static const enum admin_auth_method methods[] = {[CONFIG_AUTH_NONE] = ADMIN_AUTH_NONE,
-                                                     [CONFIG_AUTH_BASIC] = ADMIN_AUTH_BASIC,
-                                                     [CONFIG_AUTH_KEY] = ADMIN_AUTH_KEY};
-
-    struct admin_options options = {
-        .loop = c->loop,
-        .store = c->store,
-        .changes = c->changes,
-        .auth = {.allow_list = &config->admin.allow_list,
-                 .x_forwarded_for_depth = config->admin.x_forwarded_for_depth,
-                 .method = methods[config->admin.auth],
-                 .users = users,
-                 .user_count = config->admin.users.n,
-                 .keys = &config->admin.keys,
-                 .key_header = config->admin.key_header,
-                 .key_query = config->admin.key_query},
-        .read_only = config->admin.read_only,
-        .names = &config->admin.names,
-        .default_namespace = !config->disable_default_namespace,
-        .body_max = (size_t)config->limits.admin_body_max,
-        .version = version_text(),
-        .config_schema = keys_schema,
-        .proxy_port = (uint16_t)c->launch->proxy_port,
-        .proxy_tls_port = (uint16_t)c->launch->tls_port,
-        .module_config = module_config,
-        .node = c->node,
-        .journal = c->journal,
-        .event_streams = (uint32_t)config->limits.event_streams,
-        .ready = is_ready,
-        .metrics = config->disable_metrics ? NULL : write_metrics,
-        .metrics_routes = route_metrics(config),
-        .certificates = list_certificates,
-        .cluster = cluster_admin_host(c->cluster_admin),
-        .when_everywhere = c->everywhere != NULL ? when_everywhere : NULL,
-        .user = c,
-    };
-    c->admin = admin_create(&options);
-    free(users);
-}
-
-/* A server that answers with what a is, on these sockets. */
-static void open_door(struct control *c, struct admin *a, http_server_fn handle,
-                      struct doors_sockets sockets)
-{
-    const struct config_limits *limits = &c->launch->config->limits;
-    struct http_server_options http = http_setup_server(limits);
-    http.connections_max = ADMIN_CONNECTIONS_MAX;
-    http.drain_max = ADMIN_DRAIN_MAX;
-    http.tls = identities_context(c->identities);
-    sockets.burst = (uint32_t)limits->accept_burst;
-    if (sockets.n > 0)
-        doors_open(c->doors, &sockets, &http, handle, a);
-}
-
-/* Those on loopback addresses, which names lead to that others choose, are looked at more closely. */
-static void open_admin_doors(struct control *c, int *fds, size_t n, bool secure)
-{
-    int local[CONFIG_HOSTS_MAX];
-    size_t local_count = 0;
-    size_t others = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (address_is_loopback(str_of(c->launch->config->admin.hosts.v[i])))
-            local[local_count++] = fds[i];
-        else
-            fds[others++] = fds[i];
-    }
-    open_door(c, c->admin, admin_handle_local,
-              (struct doors_sockets){.fds = local, .n = local_count, .secure = secure});
-    open_door(c, c->admin, admin_handle,
-              (struct doors_sockets){.fds = fds, .n = others, .secure = secure});
-}
-
-static void open_admin(struct control *c)
-{
-    int fds[CONFIG_HOSTS_MAX];
-    if (!c->launch->config->admin.enabled)
-        return;
-    open_admin_api(c);
-    c->identities = identities_create(c->launch, &c->launch->config->admin.tls);
-    open_admin_doors(c, fds, sockets_of_admin(c->launch, fds), false);
-    open_admin_doors(c, fds, sockets_of_admin_tls(c->launch, fds), true);
-}
-
-static void open_health(struct control *c)
-{
-    const struct config *config = c->launch->config;
-    int fds[CONFIG_HOSTS_MAX];
-    const size_t n = sockets_of_health(c->launch, fds);
-    if (n == 0)
-        return;
-    const bool metrics = config->admin.health_metrics && !config->disable_metrics;
-    const struct admin_options options = {
-        .loop = c->loop,
-        .auth = {.x_forwarded_for_depth = -1},
-        .only_health = true,
-        .cluster = cluster_admin_host(c->cluster_admin),
-        .version = version_text(),
-        .ready = is_ready,
-        .metrics = metrics ? write_metrics : NULL,
-        .metrics_routes = route_metrics(config),
-        .store = c->store,
-        .node = c->node,
-        .user = c,
-    };
-    c->health = admin_create(&options);
-    open_door(c, c->health, admin_handle, (struct doors_sockets){.fds = fds, .n = n});
-}
-
 static void initialise(struct control *c)
 {
     if (c->cluster == NULL) {
@@ -768,8 +554,7 @@ int control_run(struct launch *l)
     open_changes(&c);
     open_health_checks(&c);
     open_journal(&c);
-    open_admin(&c);
-    open_health(&c);
+    control_admin_open(&c);
     if (l->config->test_server.enabled)
         c.test_server = test_server_create(c.loop, l->config, LAUNCH_FD_TEST);
     c.catch_up = (struct catch_up){.cluster = c.cluster,

@@ -1,0 +1,55 @@
+/* What the control process consists of. For control.c, which makes and ends all of it, and control_admin.c. */
+#ifndef SERVER_CONTROL_PARTS_H
+#define SERVER_CONTROL_PARTS_H
+
+#include "io/timeout.h"
+#include "server/catch_up.h"
+#include "server/session_calls.h"
+
+struct control {
+    struct loop *loop;
+    struct launch *launch;
+    struct pages *pages;
+    struct node_segment *node;
+    struct resolver *resolver;
+    struct http_client *client; /* of health checks */
+    struct health_checks *upstreams;
+    struct series_sweep *series;
+    struct expiries *expiries; /* of certificates */
+    struct acme *acme;         /* NULL until the state is ready */
+    struct log_export *log_export;
+    struct metric_export *metric_export;
+    struct store *store;
+    struct cluster *cluster;       /* NULL: there is none */
+    struct everywhere *everywhere; /* likewise */
+    struct cluster_admin *cluster_admin;
+    struct catch_up catch_up;
+    struct engine *engine;
+    struct change_sink *changes;
+    struct recompile *recompile; /* NULL until the state is ready */
+    struct entries *entries;
+    struct key_sets *key_sets; /* of who signs tokens */
+    struct links *links;
+    struct session_calls session_calls; /* of who logged in */
+    struct session_renewals *renewals;
+    struct compile_pool *compilers;
+    struct compile_pool *validators; /* of JSON Schema */
+    struct journal *journal;         /* what modules logged */
+    struct admin *admin;
+    struct admin *health; /* of admin.health_port; NULL: there is none */
+    struct doors *doors;
+    struct identities *identities; /* NULL: no TLS */
+    struct test_server *test_server;
+    struct signals *term;
+    struct signals *retire;
+    uint32_t exporting;  /* logs, metrics: until the last are sent */
+    struct timeout last; /* until no worker is left */
+    struct timeout pause;
+    bool ready;
+    bool ending; /* the whole server does */
+    bool stopping;
+    bool retired;
+    int status;
+};
+
+#endif
