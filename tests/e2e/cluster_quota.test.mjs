@@ -48,6 +48,9 @@ test(makesRoom ? 'the nodes make room in a full etcd' : 'a full etcd that is too
             await said('before version 3.5.26 it cannot make room');
             const refused = await nodes[1].admin('PUT', '/api/v1/route', answering('after0'));
             assert.equal(refused.status, 507, refused.text);
+            await nodes[2].stop();
+            nodes[2] = await servers.again(nodes[2], { proxy: { init_resources: { routes: [answering('after0')] } } });
+            await nodes[2].logged("the configuration's resources are applied later: etcd is full");
         }
         for (const node of nodes) {
             assert.equal((await node.proxy('/before')).text, 'before');
