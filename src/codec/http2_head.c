@@ -261,10 +261,11 @@ static bool is_whole(const struct http2_head *h, bool ends)
 {
     const struct http_head *head = &h->head;
     const bool has_target = head->scheme.p != NULL && head->target.p != NULL;
-    if (!str_eq(head->method, STR("CONNECT")))
+    if (!str_eq(head->method, STR("CONNECT"))) {
         return head->method.p != NULL && has_target && h->protocol.p == NULL &&
                (head->authority.p != NULL || h->host.len > 0) &&
                !(ends && head->content_length > 0);
+    }
     return head->authority.p != NULL &&
            (h->protocol.p != NULL ? has_target : head->scheme.p == NULL && head->target.p == NULL);
 }
