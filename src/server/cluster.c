@@ -12,8 +12,6 @@
 #include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "codec/json.h"
-#include "config/address.h"
 #include "config/file_text.h"
 #include "etcd/etcd_alone.h"
 #include "etcd/etcd_client.h"
@@ -27,54 +25,15 @@
 #include "io/loop.h"
 #include "io/signals.h"
 #include "server/cluster_admission.h"
-#include "server/cluster_entry.h"
 #include "server/cluster_key.h"
+#include "server/cluster_parts.h"
 #include "server/launch.h"
 
-enum { TEXT_MAX = 64 * 1024, URL_SIZE = 320, NODE_SIZE = 65 };
-
-struct cluster {
-    struct cluster_options options;
-    const struct config_cluster *config;
-    char log_name[2 * NODE_SIZE];
-    char node[NODE_SIZE];
-    struct cluster_files files;
-    struct etcd_program program;
-    struct etcd_process *process; /* NULL: others run etcd, or it has been stopped */
-    struct etcd_client *client;
-    struct etcd_members *members;
-    char client_url[URL_SIZE];
-    char peer_url[URL_SIZE];
-
-    struct cluster_admission *admission;
-    struct cluster_files next; /* of the cluster that it changes to */
-    struct etcd_join *join;
-    struct err error;
-    bool waits; /* cluster_open() runs the loop */
-
-    struct cluster_key *authority;
-    bool is_removed; /* from the cluster, by another member */
-    struct etcd_alone *alone;
-    cluster_done_fn done; /* who waits for that, or for the change to another cluster */
-    void *done_user;
-    struct etcd_yield *yield; /* it is closing */
-    void (*closed)(void *user);
-    void *closed_user;
-};
-
-static struct cluster_entry us(const struct cluster *c)
-{
-    return (struct cluster_entry){.cluster = c->config->name,
-                                  .token = c->config->token,
-                                  .node = c->node,
-                                  .host = c->config->host};
-}
-
-static void write_url(char to[URL_SIZE], const char *host, int64_t port)
+static void write_url(char to[CLUSTER_URL_SIZE], const char *host, int64_t port)
 {
     const bool is_v6 = strchr(host, ':') != NULL;
-    (void)snprintf(to, URL_SIZE, "https://%s%s%s:%u", is_v6 ? "[" : "", host, is_v6 ? "]" : "",
-                   (unsigned)port);
+    (void)snprintf(to, CLUSTER_URL_SIZE, "https://%s%s%s:%u", is_v6 ? "[" : "", host,
+                   is_v6 ? "]" : "", (unsigned)port);
 }
 
 static void wake(struct cluster *c)
@@ -131,7 +90,7 @@ static enum err_code get_certificate(struct cluster *c, struct err *e)
         return ERR_OK;
     c->admission = cluster_admission_start(&(struct cluster_admission_options){
         .server = &c->options,
-        .us = us(c),
+        .us = cluster_us(c),
         .files = &c->files,
         .addresses = c->config->join,
         .patience = c->config->bootstrap ? CLUSTER_ADMISSION_IF_HEARD : CLUSTER_ADMISSION_FOR_EVER,
@@ -211,7 +170,7 @@ static bool only_watches(const struct cluster *c)
 
 static enum err_code run_etcd(struct cluster *c, struct err *e)
 {
-    char own[URL_SIZE * 2];
+    char own[CLUSTER_URL_SIZE * 2];
     if (!c->files.has_data && !cluster_is_founder(c)) {
         const enum err_code code = etcd_client_set_members(c->client, str_of(c->files.others), e);
         if (code != ERR_OK || only_watches(c))
@@ -224,7 +183,7 @@ static enum err_code run_etcd(struct cluster *c, struct err *e)
     (void)snprintf(own, sizeof(own), "%s=%s", c->node, c->peer_url);
     /* Stopped before it got its vote, its own member answers nothing: the others have to promote it. */
     struct buf urls;
-    buf_init(&urls, TEXT_MAX + URL_SIZE);
+    buf_init(&urls, CLUSTER_TEXT_MAX + CLUSTER_URL_SIZE);
     (void)!buf_addf(&urls, "%s,%s", c->client_url, c->files.others);
     const enum err_code code = etcd_client_set_members(c->client, buf_str(&urls), e);
     buf_finish(&urls);
@@ -296,7 +255,7 @@ static enum err_code open_own(struct cluster *c, struct err *e)
 /* The text of a file; "" for none. */
 static enum err_code read_file(const char *path, struct buf *text, struct err *e)
 {
-    buf_init(text, TEXT_MAX);
+    buf_init(text, CLUSTER_TEXT_MAX);
     return path[0] == '\0' ? ERR_OK : file_text_read(path, text, e);
 }
 
@@ -433,197 +392,13 @@ void cluster_destroy(struct cluster *c)
     finish(c);
 }
 
-/* For the admin API */
-
 const char *cluster_refusal(const struct cluster *c)
 {
     return c->is_removed ? "this node was removed from the cluster: ask another one" : NULL;
 }
 
-/* Whether the members of etcd are our matter. */
-static bool has_members(const struct cluster *c, struct err *e)
+enum err_code cluster_become_member(struct cluster *c, struct err *e)
 {
-    if (c->is_removed) {
-        (void)err_set(e, ERR_UNAVAILABLE, "%s", cluster_refusal(c));
-        return false;
-    }
-    if (c->members != NULL)
-        return true;
-    (void)err_set(
-        e, ERR_INVALID,
-        "others run the etcd of this cluster (cluster.endpoints): ask them about its members");
-    return false;
-}
-
-static void add_url(void *user, const struct etcd_member *m)
-{
-    struct buf *urls = user;
-    if (!m->is_learner && m->client_url.len > 0)
-        (void)!buf_addf(urls, "%s%.*s", urls->len > 0 ? "," : "", STR_ARG(m->client_url));
-}
-
-/* Said now, a server that could not become a member has changed nothing yet. */
-static enum err_code check_newcomer(const struct cluster *c, const json_t *question, struct err *e)
-{
-    const struct str node = json_text_str(json_object_get(question, "node_id"));
-    const struct str host = json_text_str(json_object_get(question, "host"));
-    if (!json_is_true(json_object_get(question, "is_new")))
-        return ERR_OK;
-    if (etcd_members_have(c->members, node))
-        return err_set(e, ERR_CONFLICT, "the cluster has a member \"%.*s\" already", STR_ARG(node));
-    if (c->process != NULL &&
-        address_is_loopback(host) != address_is_loopback(str_of(c->config->host))) {
-        return err_set(e, ERR_CONFLICT,
-                       "nodes with cluster.host %.*s and %s cannot reach each other", STR_ARG(host),
-                       c->config->host);
-    }
-    return ERR_OK;
-}
-
-json_t *cluster_let_in(struct cluster *c, const json_t *question, bool is_near, struct err *e)
-{
-    const struct cluster_entry entry = us(c);
-    struct buf urls;
-    if (!has_members(c, e))
-        return NULL;
-    buf_init(&urls, TEXT_MAX);
-    etcd_members_each(c->members, add_url, &urls);
-    json_t *answer = NULL;
-    if (urls.len > 0)
-        answer = cluster_entry_answer(&entry, &c->files, buf_str(&urls), question, is_near, e);
-    else
-        (void)err_set(e, ERR_UNAVAILABLE, "this node is not in the cluster yet: try again");
-    buf_finish(&urls);
-    if (answer != NULL && check_newcomer(c, question, e) != ERR_OK) {
-        json_decref(answer);
-        return NULL;
-    }
-    if (answer != NULL)
-        log_info("cluster", "lets %s in", json_string_value(json_object_get(question, "node_id")));
-    return answer;
-}
-
-static void add_member(void *user, const struct etcd_member *m)
-{
-    char id[ETCD_MEMBERS_ID_SIZE];
-    json_t *one = json_pack(
-        "{s:o, s:o, s:b, s:b}", "id", json_text_string(etcd_members_name(m, id)), "addr",
-        json_text_string(m->peer_url), "learner", (int)m->is_learner, "votes", (int)!m->is_learner);
-    (void)json_array_append_new(user, one);
-}
-
-json_t *cluster_members(const struct cluster *c)
-{
-    json_t *all = json_array();
-    if (c->members != NULL)
-        etcd_members_each(c->members, add_member, all);
-    return all;
-}
-
-void cluster_remove(struct cluster *c, const char *node, cluster_done_fn done, void *user)
-{
-    struct err e = {0};
-    if (has_members(c, &e))
-        etcd_members_remove(c->members, str_of(node), done, user);
-    else
-        done(user, &e);
-}
-
-void cluster_transfer(struct cluster *c, const char *node, cluster_done_fn done, void *user)
-{
-    struct err e = {0};
-    if (has_members(c, &e))
-        etcd_members_transfer(c->members, str_of(node), done, user);
-    else
-        done(user, &e);
-}
-
-static void on_founded(void *user, const struct err *e)
-{
-    struct cluster *c = user;
-    c->alone = NULL;
-    if (e->code == ERR_OK)
-        log_warn("cluster", "this node is the only member now: others can join");
-    c->done(c->done_user, e);
-}
-
-/* Whether this node may leave the members that it has, in one of two ways. */
-static bool may_part(const struct cluster *c, struct err *e)
-{
-    if (!has_members(c, e))
-        return false;
-    if (c->process == NULL)
-        (void)err_set(e, ERR_CONFLICT, "this node only watches: ask one that votes");
-    else if (c->alone != NULL)
-        (void)err_set(e, ERR_CONFLICT, "this node is founding the cluster again already");
-    else if (c->next.dir != NULL)
-        (void)err_set(e, ERR_CONFLICT, "this node is joining another cluster already");
-    return e->code == ERR_OK;
-}
-
-void cluster_found_again(struct cluster *c, const char *node, cluster_done_fn done, void *user)
-{
-    struct err e = {0};
-    if (!may_part(c, &e)) {
-        done(user, &e);
-    } else if (strcmp(node, c->node) != 0) {
-        (void)err_set(&e, ERR_INVALID,
-                      "this node is \"%s\": ask \"%s\" itself if that one is to go on alone",
-                      c->node, node);
-        done(user, &e);
-    } else {
-        c->done = done;
-        c->done_user = user;
-        c->alone = etcd_alone_start(&(struct etcd_alone_options){.loop = c->options.loop,
-                                                                 .client = c->client,
-                                                                 .process = c->process,
-                                                                 .own_url = str_of(c->client_url),
-                                                                 .done = on_founded,
-                                                                 .user = c});
-    }
-}
-
-static void on_entered(void *user, const struct err *e)
-{
-    struct cluster *c = user;
-    struct err told = *e;
-    c->admission = NULL;
-    if (e->code != ERR_OK) {
-        (void)err_set(&told, ERR_CONFLICT, "this server stays as it is: %s", e->msg);
-        (void)rmdir(c->next.dir);
-        cluster_files_finish(&c->next);
-    }
-    c->done(c->done_user, &told);
-    if (e->code == ERR_OK)
-        c->options.entered(c->options.user);
-}
-
-void cluster_enter(struct cluster *c, const char *address, cluster_done_fn done, void *user)
-{
-    struct err e = {0};
-    struct cluster_entry entry = us(c);
-    if (!may_part(c, &e) ||
-        cluster_files_open_next(&c->next, c->options.config->storage_dir, &e) != ERR_OK) {
-        done(user, &e);
-        return;
-    }
-    entry.is_new = true;
-    c->done = done;
-    c->done_user = user;
-    c->admission = cluster_admission_start(
-        &(struct cluster_admission_options){.server = &c->options,
-                                            .us = entry,
-                                            .files = &c->next,
-                                            .addresses = address,
-                                            .patience = CLUSTER_ADMISSION_ONCE,
-                                            .done = on_entered,
-                                            .user = c});
-}
-
-enum err_code cluster_vote(struct cluster *c, struct err *e)
-{
-    if (!has_members(c, e))
-        return e->code;
     if (c->process != NULL || c->join != NULL)
         return ERR_OK;
     const enum err_code code = c->program.path == NULL ? find_program(c, e) : ERR_OK;

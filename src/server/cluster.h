@@ -6,8 +6,6 @@
 #ifndef SERVER_CLUSTER_H
 #define SERVER_CLUSTER_H
 
-#include <jansson.h>
-
 #include "base/err.h"
 #include "config/config.h"
 
@@ -15,6 +13,8 @@ struct cluster;
 struct loop;
 struct resolver;
 struct shared_log;
+
+typedef void (*cluster_done_fn)(void *user, const struct err *e);
 
 struct cluster_options {
     struct loop *loop;
@@ -44,29 +44,6 @@ struct str cluster_log_name(const struct cluster *c);
 /* Lets another node lead, and stops etcd. c is gone when closed is called. */
 void cluster_close(struct cluster *c, void (*closed)(void *user), void *user);
 void cluster_destroy(struct cluster *c); /* at once; c may be NULL */
-
-/* For the admin API. */
-
-/* Answers a server that wants to join; NULL with e filled. */
-json_t *cluster_let_in(struct cluster *c, const json_t *question, bool is_near, struct err *e)
-    __attribute__((warn_unused_result));
-
-/* The members of etcd as far as is known: [{"id":...,"addr":...,"learner":...,"votes":...}], a new reference. */
-json_t *cluster_members(const struct cluster *c);
-
-/* Takes a member out, by its name, or makes it the leader. done comes once, from the loop. */
-typedef void (*cluster_done_fn)(void *user, const struct err *e);
-void cluster_remove(struct cluster *c, const char *node, cluster_done_fn done, void *user);
-void cluster_transfer(struct cluster *c, const char *node, cluster_done_fn done, void *user);
-
-/* This node, which node has to name, goes on as the only member: the others are lost for good. CONFLICT: a majority of them answers. */
-void cluster_found_again(struct cluster *c, const char *node, cluster_done_fn done, void *user);
-
-/* This server, which is alone, asks to be let into the cluster at address. When that fails nothing has changed. */
-void cluster_enter(struct cluster *c, const char *address, cluster_done_fn done, void *user);
-
-/* A node that only watches begins to become a member of etcd; it votes some seconds later. */
-enum err_code cluster_vote(struct cluster *c, struct err *e) __attribute__((warn_unused_result));
 
 /* Whether this node runs an etcd that is of no use now. */
 bool cluster_is_etcd_silent(const struct cluster *c);

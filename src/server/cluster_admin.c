@@ -7,6 +7,7 @@
 #include "io/timeout.h"
 #include "server/cluster.h"
 #include "server/cluster_answers.h"
+#include "server/cluster_orders.h"
 #include "server/cluster_status.h"
 
 enum { TELL_EVERY_MS = 2000 };
@@ -27,7 +28,7 @@ static json_t *on_status(void *user)
 static json_t *on_join(void *user, const json_t *question, bool is_near, struct err *e)
 {
     const struct cluster_admin *a = user;
-    return cluster_let_in(a->cluster, question, is_near, e);
+    return cluster_orders_let_in(a->cluster, question, is_near, e);
 }
 
 static json_t *on_members(void *user)
@@ -40,10 +41,10 @@ static void on_order(void *user, enum admin_cluster_order what, const char *name
                      cluster_done_fn done, void *done_user)
 {
     static void (*const orders[])(struct cluster *, const char *, cluster_done_fn, void *) = {
-        [ADMIN_CLUSTER_REMOVE] = cluster_remove,
-        [ADMIN_CLUSTER_TRANSFER] = cluster_transfer,
-        [ADMIN_CLUSTER_FOUND_AGAIN] = cluster_found_again,
-        [ADMIN_CLUSTER_ENTER] = cluster_enter,
+        [ADMIN_CLUSTER_REMOVE] = cluster_orders_remove,
+        [ADMIN_CLUSTER_TRANSFER] = cluster_orders_transfer,
+        [ADMIN_CLUSTER_FOUND_AGAIN] = cluster_orders_found_again,
+        [ADMIN_CLUSTER_ENTER] = cluster_orders_enter,
     };
     const struct cluster_admin *a = user;
     struct err e = {0};
@@ -86,7 +87,7 @@ static void on_ask(void *user, json_t *question, uint64_t takes_ms, admin_cluste
 {
     const struct cluster_admin *a = user;
     struct asking *q = mem_alloc(sizeof(*q));
-    *q = (struct asking){cluster_members(a->cluster), done, done_user};
+    *q = (struct asking){cluster_orders_members(a->cluster), done, done_user};
     inquiry_ask(a->answers.inquiry, question, takes_ms, on_answers, q);
 }
 

@@ -9,6 +9,7 @@
 #include "codec/json.h"
 #include "io/timeout.h"
 #include "server/cluster.h"
+#include "server/cluster_orders.h"
 
 enum { JOBS_MAX = 8, MS_PER_S = 1000 };
 
@@ -98,8 +99,9 @@ static enum err_code start_stats(struct cluster_answers *a, json_t *question, st
 static enum err_code vote(struct cluster_answers *a, const json_t *question, struct err *e)
 {
     const struct str node = json_text_str(json_object_get(question, "node"));
-    const enum err_code code =
-        str_eq(node, str_of(cluster_node_id(a->cluster))) ? cluster_vote(a->cluster, e) : ERR_OK;
+    const enum err_code code = str_eq(node, str_of(cluster_node_id(a->cluster)))
+                                   ? cluster_orders_vote(a->cluster, e)
+                                   : ERR_OK;
     if (code == ERR_OK)
         inquiry_answer(a->inquiry, question, json_object());
     return code;

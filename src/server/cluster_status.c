@@ -5,6 +5,7 @@
 #include "codec/json.h"
 #include "codec/metrics_text.h"
 #include "server/cluster.h"
+#include "server/cluster_orders.h"
 #include "server/version.h"
 
 static void set(json_t *object, const char *name, json_t *value)
@@ -83,7 +84,7 @@ static bool add_node(void *user, const struct shared_log_node *n)
 json_t *cluster_status_members(const struct cluster *c, const struct engine *g)
 {
     struct replicated_status r = {0};
-    json_t *all = cluster_members(c);
+    json_t *all = cluster_orders_members(c);
     replicated_status_get(g, &r);
     replicated_each_node(g, add_node, all);
     for (size_t i = 0; i < json_array_size(all); i++) {
