@@ -26,17 +26,13 @@ static void on_timer(struct timeout *t)
     const bool awaits_etcd = now - c->since_ms <= PATIENCE_MS && cluster_is_etcd_silent(c->cluster);
     const bool goes_alone =
         now - c->heard_ms > PATIENCE_MS && engine.revision > 0 && engine.has_state;
-    if (is_current && !awaits_etcd) {
-        c->done(c->user);
+    if (is_current ? !awaits_etcd : goes_alone) {
+        c->done(c->user, is_current);
         return;
     }
-    timeout_set(&c->timer, LOOK_EVERY_MS);
-    if (is_current) {
+    if (is_current)
         c->current(c->user);
-    } else if (goes_alone && !c->is_alone) {
-        c->is_alone = true;
-        c->alone(c->user);
-    }
+    timeout_set(&c->timer, LOOK_EVERY_MS);
 }
 
 void catch_up_start(struct catch_up *c, struct loop *loop)

@@ -31,6 +31,7 @@
 #include "io/timeout.h"
 #include "journal/journal.h"
 #include "node/node_segment.h"
+#include "server/catch_up.h"
 #include "server/cluster.h"
 #include "server/cluster_admin.h"
 #include "server/cluster_files.h"
@@ -42,6 +43,7 @@
 #include "server/expiries.h"
 #include "server/health_checks.h"
 #include "server/identities.h"
+#include "server/init_node.h"
 #include "server/init_resources.h"
 #include "server/key_sets.h"
 #include "server/links.h"
@@ -49,7 +51,6 @@
 #include "server/messages.h"
 #include "server/metric_export.h"
 #include "server/module_calls.h"
-#include "server/node_start.h"
 #include "server/rate_reports.h"
 #include "server/recompile.h"
 #include "server/series_sweep.h"
@@ -167,6 +168,7 @@ static void on_engine_closed(void *user)
 {
     struct control *c = user;
     c->engine = NULL;
+    catch_up_stop(&c->catch_up);
     cluster_admin_destroy(c->cluster_admin);
     everywhere_destroy(c->everywhere);
     c->everywhere = NULL;
@@ -223,7 +225,6 @@ static bool begin_to_stop(struct control *c, const char *why)
     if (c->stopping)
         return false;
     c->stopping = true;
-    node_start_stop(&c->start);
     acme_destroy(c->acme);
     c->acme = NULL;
     admin_events_end_all(c->admin, why);
@@ -309,12 +310,25 @@ static void open_links(struct control *c)
     atomic_store(&c->pages->revision, status.revision);
 }
 
+/* Whether it is the cluster that takes no changes, and this node has a state to serve. A reload fails instead, and goes back to the
+ * configuration before. */
+static bool can_do_without(const struct control *c, const struct err *e)
+{
+    struct engine_status status = {0};
+    engine_status_get(c->engine, &status);
+    return c->cluster != NULL && status.revision > 0 && !pages_serve(c->pages) &&
+           (e->code == ERR_UNAVAILABLE || e->code == ERR_UNKNOWN_OUTCOME ||
+            e->code == ERR_NO_SPACE);
+}
+
 static void on_initialised(void *user, const struct err *e)
 {
     struct control *c = user;
     if (c->stopping)
         return;
-    if (e != NULL) {
+    if (e != NULL && can_do_without(c, e)) {
+        log_error("state", "the configuration's resources wait for the next start: %s", e->msg);
+    } else if (e != NULL) {
         log_error("state", "the configuration's resources are refused: %s", e->msg);
         c->status = LAUNCH_EXIT_REFUSED;
         stop(c);
@@ -460,31 +474,40 @@ static void open_journal(struct control *c)
     c->metric_export = metric_export_create(&metrics);
 }
 
-/* Workers that served under the control before this one hold their modules' writes: etcd may take seconds to read its log. */
-static void on_current(void *user)
-{
-    struct control *c = user;
-    if (pages_serve(c->pages))
-        open_links(c);
-}
-
 static void initialise(struct control *c)
 {
     if (c->cluster == NULL) {
         init_resources_apply(c->changes, c->store, c->launch->config, on_initialised, c);
         return;
     }
-    c->start = (struct node_start){.cluster = c->cluster,
-                                   .node = {.sink = c->changes,
-                                            .store = c->store,
-                                            .engine = c->engine,
-                                            .config = c->launch->config,
-                                            .node_id = cluster_node_id(c->cluster),
-                                            .founds = cluster_is_founder(c->cluster)},
-                                   .current = on_current,
-                                   .done = on_initialised,
-                                   .user = c};
-    node_start_begin(&c->start, c->loop);
+    const struct init_node node = {.sink = c->changes,
+                                   .store = c->store,
+                                   .engine = c->engine,
+                                   .config = c->launch->config,
+                                   .node_id = cluster_node_id(c->cluster),
+                                   .founds = cluster_is_founder(c->cluster)};
+    init_node_apply(&node, on_initialised, c);
+}
+
+/* Workers that served under the control before this one hold their modules' writes: etcd may take seconds to read its log. */
+static void on_current(void *user)
+{
+    struct control *c = user;
+    if (!c->stopping && pages_serve(c->pages))
+        open_links(c);
+}
+
+/* A node that was away serves what it has as soon as that is current; or, while no quorum answers, what it had. */
+static void on_caught_up(void *user, bool is_current)
+{
+    struct control *c = user;
+    if (!is_current)
+        log_warn("cluster", "no quorum answers: what this node had is served, and changed "
+                            "proxy.init_resources wait for its next start");
+    if (is_current && !c->stopping)
+        initialise(c);
+    else
+        on_initialised(c, NULL);
 }
 
 static void finish(struct control *c)
@@ -548,7 +571,15 @@ int control_run(struct launch *l)
     control_admin_open(&c);
     if (l->config->test_server.enabled)
         c.test_server = test_server_create(c.loop, l->config, LAUNCH_FD_TEST);
-    initialise(&c);
+    c.catch_up = (struct catch_up){.cluster = c.cluster,
+                                   .engine = c.engine,
+                                   .current = on_current,
+                                   .done = on_caught_up,
+                                   .user = &c};
+    if (c.cluster != NULL)
+        catch_up_start(&c.catch_up, c.loop);
+    else
+        initialise(&c);
     loop_run(c.loop);
     finish(&c);
     return c.status;

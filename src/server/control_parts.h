@@ -3,7 +3,7 @@
 #define SERVER_CONTROL_PARTS_H
 
 #include "io/timeout.h"
-#include "server/node_start.h"
+#include "server/catch_up.h"
 #include "server/session_calls.h"
 
 struct control {
@@ -23,7 +23,7 @@ struct control {
     struct cluster *cluster;       /* NULL: there is none */
     struct everywhere *everywhere; /* likewise */
     struct cluster_admin *cluster_admin;
-    struct node_start start; /* of a node of a cluster */
+    struct catch_up catch_up;
     struct engine *engine;
     struct change_sink *changes;
     struct recompile *recompile; /* NULL until the state is ready */

@@ -121,17 +121,3 @@ test('without etcd the nodes serve what they have, and refuse changes in time', 
     await until('changes are taken again', async () => (await nodes[0].admin('PUT', '/api/v1/route', answering('again'))).status < 300);
     await until('the others have them', () => serves(nodes[1], 'again'));
 });
-
-test('resources of a file with which a node starts without etcd are applied when that is back', async () => {
-    const { config, dir } = nodes[2];
-    await nodes[2].stop();
-    etcd.kill('SIGSTOP');
-    try {
-        const proxy = { init_resources: { routes: [answering('filed')] } };
-        nodes[2] = await new Gateway({ ...config, proxy }, { dir, startMs: 60000 }).start();
-        assert.deepEqual([await serves(nodes[2], 'r0'), await serves(nodes[2], 'filed')], [true, false]);
-    } finally {
-        etcd.kill('SIGCONT');
-    }
-    for (const node of nodes) await until('they are served', () => serves(node, 'filed'), 60000);
-});
