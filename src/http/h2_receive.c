@@ -64,13 +64,17 @@ static void count_talk(struct h2_session *h)
         h2_session_end(h, &much_talk);
 }
 
-/* A stream that is reset for the client's errors costs us a request, and the client nothing. */
-static void blame(struct h2_stream *s, enum http2_error error)
+/* A stream that ends for the client's errors costs us a request, and the client nothing. */
+static void count_error(struct h2_session *h)
 {
-    struct h2_session *h = s->session;
-    h2_stream_cut(s, error);
     if (!h2_guard_error(&h->guard, h2_session_now_ms(h)))
         h2_session_end(h, &many_errors);
+}
+
+static void blame(struct h2_stream *s, enum http2_error error)
+{
+    h2_stream_cut(s, error);
+    count_error(s->session);
 }
 
 /* NULL: it is closed, or the connection has ended for it. */
@@ -164,10 +168,13 @@ static bool decode(struct h2_receive *r, struct h2_stream *s, struct str piece, 
 
 static void end_request(struct h2_stream *s)
 {
-    if (s->announced > 0)
+    if (s->announced > 0) {
         blame(s, HTTP2_PROTOCOL_ERROR);
-    else
-        h2_stream_receive_end(s);
+        return;
+    }
+    h2_stream_receive_end(s);
+    if (s->trailers.error != NULL)
+        count_error(s->session);
 }
 
 static void end_head(struct h2_stream *s, bool ends)

@@ -123,6 +123,18 @@ static void test_rapid_reset(void **state)
     until(raw_saw("goaway 11\n"));
 }
 
+static void test_wrong_trailers_have_a_budget(void **state)
+{
+    (void)state;
+    raw_connect();
+    handler = let_wait;
+    for (uint32_t id = 1; id < 2 * 120; id += 2) {
+        raw_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, id, STR(RAW_POST));
+        raw_frame(HTTP2_HEADERS, RAW_WHOLE, id, STR("\0\1x\1\r"));
+    }
+    until(raw_saw("goaway 11\n"));
+}
+
 static void answer_gets(struct exchange *x)
 {
     let_wait(x);
@@ -252,6 +264,7 @@ int main(void)
         T(test_closed_streams),
         T(test_too_many_streams),
         T(test_rapid_reset),
+        T(test_wrong_trailers_have_a_budget),
         T(test_resets_are_not_earned_by_answers),
         T(test_talk_beside_each_request),
         T(test_requests_that_end_at_once_keep_the_connection),
