@@ -157,6 +157,32 @@ static void on_worker(void *user)
     (void)store_reap_readers(c->store);
 }
 
+/* All that may still turn to the engine, or belongs to something that may. */
+static void end_work(struct control *c)
+{
+    c->has_ended_work = true;
+    test_server_destroy(c->test_server);
+    doors_destroy(c->doors);
+    identities_destroy(c->identities);
+    admin_destroy(c->admin);
+    admin_destroy(c->health);
+    log_export_destroy(c->log_export);
+    metric_export_destroy(c->metric_export);
+    journal_destroy(c->journal);
+    key_sets_destroy(c->key_sets);
+    links_close(c->links);
+    session_renewals_destroy(c->renewals);
+    health_checks_destroy(c->upstreams);
+    series_sweep_destroy(c->series);
+    expiries_destroy(c->expiries);
+    http_client_destroy(c->client);
+    compile_pool_destroy(c->compilers);
+    compile_pool_destroy(c->validators);
+    entries_destroy(c->entries);
+    change_destroy(c->changes);
+    recompile_destroy(c->recompile);
+}
+
 static void on_cluster_closed(void *user)
 {
     struct control *c = user;
@@ -172,8 +198,7 @@ static void on_engine_closed(void *user)
     cluster_admin_destroy(c->cluster_admin);
     everywhere_destroy(c->everywhere);
     c->everywhere = NULL;
-    entries_destroy(c->entries); /* it would sweep once more */
-    c->entries = NULL;
+    end_work(c); /* now: the loop goes on while etcd stops */
     if (c->cluster != NULL)
         cluster_close(c->cluster, on_cluster_closed, c);
     else
@@ -485,7 +510,8 @@ static void initialise(struct control *c)
                                    .engine = c->engine,
                                    .config = c->launch->config,
                                    .node_id = cluster_node_id(c->cluster),
-                                   .founds = cluster_is_founder(c->cluster)};
+                                   .founds = cluster_is_founder(c->cluster),
+                                   .is_stopping = &c->stopping};
     init_node_apply(&node, on_initialised, c);
 }
 
@@ -513,27 +539,9 @@ static void on_caught_up(void *user, bool is_current)
 static void finish(struct control *c)
 {
     cluster_destroy(c->cluster);
-    test_server_destroy(c->test_server);
-    doors_destroy(c->doors);
-    identities_destroy(c->identities);
-    admin_destroy(c->admin);
-    admin_destroy(c->health);
-    log_export_destroy(c->log_export);
-    metric_export_destroy(c->metric_export);
-    journal_destroy(c->journal);
-    key_sets_destroy(c->key_sets);
-    links_close(c->links);
-    session_renewals_destroy(c->renewals);
-    health_checks_destroy(c->upstreams);
-    series_sweep_destroy(c->series);
-    expiries_destroy(c->expiries);
-    http_client_destroy(c->client);
+    if (!c->has_ended_work)
+        end_work(c);
     resolver_destroy(c->resolver);
-    compile_pool_destroy(c->compilers);
-    compile_pool_destroy(c->validators);
-    entries_destroy(c->entries);
-    change_destroy(c->changes);
-    recompile_destroy(c->recompile);
     store_close(c->store);
     node_segment_unmap(c->node);
     signals_stop(c->term);

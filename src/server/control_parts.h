@@ -49,6 +49,7 @@ struct control {
     bool ending; /* the whole server does */
     bool stopping;
     bool retired;
+    bool has_ended_work;
     int status;
 };
 

@@ -76,7 +76,7 @@ static void note(struct start *s)
 static void on_applied(void *user, const struct err *e)
 {
     struct start *s = user;
-    if (e != NULL)
+    if (e != NULL || *s->node.is_stopping)
         end(s, e);
     else
         note(s);

@@ -14,7 +14,8 @@ struct init_node {
     struct engine *engine;
     const struct config *config;
     const char *node_id;
-    bool founds; /* it may be the first node */
+    bool founds;             /* it may be the first node */
+    const bool *is_stopping; /* the engine may be gone then */
 };
 
 /* As init_resources_apply(). */

@@ -157,6 +157,16 @@ static void on_replaced_end(struct keeper *k, int64_t status, int signum)
         keeper_start(k);
 }
 
+/* While the server stops. What is killed or interrupted then was told to end. */
+static void tell_of_crash(const struct keeper *k, int signum)
+{
+    char how[64];
+    if (signum == 0 || signum == SIGKILL || signum == SIGTERM || signum == SIGINT)
+        return;
+    describe_end(how, 0, signum);
+    log_error("server", "%s ended with %s", k->name, how);
+}
+
 static void on_child_exit(void *user, int64_t status, int signum)
 {
     struct keeper_process *p = user;
@@ -183,8 +193,10 @@ static void on_child_exit(void *user, int64_t status, int signum)
             on_place_empty(k, status, signum);
     }
     free(p);
-    if (stopping)
+    if (stopping) {
+        tell_of_crash(k, signum);
         k->shared->on_ended(k->shared->user);
+    }
 }
 
 /* One that nothing else in this place uses. */

@@ -16,9 +16,9 @@ export class Servers {
     }
 
     // It joins the cluster of first, or founds one.
-    async node(id, first, { cluster, ...config } = {}) {
+    async node(id, first, { cluster, ...config } = {}, options = {}) {
         const own = { client_port: await freePort(), peer_port: await freePort(), etcd: process.env.DGATE_ETCD };
-        return this.start({ node_id: id, ...config, cluster: { enabled: true, ...own, join: first && addressOf(first), ...cluster } });
+        return this.start({ node_id: id, ...config, cluster: { enabled: true, ...own, join: first && addressOf(first), ...cluster } }, options);
     }
 
     // One that has ended, with what it has stored.

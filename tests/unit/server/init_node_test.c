@@ -43,7 +43,8 @@ static enum err_code start(const char *id, int port)
                                    .engine = world.engine,
                                    .config = &config,
                                    .node_id = id,
-                                   .founds = strcmp(id, "a") == 0};
+                                   .founds = strcmp(id, "a") == 0,
+                                   .is_stopping = &(bool){false}};
     init_node_apply(&node, on_done, &a);
     until(a.calls > 0);
     json_decref(file);
