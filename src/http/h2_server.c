@@ -170,8 +170,8 @@ static enum http_conn_turn run(struct http_conn *c)
 static bool is_stuck(struct h2_server *h, uint64_t now)
 {
     const struct h1_wire *w = &h->session.conn->wire;
-    if (h1_wire_waiting(w) == 0 || w->sent != h->written) {
-        h->written = w->sent;
+    if (h1_wire_waiting(w) == 0 || w->sock.sent != h->written) {
+        h->written = w->sock.sent;
         h->written_ms = now;
     }
     return now - h->written_ms >= options_of(h)->idle_timeout_ms;

@@ -336,9 +336,9 @@ static bool has_to_flush(const struct http_conn *c)
 /* put: bytes that were just written in another way. */
 static void flush(struct http_conn *c, size_t put)
 {
-    const uint64_t before = c->wire.sent - put;
+    const uint64_t before = c->wire.sock.sent - put;
     h1_wire_flush(&c->wire);
-    if (c->wire.sent != before && c->wait == HTTP_CONN_WAIT_PEER)
+    if (c->wire.sock.sent != before && c->wait == HTTP_CONN_WAIT_PEER)
         http_conn_set_wait(c, HTTP_CONN_WAIT_PEER, c->protocol->patience_ms(c));
 }
 

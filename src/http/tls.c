@@ -97,7 +97,6 @@ static void send_pile(struct tls *t)
         struct iovec iov = {.iov_base = c->pile, .iov_len = c->piled};
         if (sock_write(t->sock, &iov, 1, &put) != SOCK_OK)
             put = 0;
-        t->sent += put;
     }
     if (put < c->piled && !t->sock->failed) {
         const bool added = buf_add(&t->rest, (struct str){c->pile + put, c->piled - put});
@@ -513,7 +512,6 @@ bool tls_flush(struct tls *t)
         size_t put = 0;
         if (sock_write(t->sock, &iov, 1, &put) != SOCK_OK)
             break;
-        t->sent += put;
         buf_consume(&t->rest, put);
     }
     if (t->rest.len == 0)

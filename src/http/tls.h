@@ -20,7 +20,6 @@ struct tls {
     struct tls_context *context;
     struct buf early; /* read from the socket before TLS began */
     struct buf rest;  /* written, but not taken by the socket yet */
-    uint64_t sent;    /* bytes that the socket took */
     char first;       /* byte that came; 0: none yet */
     bool ready;       /* the handshake is over */
     bool broken;      /* OpenSSL cannot go on */

@@ -108,10 +108,8 @@ static void complete(struct send_batch *b)
     assert(result == 0);
     struct send_batch_item *item = io_uring_cqe_get_data(entry);
     if (entry->res != -EINTR &&
-        sock_wrote(item->sock, item->bytes->len, entry->res, &item->put) == SOCK_OK) {
+        sock_wrote(item->sock, item->bytes->len, entry->res, &item->put) == SOCK_OK)
         buf_consume(item->bytes, item->put);
-        *item->sent += item->put;
-    }
     io_uring_cqe_seen(&b->ring, entry);
 }
 

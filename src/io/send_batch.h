@@ -14,9 +14,9 @@ struct sock;
 struct send_batch_item {
     struct ilist_node node;
     void (*done)(struct send_batch_item *item);
-    struct sock *sock; /* may be closed meanwhile; its flags change as with sock_write() */
+    struct sock *
+        sock; /* may be closed meanwhile; changes as with sock_write(), before any done is called */
     struct buf *bytes; /* may change meanwhile; loses what the socket took */
-    uint64_t *sent;    /* grows by that, before any done is called */
     size_t put;        /* ... so many bytes; the owner writes the rest as usual */
 };
 

@@ -174,6 +174,7 @@ enum sock_result sock_wrote(struct sock *s, size_t asked, ssize_t result, size_t
 {
     if (result >= 0) {
         *put = (size_t)result;
+        s->sent += *put;
         if (*put < asked)
             wait_writable(s);
         return SOCK_OK;

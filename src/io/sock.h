@@ -5,7 +5,7 @@
  * to do, and on_ready is called once when one of them, or closed or failed, becomes set. An owner that
  * stops early (its share of this turn is used up, or it wants no more now) must come back by itself.
  *
- * Embedded in the owner's object, who reads fd, readable, writable, closed, failed.
+ * Embedded in the owner's object, who reads fd, sent, readable, writable, closed, failed.
  */
 #ifndef IO_SOCK_H
 #define IO_SOCK_H
@@ -20,7 +20,8 @@ struct sock {
     struct loop *loop;
     struct loop_watch watch;
     void (*on_ready)(struct sock *s);
-    int fd; /* -1: none */
+    uint64_t sent; /* bytes that it took so far */
+    int fd;        /* -1: none */
     bool readable;
     bool writable;
     bool closed; /* the peer ended its direction; bytes may be left to read */

@@ -9,7 +9,6 @@ static struct writer {
     struct sock sock;
     struct buf bytes;
     struct peer peer;
-    uint64_t sent;
     int dones;
     struct writer *cancels; /* in done */
 } writers[COUNT];
@@ -34,8 +33,7 @@ static int setup(void **state)
         struct writer *w = &writers[i];
         int fds[2];
         peer_pair(fds);
-        *w = (struct writer){
-            .item = {.done = on_done, .sock = &w->sock, .bytes = &w->bytes, .sent = &w->sent}};
+        *w = (struct writer){.item = {.done = on_done, .sock = &w->sock, .bytes = &w->bytes}};
         peer_init(&w->peer, fds[0]);
         buf_init(&w->bytes, 1 << 26);
         assert_true(sock_open(&w->sock, loop, fds[1], on_ready) && buf_addf(&w->bytes, "<%d>", i));
@@ -74,7 +72,7 @@ static void test_each_gets_its_own(void **state)
         until(peer_has(&w->peer, text));
         assert_int_equal(w->peer.got.len, n);
         assert_int_equal(w->item.put, n);
-        assert_int_equal(w->sent, n);
+        assert_int_equal(w->sock.sent, n);
         assert_int_equal(w->bytes.len, 0);
         assert_int_equal(w->dones, 1);
     }
@@ -101,11 +99,11 @@ static void test_full_socket(void **state)
         send_batch_run(add(2));
         assert_false(w->sock.writable || w->sock.failed);
     } while (w->item.put > 0);
-    assert_int_equal(w->sent + w->bytes.len, SIZE + 3);
+    assert_int_equal(w->sock.sent + w->bytes.len, SIZE + 3);
     until(((void)peer_closed(&w->peer), w->sock.writable));
     sock_close(&w->sock);
     until(peer_closed(&w->peer));
-    assert_int_equal(w->peer.got.len, w->sent);
+    assert_int_equal(w->peer.got.len, w->sock.sent);
 }
 
 /* Without SIGPIPE. */
@@ -115,9 +113,9 @@ static void test_broken_socket(void **state)
     sock_shutdown(&writers[0].sock);
     send_batch_run(add(2));
     assert_true(writers[0].sock.failed);
-    assert_int_equal(writers[0].sent, 0);
+    assert_int_equal(writers[0].sock.sent, 0);
     assert_int_equal(writers[0].dones, 1);
-    assert_int_equal(writers[1].sent, 3);
+    assert_int_equal(writers[1].sock.sent, 3);
 }
 
 static void test_what_changes_meanwhile(void **state)
@@ -133,7 +131,7 @@ static void test_what_changes_meanwhile(void **state)
     const int sent[] = {0, 0, 7, 3};
     for (int i = 0; i < 4; i++) {
         assert_int_equal(writers[i].dones, dones[i]);
-        assert_int_equal(writers[i].sent, sent[i]);
+        assert_int_equal(writers[i].sock.sent, sent[i]);
     }
 }
 
