@@ -86,7 +86,18 @@ static int on_read(BIO *b, char *to, int size)
     return n;
 }
 
-/* Sends the pile; what the socket does not take stays with the connection. */
+/* What the pile has after its first put bytes stays with the connection. */
+static void keep_pile(struct tls *t, size_t put)
+{
+    struct tls_context *c = t->context;
+    if (put < c->piled && !t->sock->failed) {
+        const bool added = buf_add(&t->rest, (struct str){c->pile + put, c->piled - put});
+        assert(added);
+        (void)added;
+    }
+    c->piled = 0;
+}
+
 static void send_pile(struct tls *t)
 {
     struct tls_context *c = t->context;
@@ -98,12 +109,7 @@ static void send_pile(struct tls *t)
         if (sock_write(t->sock, &iov, 1, &put) != SOCK_OK)
             put = 0;
     }
-    if (put < c->piled && !t->sock->failed) {
-        const bool added = buf_add(&t->rest, (struct str){c->pile + put, c->piled - put});
-        assert(added);
-        (void)added;
-    }
-    c->piled = 0;
+    keep_pile(t, put);
 }
 
 static int on_write(BIO *b, const char *from, int size)
@@ -480,6 +486,23 @@ enum sock_result tls_read(struct tls *t, void *to, size_t size, size_t *got)
     return SOCK_OK;
 }
 
+/* Encrypts s onto the pile. */
+static bool add_records(struct tls *t, struct str s)
+{
+    while (s.len > 0) {
+        const int put = SSL_write(t->ssl, s.p, s.len > INT_MAX ? INT_MAX : (int)s.len);
+        if (put <= 0) { /* also amid a message that changes keys, which is as rare */
+            t->context->piled = 0;
+            t->broken = true;
+            t->sock->failed = true;
+            t->sock->readable = true; /* reading tells its owner */
+            return false;
+        }
+        s = str_skip(s, (size_t)put);
+    }
+    return true;
+}
+
 enum sock_result tls_write(struct tls *t, const struct iovec *iov, int n)
 {
     assert(t->ready);
@@ -487,22 +510,19 @@ enum sock_result tls_write(struct tls *t, const struct iovec *iov, int n)
         return SOCK_ERROR;
     forget_errors();
     for (int i = 0; i < n; i++) {
-        const char *p = iov[i].iov_base;
-        for (size_t left = iov[i].iov_len; left > 0;) {
-            const int put = SSL_write(t->ssl, p, left > INT_MAX ? INT_MAX : (int)left);
-            if (put <= 0) { /* also amid a message that changes keys, which is as rare */
-                t->context->piled = 0;
-                t->broken = true;
-                t->sock->failed = true;
-                t->sock->readable = true; /* reading tells its owner */
-                return SOCK_ERROR;
-            }
-            p += put;
-            left -= (size_t)put;
-        }
+        if (!add_records(t, (struct str){iov[i].iov_base, iov[i].iov_len}))
+            return SOCK_ERROR;
     }
     send_pile(t);
     return t->sock->failed ? SOCK_ERROR : SOCK_OK;
+}
+
+void tls_seal(struct tls *t, struct str bytes)
+{
+    assert(t->ready);
+    forget_errors();
+    if (!t->broken && add_records(t, bytes))
+        keep_pile(t, 0);
 }
 
 bool tls_flush(struct tls *t)

@@ -97,6 +97,9 @@ enum sock_result tls_read(struct tls *t, void *to, size_t size, size_t *got)
 enum sock_result tls_write(struct tls *t, const struct iovec *iov, int n)
     __attribute__((warn_unused_result));
 
+/* As tls_write(), but the records wait in rest. A failure shows in the socket. */
+void tls_seal(struct tls *t, struct str bytes);
+
 /* Writes what waits in rest; whether nothing is left. */
 bool tls_flush(struct tls *t);
 

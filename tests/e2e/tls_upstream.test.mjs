@@ -9,7 +9,7 @@ import tls from 'node:tls';
 import { octets } from './lib/body_ways.mjs';
 import { Authority } from './lib/certificates.mjs';
 import { cli } from './lib/cli.mjs';
-import { until, withGateway } from './lib/gateway.mjs';
+import { request, until, withGateway } from './lib/gateway.mjs';
 import { echoUpgrade, echoes, openTunnel } from './lib/tunnel.mjs';
 
 const authority = new Authority();
@@ -64,6 +64,26 @@ test('bodies of all sizes, on connections and sessions that are used again', asy
             assert.deepEqual([...seen.names], ['localhost']);
         }, trusted);
     });
+});
+
+test('many at once with TLS on both sides: each gets its own bytes', async () => {
+    const secure = { workers: 1, proxy: { tls: { port: 0, cert_file: local.certFile, key_file: local.keyFile } } };
+    await withSecure({}, (req, res) => req.pipe(res), (server, port) => withGateway(secure, async (gateway) => {
+        await lead(gateway, `https://localhost:${port}`);
+        const tlsPort = await until('TLS is announced', () => /TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
+        const agent = new https.Agent({ keepAlive: true, ca: authority.cert });
+        // Small records wait for those of other connections, large ones do not.
+        const sizes = [1, 300, 3900, 4096, 20000];
+        await Promise.all(Array.from({ length: 40 }, async (_, client) => {
+            for (let i = 0; i < 10; i++) {
+                const body = Buffer.alloc(sizes[(client + i) % sizes.length], `<${client}.${i}>`);
+                const headers = i === 9 ? { Connection: 'close' } : {};
+                const got = await request(`https://localhost:${tlsPort}/`, { method: 'POST', body, headers, agent });
+                assert.ok(got.bytes.equals(body), `request ${i} of client ${client}: ${got.status}`);
+            }
+        }));
+        agent.destroy();
+    }, trusted));
 });
 
 test('an upstream proves who it is, unless tlsSkipVerify is set', async () => {

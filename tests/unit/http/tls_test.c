@@ -148,6 +148,22 @@ static void both_sides_talk(void **state)
     until(client.got.len == 7);
 }
 
+static void sealed_records_wait_and_keep_their_place(void **state)
+{
+    (void)state;
+    meet("localhost");
+    const uint64_t before = server.sock.sent;
+    tls_seal(server.tls, STR("one "));
+    say(&server, STR("two "));
+    tls_seal(server.tls, STR("three"));
+    assert_int_equal(server.sock.sent, before);
+    const size_t sealed = server.tls->rest.len;
+    assert_true(tls_flush(server.tls));
+    assert_int_equal(server.sock.sent, before + sealed);
+    until(client.got.len == 13);
+    assert_str(buf_str(&client.got), "one two three");
+}
+
 /* More than the socket takes, and than OpenSSL hands over at once. */
 static void large_texts_come_whole(void **state)
 {
@@ -324,6 +340,7 @@ static void a_protocol_has_to_be_taken(void **state)
 
 static const struct CMUnitTest tests[] = {
     TEST(both_sides_talk),
+    TEST(sealed_records_wait_and_keep_their_place),
     TEST(large_texts_come_whole),
     TEST(early_bytes_count),
     TEST(others_are_not_believed),
