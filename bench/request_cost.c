@@ -43,6 +43,9 @@ struct world {
     int upstream; /* -1: the gateway has not connected yet */
 };
 
+/* What both ends read. On the stack it would be cleared at each call, and each byte of that would count as a step. */
+static char received[4096];
+
 static void fail(const char *what)
 {
     perror(what);
@@ -134,26 +137,24 @@ static void make(struct world *w, uint32_t series)
 /* The upstream's side, as far as it can go now. */
 static void answer(struct world *w)
 {
-    char text[4096];
     if (w->upstream < 0)
         w->upstream = accept4(w->listener, NULL, NULL, SOCK_NONBLOCK);
-    if (w->upstream >= 0 && read(w->upstream, text, sizeof(text)) > 0 &&
+    if (w->upstream >= 0 && read(w->upstream, received, sizeof(received)) > 0 &&
         write(w->upstream, response, sizeof(response) - 1) != (ssize_t)sizeof(response) - 1)
         fail("write");
 }
 
 static void serve(struct world *w)
 {
-    char text[4096];
     ssize_t n = -1;
     if (write(w->client, request, sizeof(request) - 1) != (ssize_t)sizeof(request) - 1)
         fail("write");
     for (int i = 0; i < TURNS_MAX && n < 0; i++) {
         loop_turn(w->loop, false);
         answer(w);
-        n = read(w->client, text, sizeof(text));
+        n = read(w->client, received, sizeof(received));
     }
-    if (n <= 0 || memcmp(text, "HTTP/1.1 200", 12) != 0)
+    if (n <= 0 || memcmp(received, "HTTP/1.1 200", 12) != 0)
         fail("the request was not served");
 }
 
