@@ -14,8 +14,7 @@ struct sock;
 struct send_batch_item {
     struct ilist_node node;
     void (*done)(struct send_batch_item *item);
-    struct sock *
-        sock; /* may be closed meanwhile; changes as with sock_write(), before any done is called */
+    struct sock *sock; /* may be closed meanwhile; as after sock_write() before any done */
     struct buf *bytes; /* may change meanwhile; loses what the socket took */
     size_t put;        /* ... so many bytes; the owner writes the rest as usual */
 };
