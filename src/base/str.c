@@ -97,6 +97,16 @@ bool str_to_u64(struct str s, uint64_t max, uint64_t *ret)
     return true;
 }
 
+struct str str_from_u64(uint64_t n, char space[STR_DIGITS_MAX])
+{
+    size_t at = STR_DIGITS_MAX;
+    do {
+        space[--at] = (char)('0' + n % 10);
+        n /= 10;
+    } while (n > 0);
+    return (struct str){space + at, STR_DIGITS_MAX - at};
+}
+
 uint64_t str_hash(struct str s)
 {
     uint64_t h = 14695981039346656037u;

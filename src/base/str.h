@@ -72,6 +72,10 @@ bool str_next_item(struct str *rest, struct str *item);
 /* Parses all of s as a decimal number without sign. False when empty, not digits only, or over max. */
 bool str_to_u64(struct str s, uint64_t max, uint64_t *ret) __attribute__((warn_unused_result));
 
+/* The decimal digits of n, which are written to the end of space. */
+enum { STR_DIGITS_MAX = 20 };
+struct str str_from_u64(uint64_t n, char space[STR_DIGITS_MAX]);
+
 /* FNV-1a over the bytes; for tables whose keys no peer chooses. */
 uint64_t str_hash(struct str s);
 

@@ -37,13 +37,8 @@ static void put(struct pen *pen, struct str s)
 
 static void put_number(struct pen *pen, uint64_t n)
 {
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
-    put(pen, (struct str){digits + at, sizeof(digits) - at});
+    char digits[STR_DIGITS_MAX];
+    put(pen, str_from_u64(n, digits));
 }
 
 static void put_token(struct pen *pen, struct str s)

@@ -130,13 +130,8 @@ static char *put_name(char *p, struct str name)
 
 static char *put_digits(char *p, unsigned index, uint64_t n)
 {
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
-    return put_text(put_number(p, PLAIN, 4, index), (struct str){digits + at, sizeof(digits) - at});
+    char digits[STR_DIGITS_MAX];
+    return put_text(put_number(p, PLAIN, 4, index), str_from_u64(n, digits));
 }
 
 static char *put_status(char *p, uint16_t status)

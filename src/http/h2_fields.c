@@ -32,16 +32,10 @@ void h2_fields_add(struct h2_fields *f, struct str name, struct str value)
 
 bool h2_fields_add_number(struct h2_fields *f, struct str name, uint64_t n)
 {
-    enum { DIGITS_MAX = 20 };
-    char *digits = arena_take(f->arena, DIGITS_MAX);
-    size_t at = DIGITS_MAX;
+    char *digits = arena_take(f->arena, STR_DIGITS_MAX);
     if (digits == NULL)
         return false;
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
-    h2_fields_add(f, name, (struct str){digits + at, DIGITS_MAX - at});
+    h2_fields_add(f, name, str_from_u64(n, digits));
     return true;
 }
 

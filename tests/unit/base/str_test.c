@@ -180,6 +180,15 @@ static void test_to_u64(void **state)
     assert_false(str_to_u64(STR("1\0"), 100, &value));
 }
 
+static void test_from_u64(void **state)
+{
+    (void)state;
+    char space[STR_DIGITS_MAX];
+    assert_str(str_from_u64(0, space), "0");
+    assert_str(str_from_u64(100, space), "100");
+    assert_str(str_from_u64(UINT64_MAX, space), "18446744073709551615");
+}
+
 static void test_hash(void **state)
 {
     (void)state;
@@ -200,6 +209,7 @@ int main(void)
         cmocka_unit_test(test_trim),
         cmocka_unit_test(test_next_item),
         cmocka_unit_test(test_to_u64),
+        cmocka_unit_test(test_from_u64),
         cmocka_unit_test(test_hash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
