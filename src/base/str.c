@@ -3,18 +3,13 @@
 #include <assert.h>
 #include <string.h>
 
-static char to_lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
-}
-
 /* Not strncasecmp(): that ends at a NUL and follows the locale. */
 bool str_eq_nocase(struct str a, struct str b)
 {
     if (a.len != b.len)
         return false;
     for (size_t i = 0; i < a.len; i++) {
-        if (a.p[i] != b.p[i] && to_lower(a.p[i]) != to_lower(b.p[i]))
+        if (a.p[i] != b.p[i] && str_lower(a.p[i]) != str_lower(b.p[i]))
             return false;
     }
     return true;

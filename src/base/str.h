@@ -33,6 +33,12 @@ static inline bool str_eq(struct str a, struct str b)
     return a.len == b.len && (a.len == 0 || memcmp(a.p, b.p, a.len) == 0);
 }
 
+/* Of ASCII letters only, whatever the locale. */
+static inline char str_lower(char c)
+{
+    return c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
+}
+
 /* Equal but for the case of ASCII letters (header names, schemes, hosts). */
 bool str_eq_nocase(struct str a, struct str b);
 

@@ -124,7 +124,7 @@ static char *put_name(char *p, struct str name)
 {
     p = put_number(p, 0, 7, name.len);
     for (size_t i = 0; i < name.len; i++)
-        *p++ = (char)(name.p[i] >= 'A' && name.p[i] <= 'Z' ? name.p[i] | 0x20 : name.p[i]);
+        *p++ = str_lower(name.p[i]);
     return p;
 }
 

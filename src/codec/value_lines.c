@@ -23,7 +23,7 @@ static uint64_t hash(struct str path)
         char c = path.p[i];
         if (c == '_')
             continue;
-        c = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+        c = str_lower(c);
         h = (h ^ (unsigned char)c) * UINT64_C(0x100000001b3);
     }
     return h;

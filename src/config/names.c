@@ -28,7 +28,7 @@ static bool is_camel_case_of(struct str text, const char *name)
             continue;
         name += *name == '_' ? 1 : 0;
         capital = capital || (c >= 'A' && c <= 'Z');
-        c = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+        c = str_lower(c);
         if (c != *name)
             return false;
         name++;

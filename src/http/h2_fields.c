@@ -51,7 +51,7 @@ static bool lower(struct arena *a, struct str name, struct str *ret)
     if (p == NULL)
         return false;
     for (i = 0; i < name.len; i++)
-        p[i] = (char)(name.p[i] >= 'A' && name.p[i] <= 'Z' ? name.p[i] + ('a' - 'A') : name.p[i]);
+        p[i] = str_lower(name.p[i]);
     *ret = (struct str){p, name.len};
     return true;
 }

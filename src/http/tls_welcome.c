@@ -14,7 +14,7 @@ static struct str fold_name(const char *from, size_t n, char *to)
     if (n > 0 && from[n - 1] == '.')
         n--;
     for (size_t i = 0; i < n; i++)
-        to[i] = (char)(from[i] >= 'A' && from[i] <= 'Z' ? from[i] + 'a' - 'A' : from[i]);
+        to[i] = str_lower(from[i]);
     return (struct str){to, n};
 }
 

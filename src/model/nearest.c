@@ -17,7 +17,7 @@ static size_t fold(struct str text, char out[WORD_MAX])
         char c = text.p[i];
         if (c == '_')
             continue;
-        out[n++] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+        out[n++] = str_lower(c);
     }
     return n;
 }

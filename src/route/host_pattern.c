@@ -16,14 +16,9 @@ struct host_pattern {
     struct rex *rex;
 };
 
-static char lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
-}
-
 static bool is_alnum(char c)
 {
-    return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9');
+    return (str_lower(c) >= 'a' && str_lower(c) <= 'z') || (c >= '0' && c <= '9');
 }
 
 static struct str without_final_dot(struct str host)
@@ -73,7 +68,7 @@ static struct host_pattern *create(enum kind kind, struct str text)
     p->text = mem_dup(text.p, text.len);
     p->len = text.len;
     for (size_t i = 0; i < p->len; i++)
-        p->text[i] = lower(p->text[i]);
+        p->text[i] = str_lower(p->text[i]);
     return p;
 }
 

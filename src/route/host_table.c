@@ -272,10 +272,8 @@ static const struct domain *find_exact(const struct host_table *t, struct str ho
         host.len--;
     if (t->exact.count == 0 || host.len >= sizeof(lower))
         return NULL;
-    for (size_t i = 0; i < host.len; i++) {
-        char c = host.p[i];
-        lower[i] = c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
-    }
+    for (size_t i = 0; i < host.len; i++)
+        lower[i] = str_lower(host.p[i]);
     struct hmap_node *n = hmap_get(&t->exact, (struct str){lower, host.len});
     return n != NULL ? exact_of(n)->domains.v[0].domain : NULL;
 }

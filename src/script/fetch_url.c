@@ -126,10 +126,8 @@ static char *put_authority(char *to, const struct url *u, bool secure)
 {
     *to = '[';
     to += u->host_is_ipv6 ? 1 : 0;
-    for (size_t i = 0; i < u->host.len; i++) {
-        const char c = u->host.p[i];
-        *to++ = c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
-    }
+    for (size_t i = 0; i < u->host.len; i++)
+        *to++ = str_lower(u->host.p[i]);
     *to = ']';
     to += u->host_is_ipv6 ? 1 : 0;
     if (u->port == (secure ? HTTPS_PORT : HTTP_PORT))

@@ -39,18 +39,13 @@ static char upper(char c)
     return c >= 'a' && c <= 'z' ? (char)(c - 'a' + 'A') : c;
 }
 
-static char lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
-}
-
 /* Content-Type for content-type: how DGate shows names. */
 static void canonical_name(struct str name, char out[256])
 {
     bool start = true;
     size_t n = 0;
     for (; n < name.len && n < 255; n++) {
-        out[n] = start ? upper(name.p[n]) : lower(name.p[n]);
+        out[n] = start ? upper(name.p[n]) : str_lower(name.p[n]);
         start = name.p[n] == '-';
     }
     out[n] = '\0';
