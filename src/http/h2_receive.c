@@ -372,17 +372,22 @@ static void on_piece(struct h2_receive *r, const struct http2_frame *f)
         handlers[f->type](r, f);
 }
 
+bool h2_receive_is_preface(struct str bytes)
+{
+    return str_starts(bytes, H2_RECEIVE_PREFACE) || str_starts(H2_RECEIVE_PREFACE, bytes);
+}
+
 size_t h2_receive_bytes(struct h2_receive *r, struct str bytes)
 {
     struct h2_session *h = r->session;
     struct str rest = bytes;
     if (!r->has_preface) {
-        if (rest.len < H2_RECEIVE_PREFACE.len && str_starts(H2_RECEIVE_PREFACE, rest))
-            return 0;
-        if (!str_starts(rest, H2_RECEIVE_PREFACE)) {
+        if (!h2_receive_is_preface(rest)) {
             h2_session_end(h, &no_preface);
             return 0;
         }
+        if (rest.len < H2_RECEIVE_PREFACE.len)
+            return 0;
         r->has_preface = true;
         rest = str_skip(rest, H2_RECEIVE_PREFACE.len);
     }

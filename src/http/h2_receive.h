@@ -26,6 +26,9 @@ struct h2_receive {
     size_t received; /* of bodies, since the connection's window was last opened */
 };
 
+/* Whether bytes begin with the preface (section 3.4), as far as they go. */
+bool h2_receive_is_preface(struct str bytes);
+
 void h2_receive_init(struct h2_receive *r, struct h2_session *session);
 void h2_receive_finish(struct h2_receive *r);
 

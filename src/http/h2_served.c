@@ -139,10 +139,8 @@ static void served_send_head(struct exchange *x, const struct http_head *head)
     s->bodiless = http_head_is_bodiless(method, head->status);
     const bool ends = s->bodiless || head->ends || head->no_body;
     s->left = s->bodiless ? HTTP_LENGTH_UNKNOWN : ends ? 0 : head->content_length;
-    if (head->status < 200 || head->status > 999 || !write_head(s, head, head->status, !ends)) {
+    if (head->status < 200 || head->status > 999 || !write_head(s, head, head->status, !ends))
         set_fault(s, "the response's head cannot be written", 500);
-        return;
-    }
 }
 
 static void served_send_data(struct exchange *x, struct str data)

@@ -35,11 +35,6 @@ static const struct http_server_options *options_of(const struct h2_server *h)
     return h->session.conn->shared->options;
 }
 
-bool h2_server_is_preface(struct str bytes)
-{
-    return str_starts(bytes, H2_RECEIVE_PREFACE) || str_starts(H2_RECEIVE_PREFACE, bytes);
-}
-
 static void kill_streams(struct h2_session *session, enum exchange_reset_code code)
 {
     session->state = H2_SESSION_OVER;

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/proxy_protocol.h"
+#include "http/h2_receive.h"
 #include "http/h2_server.h"
 #include "io/loop.h"
 
@@ -218,8 +219,8 @@ static enum http_conn_turn step_handshake(struct http_conn *c)
 static enum http_conn_turn step_greeting(struct http_conn *c)
 {
     const struct str in = buf_str(&c->wire.in);
-    const bool is_http2 = h2_server_is_preface(in);
-    if (in.len == 0 || (is_http2 && in.len < H2_SERVER_PREFACE)) {
+    const bool is_http2 = h2_receive_is_preface(in);
+    if (in.len == 0 || (is_http2 && in.len < H2_RECEIVE_PREFACE.len)) {
         const enum http_conn_turn turn = http_conn_read_or_close(c);
         if (turn == HTTP_CONN_PARKED && c->shared->draining && c->step == HTTP_CONN_GREETING &&
             !c->wire.sock.readable)

@@ -104,7 +104,7 @@ static void send_pile(struct tls *t)
     size_t put = 0;
     if (c->piled == 0)
         return;
-    if (t->rest.len == 0 && t->sock->writable && !t->sock->failed) {
+    if (t->rest.len == 0 && sock_takes_bytes(t->sock)) {
         struct iovec iov = {.iov_base = c->pile, .iov_len = c->piled};
         if (sock_write(t->sock, &iov, 1, &put) != SOCK_OK)
             put = 0;
@@ -527,7 +527,7 @@ void tls_seal(struct tls *t, struct str bytes)
 
 bool tls_flush(struct tls *t)
 {
-    while (t->rest.len > 0 && t->sock->writable && !t->sock->failed) {
+    while (t->rest.len > 0 && sock_takes_bytes(t->sock)) {
         struct iovec iov = {.iov_base = t->rest.base + t->rest.head, .iov_len = t->rest.len};
         size_t put = 0;
         if (sock_write(t->sock, &iov, 1, &put) != SOCK_OK)
