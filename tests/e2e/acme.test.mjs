@@ -6,19 +6,18 @@ import { join } from 'node:path';
 import test from 'node:test';
 import tls from 'node:tls';
 import { Authority } from './lib/certificates.mjs';
-import { Gateway, until, withGateway } from './lib/gateway.mjs';
+import { Gateway, tlsPortOf, until, withGateway } from './lib/gateway.mjs';
 import { Pebble } from './lib/pebble.mjs';
 
 const authority = new Authority();
 const trusted = { env: { SSL_CERT_FILE: join(authority.dir, 'ca.pem') } };
-const tlsPort = (gateway) => until('TLS is announced', () => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]));
 
 async function withAcme(config, fn, start = {}) {
     const pebble = await new Pebble(authority).choosePorts();
     const all = { acme: { directory: pebble.directory, email: 'ops@example.test', ...config.acme }, proxy: { tls: { port: 0, auto_generate: true }, ...config.proxy } };
     try {
         await withGateway(all, async (gateway) => {
-            gateway.tlsPort = await tlsPort(gateway);
+            gateway.tlsPort = await tlsPortOf(gateway);
             await pebble.start({ httpPort: gateway.proxyPort, tlsPort: gateway.tlsPort, ...start });
             return fn(gateway, pebble);
         }, trusted);
@@ -63,7 +62,7 @@ test('a domain gets a certificate for all of its hosts, and keeps it', async () 
         const again = new Gateway({ ...gateway.config, proxy: { ...gateway.config.proxy, port: gateway.proxyPort } }, { dir: gateway.dir, ...trusted });
         try {
             await again.start();
-            again.tlsPort = await tlsPort(again);
+            again.tlsPort = await tlsPortOf(again);
             assert.equal((await shown(again, pebble, 'shop.example.test')).serialNumber, serialNumber);
 
             // Another host needs another one.

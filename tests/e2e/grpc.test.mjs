@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as grpc from '@grpc/grpc-js';
 import { Authority } from './lib/certificates.mjs';
-import { freePort, request, until, withGateway } from './lib/gateway.mjs';
+import { freePort, request, tlsPortOf, until, withGateway } from './lib/gateway.mjs';
 
 const authority = new Authority();
 const { certFile, keyFile } = authority.issue(['localhost']);
@@ -51,7 +51,7 @@ async function withEcho(config, fn) {
     const upstream = await new Upstream().start();
     try {
         await withGateway({ workers: 1, ...config, proxy: { enable_h2c: true, tls: { port: 0, cert_file: certFile, key_file: keyFile }, ...config.proxy } }, async (gateway) => {
-            gateway.tlsPort = await until('TLS is announced', () => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]));
+            gateway.tlsPort = await tlsPortOf(gateway);
             await gateway.put('service', { name: 'echo', urls: [`h2c://127.0.0.1:${upstream.port}`], retries: 0 });
             await gateway.put('route', { name: 'echo', paths: ['/test.Echo/**'], methods: ['POST'], service: 'echo' });
             const secure = grpc.credentials.createSsl(Buffer.from(authority.cert));

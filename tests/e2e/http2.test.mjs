@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { WebSocket, WebSocketServer } from 'ws';
 import { octets } from './lib/body_ways.mjs';
 import { Authority } from './lib/certificates.mjs';
-import { until, withGateway, withUpstream } from './lib/gateway.mjs';
+import { tlsPortOf, until, withGateway, withUpstream } from './lib/gateway.mjs';
 import { metrics } from './lib/metrics.mjs';
 
 const run = promisify(execFile);
@@ -24,7 +24,7 @@ async function withHttp2(handler, fn, config = {}) {
             async (gateway) => {
                 await gateway.put('service', { name: 's', urls: [url] });
                 await gateway.put('route', { name: 'r', paths: ['/*'], methods: ['*'], service: 's' });
-                gateway.tlsPort = await until('TLS is announced', () => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]));
+                gateway.tlsPort = await tlsPortOf(gateway);
                 const session = http2.connect(`https://localhost:${gateway.tlsPort}`, { ca: authority.cert, maxSessionMemory: 500 });
                 session.on('error', () => {});
                 try {

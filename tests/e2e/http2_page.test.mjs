@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import test from 'node:test';
-import { temporaryDirectory, until, withGateway, withUpstream } from './lib/gateway.mjs';
+import { temporaryDirectory, tlsPortOf, until, withGateway, withUpstream } from './lib/gateway.mjs';
 
 const missing = spawnSync('chromium', ['--version']).status === 0 ? false : 'chromium is not installed';
 const COUNT = 100;
@@ -44,7 +44,7 @@ test('a page with a hundred resources', { skip: missing, timeout: 120000 }, asyn
         }
     };
     await withUpstream(upstream, (url) => withGateway({ proxy: { tls: { port: 0, auto_generate: true } } }, async (gateway) => {
-        const port = await until('TLS is announced', () => /TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
+        const port = await tlsPortOf(gateway);
         await gateway.put('service', { name: 's', urls: [url] });
         await gateway.put('route', { name: 'r', paths: ['/**'], methods: ['GET', 'POST'], service: 's' });
         const browser = spawn('chromium', ['--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--no-first-run', '--ignore-certificate-errors', `--user-data-dir=${dir}`, `https://localhost:${port}/`], { stdio: 'ignore' });

@@ -9,7 +9,7 @@ import tls from 'node:tls';
 import { octets } from './lib/body_ways.mjs';
 import { Authority } from './lib/certificates.mjs';
 import { cli } from './lib/cli.mjs';
-import { Gateway, request, until, withGateway, withUpstream } from './lib/gateway.mjs';
+import { Gateway, request, tlsPortOf, until, withGateway, withUpstream } from './lib/gateway.mjs';
 import { metrics } from './lib/metrics.mjs';
 import { Raw } from './lib/raw.mjs';
 import { echoUpgrade, echoes } from './lib/tunnel.mjs';
@@ -18,11 +18,9 @@ const authority = new Authority();
 const local = authority.issue(['localhost', '127.0.0.1']);
 const files = ({ certFile, keyFile }) => ({ cert_file: certFile, key_file: keyFile });
 
-const tlsPort = (gateway) => until('TLS is announced', () => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]));
-
 async function withTls(settings, fn, config = {}) {
     await withGateway({ ...config, proxy: { ...config.proxy, tls: { port: 0, ...files(local), ...settings } } }, async (gateway) => {
-        gateway.tlsPort = await tlsPort(gateway);
+        gateway.tlsPort = await tlsPortOf(gateway);
         return fn(gateway);
     });
 }
@@ -246,7 +244,7 @@ test('for development the server makes a certificate, and keeps it', async () =>
     const gateway = new Gateway({ proxy: { tls: { port: 0, auto_generate: true } } });
     const start = async () => {
         await gateway.start();
-        gateway.tlsPort = await tlsPort(gateway);
+        gateway.tlsPort = await tlsPortOf(gateway);
         const client = await connect(gateway, { ca: undefined, rejectUnauthorized: false });
         const { fingerprint256, subjectaltname } = client.socket.getPeerCertificate();
         client.close();

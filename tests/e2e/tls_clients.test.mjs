@@ -5,7 +5,7 @@ import http2 from 'node:http2';
 import test from 'node:test';
 import tls from 'node:tls';
 import { Authority } from './lib/certificates.mjs';
-import { request, until, withGateway, withUpstream } from './lib/gateway.mjs';
+import { request, tlsPortOf, withGateway, withUpstream } from './lib/gateway.mjs';
 
 const servers = new Authority();
 const clients = new Authority();
@@ -19,7 +19,7 @@ const MODULE = 'export const requestHandler = (ctx: any) => ctx.response().json(
 async function withClients(fn) {
     await withUpstream((req, res) => res.end(JSON.stringify(req.headers)), async (url) => {
         await withGateway({ workers: 1, proxy: { tls: { port: 0, cert_file: certFile, key_file: keyFile } } }, async (gateway) => {
-            const port = await until('TLS is announced', () => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]));
+            const port = await tlsPortOf(gateway);
             await gateway.put('service', { name: 's', urls: [url] });
             await gateway.put('route', { name: 'r', paths: ['/*'], methods: ['*'], service: 's' });
             await gateway.module('who', MODULE);

@@ -9,7 +9,7 @@ import tls from 'node:tls';
 import { octets } from './lib/body_ways.mjs';
 import { Authority } from './lib/certificates.mjs';
 import { cli } from './lib/cli.mjs';
-import { request, until, withGateway } from './lib/gateway.mjs';
+import { request, tlsPortOf, until, withGateway } from './lib/gateway.mjs';
 import { echoUpgrade, echoes, openTunnel } from './lib/tunnel.mjs';
 
 const authority = new Authority();
@@ -70,7 +70,7 @@ test('many at once with TLS on both sides: each gets its own bytes', async () =>
     const secure = { workers: 1, proxy: { tls: { port: 0, cert_file: local.certFile, key_file: local.keyFile } } };
     await withSecure({}, (req, res) => req.pipe(res), (server, port) => withGateway(secure, async (gateway) => {
         await lead(gateway, `https://localhost:${port}`);
-        const tlsPort = await until('TLS is announced', () => /TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
+        const tlsPort = await tlsPortOf(gateway);
         const agent = new https.Agent({ keepAlive: true, ca: authority.cert });
         // Small records wait for those of other connections, large ones do not.
         const sizes = [1, 300, 3900, 4096, 20000];

@@ -5,7 +5,7 @@ import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
 import net from 'node:net';
 import { join, resolve } from 'node:path';
 import { Authority } from '../e2e/lib/certificates.mjs';
-import { freePort, until, withGateway } from '../e2e/lib/gateway.mjs';
+import { freePort, tlsPortOf, until, withGateway } from '../e2e/lib/gateway.mjs';
 
 const VERSION = 'v1.86.0';
 const EXAMPLES = 'v0.0.0-20260825154716-030ee8becb20';
@@ -62,7 +62,7 @@ async function serve(program, args, port) {
 
 try {
     await withGateway({ proxy: { enable_h2c: true, tls: { port: 0, cert_file: certFile, key_file: keyFile } } }, async (gateway) => {
-        const tlsPort = await until('TLS is announced', () => /TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
+        const tlsPort = await tlsPortOf(gateway);
         for (const secure of [false, true]) {
             const [port, greeting] = [await freePort(), await freePort()];
             const [scheme, to] = secure ? ['https', tlsPort] : ['h2c', gateway.proxyPort];

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Authority } from '../e2e/lib/certificates.mjs';
-import { until, withGateway } from '../e2e/lib/gateway.mjs';
+import { tlsPortOf, withGateway } from '../e2e/lib/gateway.mjs';
 
 const VERSION = 'v2.2.1+incompatible';
 
@@ -28,7 +28,7 @@ const config = { test_server: { port: 0 }, proxy: { tls: { port: 0, cert_file: i
 const ok = await withGateway(config, async (gateway) => {
     await gateway.put('service', { name: 's', urls: [`http://127.0.0.1:${gateway.testPort}`] });
     await gateway.put('route', { name: 'r', paths: ['/**'], methods: ['*'], service: 's' });
-    const port = await until('TLS is announced', () => /TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
+    const port = await tlsPortOf(gateway);
     const report = join(gateway.dir, 'report.xml');
     const child = spawn(program, ['--strict', '-t', '-k', '-h', '127.0.0.1', '-p', port, '-j', report], { stdio: ['ignore', 'pipe', 'inherit'] });
     let text = '';

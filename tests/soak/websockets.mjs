@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import tls from 'node:tls';
 import { WebSocket, WebSocketServer } from 'ws';
-import { Gateway, until } from '../e2e/lib/gateway.mjs';
+import { Gateway, tlsPortOf } from '../e2e/lib/gateway.mjs';
 
 const SOCKETS = Number(process.env.SOCKETS ?? 5000);
 const AT_ONCE = 50; // handshakes
@@ -16,7 +16,7 @@ await new Promise((done) => server.listen(0, '127.0.0.1', SOCKETS, done));
 
 const gateway = new Gateway({ proxy: { tls: { port: 0, auto_generate: true } } });
 await gateway.start();
-const tlsPort = await until('TLS is announced', () => /TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]);
+const tlsPort = await tlsPortOf(gateway);
 await gateway.put('service', { name: 'echo', urls: [`ws://127.0.0.1:${server.address().port}`] });
 await gateway.put('route', { name: 'echo', paths: ['/echo'], methods: ['GET'], service: 'echo' });
 

@@ -253,3 +253,6 @@ export async function withUpstream(handler, fn) {
         await new Promise((done) => server.close(done));
     }
 }
+
+// The first port for TLS that a gateway's log names.
+export const tlsPortOf = (gateway) => until('TLS is announced', () => Number(/TLS on https:\/\/\S+:(\d+)/.exec(gateway.log)?.[1]));
