@@ -1,11 +1,9 @@
 // A page with a hundred resources, as Chromium loads it over HTTP/2. Skipped where there is none (Debian's package chromium).
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import test from 'node:test';
-import { temporaryDirectory, tlsPortOf, until, withGateway, withUpstream } from './lib/gateway.mjs';
+import { missing, openChromium } from './lib/chromium.mjs';
+import { tlsPortOf, until, withGateway, withUpstream } from './lib/gateway.mjs';
 
-const missing = spawnSync('chromium', ['--version']).status === 0 ? false : 'chromium is not installed';
 const COUNT = 100;
 
 // Each has a part in what the page reports: scripts count themselves, images have a width, styles a rule.
@@ -25,7 +23,6 @@ function report() {
 }
 
 test('a page with a hundred resources', { skip: missing, timeout: 120000 }, async () => {
-    const dir = temporaryDirectory();
     let result;
     const upstream = async (req, res) => {
         const i = Number(/^\/r\/(\d+)\./.exec(req.url)?.[1] ?? -1);
@@ -47,14 +44,13 @@ test('a page with a hundred resources', { skip: missing, timeout: 120000 }, asyn
         const port = await tlsPortOf(gateway);
         await gateway.put('service', { name: 's', urls: [url] });
         await gateway.put('route', { name: 'r', paths: ['/**'], methods: ['GET', 'POST'], service: 's' });
-        const browser = spawn('chromium', ['--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--no-first-run', '--ignore-certificate-errors', `--user-data-dir=${dir}`, `https://localhost:${port}/`], { stdio: 'ignore' });
+        const close = openChromium(`https://localhost:${port}/`, ['--ignore-certificate-errors']);
         try {
             await until('the page has reported', () => result, 100000);
         } finally {
-            browser.kill('SIGKILL');
+            await close();
         }
         assert.deepEqual(result.loaded.sort((a, b) => a - b), Array.from({ length: COUNT }, (_, n) => n));
         assert.deepEqual([result.spoken.length, ...new Set(result.spoken)], [COUNT, 'h2']);
     }));
-    rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
 });

@@ -15,11 +15,11 @@ export async function driveChromium() {
 
 // Shows a page that ends the test itself, by telling its server what it saw.
 // Returns what closes the browser. Its processes are a group of their own: each of them writes into the profile until it ends.
-export function openChromium(url) {
+export function openChromium(url, more = []) {
     const dir = temporaryDirectory();
     const root = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     const options = ['--headless=new', ...root, '--disable-gpu', '--disable-dev-shm-usage', '--disable-background-networking', '--no-first-run', `--user-data-dir=${dir}`];
-    const browser = spawn('chromium', [...options, url], { stdio: 'ignore', detached: true });
+    const browser = spawn('chromium', [...options, ...more, url], { stdio: 'ignore', detached: true });
     const closed = new Promise((done) => browser.on('close', done).on('error', done));
     const kill = () => {
         try {
