@@ -273,7 +273,8 @@ test('streams both ways at once, ends of either side, and cancellation, from HTT
         stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
         stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
         stream.on('data', (data) => (path === '/early' ? stream.end('enough') : stream.write(data)));
-        stream.on('end', () => stream.end());
+        // Node ends a request before it cancels it: an answer to that end could overtake the cancellation.
+        if (path !== '/canceled') stream.on('end', () => stream.end());
     }, async (url) => {
         await withGateway({ workers: 1, proxy: { enable_h2c: true } }, async (gateway) => {
             await lead(gateway, url);
