@@ -1,5 +1,6 @@
 // Calls of gRPC through the gateway, with the client and server that people use in Node; and gRPC-Web as browsers send it.
 import assert from 'node:assert/strict';
+import http2 from 'node:http2';
 import test from 'node:test';
 import * as grpc from '@grpc/grpc-js';
 import { Authority } from './lib/certificates.mjs';
@@ -144,15 +145,24 @@ test('errors, deadlines and cancelled calls', async () => {
     });
 });
 
-test('the deadline of a client that does not watch it itself', async () => {
-    await withEcho({}, async ({ gateway, upstream }) => {
-        const frame = Buffer.concat([Buffer.from([0, 0, 0, 0, 6]), Buffer.from('wait 2')]);
-        const got = await request(`${gateway.proxyUrl}/test.Echo/Say`, { method: 'POST', body: frame, headers: { 'Content-Type': 'application/grpc', 'grpc-timeout': '200m' } });
-        assert.equal(got.status, 200);
-        assert.equal(got.headers['grpc-status'], '4');
-        assert.equal(got.headers['grpc-message'], 'the request took longer than its grpc-timeout');
-        await until('the upstream knows', () => upstream.cancelled.includes('wait 2'));
-    });
+// A server of gRPC would end the call at the same moment, and either word could come first: this upstream only listens.
+test('a deadline that neither the client nor the service watches', async () => {
+    const calls = [];
+    const mute = http2.createServer().on('stream', (stream) => calls.push(stream.on('error', () => {})));
+    await new Promise((done) => mute.listen(0, '127.0.0.1', done));
+    try {
+        await withEcho({}, async ({ gateway }) => {
+            await gateway.put('service', { name: 'echo', urls: [`h2c://127.0.0.1:${mute.address().port}`], retries: 0 });
+            const frame = Buffer.concat([Buffer.from([0, 0, 0, 0, 4]), Buffer.from('wait')]);
+            const got = await request(`${gateway.proxyUrl}/test.Echo/Say`, { method: 'POST', body: frame, headers: { 'Content-Type': 'application/grpc', 'grpc-timeout': '1S' } });
+            assert.equal(got.status, 200);
+            assert.equal(got.headers['grpc-status'], '4');
+            assert.equal(got.headers['grpc-message'], 'the request took longer than its grpc-timeout');
+            await until('the upstream knows', () => calls[0]?.rstCode === http2.constants.NGHTTP2_CANCEL);
+        });
+    } finally {
+        mute.close();
+    }
 });
 
 test('streams that are silent for longer than other requests may be', async () => {
