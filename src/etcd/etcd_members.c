@@ -89,6 +89,18 @@ static void on_probed(void *user, const struct etcd_answer *a)
         etcd_client_prefer(m->client, m->own_url);
 }
 
+bool etcd_members_voters(const struct etcd_members *m, struct buf *urls)
+{
+    struct str rest = buf_str(&m->list);
+    struct etcd_member one;
+    while (etcd_message_next_member(&rest, &one)) {
+        if (!one.is_learner && one.client_url.len > 0 &&
+            !buf_addf(urls, "%s%.*s", urls->len > 0 ? "," : "", STR_ARG(one.client_url)))
+            return false;
+    }
+    return urls->len > 0;
+}
+
 /* Those that learn answer nobody. */
 static void take(struct etcd_members *m)
 {
@@ -97,7 +109,6 @@ static void take(struct etcd_members *m)
     struct buf urls;
     struct err e = {0};
     buf_init(&urls, URLS_MAX);
-    bool fits = true;
     while (etcd_message_next_member(&rest, &one)) {
         const bool is_own = str_eq(one.client_url, str_of(m->own_url));
         if (is_own && m->is_own_silent)
@@ -106,11 +117,9 @@ static void take(struct etcd_members *m)
             m->promotion = ask_about(m, ETCD_PROMOTE_MEMBER, one.id, (struct str){0}, on_promoted);
         if (is_own && !one.is_learner && m->probe == NULL)
             m->probe = etcd_client_probe(m->client, str_of(m->own_url), PROBE_MS, on_probed, m);
-        if (!one.is_learner && one.client_url.len > 0)
-            fits =
-                fits && buf_addf(&urls, "%s%.*s", urls.len > 0 ? "," : "", STR_ARG(one.client_url));
     }
-    if (!fits || urls.len == 0 || etcd_client_set_members(m->client, buf_str(&urls), &e) != ERR_OK)
+    if (!etcd_members_voters(m, &urls) ||
+        etcd_client_set_members(m->client, buf_str(&urls), &e) != ERR_OK)
         log_warn("cluster", "the members of etcd cannot be used: %s", e.msg);
     else if (m->on_voters != NULL)
         m->on_voters(m->voters_user, buf_str(&urls));

@@ -32,6 +32,9 @@ void etcd_members_leave(struct etcd_members *m);
 void etcd_members_each(const struct etcd_members *m,
                        void (*fn)(void *user, const struct etcd_member *member), void *user);
 
+/* Fills urls, which is empty, with where clients reach those that vote, between commas. False: none is known, or they do not fit. */
+bool etcd_members_voters(const struct etcd_members *m, struct buf *urls);
+
 bool etcd_members_have(const struct etcd_members *m, struct str name);
 
 /* Whether the own one did not answer at the last look, or does not vote yet. */

@@ -25,13 +25,6 @@ static bool has_members(const struct cluster *c, struct err *e)
     return false;
 }
 
-static void add_url(void *user, const struct etcd_member *m)
-{
-    struct buf *urls = user;
-    if (!m->is_learner && m->client_url.len > 0)
-        (void)!buf_addf(urls, "%s%.*s", urls->len > 0 ? "," : "", STR_ARG(m->client_url));
-}
-
 /* Said now, a server that could not become a member has changed nothing yet. */
 static enum err_code check_newcomer(const struct cluster *c, const json_t *question, struct err *e)
 {
@@ -58,9 +51,8 @@ json_t *cluster_orders_let_in(struct cluster *c, const json_t *question, bool is
     if (!has_members(c, e))
         return NULL;
     buf_init(&urls, CLUSTER_TEXT_MAX);
-    etcd_members_each(c->members, add_url, &urls);
     json_t *answer = NULL;
-    if (urls.len > 0)
+    if (etcd_members_voters(c->members, &urls))
         answer = cluster_entry_answer(&entry, &c->files, buf_str(&urls), question, is_near, e);
     else
         (void)err_set(e, ERR_UNAVAILABLE, "this node is not in the cluster yet: try again");
