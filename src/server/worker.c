@@ -17,13 +17,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/now.h"
-#include "codec/json.h"
 #include "codec/url.h"
 #include "common/http_setup.h"
-#include "common/module_cache.h"
-#include "common/script_setup.h"
 #include "http/http_client.h"
 #include "http/http_server.h"
 #include "http/own_listener.h"
@@ -33,25 +29,24 @@
 #include "io/resolver.h"
 #include "io/signals.h"
 #include "io/timeout.h"
-#include "model/rate.h"
 #include "node/node_counts.h"
 #include "node/node_segment.h"
-#include "node/node_switches.h"
 #include "proxy/catalog.h"
 #include "proxy/proxy.h"
+#include "proxy/shared_rates.h"
 #include "server/acme_path.h"
 #include "server/client_gate.h"
 #include "server/counters.h"
 #include "server/health_path.h"
 #include "server/identities.h"
-#include "server/messages.h"
 #include "server/module_lines.h"
 #include "server/otlp_batch.h"
 #include "server/pages.h"
-#include "server/rate_reports.h"
 #include "server/replica.h"
 #include "server/sockets.h"
-#include "server/trace_export.h"
+#include "server/worker_parts.h"
+#include "server/worker_proxy.h"
+#include "server/worker_scripts.h"
 
 enum {
     BEAT_MS = 20,
@@ -61,48 +56,6 @@ enum {
     ALONE_MS = 2000,
     RECYCLE_MS =
         5000, /* what is in flight when the modules used too much memory may take so long */
-};
-
-struct worker {
-    struct loop *loop;
-    struct launch *launch;
-    uint32_t index; /* of our listening socket */
-    uint32_t slot;
-    struct pages *pages;
-    struct pages_worker *page;
-    struct counters counters;
-    struct node_segment *node;
-    struct client_gate gate;
-    struct fetch_options
-        fetch; /* of our own questions; those of modules may not go to the admin API */
-    struct module_cache cache;
-    struct catalog *catalog;
-    struct replica *replica;
-    struct script_vm *vm;
-    struct resolver *resolver;
-    struct http_client *client;
-    struct own_listener admin;         /* where modules may not go */
-    struct http_client *module_client; /* which does not */
-    struct http_server *http;
-    struct identities *identities; /* NULL: no TLS */
-    struct proxy *proxy;
-    struct shared_rates *rates;     /* NULL: there is no cluster */
-    struct line_writer *access_log; /* NULL: off */
-    struct otlp_batch *traces;      /* NULL: off */
-    struct listeners *listeners[LAUNCH_WORKERS_MAX];
-    struct timeout beat;
-    struct timeout recycled;
-    struct timeout drain;
-    struct signals *term;
-    struct signals *retire;
-    struct signals *reopen;
-    struct proxy_header *global_headers;
-    const char **tags;
-    bool serving;
-    bool stopping;
-    bool retired;
-    bool ending; /* the whole server does */
-    struct module_lines lines;
 };
 
 static void publish_counters(struct worker *w)
@@ -283,104 +236,6 @@ static void on_term(void *user, int signum)
         close_sockets(w);
 }
 
-static void script_log(void *user, const struct script_place *from, const struct script_line *line)
-{
-    struct worker *w = user;
-    module_lines_add(&w->lines, loop_now_ms(w->loop), from, line);
-}
-
-static bool may_blame(void *user)
-{
-    struct worker *w = user;
-    return module_lines_may_blame(&w->lines, loop_now_ms(w->loop));
-}
-
-static void script_running(void *user, const struct script_place *what)
-{
-    struct worker *w = user;
-    pages_running_set(w->page, what);
-}
-
-/* A function of a module has a series of its own; where is remembered with the function. */
-static void script_called(void *user, const struct script_call *call)
-{
-    struct worker *w = user;
-    struct node_series *s = node_segment_series(w->node);
-    struct node_series_mark mark;
-    static_assert(sizeof(mark) == SCRIPT_CALL_MEMORY * sizeof(*call->memory), "it fits");
-    if (!node_series_are_on(s))
-        return;
-    memcpy(&mark, call->memory, sizeof(mark));
-    if (mark.key == 0)
-        mark.key = node_segment_series_key(w->node, NODE_SERIES_MODULE, call->function, call->ns,
-                                           call->module);
-    const uint32_t slot = node_series_find(s, NODE_SERIES_MODULE, &mark, NODE_SERIES_ALONE);
-    memcpy(call->memory, &mark, sizeof(mark));
-    const struct node_series_sample sample = {
-        .class = NODE_SERIES_COUNTER_COUNT,
-        .is_error = call->failed,
-        .duration_class = node_histogram_class(call->duration_ns),
-        .duration_ns = call->duration_ns,
-        .processor_ns = call->processor_ns,
-    };
-    node_series_add(s, slot, &sample);
-}
-
-/* Its modules are ended by limits again and again. */
-static void script_offend(void *user, const struct script_place *who, uint32_t stops)
-{
-    struct worker *w = user;
-    char route[NODE_SWITCHES_ROUTE_SIZE];
-    const struct node_switches_who switched = {
-        who->program, node_switches_route(who->ns, who->route, route), who->module};
-    if (node_switches_off(node_segment_switches(w->node), &switched, NODE_SWITCHES_STOPS, stops,
-                          (uint64_t)now_wall_ms())) {
-        log_error("worker",
-                  "the modules of route %s are switched off: limits ended %u calls of module %.*s, "
-                  "at least half of all; change the module or the route to switch them on",
-                  route, (unsigned)stops, STR_ARG(who->module));
-    }
-}
-
-static void script_renewed(void *user)
-{
-    struct worker *w = user;
-    catalog_relink(w->catalog);
-}
-
-static void script_state(void *user, const struct script_state_request *request,
-                         script_state_done done, void *done_user)
-{
-    struct worker *w = user;
-    replica_state(w->replica, request, done, done_user);
-}
-
-static bool script_state_now(void *user, const struct script_state_request *request,
-                             struct buf *out, struct err *e)
-{
-    struct worker *w = user;
-    return replica_state_now(w->replica, request, out, e);
-}
-
-static bool script_cache_get(void *user, struct str ns, struct str key, struct buf *out)
-{
-    struct worker *w = user;
-    return module_cache_get(&w->cache, ns, key, out);
-}
-
-static bool script_cache_set(void *user, struct str ns, struct str key, struct str value,
-                             double ttl_s, struct err *e)
-{
-    struct worker *w = user;
-    return module_cache_set(&w->cache, ns, key, value, ttl_s, e);
-}
-
-static bool script_cache_delete(void *user, struct str ns, struct str key)
-{
-    struct worker *w = user;
-    return module_cache_delete(&w->cache, ns, key);
-}
-
 /* Modules do not administer the gateway that they run in, unless they are allowed to. */
 static void guard_admin(struct worker *w)
 {
@@ -418,162 +273,12 @@ static void open_http(struct worker *w)
     w->module_client = http_client_create(w->loop, &client);
 }
 
-static void open_scripts(struct worker *w)
-{
-    const struct config_limits *l = &w->launch->config->limits;
-    const struct script_limits limits = script_setup_limits(l);
-    w->lines = (struct module_lines){
-        .config = w->launch->config, .logs = node_segment_logs(w->node), .slot = w->slot};
-    w->cache = (struct module_cache){.node = w->node, .value_max = (size_t)l->cache_value_max};
-    w->fetch = http_setup_fetch(w->launch->config, w->resolver);
-    struct fetch_options fetch = w->fetch;
-    fetch.refuse_own = &w->admin;
-    struct script_host host = {.user = w,
-                               .environment = &w->launch->config->proxy.module_env,
-                               .state = script_state,
-                               .state_now = script_state_now,
-                               .cache_get = script_cache_get,
-                               .cache_set = script_cache_set,
-                               .cache_delete = script_cache_delete,
-                               .log = script_log,
-                               .log_level = w->launch->config->proxy.console_log_level,
-                               .running = script_running,
-                               .called = script_called,
-                               .offend = script_offend,
-                               .renewed = script_renewed,
-                               .fetch = &fetch};
-    w->vm = script_vm_create(w->loop, &limits, &host);
-}
-
 static void on_reopen(void *user, int signum)
 {
     const struct worker *w = user;
     (void)signum;
     if (w->access_log != NULL)
         line_writer_reopen(w->access_log);
-}
-
-static bool read_stored(void *user, const struct model_ref *ref, struct buf *out)
-{
-    const struct worker *w = user;
-    return replica_stored(w->replica, ref, out);
-}
-
-static uint64_t revision_of_state(void *user)
-{
-    const struct worker *w = user;
-    return replica_revision(w->replica);
-}
-
-static void ask_for_keys(void *user, struct str question, script_state_done done, void *done_user)
-{
-    const struct worker *w = user;
-    replica_ask(w->replica, MESSAGES_CALL_KEYS, question, done, done_user);
-}
-
-static void keep_session(void *user, struct str question, script_state_done done, void *done_user)
-{
-    const struct worker *w = user;
-    replica_ask(w->replica, MESSAGES_CALL_SESSION, question, done, done_user);
-}
-
-static void renew_session(void *user, struct str question, script_state_done done, void *done_user)
-{
-    const struct worker *w = user;
-    replica_ask(w->replica, MESSAGES_CALL_RENEWAL, question, done, done_user);
-}
-
-static bool read_session(void *user, struct str id, struct buf *out)
-{
-    const struct worker *w = user;
-    json_t *session = replica_own_entry(w->replica, OWN_ENTRIES_SESSION, id);
-    const bool found = session != NULL && json_text_write(out, session);
-    json_decref(session);
-    return found;
-}
-
-/* Requests are served without it, too. */
-static void open_access_log(struct worker *w)
-{
-    const struct config *c = w->launch->config;
-    struct err e = {0};
-    if (c->proxy.access_log != CONFIG_ACCESS_LOG_OFF &&
-        http_setup_access_log(w->loop, c, &w->access_log, &e) != ERR_OK)
-        log_error("worker", "%s", e.msg);
-}
-
-static void report_rates(void *user, struct str report)
-{
-    const struct worker *w = user;
-    rate_reports_send(w->replica, w->rates, report);
-}
-
-static void open_limits(struct worker *w, struct proxy_options *options)
-{
-    const struct config *c = w->launch->config;
-    const struct rate rate = {c->proxy.rate_limit.requests, c->proxy.rate_limit.period_ms * 1000000,
-                              c->proxy.rate_limit.burst};
-    const struct shared_rates_options rates = {
-        .loop = w->loop, .node = w->node, .report = report_rates, .user = w};
-    w->rates = c->cluster.enabled ? shared_rates_create(&rates) : NULL;
-    options->shared_rates = w->rates;
-    options->client_requests_max = (uint32_t)c->proxy.max_requests_per_client;
-    if (rate.requests == 0)
-        return;
-    options->client_rate = (struct node_rate_limit){rate_interval_ns(&rate), rate_burst(&rate)};
-    options->client_block = c->proxy.rate_limit.scope == RATE_CLUSTER ? rate_block(&rate, 0) : 0;
-}
-
-static void open_proxy(struct worker *w)
-{
-    const struct config *c = w->launch->config;
-    struct catalog_options catalog = {.default_namespace = !c->disable_default_namespace,
-                                      .node = w->node};
-    w->catalog = catalog_create(w->vm, &catalog);
-    w->global_headers = mem_calloc(c->proxy.global_headers.n + 1, sizeof(*w->global_headers));
-    for (size_t i = 0; i < c->proxy.global_headers.n; i++) {
-        w->global_headers[i].name = str_of(c->proxy.global_headers.v[i].name);
-        w->global_headers[i].value = str_of(c->proxy.global_headers.v[i].value);
-    }
-    w->tags = mem_calloc(c->tags.n + 1, sizeof(*w->tags));
-    for (size_t i = 0; i < c->tags.n; i++)
-        w->tags[i] = c->tags.v[i];
-    struct proxy_options options = http_setup_proxy(c);
-    options.node = w->node;
-    options.worker = w->slot;
-    options.may_blame = may_blame;
-    options.may_blame_user = w;
-    options.stored = read_stored;
-    options.stored_user = w;
-    options.revision = revision_of_state;
-    options.keys = ask_for_keys;
-    options.keep_session = keep_session;
-    options.renew_session = renew_session;
-    options.keys_user = w;
-    options.session = read_session;
-    options.fetch = &w->fetch;
-    options.module_client = w->module_client;
-    options.admin_port = w->admin.port;
-    options.admin_tls_port = w->admin.tls_port;
-    options.access_log = w->access_log;
-    options.access_format =
-        c->proxy.access_log == CONFIG_ACCESS_LOG_JSON ? ACCESS_RECORD_JSON : ACCESS_RECORD_TEXT;
-    options.allow_list = &c->proxy.allow_list;
-    options.allowed_domains = &c->proxy.allowed_domains;
-    options.redirect_https = &c->proxy.redirect_https;
-    options.https_port = c->proxy.tls.enabled ? (uint16_t)w->launch->tls_port : 0;
-    options.strict = c->proxy.strict_mode;
-    options.x_forwarded_for_depth = (uint64_t)c->proxy.x_forwarded_for_depth;
-    options.global_headers = w->global_headers;
-    options.global_header_count = c->proxy.global_headers.n;
-    options.tags = w->tags;
-    options.tag_count = c->tags.n;
-    open_limits(w, &options);
-    w->traces = trace_export_create(w->loop, c, w->resolver);
-    options.traced = w->traces != NULL ? trace_export_add : NULL;
-    options.traced_user = w->traces;
-    options.trace_percent = (uint32_t)c->otlp.trace_percent;
-    w->proxy = proxy_create(w->loop, w->catalog, w->client, &options);
 }
 
 static void open_replica(struct worker *w)
@@ -667,9 +372,8 @@ int worker_run(struct launch *l, const struct launch_seat *seat)
     w.retire = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
     w.reopen = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
     open_http(&w);
-    open_scripts(&w);
-    open_access_log(&w);
-    open_proxy(&w);
+    worker_scripts_open(&w);
+    worker_proxy_open(&w);
     open_replica(&w);
     loop_run(w.loop);
     finish(&w);
