@@ -116,7 +116,7 @@ test('a token is shown once, ends, and says when it was used', async () => {
     const changed = await ok(ROOT, 'PUT', 'token', { name: 'ci', roles: 'viewer' });
     assert.equal(changed.data.token, undefined);
     assert.deepEqual((await ok(bearer(token), 'GET', 'whoami')).data.roles, { '*': 'viewer' });
-    await ok(ROOT, 'PATCH', 'token/ci', { expiresAt: new Date(Date.now() + 300).toISOString() });
+    await ok(ROOT, 'PATCH', 'token/ci', { expiresAt: '1s' });
     const late = await until('it has expired', async () => {
         const answer = await ask(bearer(token), 'GET', 'whoami');
         return answer.status === 401 && answer;

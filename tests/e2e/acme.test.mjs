@@ -80,7 +80,7 @@ test('a host that port 80 does not lead to is proved on port 443', async () => {
         await gateway.put('domain', { name: 'a', patterns: ['a.example.test'], acme: true });
         await gateway.logged(/acme: domain default\/a has a new certificate/);
         await until('it is shown', () => shown(gateway, pebble, 'a.example.test'));
-        assert.match(gateway.log, /info .*acme: domain default\/a: the authority did not find the proof: .*; tls-alpn-01 is tried/);
+        await gateway.logged(/info .*acme: domain default\/a: the authority did not find the proof: .*; tls-alpn-01 is tried/);
     }, { httpPort: 1 });
 });
 

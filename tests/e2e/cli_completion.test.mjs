@@ -6,12 +6,14 @@ import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { promisify } from 'node:util';
 import { cli } from './lib/cli.mjs';
-import { BIN, Gateway, withGateway, withUpstream } from './lib/gateway.mjs';
+import { BIN, Gateway, until, withGateway, withUpstream } from './lib/gateway.mjs';
 
 let gateway;
 const env = () => ({ PATH: `${BIN}:${process.env.PATH}`, HOME: gateway.dir, TERM: 'xterm', LC_ALL: 'C.UTF-8', DGATE_ADMIN_API: gateway.adminUrl });
 const shell = async (file, ...args) => (await promisify(execFile)(file, args, { env: env(), cwd: gateway.dir })).stdout;
 const candidates = async (url, words, options) => (await cli(url, ['--complete', ...words], options)).stdout.split('\n').map((line) => line.split('\t')[0]).filter((name) => name !== '');
+// A completion leaves out what the server has not told it in 300 ms, as happens on a busy machine: then it is tried again.
+const inTime = (check) => until('the completion is right', () => check().then(() => true), 30000);
 
 before(async () => {
     gateway = new Gateway({ workers: 1 });
@@ -56,7 +58,7 @@ test('what may follow', async () => {
         ['events ', ['logs', 'changes']],
         ['nonsense ', []],
     ])
-        assert.deepEqual(await candidates(gateway.adminUrl, line.split(' ')), expected, line);
+        await inTime(async () => assert.deepEqual(await candidates(gateway.adminUrl, line.split(' ')), expected, line));
 });
 
 test('nobody waits for a server, or is asked', async () => {
@@ -67,7 +69,7 @@ test('nobody waits for a server, or is asked', async () => {
         assert.ok(ms >= 250 && ms < 2000, `${ms} ms`);
     });
     await withGateway({ workers: 1, admin: { auth_method: 'basic', basic_auth: { users: [{ username: 'ada', password: 'b' }] } } }, async ({ adminUrl }) => {
-        assert.deepEqual(await candidates(adminUrl, ['-a', 'ada:b', 'namespace', 'get', '']), ['default']);
+        await inTime(async () => assert.deepEqual(await candidates(adminUrl, ['-a', 'ada:b', 'namespace', 'get', '']), ['default']));
         const { stdout, status } = await cli(adminUrl, ['--complete', '-a', 'ada', 'namespace', 'get', ''], { terminal: true });
         assert.deepEqual([stdout, status], ['', 0]);
     });
@@ -82,12 +84,12 @@ try dgate-cli -n shop route create r service = u
 try dgate-cli -n shop route create r service =
 try dgate-cli module create m payload @= hel
 try dgate-cli nonsense ''`;
-    assert.equal(await shell('bash', '-c', script), 'create\na\\ \\$\\(x\\)\nusers\nusers\nhello.ts\n\n');
+    await inTime(async () => assert.equal(await shell('bash', '-c', script), 'create\na\\ \\$\\(x\\)\nusers\nusers\nhello.ts\n\n'));
 });
 
 test('fish', async () => {
     const script = ['rou', 'service get ', '-n shop route create r service=', 'module create m -f hel'].map((line) => `complete -C 'dgate-cli ${line}'`).join('; ');
-    assert.deepEqual((await shell('fish', '-c', `dgate-cli completion fish | source; ${script}`)).split('\n').map((line) => line.split('\t')[0]), ['route', 'a $(x)', 'service=users', 'hello.ts', '']);
+    await inTime(async () => assert.deepEqual((await shell('fish', '-c', `dgate-cli completion fish | source; ${script}`)).split('\n').map((line) => line.split('\t')[0]), ['route', 'a $(x)', 'service=users', 'hello.ts', '']));
 });
 
 test('zsh', async () => {
@@ -101,7 +103,7 @@ zpty -w -n z $'\\C-udgate-cli service get a\\t'
 zpty -r z shown2 '*x??*'
 print -r -- "$shown2"
 zpty -d z`;
-    assert.match(await shell('timeout', '20', 'zsh', '-f', '-c', typed), /service get a\\ \\\$\\\(x\\\)/);
+    await inTime(async () => assert.match(await shell('timeout', '10', 'zsh', '-f', '-c', typed), /service get a\\ \\\$\\\(x\\\)/));
 });
 
 test('other shells', async () => {

@@ -44,7 +44,7 @@ test('three servers are one gateway, and the last of them goes on', () => withSe
     await until('b leads', async () => (await status(c)).leader_id === 'b');
 
     await b.stop();
-    assert.match(b.log, /[ac] leads from now on: this node stops/);
+    await b.logged(/[ac] leads from now on: this node stops/);
     await write(c, 'after', 'http://c');
     await until('a has it', async () => (await service(a, 'after')) === 'http://c');
     const early = await cluster(c, 'found-again c');

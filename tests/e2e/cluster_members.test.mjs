@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import http from 'node:http';
-import net from 'node:net';
 import { join } from 'node:path';
 import test from 'node:test';
 import { cli } from './lib/cli.mjs';
 import { addressOf, PATIENCE_MS, settled, status, voters, withServers } from './lib/cluster.mjs';
-import { freePort, until } from './lib/gateway.mjs';
+import { freePort, isFree, until } from './lib/gateway.mjs';
 
 const answering = (name) => ({ name, paths: [`/${name}`], methods: ['GET'], policies: { respond: { status: 200, text: name } } });
 const serves = (node, name) => until(`${name} is served`, async () => (await node.proxy(`/${name}`)).text === name);
@@ -50,10 +49,6 @@ test('a server joins while it runs, and one that watches gets a vote', () => wit
     await run(b, 'compare', 1, /a is not compared/);
     assert.match((await b.admin('GET', '/api/v1/stats?nodes=all')).json.warnings[0], /node a is left out/);
 }));
-
-const isFree = (port) => new Promise((done) => {
-    const server = net.createServer().on('error', () => done(false)).listen(port, '127.0.0.1', () => server.close(() => done(true)));
-});
 
 // For admin APIs, with the ports of etcd that follow from them: all below those that the kernel hands out.
 let nextPort = 10000 + (process.pid % 2000);

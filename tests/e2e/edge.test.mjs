@@ -115,7 +115,7 @@ test('disable_private_ips: neither services nor fetchUpstream reach this machine
     }));
 
 test('client_transport of DGate 1 sets the limits that took its place', () =>
-    withEdge({ client_transport: { disable_keep_alives: true, response_header_timeout: '300ms', read_buffer_size: 4096 } }, async (gateway) => {
+    withEdge({ client_transport: { disable_keep_alives: true, response_header_timeout: '1500ms', read_buffer_size: 4096 } }, async (gateway) => {
         const sockets = new Set();
         const silent = http.createServer((req, res) => {
             sockets.add(req.socket);
@@ -130,7 +130,7 @@ test('client_transport of DGate 1 sets the limits that took its place', () =>
                 assert.equal(sockets.size, i);
             }
             assert.equal((await gateway.proxy('/silent')).status, 504);
-            assert.match(gateway.log, /client_transport\.read_buffer_size: has no effect: /);
+            await gateway.logged(/client_transport\.read_buffer_size: has no effect: /);
         } finally {
             silent.closeAllConnections();
             silent.close();
@@ -147,14 +147,14 @@ test('tunnel_idle_timeout_ms: a silent tunnel is closed, one in use is not', () 
         const tunnel = await openTunnel(gateway.proxyPort);
         const opened = Date.now();
         let last = opened; // a moment before the last bytes
-        while (Date.now() - opened < 900) {
+        while (Date.now() - opened < 3000) {
             last = Date.now();
             await echoes(tunnel, 'ping');
         }
         await until('both ends are told', () => tunnel.ended && sockets[0].readableEnded);
-        assert.ok(Date.now() - last >= 290);
+        assert.ok(Date.now() - last >= 1490);
         upstream.removeAllListeners('upgrade');
-    }, { tunnel_idle_timeout_ms: 300 }));
+    }, { tunnel_idle_timeout_ms: 1500 }));
 
 test('a chunked upload that is answered before it was read: the response tells that the connection ends', () =>
     withEdge({}, async (gateway) => {

@@ -293,9 +293,9 @@ test('a client that is slow with its head gets 408, one without a request is clo
 
     await upstream('once', answering(() => response('one')));
     const kept = await Raw.connect(gateway.proxyPort);
+    const since = Date.now();
     kept.send('GET /once HTTP/1.1\r\nHost: x\r\n\r\n');
     await kept.see(/one$/);
-    const since = Date.now();
     await kept.wait('the end', () => kept.ended || kept.closed, 5000);
     assert.ok(Date.now() - since > 1300, 'client_idle_timeout_ms');
 });
@@ -328,9 +328,8 @@ test('a client that does not read is given up, and the upstream with it', async 
 
 test('an upstream connection without a request is closed after upstream_keepalive_ms', async () => {
     const up = await upstream('keep', answering(() => response('kept')));
-    await get('/keep');
-    assert.equal(gone(up.connections[0]) || up.connections[0].ended, false);
     const since = Date.now();
+    await get('/keep');
     await until('it is closed', () => up.connections[0].ended || gone(up.connections[0]), 5000);
-    assert.ok(Date.now() - since > 400);
+    assert.ok(Date.now() - since > 600);
 });

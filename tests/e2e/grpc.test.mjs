@@ -125,7 +125,7 @@ test('errors, deadlines and cancelled calls', async () => {
             return true;
         });
         await fails(unary(client, 'say', 'fail'), grpc.status.ABORTED, /^no – 100 %$/);
-        await fails(unary(client, 'say', 'wait 1', { deadline: Date.now() + 300 }), grpc.status.DEADLINE_EXCEEDED, /./);
+        await fails(unary(client, 'say', 'wait 1', { deadline: Date.now() + 2000 }), grpc.status.DEADLINE_EXCEEDED, /./);
         await until('the upstream knows', () => upstream.cancelled.includes('wait 1'));
 
         const call = client.list('first');

@@ -129,11 +129,12 @@ test('without a worker that serves it is not ready', async () => {
     await withGateway({ workers: 1, admin: { health_port: 0 } }, async (gateway) => {
         const port = await until('the port is named', () => healthPort(gateway));
         // From the third death on there is a pause before the next start.
-        for (let deaths = 0; deaths < 4; deaths++) {
+        for (let deaths = 0; deaths < 6; deaths++) {
             const [{ pid }] = await until('a worker', () => gateway.children('worker').length === 1 && gateway.children('worker'));
             process.kill(pid, 'SIGKILL');
             await until('it is gone', () => !gateway.children('worker').some((c) => c.pid === pid));
         }
+        await gateway.logged('starting it again in 2000 ms');
         const [answer, asked] = await Promise.all([ask(port, '/readyz'), run(['--ready', '-c', gateway.file])]);
         assert.equal(answer.status, 503);
         assert.equal(asked.stderr, 'not ready: no worker serves\n');

@@ -21,13 +21,13 @@ test('members that the file lacks go, by start and reload', async () => {
 
         // Who opts in later has the entries that are there already, too, as they are.
         await restart({ init_set: 'file', init_resources: { services: [service('a'), service('b'), service('c')] } });
-        assert.match(gateway.log, /no longer has secret default\/s: /); // came before there was a set
+        await gateway.logged(/no longer has secret default\/s: /); // came before there was a set
         assert.equal((await gateway.admin('GET', '/api/v1/service/a')).json.data.urls[0], 'http://127.0.0.1:2');
         await restart({ init_set: 'file', init_resources: { services: [service('a')] } });
         assert.equal(await names(gateway), 'a own');
         assert.equal(await names(gateway, 'secret'), 's');
         assert.equal(await names(gateway, 'namespace'), 'default');
-        assert.match(gateway.log, /deleted 2 that proxy\.init_resources no longer has/);
+        await gateway.logged(/deleted 2 that proxy\.init_resources no longer has/);
 
         // What comes back into the file is there again; a reload does the same as a start.
         const reload = async (init) => {
@@ -44,10 +44,10 @@ test('members that the file lacks go, by start and reload', async () => {
         await gateway.put('route', { name: 'r', paths: ['/r'], methods: ['GET'], service: 'a' });
         await restart({ init_set: 'file', init_resources: { services: [service('d')] } });
         assert.equal(await names(gateway), 'a d own');
-        assert.match(gateway.log, /warn .*stay: .*service default\/a.*route default\/r/);
+        await gateway.logged(/warn .*stay: .*service default\/a.*route default\/r/);
         await restart({ init_set: 'file', init_resources: {} });
         assert.equal(await names(gateway), 'a d own');
-        assert.match(gateway.log, /init_resources has nothing: what belongs to the set file stays/);
+        await gateway.logged(/init_resources has nothing: what belongs to the set file stays/);
 
         // Neither does it keep the server from starting that another set took an entry over, or that a document is older than a schema.
         const notes = { collections: [{ name: 'notes' }], documents: [{ id: '1', collection: 'notes', data: 'text' }] };
@@ -56,7 +56,7 @@ test('members that the file lacks go, by start and reload', async () => {
         const taken = await gateway.admin('POST', '/api/v1/apply', { set: 'other', takeOver: true, services: [service('d')] });
         assert.equal(taken.json.data.join, 1, taken.text);
         await restart({ init_set: 'file', init_resources: { services: [service('d')], ...notes } });
-        assert.match(gateway.log, /warn .*services\[0\] belongs to the set other by now: it stays there/);
+        await gateway.logged(/warn .*services\[0\] belongs to the set other by now: it stays there/);
         const members = (await gateway.admin('GET', '/api/v1/export?set=file')).json;
         assert.deepEqual([members.documents.length, members.services.map(({ name }) => name)], [1, ['a']]);
         await restart({ init_set: 'file', init_resources: notes });

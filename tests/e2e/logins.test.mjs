@@ -21,8 +21,8 @@ test('hashes stand where passwords can, and wrong logins are told and slowed dow
     await withGateway({ workers: 1, admin: { auth_method: 'basic', basic_auth: { users } } }, async (gateway) => {
         const ask = async (user, password) => (await gateway.admin('GET', '/changelog', undefined, as(user, password))).status;
         assert.deepEqual(await Promise.all([ask('ann', 'p:ässword one'), ask('bob', 'Hello world!'), ask('carl', 'plain'), ask('dora', '$y$cut')]), [200, 200, 200, 200]);
-        assert.match(gateway.log, /warn .*users\[2\]\.password: is in plain text: dgate-cli hash-password/);
-        assert.match(gateway.log, /warn .*users\[3\]\.password: begins as a hash does/);
+        await gateway.logged(/warn .*users\[2\]\.password: is in plain text: dgate-cli hash-password/);
+        await gateway.logged(/warn .*users\[3\]\.password: begins as a hash does/);
         assert.doesNotMatch(gateway.log, /users\[[01]\]\.password/);
 
         assert.equal(await ask('ann', 'p:ässword two'), 401);

@@ -49,6 +49,7 @@ const HANDLERS = {
     head: (req, res) => res.writeHead(200, 'Fine', { 'X-Text': Buffer.from('grün').toString('latin1'), 'X-Empty': '', Location: '/there' }).end('ascii'),
     body: (req, res, [text]) => res.writeHead(200, 'Sehr gut', { 'X-A': '1' }).end(Buffer.from(decodeURIComponent(text), 'latin1')),
     slow: () => {},
+    'after-slow': (req, res) => until('/slow is asked for', () => seen.some((s) => s.url.startsWith('/slow'))).then(() => res.end()),
     bytes: (req, res, [count]) => {
         let left = Number(count);
         const piece = Buffer.alloc(65536, 'x');
@@ -357,11 +358,11 @@ test('connections are kept, and one that the server closed is replaced', async (
 test('an abort ends the fetch, and a request that ends drops it', async () => {
     seen.length = 0;
     // What fetch() asks of an AbortSignal.
-    const signal = '{ aborted: false, reason: undefined, addEventListener(_: string, f: () => void) { setTimeout(() => { this.reason = new Error("enough"); f(); }, 100); }, removeEventListener() {} } as any';
+    const signal = '{ aborted: false, reason: undefined, addEventListener(_: string, f: () => void) { fetch(BASE + "/after-slow").then(() => { this.reason = new Error("enough"); f(); }); }, removeEventListener() {} } as any';
     assert.equal(await run(`fetch(BASE + "/slow", { signal: ${signal} })`), '! enough');
-    await until('the aborted request is closed', () => seen.length === 1 && seen[0].closed);
+    await until('the aborted request is closed', () => seen.find((s) => s.url === '/slow').closed);
     seen.length = 0;
-    assert.equal(await run('(fetch(BASE + "/slow?dropped"), fetch(BASE + "/echo").then(() => "done"))'), 'done');
+    assert.equal(await run('(fetch(BASE + "/slow?dropped"), fetch(BASE + "/after-slow").then(() => "done"))'), 'done');
     await until('the dropped request is closed', () => seen.some((s) => s.url === '/slow?dropped' && s.closed));
 });
 

@@ -56,7 +56,7 @@ test('so does an error, with the request that failed', async () => {
         line: 8, called: 'requestHandler', text: "TypeError: null is not an object (evaluating 'user.name')", method: 'GET', path: '/first/error', status: 500,
     });
     const promise = await ask('promise');
-    const [lost] = await until('the rejection', async () => (await logs(`?request=${promise}&level=error`)).data);
+    const lost = await until('the rejection', async () => (await logs(`?request=${promise}&level=error`)).data[0]);
     assert.match(lost.text, /^unhandled rejection: Error: nobody waits/);
     assert.equal(lost.line, 10);
 });

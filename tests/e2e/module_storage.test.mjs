@@ -155,7 +155,7 @@ test('what cannot be stored is refused by name', async () => {
 });
 
 test('what has a ttl is gone after it', async () => {
-    await call('put', 'soon', 1, { ttl: 0.2 });
+    await call('put', 'soon', 1, { ttl: 3 });
     assert.equal(await call('get', 'soon'), 1);
     await until('it expired', async () => (await call('get', 'soon')) === null);
     assert.equal(await call('read', 'soon'), null);

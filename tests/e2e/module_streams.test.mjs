@@ -84,13 +84,16 @@ test('a Response answers in requestModifier and errorHandler too', async () => {
 });
 
 test('events are delivered one by one', async () => {
+    const asking = []; // the module makes an event only when the test lets it
+    const { up } = await service((socket) => asking.push(socket));
+    const allow = async (n) => (await until('the module asks', () => asking[n])).end('HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n');
     const path = await route(`
         const encoder = new TextEncoder();
         export function requestHandler() {
             let n = 0;
             const body = new ReadableStream({
                 async pull(controller) {
-                    await new Promise((done) => setTimeout(done, n === 0 ? 0 : 60));
+                    if (n > 0) await fetch("${up.url}/");
                     if (n === 5) controller.close();
                     else controller.enqueue(encoder.encode(\`data: \${n++}\\n\\n\`));
                 },
@@ -104,7 +107,8 @@ test('events are delivered one by one', async () => {
     assert.match(client.text, /content-type: text\/event-stream\r\n/i);
     for (let i = 0; i < 5; i++) {
         await client.see(new RegExp(`data: ${i}\n`));
-        if (i < 4) assert.doesNotMatch(client.text, new RegExp(`data: ${i + 1}\n`));
+        assert.doesNotMatch(client.text, new RegExp(`data: ${i + 1}\n`));
+        await allow(i);
     }
     await client.see(/\r\n0\r\n\r\n$/);
     // The connection goes on.
@@ -253,10 +257,7 @@ test('chunks that are no bytes abort the connection', async () => {
 });
 
 test('an upstream that breaks off aborts the client, whatever the module makes of it', async () => {
-    const { name } = await service((socket) => {
-        socket.write('HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello');
-        setTimeout(() => socket.destroy(), 50);
-    });
+    const { name, up } = await service((socket) => socket.write('HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello'));
     const path = await route(`export const responseModifier = (ctx: any) => {
         const reader = ctx.upstream().body.getReader();
         return new Response(new ReadableStream({
@@ -273,8 +274,9 @@ test('an upstream that breaks off aborts the client, whatever the module makes o
     };`, { service: name });
     const client = await Raw.connect(gateway.proxyPort);
     client.send(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
+    await client.see(/200 OK[^]*hello/);
+    up.connections[0].socket.destroy();
     await client.end();
-    assert.match(client.text, /200 OK[^]*hello/);
     assert.doesNotMatch(client.text, /0\r\n\r\n$/);
     await until('the log', () => /upstream \S+ broke off/.test(gateway.log));
     client.close();

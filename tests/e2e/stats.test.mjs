@@ -16,6 +16,7 @@ const nameOf = (row) => row.name;
 
 async function withRoutes(config, fn) {
     await withUpstream((req, res) => {
+        if (req.url.endsWith('/held')) return undefined;
         if (req.url.endsWith('/slow')) return setTimeout(() => res.end('slow'), 80);
         if (req.url.endsWith('/fail')) res.statusCode = 503;
         return req.resume().on('end', () => res.end('answer'));
@@ -140,7 +141,7 @@ test('numbers outlive workers, control and reloads, and nothing stays active', a
     await withRoutes({}, async (gateway) => {
         for (let i = 0; i < 20; i++) await gateway.proxy('/a/x');
         await until('all are counted', async () => (await stats(gateway, '/route/a')).requests === 20);
-        const hanging = gateway.proxy('/a/slow').catch(() => {});
+        const hanging = gateway.proxy('/a/held').catch(() => {});
         await until('one is active', async () => (await stats(gateway, '/route/a')).active === 1);
         for (const { pid } of gateway.children('worker')) process.kill(pid, 'SIGKILL');
         await hanging;

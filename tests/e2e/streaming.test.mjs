@@ -384,11 +384,11 @@ test('a client that ends its direction within the body has gone away', async () 
     const up = await upstream('cutoff', () => {});
     for (const framing of ['Content-Length: 10', 'Transfer-Encoding: chunked']) {
         const client = await Raw.connect(gateway.proxyPort);
-        client.send(`POST /cutoff HTTP/1.1\r\nHost: x\r\n${framing}\r\n\r\n3\r\nab`);
         const n = up.connections.length;
-        await until('it arrived', () => up.connections.length > n || up.connections.at(-1)?.text.includes('ab'));
+        client.send(`POST /cutoff HTTP/1.1\r\nHost: x\r\n${framing}\r\n\r\n3\r\nab`);
+        await until('it arrived', () => up.connections[n]?.text.includes('ab'));
         client.socket.end();
-        await until('the upstream is aborted', () => up.connections.at(-1).error || up.connections.at(-1).closed);
+        await until('the upstream is aborted', () => up.connections[n].error || up.connections[n].closed);
         assert.equal(up.requests.length, 0);
         client.close();
     }

@@ -262,8 +262,8 @@ test('kill -9 of an upgraded supervisor ends all children, old ones too', async 
             const tunnel = await openTunnel(gateway.proxyPort);
             install(gateway, NEXT);
             await upgrade(gateway);
+            await until('of the old ones only the worker with the tunnel is left', () => gateway.children().length === 4);
             const children = gateway.children().map((c) => c.pid);
-            assert.equal(children.length, 4); // with the one that has the tunnel
             gateway.child.kill('SIGKILL');
             await gateway.exited;
             await until('all are gone', () => children.every((pid) => {

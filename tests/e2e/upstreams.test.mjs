@@ -14,7 +14,8 @@ class Upstream {
         this.checks = 0;
         this.healthy = true;
     }
-    async start(port = this.port ?? 0) {
+    async start() {
+        this.port ??= await freePort();
         this.server = http.createServer((req, res) => {
             if (req.url === '/check') {
                 this.checks++;
@@ -26,8 +27,7 @@ class Upstream {
             if (this.handler) this.handler(req, res);
             else res.end(this.name);
         });
-        await new Promise((done, fail) => this.server.once('error', fail).listen(port, '127.0.0.1', done));
-        this.port = this.server.address().port;
+        await new Promise((done, fail) => this.server.once('error', fail).listen(this.port, '127.0.0.1', done));
         this.url = `http://127.0.0.1:${this.port}`;
         return this;
     }
@@ -369,7 +369,7 @@ test('totalTimeout: 504 with its own text before the head, the connection broken
         else res.write('some');
     });
     await withUpstreams([slow], async ({ gateway, service }) => {
-        await service({ totalTimeout: '300ms' });
+        await service({ totalTimeout: '1500ms' });
         const before = Date.now();
         const answer = await gateway.proxy('/never');
         assert.equal(answer.status, 504);
@@ -392,16 +392,16 @@ test('idleTimeout is between the bytes of the response', async () => {
         let n = 0;
         const timer = setInterval(() => {
             res.write('more ');
-            if (++n === 8) {
+            if (++n === 25) {
                 clearInterval(timer);
                 res.end();
             }
         }, 100);
     });
     await withUpstreams([slow], async ({ gateway, service }) => {
-        await service({ idleTimeout: '400ms' });
+        await service({ idleTimeout: '1500ms' });
         await assert.rejects(gateway.proxy('/stuck'), /aborted|ECONNRESET/);
-        assert.match((await gateway.proxy('/dripping')).text, /^one (more ){8}$/);
+        assert.match((await gateway.proxy('/dripping')).text, /^one (more ){25}$/);
     });
 });
 

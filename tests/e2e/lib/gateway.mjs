@@ -232,13 +232,38 @@ export async function withGateway(config, fn, options) {
     }
 }
 
-// A port that nothing listens on now.
+// A server on that port; undefined if another one has it.
+const occupy = (port) => new Promise((done) => {
+    const server = http.createServer().on('error', () => done()).listen(port, '127.0.0.1', () => done(server));
+});
+
+export async function isFree(port) {
+    const server = await occupy(port);
+    if (server) await new Promise((done) => server.close(done));
+    return server !== undefined;
+}
+
+// Test files run side by side. Each has a block of ports below those that the kernel hands out, and holds its first one as a sign.
+const BLOCKS = { first: 13000, size: 100, count: 70 };
+let block;
+let portsGiven = 0;
+
+async function claimBlock() {
+    for (let i = 0; i < BLOCKS.count; i++) {
+        const sign = await occupy(BLOCKS.first + ((process.pid + i) % BLOCKS.count) * BLOCKS.size);
+        if (sign) return sign.unref().address().port;
+    }
+    throw new Error('all blocks of ports are taken');
+}
+
+// A port that nothing listens on, and that no other test file will take.
 export async function freePort() {
-    const server = http.createServer();
-    await new Promise((done) => server.listen(0, '127.0.0.1', done));
-    const { port } = server.address();
-    await new Promise((done) => server.close(done));
-    return port;
+    const first = (await (block ??= claimBlock())) + 1;
+    for (let i = 1; i < BLOCKS.size; i++) {
+        const port = first + (portsGiven++ % (BLOCKS.size - 1));
+        if (await isFree(port)) return port;
+    }
+    throw new Error(`all ports from ${first} on are in use`);
 }
 
 // An HTTP upstream in this process; handler as for http.createServer.

@@ -1,17 +1,8 @@
 // An authority for certificates by ACME: pebble, which finds every host at 127.0.0.1.
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import net from 'node:net';
 import { join } from 'node:path';
-import { temporaryDirectory, until, request } from './gateway.mjs';
-
-async function freePorts(n) {
-    const servers = Array.from({ length: n }, () => net.createServer().listen(0, '127.0.0.1'));
-    await Promise.all(servers.map((s) => new Promise((done) => s.once('listening', done))));
-    const ports = servers.map((s) => s.address().port);
-    await Promise.all(servers.map((s) => new Promise((done) => s.close(done))));
-    return ports;
-}
+import { freePort, temporaryDirectory, until, request } from './gateway.mjs';
 
 export class Pebble {
     // authority issues the certificate of pebble's own API.
@@ -23,7 +14,7 @@ export class Pebble {
     }
 
     async choosePorts() {
-        [this.port, this.managementPort, this.dnsPort, this.hostsPort] = await freePorts(4);
+        [this.port, this.managementPort, this.dnsPort, this.hostsPort] = await Promise.all(Array.from({ length: 4 }, freePort));
         this.directory = `https://localhost:${this.port}/dir`;
         return this;
     }
