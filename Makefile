@@ -70,6 +70,7 @@ soak-cluster: deps-test release ## the same with 200 faults: three and five node
 interop: deps-test release ## run tests that others wrote: h2spec, those of gRPC, and http-cache-tests; Go and npm install them
 	node tests/interop/h2spec.mjs
 	node tests/interop/grpc.mjs
+	node tests/interop/go_http.mjs
 	node tests/interop/http_cache.mjs
 
 bench: deps-bench release ## compare with nginx, haproxy, Lua and njs: docs/performance.md

@@ -30,7 +30,7 @@ static int on_begin_frame(nghttp2_session *session, const nghttp2_frame_hd *fram
     (void)session;
     h2_client_on_heard(c);
     if (h2_guard_is_talk(frame->type, frame->flags, frame->length) &&
-        !h2_guard_talk(&c->guard, c->heard_ms))
+        !h2_guard_excuse(&c->guard, frame->type) && !h2_guard_talk(&c->guard, c->heard_ms))
         h2_client_give_up(c, NGHTTP2_ENHANCE_YOUR_CALM, "too many frames that bring nothing");
     return 0;
 }
@@ -142,7 +142,7 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *f, void 
     struct h2_call *call = find(session, f->hd.stream_id);
     if (f->hd.type != NGHTTP2_DATA && f->hd.type != NGHTTP2_HEADERS)
         return 0;
-    h2_guard_sent(&c->guard);
+    h2_guard_sent(&c->guard, f->hd.type == NGHTTP2_DATA ? f->hd.length : 0);
     if (call != NULL)
         h2_call_on_written(call, (f->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0);
     return 0;

@@ -10,6 +10,8 @@ enum {
     CANCELS_MAX = 1000,
     CANCELS_LEAK = 33,
     EARNED = 2,
+    UPDATE_BYTES = 128,
+    UPDATES_MAX = 1 << 20,
     SECOND = 1000
 };
 
@@ -41,9 +43,23 @@ bool h2_guard_talk(struct h2_guard *g, uint64_t now_ms)
     return ++g->talk <= TALK_MAX;
 }
 
-void h2_guard_sent(struct h2_guard *g)
+/* Some peers, those in Go among them, give back both windows at each read of their application, however small, and long after the
+ * bytes came. */
+void h2_guard_sent(struct h2_guard *g, size_t body_bytes)
 {
     leak(&g->talk, EARNED);
+    if (body_bytes == 0)
+        return;
+    const size_t updates = g->updates + EARNED + body_bytes / UPDATE_BYTES;
+    g->updates = updates < UPDATES_MAX ? (uint32_t)updates : UPDATES_MAX;
+}
+
+bool h2_guard_excuse(struct h2_guard *g, uint8_t type)
+{
+    if (type != HTTP2_WINDOW_UPDATE || g->updates == 0)
+        return false;
+    g->updates--;
+    return true;
 }
 
 bool h2_guard_error(struct h2_guard *g, uint64_t now_ms)

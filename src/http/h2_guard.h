@@ -11,17 +11,21 @@ struct h2_guard {
     uint32_t talk;
     uint32_t errors;
     uint32_t cancels;
+    uint32_t updates; /* of windows, that what was sent may still bring */
     uint64_t leaked_ms;
 };
 
 /* Whether a frame is no part of a message. */
 bool h2_guard_is_talk(uint8_t type, uint8_t flags, size_t size);
 
-/* Such a frame came, or one of a request that is not taken. False: it is one too many. */
+/* Such a frame came. True: it does not count, as it may answer bytes of a body that were sent. */
+bool h2_guard_excuse(struct h2_guard *g, uint8_t type) __attribute__((warn_unused_result));
+
+/* One came that has no excuse, or one of a request that is not taken. False: it is one too many. */
 bool h2_guard_talk(struct h2_guard *g, uint64_t now_ms) __attribute__((warn_unused_result));
 
 /* A frame with part of a message was sent: the client answers it with WINDOW_UPDATE, and may ask for the time it took. */
-void h2_guard_sent(struct h2_guard *g);
+void h2_guard_sent(struct h2_guard *g, size_t body_bytes);
 
 /* A stream is reset for something that the client did. False: it is one too many. */
 bool h2_guard_error(struct h2_guard *g, uint64_t now_ms) __attribute__((warn_unused_result));

@@ -55,7 +55,7 @@ static void write_data(struct h2_stream *s, struct buf *to, size_t n, unsigned f
     buf_consume(&s->out, n);
     s->window -= (int64_t)n;
     s->session->window -= (int64_t)n;
-    h2_guard_sent(&s->session->guard);
+    h2_guard_sent(&s->session->guard, n);
 }
 
 /* It needs no window. Trailers that cannot be written are dropped rather than the message. */
@@ -66,7 +66,7 @@ static void write_end(struct h2_stream *s, struct buf *to)
                                                .fields = s->out_trailers,
                                                .ends = true};
     if (s->out_trailers != NULL && http2_write_fields(to, &s->session->table, &trailers))
-        h2_guard_sent(&s->session->guard);
+        h2_guard_sent(&s->session->guard, 0);
     else
         write_data(s, to, 0, HTTP2_END_STREAM);
     h2_stream_sent(s);

@@ -48,7 +48,7 @@ static bool write_head(struct h2_stream *s, const struct http_head *head, uint16
         s->session->unanswered -= s->has_exchange;
         s->session->answers++;
     }
-    h2_guard_sent(&s->session->guard);
+    h2_guard_sent(&s->session->guard, 0);
     h2_stream_schedule(s);
     if (block.ends && s->id != 0) {
         s->out_ending = true;

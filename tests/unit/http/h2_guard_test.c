@@ -20,7 +20,7 @@ static void test_idle_talk(void **state)
     const int more = frames_until_full(&g, 6000);
     assert_true(more > 50 && more < 100);
     for (int i = 0; i < 10; i++)
-        h2_guard_sent(&g); /* and so does work */
+        h2_guard_sent(&g, 0); /* and so does work */
     assert_true(frames_until_full(&g, 6000) > 10);
 }
 
@@ -33,6 +33,31 @@ static void test_what_costs_nothing(void **state)
     assert_true(h2_guard_is_talk(HTTP2_DATA, 0, 0));
     assert_true(h2_guard_is_talk(HTTP2_PING, 0, 8));
     assert_true(h2_guard_is_talk(HTTP2_CONTINUATION, 0, 10));
+}
+
+static int excused(struct h2_guard *g)
+{
+    int n = 0;
+    while (h2_guard_excuse(g, HTTP2_WINDOW_UPDATE))
+        n++;
+    return n;
+}
+
+static void test_bodies_earn_updates_of_windows(void **state)
+{
+    (void)state;
+    struct h2_guard g = {0};
+    h2_guard_sent(&g, 0);
+    assert_int_equal(excused(&g), 0);
+    h2_guard_sent(&g, 1);
+    assert_false(h2_guard_excuse(&g, HTTP2_PING));
+    assert_int_equal(excused(&g), 2);
+    for (int i = 0; i < 256; i++)
+        h2_guard_sent(&g, HTTP2_FRAME_MAX);
+    assert_int_equal(excused(&g), 256 * 130);
+    for (int i = 0; i < MANY; i++)
+        h2_guard_sent(&g, HTTP2_FRAME_MAX);
+    assert_int_equal(excused(&g), 1 << 20);
 }
 
 static void test_errors(void **state)
@@ -51,6 +76,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_idle_talk),
         cmocka_unit_test(test_what_costs_nothing),
+        cmocka_unit_test(test_bodies_earn_updates_of_windows),
         cmocka_unit_test(test_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
 
 static void respond(int i, size_t size)
 {
-    static char bytes[70000];
+    static char bytes[1 << 19];
     exchange_respond(owners[i].x, 200, NULL, STR("text/plain"), (struct str){bytes, size});
 }
 
@@ -87,6 +87,26 @@ static void test_window_of_the_connection(void **state)
     raw_expect("data 1 4465\nend 1\n");
 }
 
+/* As Go's client does, whose application reads late and little at a time. */
+static void test_windows_come_back_in_small_pieces(void **state)
+{
+    (void)state;
+    raw_connect();
+    raw_frame(HTTP2_HEADERS, RAW_WHOLE, 1, STR(RAW_GET));
+    raw_expect("");
+    raw_setting(HTTP2_INITIAL_WINDOW_SIZE, 1 << 20);
+    raw_number(HTTP2_WINDOW_UPDATE, 0, 1 << 20);
+    respond(0, 1 << 19);
+    until(raw_saw("end 1\n"));
+    buf_clear(&raw_log);
+    for (int i = 0; i < 1024; i++) {
+        raw_number(HTTP2_WINDOW_UPDATE, 0, 512);
+        raw_number(HTTP2_WINDOW_UPDATE, 1, 512);
+        loop_turn(loop, false);
+    }
+    raw_expect("");
+}
+
 /* RFC 9113 section 6.9.1; trailers of which nothing is left are none. */
 static void test_end_needs_no_window(void **state)
 {
@@ -130,6 +150,7 @@ int main(void)
         T(test_waiting_for_a_turn_is_not_slowness),
         T(test_window_of_a_stream),
         T(test_window_of_the_connection),
+        T(test_windows_come_back_in_small_pieces),
         T(test_end_needs_no_window),
         T(test_answer_beside_one_that_does_not_come),
 #undef T
