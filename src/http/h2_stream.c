@@ -188,7 +188,7 @@ static void drop(struct h2_stream *s, size_t n)
 {
     s->dropped += n;
     h2_stream_consume(s, n);
-    if (s->dropped > h2_stream_options(s)->drain_max)
+    if (s->out_ended && s->dropped > h2_stream_options(s)->drain_max)
         h2_stream_cut(s, HTTP2_NO_ERROR);
 }
 

@@ -210,6 +210,20 @@ static void test_too_large_trailers(void **state)
     until_h2(saw(s, "head 431\n"));
 }
 
+static void test_refusal_is_whole_while_the_body_comes(void **state)
+{
+    (void)state;
+    options.limits.trailer_max = 20;
+    options.drain_max = 1;
+    connect_h2();
+    handler = NULL;
+    struct h2_peer_stream *s = h2_peer_request(&peer, H2_POST, true);
+    h2_peer_send(&peer, s, STR("waits for the owner"));
+    h2_peer_end(&peer, s, "more than there may be");
+    until_h2(saw(s, "end\n") || saw(s, "reset"));
+    assert_true(saw(s, "head 431\n") && saw(s, "end\n"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +237,7 @@ int main(void)
         T(test_stalled_uploads),
         T(test_pace_while_the_owner_waits),
         T(test_trickle_after_the_response),
+        T(test_refusal_is_whole_while_the_body_comes),
         T(test_too_large_trailers),
 #undef T
     };
