@@ -291,7 +291,6 @@ static const struct http2_frame_fault *set_first_window(struct h2_session *h, ui
         s->window += (int64_t)value - h->first_window;
         if (s->id != 0 && s->window > HTTP2_FRAME_WINDOW_MAX)
             return &large_window;
-        h2_send_look(s);
     }
     h->first_window = value;
     return NULL;
@@ -326,6 +325,8 @@ static void on_settings(struct h2_receive *r, const struct http2_frame *f)
         fault = set(r->session, http2_frame_number(f->piece.p + at) >> 16,
                     http2_frame_number(f->piece.p + at + 2));
     r->has_settings = true;
+    ilist_for_each (n, &r->session->all) /* once, however often the frame changed their windows */
+        h2_send_look(container_of(n, struct h2_stream, node));
     if (fault != NULL)
         h2_session_end(r->session, fault);
     else
@@ -365,7 +366,8 @@ static void on_piece(struct h2_receive *r, const struct http2_frame *f)
 {
     if (!r->has_settings && (f->type != HTTP2_SETTINGS || (f->flags & HTTP2_ACK) != 0))
         h2_session_end(r->session, &no_preface);
-    if (f->is_first && h2_guard_is_talk(f->type, f->flags, f->size))
+    if (f->is_first && h2_guard_is_talk(f->type, f->flags, f->size) &&
+        !h2_guard_excuse(&r->session->guard, f->type))
         count_talk(r->session);
     if (r->session->state != H2_SESSION_OVER && f->type < ARRAY_LEN(handlers) &&
         handlers[f->type] != NULL)
