@@ -7,6 +7,7 @@
 #include <liburing.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "io/sock.h"
 
@@ -120,8 +121,11 @@ void send_batch_run(struct send_batch *b)
         const int taken = count > 0 ? io_uring_submit(&b->ring) : 0;
         for (int i = 0; i < taken; i++)
             complete(b);
-        if (taken != (int)count)
-            end_ring(b);
+        if (taken == (int)count)
+            continue;
+        log_debug("io", "each write is a call of its own from now on, without io_uring: %s",
+                  taken < 0 ? strerrordesc_np(-taken) : "it did not take all");
+        end_ring(b);
     }
     while (!ilist_empty(&b->written)) {
         struct send_batch_item *item = of(ilist_pop(&b->written));
