@@ -32,6 +32,34 @@ void engine_close(struct engine *g, void (*closed)(void *user), void *user)
     g->impl->close(g, closed, user);
 }
 
+static void ended_lookup(struct engine *g, struct str id, engine_done_fn done, void *user)
+{
+    (void)g;
+    (void)id;
+    (void)done;
+    (void)user;
+}
+
+static void ended_propose(struct engine *g, const struct engine_proposal *p, engine_done_fn done,
+                          void *user)
+{
+    ended_lookup(g, p->id, done, user);
+}
+
+static void ended_status(const struct engine *g, struct engine_status *ret)
+{
+    (void)g;
+    *ret = (struct engine_status){.kind = "closed"};
+}
+
+void engine_tell_closed(struct engine *g, void (*closed)(void *user), void *user)
+{
+    static const struct engine_impl ended = {
+        .propose = ended_propose, .lookup = ended_lookup, .status = ended_status};
+    g->impl = &ended;
+    closed(user);
+}
+
 size_t engine_proposal_bytes(const struct engine_proposal *p)
 {
     size_t n = p->id.len + p->log.len;

@@ -156,7 +156,11 @@ enum err_code engine_proposal_check(const struct engine_proposal *p, struct err 
     __attribute__((warn_unused_result));
 
 /* Finishes what is pending, as engine_propose() says, then calls closed, on a later turn of the loop, and frees the engine. What is
- * proposed meanwhile is refused (UNAVAILABLE). */
+ * proposed meanwhile is refused (UNAVAILABLE). closed is the place to destroy who uses the engine: until it returns they may still turn to
+ * it, but it is not writable, has no barrier and answers nothing. */
 void engine_close(struct engine *g, void (*closed)(void *user), void *user);
+
+/* For engines, before they free g: calls closed as said above. */
+void engine_tell_closed(struct engine *g, void (*closed)(void *user), void *user);
 
 #endif

@@ -227,10 +227,8 @@ static void on_work(void *user)
 
 static void finish(struct local *l)
 {
-    void (*closed)(void *user) = l->closed;
-    void *user = l->closed_user;
+    engine_tell_closed(&l->engine, l->closed, l->closed_user);
     free(l);
-    closed(user);
 }
 
 static void on_work_done(void *user)

@@ -302,14 +302,12 @@ static bool wants_snapshot(const struct replicated *r)
 static void on_finish(struct loop_task *t)
 {
     struct replicated *r = container_of(t, struct replicated, finish);
-    void (*closed)(void *user) = r->closed;
-    void *user = r->closed_user;
     drop_records(r);
     mailbox_destroy(r->mailbox);
     timeout_finish(&r->again);
     timeout_finish(&r->sweep);
+    engine_tell_closed(&r->engine, r->closed, r->closed_user);
     free(r);
-    closed(user);
 }
 
 static void on_log_closed(void *user)

@@ -1,7 +1,6 @@
 // Ways into a cluster: while a server runs, from watching to voting, and by the files of DGate 1 and 2.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
-import http from 'node:http';
 import { join } from 'node:path';
 import test from 'node:test';
 import { cli } from './lib/cli.mjs';
@@ -84,18 +83,4 @@ test('files of DGate 2: all begin at once, and the first founds no second cluste
     await nodes[0].stop();
     rmSync(join(nodes[0].dir, 'data'), { recursive: true });
     await serves(await servers.again(nodes[0]), 'old');
-}));
-
-// The C library overwrites what is freed, so that a use of it crashes.
-test('a node stops while changes are under way whose callers have left', () => withServers(async (servers) => {
-    const node = await servers.node('a', undefined, {}, { env: { MALLOC_PERTURB_: '165' } });
-    await settled([node, await servers.node('b', node)]);
-    await node.module('first', 'export const requestHandler = () => {};');
-    const payload = (i) => btoa(Array.from({ length: 300 }, (_, j) => `export const f${j} = (x: number) => x + ${i};`).join('\n'));
-    const puts = Array.from({ length: 30 }, (_, i) => http.request(`${node.adminUrl}/api/v1/module`, { method: 'PUT' }).on('error', () => {}).end(JSON.stringify({ name: `m${i}`, payload: payload(i) })));
-    await Promise.race(puts.map((put) => new Promise((done) => put.on('response', done))));
-    for (const put of puts) put.socket.resetAndDestroy();
-    assert.deepEqual(await node.stop(), { code: 0, signal: null });
-    await node.logged('server: stopped');
-    assert.doesNotMatch(node.log, /control ended with/);
 }));

@@ -506,6 +506,25 @@ static inline void contract_on_closed(void *user)
     c->closed = true;
 }
 
+static inline void contract_never(void *user, const struct engine_result *result)
+{
+    (void)user;
+    fail_msg("a closed engine answered with %d", (int)result->outcome);
+}
+
+/* As those do who are destroyed here. */
+static inline void contract_use_on_closed(void *user)
+{
+    struct contract *c = user;
+    struct engine_status status = {.writable = true};
+    engine_status_get(c->engine, &status);
+    assert_false(status.writable);
+    assert_false(engine_barrier(c->engine, contract_never, NULL));
+    engine_propose(c->engine, &(struct engine_proposal){.id = STR("late")}, contract_never, NULL);
+    engine_lookup(c->engine, STR("late"), contract_never, NULL);
+    contract_on_closed(c);
+}
+
 static void contract_test_close_finishes_what_is_pending(void **state)
 {
     struct contract *c = *state;
@@ -516,7 +535,7 @@ static void contract_test_close_finishes_what_is_pending(void **state)
         struct engine_op op = contract_op(ENGINE_PUT, STR("route\0default\0a"));
         struct engine_proposal p = {.id = str_of(id), .ops = &op, .op_count = 1, .log = STR("{}")};
         if (i == 3) {
-            engine_close(c->engine, contract_on_closed, c);
+            engine_close(c->engine, contract_use_on_closed, c);
             assert_false(c->closed);
         }
         contract_send(c, &p, &a[i]);

@@ -150,10 +150,8 @@ static inline void fake_engine_try_end(struct loop_task *t)
         loop_schedule(f->loop, t);
         return;
     }
-    void (*closed)(void *user) = f->closed;
-    void *user = f->closed_user;
+    engine_tell_closed(&f->engine, f->closed, f->closed_user);
     free(f);
-    closed(user);
 }
 
 static inline void fake_engine_on_inner_closed(void *user)
