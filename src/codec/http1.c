@@ -22,6 +22,7 @@ struct special {
     struct str length;
     struct str codings;
     struct str upgrade;
+    struct str keep_alive_terms;
     bool has_host;
     bool has_length;
     bool has_codings;
@@ -169,6 +170,8 @@ static const struct http1_error *take(struct special *s, const struct http_field
         *keep = is_request;
         return NULL;
     case HTTP_FIELD_KEEP_ALIVE:
+        s->keep_alive_terms = f->value;
+        return NULL;
     case HTTP_FIELD_PROXY_CONNECTION:
     case HTTP_FIELD_TRAILER:
         return NULL;
@@ -198,6 +201,20 @@ static const struct http1_error *settle(struct http_fields *fields, bool is_requ
     for (uint32_t i = 0; i < s->named; i++)
         (void)http_head_remove(fields, s->names[i]);
     return NULL;
+}
+
+/* Keep-Alive: timeout=5, max=100 (RFC 2068 section 19.7.1.1). It is a hint: what is not understood says nothing. */
+static uint32_t read_idle_s(struct str terms)
+{
+    const struct str name = STR("timeout=");
+    struct str term;
+    uint64_t seconds = 0;
+    while (str_next_item(&terms, &term)) {
+        if (term.len > name.len && str_eq_nocase(str_slice(term, 0, name.len), name) &&
+            str_to_u64(str_skip(term, name.len), UINT32_MAX, &seconds))
+            return (uint32_t)seconds;
+    }
+    return 0;
 }
 
 /* RFC 9112 section 9.3. */
@@ -488,6 +505,7 @@ static const struct http1_error *parse(struct http1_reader *r, struct str in,
     if (error != NULL)
         return error;
     ret->keep_alive = keeps_alive(&s, head->version);
+    ret->idle_s = is_request ? 0 : read_idle_s(s.keep_alive_terms);
     *used = line + fields;
     return is_request ? finish_request(&s, r->arena, ret) : apply_status(&s, *request_method, ret);
 }

@@ -27,7 +27,8 @@ struct h1_client {
     struct timeout timer;
     enum state state;
     bool is_tunnel;
-    uint32_t uses; /* by calls */
+    uint32_t uses;         /* by calls */
+    uint32_t idle_limit_s; /* of the server; 0: unknown */
     uint64_t idle_since_ms;
     struct client_dial *dial;
     struct exchange_peer peer;
@@ -240,13 +241,30 @@ void h1_client_release(struct h1_client *c, enum h1_client_fate fate)
     c->shared->on_closed(c, false);
 }
 
+void h1_client_note_idle_limit(struct h1_client *c, uint32_t seconds)
+{
+    c->idle_limit_s = seconds;
+}
+
+/* A request that meets the server's close on its way is lost, and a POST cannot be sent again: we close first. */
+static uint64_t idle_ms(const struct h1_client *c)
+{
+    enum { SECOND_MS = 1000 };
+    const uint64_t ours = c->shared->options->keepalive_ms;
+    if (c->idle_limit_s == 0)
+        return ours;
+    const uint64_t theirs =
+        c->idle_limit_s > 1 ? (uint64_t)(c->idle_limit_s - 1) * SECOND_MS : SECOND_MS / 2;
+    return theirs < ours ? theirs : ours;
+}
+
 void h1_client_idle(struct h1_client *c)
 {
     assert(c->state == STATE_BUSY && c->call == NULL);
     c->state = STATE_IDLE;
     c->idle_since_ms = loop_now_ms(c->shared->loop);
     ilist_push(&c->shared->idle, &c->rest);
-    timeout_set(&c->timer, c->shared->options->keepalive_ms);
+    timeout_set(&c->timer, idle_ms(c));
 }
 
 void h1_client_close(struct h1_client *c)

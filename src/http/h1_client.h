@@ -67,10 +67,13 @@ bool h1_client_is_tunnel(const struct h1_client *c);
 
 enum h1_client_fate { H1_CLIENT_REUSE, H1_CLIENT_CLOSE, H1_CLIENT_ABORT };
 
+/* The server closes it after so many seconds without a request; 0: it does not say. */
+void h1_client_note_idle_limit(struct h1_client *c, uint32_t seconds);
+
 /* Its call is over. Calls on_free, or closes it (ABORT: with a reset) and calls on_closed. */
 void h1_client_release(struct h1_client *c, enum h1_client_fate fate);
 
-/* Nobody uses it: closed when anything comes, or after the keep-alive timeout. */
+/* Nobody uses it: closed when anything comes, after the keep-alive timeout, or shortly before the server's. */
 void h1_client_idle(struct h1_client *c);
 
 /* Closes the one that has been idle for the longest time, if any. */

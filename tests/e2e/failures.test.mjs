@@ -1,7 +1,7 @@
 // What happens when a client or an upstream goes away, answers badly, or takes too long.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
-import { Gateway, freePort, until } from './lib/gateway.mjs';
+import { Gateway, freePort, until, withGateway } from './lib/gateway.mjs';
 import { Raw } from './lib/raw.mjs';
 import { readResponses } from './lib/strict.mjs';
 import { answering, RawUpstream, response } from './lib/upstream.mjs';
@@ -327,9 +327,21 @@ test('a client that does not read is given up, and the upstream with it', async 
 });
 
 test('an upstream connection without a request is closed after upstream_keepalive_ms', async () => {
-    const up = await upstream('keep', answering(() => response('kept')));
+    const up = await upstream('keep', answering(() => response('kept', 'Keep-Alive: timeout=3600\r\n')));
     const since = Date.now();
     await get('/keep');
     await until('it is closed', () => up.connections[0].ended || gone(up.connections[0]), 5000);
     assert.ok(Date.now() - since > 600);
+});
+
+test('an upstream that says how long it keeps a connection is left a second before', async () => {
+    const up = await listen(answering(() => response('kept', 'Keep-Alive: timeout=3, max=100\r\n')));
+    await withGateway({ workers: 1, limits: { upstream_keepalive_ms: 3600000 } }, async (patient) => {
+        await patient.put('service', { name: 's', urls: [up.url] });
+        await patient.put('route', { name: 'r', paths: ['/'], methods: ['GET'], service: 's' });
+        const since = Date.now();
+        assert.equal((await patient.proxy('/')).headers['keep-alive'], undefined);
+        await until('it is closed', () => up.connections[0].ended || gone(up.connections[0]));
+        assert.ok(Date.now() - since > 1900);
+    });
 });

@@ -165,6 +165,29 @@ static void test_request_framing(void **state)
     }
 }
 
+static void test_idle_limit_of_a_server(void **state)
+{
+    (void)state;
+    static const struct {
+        struct str text;
+        uint32_t seconds;
+    } rows[] = {
+        {TEXT(OK_LINE "\r\n"), 0},
+        {TEXT(OK_LINE "Keep-Alive: timeout=5\r\n\r\n"), 5},
+        {TEXT(OK_LINE "Keep-Alive: max=100, Timeout=75\r\n\r\n"), 75},
+        {TEXT(OK_LINE "Keep-Alive: max=100\r\n\r\n"), 0},
+        {TEXT(OK_LINE "Keep-Alive: timeout=\r\n\r\n"), 0},
+        {TEXT(OK_LINE "Keep-Alive: timeout=-1\r\n\r\n"), 0},
+        {TEXT(OK_LINE "Keep-Alive: timeout=4294967297\r\n\r\n"), 0},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct http1_head h;
+        assert_string_equal(read_response("GET", rows[i].text, &h), "");
+        assert_int_equal(h.idle_s, rows[i].seconds);
+        assert_int_equal(h.head.fields.n, 0);
+    }
+}
+
 static void test_keep_alive(void **state)
 {
     (void)state;
@@ -440,6 +463,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_plain_request, setup, teardown),
         cmocka_unit_test_setup_teardown(test_targets, setup, teardown),
         cmocka_unit_test_setup_teardown(test_request_framing, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_idle_limit_of_a_server, setup, teardown),
         cmocka_unit_test_setup_teardown(test_keep_alive, setup, teardown),
         cmocka_unit_test_setup_teardown(test_connection_fields, setup, teardown),
         cmocka_unit_test_setup_teardown(test_upgrade, setup, teardown),
