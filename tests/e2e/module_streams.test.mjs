@@ -203,15 +203,14 @@ const endless = (name) => `
 test('a client that reads slowly stops the reading of the stream', async () => {
     const path = await route(endless('slow'));
     const client = await Raw.connect(gateway.proxyPort);
-    client.send(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
-    await client.see(/200 OK/);
     client.socket.pause();
+    client.send(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
+    await gateway.logged('slow:pull');
     const pulled = await stays(() => noted('slow').length, 500);
     assert.ok(pulled >= 1 && pulled < 32, `${pulled} MiB were made for a client that does not read`);
     client.socket.resume();
-    const before = client.data.length;
-    await client.wait('more', (c) => c.data.length > before + 12 * MIB);
-    client.close();
+    await client.wait('more', (c) => c.data.length > (pulled + 12) * MIB).finally(() => client.close());
+    assert.match(client.data.toString('latin1', 0, 20), /200 OK/);
     await until('the cancel', () => noted('slow').includes('cancelled'));
     await gateway.logged(/slow:cancelled Error: the client is gone/);
 });

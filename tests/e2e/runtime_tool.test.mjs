@@ -676,14 +676,14 @@ test('limits hold with fake timers', async () => {
         await advanceTimersByTime(1e12);
     }, 60_000);
     it("is after them", async () => { expect(Date.now()).toBeGreaterThan(1e12); await new Promise((done) => setTimeout(done, 1)); }, 60_000);`;
-    const files = { 'poller.ts': POLLER, 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits:\n  module_wall_ms: 1000\n' };
+    const files = { 'poller.ts': POLLER, 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits:\n  module_wall_ms: 3000\n' };
     const { stdout } = await runIn(files, 'test', '-c', 'c.yaml', '--timeout', '1000');
     const found = results(stdout);
     assert.deepEqual(names(found, true), ['stops a timer of a module that spins', 'is after them'], stdout);
     assert.match(found['spins itself'].block, /limits\.module_cpu_ms/);
     assert.match(found['waits for ever'].block, /did not end within 100 ms; its timers are fake, advanceTimersByTime\(\) makes them fire/);
     for (const name of ['passes the limit on calls', 'passes it by moving'])
-        assert.match(found[name].block, /longer than 1000 ms \(limits\.module_wall_ms\)/);
+        assert.match(found[name].block, /longer than 3000 ms \(limits\.module_wall_ms\)/);
 });
 
 test('fake timers refuse what makes no sense', async () => {

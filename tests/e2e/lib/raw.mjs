@@ -16,8 +16,15 @@ export class Raw {
         this.ended = false;
         this.closed = false;
         socket.setNoDelay(true);
+        let room = this.data; // data is its beginning, unless a test has set it anew
         socket.on('data', (chunk) => {
-            this.data = Buffer.concat([this.data, chunk]);
+            const had = this.data.length;
+            if (this.data.buffer !== room.buffer || had + chunk.length > room.length) {
+                room = Buffer.alloc(2 * (had + chunk.length));
+                this.data.copy(room);
+            }
+            chunk.copy(room, had);
+            this.data = room.subarray(0, had + chunk.length);
         });
         socket.on('end', () => {
             this.ended = true;
