@@ -346,6 +346,16 @@ static bool can_do_without(const struct control *c, const struct err *e)
             e->code == ERR_NO_SPACE);
 }
 
+/* In a reload the admin API goes on with the next control: who was accepted here must not notice. */
+static void refuse(struct control *c)
+{
+    c->status = LAUNCH_EXIT_REFUSED;
+    if (!pages_serve(c->pages))
+        stop(c);
+    else if (begin_to_stop(c, "replaced"))
+        doors_retire(c->doors, RETIRE_IDLE_MS, on_doors_closed, c);
+}
+
 static void on_initialised(void *user, const struct err *e)
 {
     struct control *c = user;
@@ -355,8 +365,7 @@ static void on_initialised(void *user, const struct err *e)
         log_error("state", "the configuration's resources wait for the next start: %s", e->msg);
     } else if (e != NULL) {
         log_error("state", "the configuration's resources are refused: %s", e->msg);
-        c->status = LAUNCH_EXIT_REFUSED;
-        stop(c);
+        refuse(c);
         return;
     }
     open_links(c);

@@ -300,6 +300,29 @@ test('resources that are refused end the reload, not the server', async () => {
     });
 });
 
+test('a control that refuses its configuration answers whom it has accepted', async () => {
+    await withGateway({}, async (gateway) => {
+        const ask = async (client) => {
+            client.data = Buffer.alloc(0);
+            return (await client.send('GET /api/v1/route HTTP/1.1\r\nHost: localhost\r\n\r\n').see(/"success":true/)).text;
+        };
+        const [holding, watching] = [await Raw.connect(gateway.adminPort), await Raw.connect(gateway.adminPort)];
+        await ask(holding); // the old control waits for this one
+        await ask(watching);
+        await reload(gateway, (c) => {
+            c.proxy.init_resources = { modules: [{ name: 'm', payload: btoa('export const = ;') }] }; // it accepts while it compiles
+        }, /reloading the configuration/);
+        await until('the old control accepts no more', async () => /Connection: close/.test(await ask(watching)));
+        const late = await Raw.connect(gateway.adminPort);
+        watching.close();
+        holding.close();
+        await gateway.logged("the configuration's resources are refused");
+        assert.match(await ask(late), /^HTTP\/1\.1 200 /);
+        late.close();
+        await gateway.logged('the configuration before is in effect again');
+    });
+});
+
 test('a worker that dies during a reload is replaced by one with the new configuration', async () => {
     await withUpstream((req, res) => res.end('ok'), async (url) => {
         await withGateway({ proxy: { global_headers: { 'X-Version': 'one' } } }, async (gateway) => {
