@@ -234,6 +234,7 @@ void h2_call_on_head(struct h2_call *c, bool ends)
 void h2_call_on_data(struct h2_call *c, struct str data)
 {
     c->progress = true;
+    c->received += data.len;
     if (c->x.reset_done || c->faulty)
         return;
     if (c->in.len == 0 && takes_data(c) && data.len <= c->credit) {
@@ -287,8 +288,17 @@ static void explain(struct h2_call *c, uint32_t error)
     set_fault(c, &fault);
 }
 
+/* Under load Node's server ends some responses with RST_STREAM (NO_ERROR) in place of END_STREAM. Their length tells that they are whole. */
+static bool has_all_bytes(const struct h2_call *c)
+{
+    return c->head_read && !c->tunnel && c->response.content_length != HTTP_LENGTH_UNKNOWN &&
+           c->received == (uint64_t)c->response.content_length;
+}
+
 void h2_call_on_close(struct h2_call *c, uint32_t error)
 {
+    if (c->peer_reset && error == NGHTTP2_NO_ERROR && has_all_bytes(c))
+        c->in_ended = true;
     if (!c->over && (!c->in_ended || (c->tunnel && !c->out_ended)))
         explain(c, error);
     c->id = 0;

@@ -69,6 +69,7 @@ struct h2_call {
     bool faulty;
     struct h2_call_fault fault;
     size_t credit;
+    uint64_t received; /* bytes of the response's body */
     size_t taken;
     int64_t left; /* of the request's announced length, or HTTP_LENGTH_UNKNOWN */
     struct buf in;

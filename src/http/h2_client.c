@@ -67,7 +67,8 @@ void h2_client_doubt(struct h2_client *c)
         return;
     c->doubted = true;
     timeout_set(&c->answer, ANSWER_MS);
-    (void)nghttp2_submit_ping(c->session, NGHTTP2_FLAG_NONE, NULL);
+    /* No PING: servers of gRPC end a connection at the third that comes while they have nothing to say. */
+    (void)nghttp2_submit_settings(c->session, NGHTTP2_FLAG_NONE, NULL, 0);
     c->shared->on_room(c);
     h2_client_schedule(c);
 }

@@ -61,7 +61,7 @@ struct h2_client {
     uint32_t count; /* of calls */
     bool is_idle;
     bool leaving; /* it takes no more calls */
-    bool doubted; /* it has to answer a PING first */
+    bool doubted; /* it has to answer first */
     struct timeout answer;
     bool closed;
 };

@@ -1,6 +1,7 @@
 /* The client side of HTTP/2 with upstreams that do what ours would not: h2_pool.c, h2_client.c and h2_call.c. */
 #include <nghttp2/nghttp2.h>
 
+#include "codec/http2_frame.h"
 #include "http/http_client.h"
 #include "http/owner.h"
 #include "io/resolver.h"
@@ -16,7 +17,8 @@ struct up {
     uint32_t reset; /* the error of the last RST_STREAM */
     int resets;
     int pings;
-    bool deaf; /* reads nothing */
+    int questions; /* SETTINGS without any */
+    bool deaf;     /* reads nothing */
 };
 
 static struct resolver *resolver;
@@ -39,6 +41,8 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *f, void *user
         u->resets++;
     } else if (f->hd.type == NGHTTP2_PING) {
         u->pings++;
+    } else if (f->hd.type == NGHTTP2_SETTINGS && f->hd.flags == 0 && f->hd.length == 0) {
+        u->questions++;
     }
     return 0;
 }
@@ -341,7 +345,45 @@ static void test_a_silent_upstream_is_asked(void **state)
     answer(&ups[1], 0, true);
     up_until(owners[1].x == NULL);
     ups[0].deaf = false;
-    up_until(ups[0].pings == 1 && ups[0].resets == 1 && ups[0].reset == NGHTTP2_CANCEL);
+    up_until(ups[0].questions == 1 && ups[0].resets == 1 && ups[0].reset == NGHTTP2_CANCEL);
+    assert_int_equal(ups[0].pings, 0);
+}
+
+static void write_frame(enum http2_frame_type type, unsigned flags, int32_t id, struct str payload)
+{
+    char head[HTTP2_FRAME_HEAD];
+    http2_frame_put_head(head, payload.len, type, flags, (uint32_t)id);
+    peer_write(&ups[0].peer, (struct str){head, sizeof(head)});
+    peer_write(&ups[0].peer, payload);
+}
+
+static void test_reset_in_place_of_the_end(void **state)
+{
+    static const struct {
+        const char *head; /* 200, and a content-length */
+        uint32_t error;
+        bool is_whole;
+    } rows[] = {
+        {"\x88\x0f\x0d\0012", NGHTTP2_NO_ERROR, true},
+        {"\x88\x0f\x0d\0013", NGHTTP2_NO_ERROR, false},
+        {"\x88\x0f\x0d\0012", NGHTTP2_CANCEL, false},
+        {"\x88", NGHTTP2_NO_ERROR, false},
+    };
+    (void)state;
+    for (int i = 0; i < (int)ARRAY_LEN(rows); i++) {
+        char error[4];
+        (void)ask(i, 100);
+        if (i == 0)
+            accept_up(&ups[0], 0);
+        up_until(ups[0].count == i + 1);
+        http2_frame_put_number(error, rows[i].error);
+        write_frame(HTTP2_HEADERS, HTTP2_END_HEADERS, ups[0].ids[i], str_of(rows[i].head));
+        write_frame(HTTP2_DATA, 0, ups[0].ids[i], STR("ok"));
+        write_frame(HTTP2_RST_STREAM, 0, ups[0].ids[i], (struct str){error, sizeof(error)});
+        up_until(owners[i].x == NULL);
+        assert_int_equal(owners[i].ended, rows[i].is_whole);
+        assert_int_equal(owners[i].reset, !rows[i].is_whole);
+    }
 }
 
 static void expect_failure(const char *detail)
@@ -445,6 +487,7 @@ int main(void)
         TEST(test_a_lost_connection),
         TEST(test_an_idle_connection_was_closed),
         TEST(test_a_silent_upstream_is_asked),
+        TEST(test_reset_in_place_of_the_end),
         TEST(test_floods_are_ended),
         TEST(test_what_is_no_http2),
         TEST(test_a_head_that_is_too_large),
