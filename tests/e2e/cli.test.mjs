@@ -281,7 +281,7 @@ test('on a terminal results are for people, and waiting is shown from the first 
     assert.match((await run('-n shop module get hi', { terminal: true })).stdout, /payloadRaw: \|\r?\n {2}export const/);
     const slow = (req, res) => setTimeout(() => res.end('{"data":[]}'), 1500);
     await withUpstream(slow, async (url) => {
-        assert.match((await cli(url, 'ns ls', { terminal: true })).stdout, /waiting for http:\S+, 1 s/);
+        assert.match((await cli(url, 'ns ls', { terminal: true })).written, /waiting for http:\S+, 1 s/);
         assert.equal((await cli(url, 'ns ls')).stderr, '');
     });
 });

@@ -239,6 +239,7 @@ test('modules accept and refuse WebSockets, whatever version of HTTP they come b
     sockets.on('connection', (socket, req) => socket.send(`${req.headers['x-user']} at ${req.url}`));
     await new Promise((done) => server.listen(0, '127.0.0.1', done));
     await withHttp2(echo, async (gateway, session) => {
+        await ask(session, { ':path': '/' }); // one without any request is not kept as long as a compiler may take
         await gateway.module('guard', `
             export const requestModifier = (ctx: any) => {
                 const request = ctx.request();

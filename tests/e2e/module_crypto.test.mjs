@@ -1,7 +1,8 @@
 // crypto.subtle, dgate/crypto and verifyJwt(): published vectors, and keys and signatures that Node.js makes.
-import { createCipheriv, createHmac, generateKeyPairSync, sign } from 'node:crypto';
+import { createCipheriv, createHmac, sign } from 'node:crypto';
 import test, { after, before } from 'node:test';
 import { Gateway } from './lib/gateway.mjs';
+import { keyPair } from './lib/key_pair.mjs';
 import { checkExpressions } from './lib/expressions.mjs';
 
 let gateway;
@@ -14,10 +15,10 @@ after(() => gateway?.remove());
 
 const OURS = { node: false };
 
-const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
-const weak = generateKeyPairSync('rsa', { modulusLength: 1024 });
-const curves = { 'P-256': generateKeyPairSync('ec', { namedCurve: 'P-256' }), 'P-384': generateKeyPairSync('ec', { namedCurve: 'P-384' }), 'P-521': generateKeyPairSync('ec', { namedCurve: 'P-521' }) };
-const ed = generateKeyPairSync('ed25519');
+const rsa = keyPair('rsa', { modulusLength: 2048 });
+const weak = keyPair('rsa', { modulusLength: 1024 });
+const curves = { 'P-256': keyPair('ec', { namedCurve: 'P-256' }), 'P-384': keyPair('ec', { namedCurve: 'P-384' }), 'P-521': keyPair('ec', { namedCurve: 'P-521' }) };
+const ed = keyPair('ed25519');
 
 const jwk = (pair) => pair.publicKey.export({ format: 'jwk' });
 const pem = (pair) => pair.publicKey.export({ format: 'pem', type: 'spki' });

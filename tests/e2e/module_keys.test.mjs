@@ -1,8 +1,9 @@
 // Keys and tokens: what verifyJwt() makes of "use", "key_ops" and several keys, and private keys of crypto.subtle beside Node's.
 import assert from 'node:assert/strict';
-import { createHmac, createPublicKey, generateKeyPairSync, sign as nodeSign, verify as nodeVerify } from 'node:crypto';
+import { createHmac, createPublicKey, sign as nodeSign, verify as nodeVerify } from 'node:crypto';
 import test, { after, before } from 'node:test';
 import { Gateway } from './lib/gateway.mjs';
+import { keyPair } from './lib/key_pair.mjs';
 
 let gateway;
 before(async () => {
@@ -39,7 +40,7 @@ function tokenOf(alg, key, payload, header = {}) {
 const ask = async (token, key, options, module = 'first') =>
     (await gateway.proxy(`/${module}`, { method: 'POST', body: JSON.stringify({ token, key, options }) })).json;
 
-const pairs = Array.from({ length: 3 }, () => generateKeyPairSync('ec', { namedCurve: 'P-256' }));
+const pairs = Array.from({ length: 3 }, () => keyPair('ec', { namedCurve: 'P-256' }));
 const jwkOf = (pair, more = {}) => ({ ...pair.publicKey.export({ format: 'jwk' }), ...more });
 const ES = { algorithms: ['ES256'] };
 
@@ -56,10 +57,10 @@ test('"use" and "key_ops" of a key are honoured', async () => {
 });
 
 test('of several keys without a kid, those that fit are tried', async () => {
-    const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+    const rsa = keyPair('rsa', { modulusLength: 2048 });
     const keys = [jwkOf(rsa), ...pairs.map((p) => jwkOf(p))];
     for (const { privateKey } of pairs) assert.equal((await ask(tokenOf('ES256', privateKey, { n: 1 }), { keys }, ES)).payload.n, 1);
-    const other = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const other = keyPair('ec', { namedCurve: 'P-256' });
     assert.equal((await ask(tokenOf('ES256', other.privateKey, {}), { keys }, ES)).reason, 'signature');
     assert.equal((await ask(tokenOf('ES256', other.privateKey, {}), { keys: [jwkOf(rsa)] }, ES)).reason, 'key');
     const named = keys.map((key, i) => ({ ...key, kid: String(i) }));
@@ -116,7 +117,7 @@ const RUN = `
 
 test('private keys of crypto.subtle sign, come and go as Node\'s do', async () => {
     const kinds = { rsa: ['rsa', { modulusLength: 2048 }], pss: ['rsa', { modulusLength: 2048 }], ec: ['ec', { namedCurve: 'P-256' }], ed: ['ed25519'] };
-    const own = Object.fromEntries(Object.entries(kinds).map(([id, args]) => [id, generateKeyPairSync(...args)]));
+    const own = Object.fromEntries(Object.entries(kinds).map(([id, args]) => [id, keyPair(...args)]));
     const pkcs8 = Object.fromEntries(Object.entries(own).map(([id, { privateKey }]) => [id, privateKey.export({ type: 'pkcs8', format: 'der' }).toString('base64')]));
     const got = await gateway.proxy('/run', { method: 'POST', body: JSON.stringify({ pkcs8, data: 'hello' }) });
     assert.equal(got.status, 200, gateway.log.slice(-2000));

@@ -1,8 +1,9 @@
 // Ciphers, key agreement, derived and wrapped keys of crypto.subtle, beside Node.js.
-import { createCipheriv, createECDH, createPrivateKey, createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync, pbkdf2Sync, privateDecrypt } from 'node:crypto';
+import { createCipheriv, createECDH, createPrivateKey, createPublicKey, diffieHellman, hkdfSync, pbkdf2Sync, privateDecrypt } from 'node:crypto';
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
 import { Gateway } from './lib/gateway.mjs';
+import { keyPair } from './lib/key_pair.mjs';
 import { checkExpressions } from './lib/expressions.mjs';
 
 let gateway;
@@ -45,7 +46,7 @@ test('AES-CBC and AES-CTR', async () => {
 });
 
 test('RSA-OAEP', async () => {
-    const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+    const rsa = keyPair('rsa', { modulusLength: 2048 });
     const jwk = (key) => JSON.stringify(key.export({ format: 'jwk' }));
     await checkExpressions(gateway, 'oaep', [
         [`(async () => { const a = { name: "RSA-OAEP", hash: "SHA-256" }, p = { ...a, label: b("0102") }; const [k, s] = await Promise.all([subtle.importKey("jwk", ${jwk(rsa.publicKey)}, a, true, ["encrypt"]), subtle.importKey("jwk", ${jwk(rsa.privateKey)}, a, true, ["decrypt"])]);
@@ -100,7 +101,7 @@ test('ECDH, X25519 and X448', async () => {
     const curves = { 'P-256': 'prime256v1', 'P-384': 'secp384r1', 'P-521': 'secp521r1' };
     const rows = [];
     for (const [kind, options] of [...Object.keys(curves).map((namedCurve) => ['ec', { namedCurve }]), ['x25519'], ['x448']]) {
-        const [own, other] = [0, 1].map(() => generateKeyPairSync(kind, options));
+        const [own, other] = [0, 1].map(() => keyPair(kind, options));
         const algorithm = JSON.stringify({ name: kind === 'ec' ? 'ECDH' : kind.toUpperCase(), ...options });
         const shared = diffieHellman({ privateKey: own.privateKey, publicKey: other.publicKey }).toString('hex');
         const keys = `const a = ${algorithm}; const k = await subtle.importKey("pkcs8", b("${own.privateKey.export({ format: 'der', type: 'pkcs8' }).toString('hex')}"), a, true, DERIVE), p = await subtle.importKey("jwk", ${JSON.stringify(other.publicKey.export({ format: 'jwk' }))}, a, true, []);`;
@@ -126,7 +127,7 @@ test('ECDH, X25519 and X448', async () => {
 });
 
 test('Ed448 signs', async () => {
-    const { privateKey, publicKey } = generateKeyPairSync('ed448');
+    const { privateKey, publicKey } = keyPair('ed448');
     const keys = `const k = await subtle.importKey("jwk", ${JSON.stringify(privateKey.export({ format: 'jwk' }))}, "Ed448", true, ["sign"]), p = await subtle.importKey("spki", b("${publicKey.export({ format: 'der', type: 'spki' }).toString('hex')}"), "Ed448", true, ["verify"]);`;
     assert.equal(createPublicKey(createPrivateKey(privateKey.export({ format: 'pem', type: 'pkcs8' }))).asymmetricKeyType, 'ed448');
     await checkExpressions(gateway, 'ed448', [

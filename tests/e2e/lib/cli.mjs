@@ -8,6 +8,10 @@ export const CLI = join(BIN, 'dgate-cli');
 // Words of a command line; '…' and "…" keep spaces.
 export const words = (line) => [...line.matchAll(/(?:[^\s'"]|'[^']*'|"[^"]*")+/g)].map(([word]) => word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
 
+// An answer that takes a second gets a line meanwhile, which is wiped from the terminal afterwards: only `written` has it.
+const WIPE = '\r\x1b[K';
+const withoutProgress = (text) => text.split(WIPE).filter((part, i) => i === 0 || !/^[^\n]*, \d+ s$/.test(part)).join('');
+
 // {stdout, stderr, status}. options: home (a folder), env, input (text for standard input), cwd, terminal: as typed in one,
 // with all that is shown there in stdout, and each line of input typed when the next question has come (and beforeAnswer() is
 // done).
@@ -23,7 +27,7 @@ export function cli(url, args, { home = '/nonexistent', env = {}, input = '', cw
         const out = { stdout: '', stderr: '' };
         for (const name of ['stdout', 'stderr']) child[name].on('data', (chunk) => (out[name] += chunk));
         child.on('error', fail);
-        child.on('close', (status) => done({ ...out, status }));
+        child.on('close', (status) => done({ ...out, stdout: withoutProgress(out.stdout), written: out.stdout, status }));
         child.stdin.on('error', () => {}); // it may end without reading
         if (!terminal) return child.stdin.end(input);
         const lines = input.split('\n').slice(0, -1);
