@@ -24,8 +24,7 @@ struct http1_head {
     struct http_head head;
     enum http1_framing framing;
     bool keep_alive; /* the sender wants or allows another message on this connection */
-    uint32_t
-        idle_s; /* of a response: so long its sender waits for that, by Keep-Alive; 0: not said */
+    uint32_t idle_s; /* so long a server says it waits for that; 0: it does not say */
 };
 
 enum http1_result { HTTP1_MORE, HTTP1_DONE, HTTP1_ERROR };

@@ -159,7 +159,7 @@ static bool bind_address(int fd, const struct listener_address *a, const union a
 
 static enum err_code fail(const struct listener_address *a, int error, struct err *e)
 {
-    const enum err_code code = err_from_errno(error);
+    const enum err_code code = error == EADDRINUSE ? ERR_CONFLICT : err_from_errno(error);
     if (a->path.len > 0)
         return err_set(e, code, "%.*s: %s", STR_ARG(a->path), reason(error));
     const struct str host = a->host.len > 0 ? a->host : STR("*");

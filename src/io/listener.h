@@ -25,7 +25,7 @@ struct listener_address {
 enum { LISTENER_BACKLOG = 4096 };
 
 /* Binds and listens; *ret is non-blocking, close-on-exec, with TCP_NODELAY for what it accepts. The error
- * names the address: "0.0.0.0:80: address already in use". */
+ * names the address: "0.0.0.0:80: address already in use" (CONFLICT). */
 enum err_code listener_bind(const struct listener_address *address, int *ret, struct err *e)
     __attribute__((warn_unused_result));
 

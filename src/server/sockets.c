@@ -64,6 +64,7 @@ static bool bind_workers(struct sockets *s, const struct launch *l, int number, 
         if (!bind_one(s, number, &address, &port, e))
             return false;
         (void)close(s->fds[number]);
+        s->fds[number] = -1;
         address.reuseport = true;
         for (uint32_t i = 0; i < l->workers; i++) {
             if (!bind_one(s, number++, &address, &port, e))
@@ -134,7 +135,7 @@ static bool bind_health(struct sockets *s, struct launch *l, struct err *e)
     return true;
 }
 
-enum err_code sockets_bind(struct sockets *s, struct launch *l, struct err *e)
+static enum err_code bind_all(struct sockets *s, struct launch *l, struct err *e)
 {
     const struct config *c = l->config;
     if (!bind_proxy(s, l, e))
@@ -152,6 +153,22 @@ enum err_code sockets_bind(struct sockets *s, struct launch *l, struct err *e)
     }
     s->fds[LAUNCH_FD_CONTROL] = ipc_listen(l->address, sizeof(l->address), &l->address_len, e);
     return s->fds[LAUNCH_FD_CONTROL] < 0 ? e->code : ERR_OK;
+}
+
+/* A port that the system picks for one host may be taken on the next: then it picks again. */
+enum err_code sockets_bind(struct sockets *s, struct launch *l, struct err *e)
+{
+    enum { TRIES = 16 };
+    const struct sockets before = *s;
+    enum err_code code = bind_all(s, l, e);
+    for (int tries = 1; tries < TRIES && code == ERR_CONFLICT; tries++) {
+        for (size_t i = 0; i < ARRAY_LEN(s->fds); i++)
+            if (s->fds[i] != before.fds[i] && s->fds[i] >= 0)
+                (void)close(s->fds[i]);
+        *s = before;
+        code = bind_all(s, l, e);
+    }
+    return code;
 }
 
 /* In control, behind the fixed descriptors: the places of the groups that it alone has. */

@@ -1,5 +1,6 @@
 #include <fcntl.h>
 
+#include "io/listener.h"
 #include "io/peer.h"
 #include "server/sockets.h"
 
@@ -117,6 +118,30 @@ static void test_all_addresses(void **state)
     }
 }
 
+/* The system picks a port that is free for IPv6; one in twenty is taken for IPv4. */
+static void test_a_picked_port_is_free_on_all_hosts(void **state)
+{
+    (void)state;
+    static char *both[] = {loopback6, loopback};
+    static struct sockets s;
+    int others[700];
+    struct err e = {0};
+    const struct listener_address address = {.host = str_of(loopback)};
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        assert_int_equal(listener_bind(&address, &others[i], &e), ERR_OK);
+    for (int i = 0; i < 200; i++) {
+        struct config c = {0};
+        struct launch l = launch_with(&c, 1);
+        c.proxy.hosts.v = both;
+        c.proxy.hosts.n = 2;
+        sockets_init(&s);
+        assert_int_equal(sockets_bind(&s, &l, &e), ERR_OK);
+        close_all(&s);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        (void)close(others[i]);
+}
+
 static void test_every_worker_shares_the_proxys_port(void **state)
 {
     (void)state;
@@ -228,6 +253,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_several_addresses),
         cmocka_unit_test(test_all_addresses),
+        cmocka_unit_test(test_a_picked_port_is_free_on_all_hosts),
         cmocka_unit_test(test_every_worker_shares_the_proxys_port),
         cmocka_unit_test(test_what_is_not_enabled_is_not_bound),
         cmocka_unit_test(test_a_port_in_use),
