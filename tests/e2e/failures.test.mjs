@@ -330,6 +330,7 @@ test('an upstream connection without a request is closed after upstream_keepaliv
     const up = await upstream('keep', answering(() => response('kept', 'Keep-Alive: timeout=3600\r\n')));
     const since = Date.now();
     await get('/keep');
+    assert.equal(gone(up.connections[0]) || up.connections[0].ended, false);
     await until('it is closed', () => up.connections[0].ended || gone(up.connections[0]), 5000);
     assert.ok(Date.now() - since > 600);
 });

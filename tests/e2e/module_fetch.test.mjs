@@ -361,6 +361,7 @@ test('an abort ends the fetch, and a request that ends drops it', async () => {
     const signal = '{ aborted: false, reason: undefined, addEventListener(_: string, f: () => void) { fetch(BASE + "/after-slow").then(() => { this.reason = new Error("enough"); f(); }); }, removeEventListener() {} } as any';
     assert.equal(await run(`fetch(BASE + "/slow", { signal: ${signal} })`), '! enough');
     await until('the aborted request is closed', () => seen.find((s) => s.url === '/slow').closed);
+    assert.deepEqual(seen.map((s) => s.url).sort(), ['/after-slow', '/slow']);
     seen.length = 0;
     assert.equal(await run('(fetch(BASE + "/slow?dropped"), fetch(BASE + "/after-slow").then(() => "done"))'), 'done');
     await until('the dropped request is closed', () => seen.some((s) => s.url === '/slow?dropped' && s.closed));
