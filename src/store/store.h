@@ -36,7 +36,7 @@ struct store_write;
 /* The format of a store says which versions of the program can serve what is in it: 1 all, 2 those that have STORE_FORMAT 2 or
  * more, and so on. One that cannot does not open it. It rises only with something stored that needs it. A release whose
  * resources can hold something new has a higher STORE_FORMAT than the one before. */
-enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 4 };
+enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 5 };
 
 enum store_mode { STORE_READ_WRITE, STORE_READ_ONLY };
 
