@@ -1,16 +1,29 @@
-/* Hashing of bytes into 64 bits, for tables in memory. Not cryptographic. */
+/* 64-bit hashes: a stable one that nodes and releases agree on, and a keyed one for tables. */
 #ifndef BASE_HASH_H
 #define BASE_HASH_H
 
 #include "base/str.h"
 
-/* The same bytes under the same seed give the same number, in every process. */
+/* Stable hash for load balancing, traffic splits, canaries and cluster rate keys. Its values must
+ * never change. Clients can construct collisions, so it must not index a table that they feed. */
 uint64_t hash_bytes(uint64_t seed, struct str bytes);
 
-/* The same for texts of some hundred bytes, in a sixth of the time; another number. */
-uint64_t hash_long(uint64_t seed, struct str bytes);
-
-/* A seed that nobody can guess. */
+/* A random seed, never 0. */
 uint64_t hash_make_seed(void);
+
+struct hash_key {
+    uint64_t k0;
+    uint64_t k1;
+};
+
+/* A random key. k0 is never 0. */
+struct hash_key hash_make_key(void);
+
+/* SipHash-1-3. A client that does not know the key cannot construct collisions. */
+uint64_t hash_keyed(const struct hash_key *key, struct str bytes);
+
+/* Keyed hash of a tuple. The boundaries between the parts count. */
+uint64_t hash_keyed_parts(const struct hash_key *key, uint8_t kind, const struct str *parts,
+                          size_t count);
 
 #endif

@@ -9,12 +9,12 @@
 
 enum { FIRST_SIZE = 8 };
 
-static uint64_t hash_key(struct str key)
+static uint64_t hash_of(struct str key)
 {
-    static uint64_t seed;
-    if (seed == 0)
-        seed = hash_make_seed();
-    return hash_bytes(seed, key);
+    static struct hash_key secret;
+    if (secret.k0 == 0)
+        secret = hash_make_key();
+    return hash_keyed(&secret, key);
 }
 
 void hmap_init(struct hmap *m)
@@ -32,7 +32,7 @@ struct hmap_node *hmap_get(const struct hmap *m, struct str key)
 {
     if (m->count == 0)
         return NULL;
-    uint64_t hash = hash_key(key);
+    uint64_t hash = hash_of(key);
     struct hmap_node *n = m->buckets[hash & (m->size - 1)];
     while (n != NULL && (n->hash != hash || !str_eq(n->key, key)))
         n = n->next;
@@ -70,7 +70,7 @@ void hmap_add(struct hmap *m, struct hmap_node *n, struct str key)
     if (m->count >= m->size)
         grow(m);
     n->key = key;
-    n->hash = hash_key(key);
+    n->hash = hash_of(key);
     link_node(m, n);
     m->count++;
 }

@@ -1,5 +1,5 @@
 /* Intrusive hash map keyed by bytes: the node is a member of the object, which keeps the key's bytes
- * alive and unchanged while it is in the map. Keys are hashed with a per-process random seed, so a
+ * alive and unchanged while it is in the map. Keys are hashed with a per-process random key, so a
  * peer that chooses keys cannot choose collisions. One owner, not thread-safe.
  */
 #ifndef BASE_HMAP_H

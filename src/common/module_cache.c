@@ -21,16 +21,16 @@ static bool whole_key(struct str ns, struct str key, struct buf *out)
            buf_add(out, key);
 }
 
-static uint64_t hash_of(const struct module_cache *c, const struct buf *whole)
+static uint64_t hash_of(const struct module_cache *c, struct str ns, struct str key)
 {
-    return node_segment_key(c->node, 'c', buf_str(whole), STR(""));
+    return node_segment_owned_key(c->node, 'c', ns, key, STR(""));
 }
 
 bool module_cache_get(struct module_cache *c, struct str ns, struct str key, struct buf *out)
 {
     struct buf whole;
     const bool found = whole_key(ns, key, &whole) &&
-                       node_cache_get(node_segment_cache(c->node), hash_of(c, &whole),
+                       node_cache_get(node_segment_cache(c->node), hash_of(c, ns, key),
                                       buf_str(&whole), now_ns(c), out) == NODE_CACHE_OK;
     buf_finish(&whole);
     return found;
@@ -40,7 +40,7 @@ bool module_cache_delete(struct module_cache *c, struct str ns, struct str key)
 {
     struct buf whole;
     const bool found = whole_key(ns, key, &whole) &&
-                       node_cache_delete(node_segment_cache(c->node), hash_of(c, &whole),
+                       node_cache_delete(node_segment_cache(c->node), hash_of(c, ns, key),
                                          buf_str(&whole)) == NODE_CACHE_OK;
     buf_finish(&whole);
     return found;
@@ -82,7 +82,7 @@ bool module_cache_set(struct module_cache *c, struct str ns, struct str key, str
     const bool expires = ttl_s >= 0 && ttl_s < LONGEST_S;
     const uint64_t until = expires ? now_ns(c) + (uint64_t)(ttl_s * 1e9) : 0;
     /* A shard that is busy for long counts as full. */
-    (void)node_cache_set(node_segment_cache(c->node), hash_of(c, &whole), buf_str(&whole), value,
+    (void)node_cache_set(node_segment_cache(c->node), hash_of(c, ns, key), buf_str(&whole), value,
                          until);
     buf_finish(&whole);
     return true;

@@ -2,9 +2,17 @@
 
 #include <stdatomic.h>
 
-enum { GENERATIONS = 16384 };
+#include "base/hash_owner.h"
 
-static const size_t table_size = GENERATIONS * sizeof(_Atomic uint32_t);
+/* Each namespace uses one partition, so that its invalidations spare those in the others. */
+enum { PARTITIONS = 64, GENERATIONS = 16384 };
+
+static const size_t table_size = sizeof(_Atomic uint32_t) * PARTITIONS * GENERATIONS;
+
+static size_t index_of(uint64_t key)
+{
+    return (size_t)(hash_owner_of(key) % PARTITIONS) * GENERATIONS + key % GENERATIONS;
+}
 
 size_t node_answers_size(uint64_t bytes)
 {
@@ -29,10 +37,10 @@ void node_answers_detach(struct node_answers *a)
 
 uint32_t node_answers_generation(const struct node_answers *a, uint64_t key)
 {
-    return atomic_load(&a->generations[key % GENERATIONS]);
+    return atomic_load(&a->generations[index_of(key)]);
 }
 
 void node_answers_raise(struct node_answers *a, uint64_t key)
 {
-    (void)atomic_fetch_add(&a->generations[key % GENERATIONS], 1);
+    (void)atomic_fetch_add(&a->generations[index_of(key)], 1);
 }

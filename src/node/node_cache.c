@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/hash_owner.h"
 #include "base/mem.h"
 #include "base/now.h"
 
@@ -20,6 +21,10 @@ enum {
     CHANCES = 8,                  /* records that are written again to make room for one */
     LOCK_WAIT_MS = 20,
     ITEMS_PER_SHARD = 4, /* that the largest item leaves room for */
+    OWNERS = 1024,       /* usage counters; owner tags that are equal modulo this share one */
+    SHARE_PARTS = 16,    /* an owner's share is this fraction of a ring */
+    /* Bytes of protected records that one write may move. This bounds the time under the lock. */
+    MOVED_MAX = 1024 * 1024,
 };
 
 /* At the start of a shard; the index and the ring follow. Offsets are from the ring's start, plus 1; 0: none. */
@@ -34,6 +39,7 @@ struct node_cache_shard {
     _Atomic uint64_t resets;
     _Atomic uint64_t entries;
     _Atomic uint64_t bytes;
+    uint32_t usage[OWNERS]; /* bytes of the live records of each owner */
 };
 
 struct record {
@@ -157,6 +163,7 @@ static struct held parts_of(const struct node_cache *c, struct node_cache_shard 
 static void empty(const struct held *h)
 {
     memset(h->slots, 0, (h->mask + (size_t)1) * sizeof(h->slots[0]));
+    memset(h->shard->usage, 0, sizeof(h->shard->usage));
     h->shard->head = 0;
     h->shard->tail = 0;
     h->shard->used = 0;
@@ -205,6 +212,11 @@ static struct str record_key(const struct record *r)
     return (struct str){r->bytes, r->key_len};
 }
 
+static uint32_t *usage_of(const struct held *h, const struct record *r)
+{
+    return &h->shard->usage[hash_owner_of(r->hash) % OWNERS];
+}
+
 /* What points at key's record, or NULL. */
 static uint32_t *link_of(const struct held *h, uint64_t hash, struct str key)
 {
@@ -224,6 +236,7 @@ static void drop(const struct held *h, uint32_t *link)
     struct record *r = record_at(h, *link);
     *link = r->next;
     r->live = false;
+    *usage_of(h, r) -= r->size;
     (void)atomic_fetch_sub(&h->shard->entries, 1);
     (void)atomic_fetch_sub(&h->shard->bytes, (uint64_t)r->key_len + r->value_len);
 }
@@ -272,6 +285,7 @@ static void enter(const struct held *h, const struct record *from, struct str ke
     if (value.len > 0)
         memcpy(r->bytes + key.len, value.p, value.len);
     r->live = true;
+    *usage_of(h, r) += r->size;
     r->was_read = false;
     r->next = h->slots[r->hash & h->mask];
     h->slots[r->hash & h->mask] = offset;
@@ -279,17 +293,43 @@ static void enter(const struct held *h, const struct record *from, struct str ke
     (void)atomic_fetch_add(&h->shard->bytes, (uint64_t)r->key_len + r->value_len);
 }
 
+/* What one write may still do to keep old records. */
+struct eviction {
+    const struct record *incoming;
+    uint64_t now_ns;
+    int chances;
+    uint32_t moved;
+};
+
+/* An owner above its share cannot evict the records of one within its share. */
+static bool is_protected(const struct held *h, const struct eviction *e, const struct record *r)
+{
+    const uint32_t share = h->capacity / SHARE_PARTS;
+    return e->moved < MOVED_MAX && e->moved < h->capacity &&
+           usage_of(h, r) != usage_of(h, e->incoming) && *usage_of(h, r) <= share &&
+           *usage_of(h, e->incoming) + e->incoming->size > share;
+}
+
+static bool should_keep(const struct held *h, struct eviction *e, const struct record *r)
+{
+    if (is_protected(h, e, r)) {
+        e->moved += r->size;
+        return true;
+    }
+    return r->was_read && e->chances-- > 0;
+}
+
 /* Frees the oldest record. True if it is to be kept: it is in h->spare then. */
-static bool pop(const struct held *h, uint64_t now_ns, bool may_keep)
+static bool pop(const struct held *h, struct eviction *e)
 {
     struct node_cache_shard *s = h->shard;
     struct record *r = record_at(h, s->tail + 1);
     uint32_t size = h->capacity - s->tail;
     bool keep = false;
     if (size >= sizeof(*r)) {
-        const bool valid = r->live && (r->expires_ns == 0 || r->expires_ns > now_ns);
+        const bool valid = r->live && (r->expires_ns == 0 || r->expires_ns > e->now_ns);
         size = r->size;
-        keep = valid && r->was_read && may_keep;
+        keep = valid && should_keep(h, e, r);
         if (keep)
             memcpy(h->spare, r, size);
         else if (valid)
@@ -302,13 +342,12 @@ static bool pop(const struct held *h, uint64_t now_ns, bool may_keep)
     return keep;
 }
 
-static void make_room(const struct held *h, uint32_t size, uint64_t now_ns)
+static void make_room(const struct held *h, const struct record *incoming, uint64_t now_ns)
 {
-    int chances = CHANCES;
-    while (!fits(h, size)) {
-        if (!pop(h, now_ns, chances > 0))
+    struct eviction e = {.incoming = incoming, .now_ns = now_ns, .chances = CHANCES};
+    while (!fits(h, incoming->size)) {
+        if (!pop(h, &e))
             continue;
-        chances--;
         const struct record *r = (const void *)h->spare;
         if (fits(h, r->size))
             enter(h, r, record_key(r), (struct str){r->bytes + r->key_len, r->value_len});
@@ -372,7 +411,7 @@ static enum node_cache_result put(struct node_cache *c, const struct record *hea
         r.size = (uint32_t)((size + ALIGN - 1) / ALIGN * ALIGN);
         r.key_len = (uint32_t)key.len;
         r.value_len = (uint32_t)value.len;
-        make_room(&h, r.size, now_ns);
+        make_room(&h, &r, now_ns);
         enter(&h, &r, key, value);
     }
     release(&h);

@@ -5,6 +5,9 @@
  * from its tail, but one that was read since it was written is written again at the head (the "second chance"
  * of the CLOCK algorithm). A record that is replaced or deleted keeps its bytes until the tail comes by.
  *
+ * The hash of a key carries its owner tag (base/hash_owner.h). A namespace that uses more than a
+ * sixteenth of a shard does not evict the records of one that uses less.
+ *
  * Each shard has a robust mutex: when its owner is killed, the next one learns of it and empties the shard, so that
  * nothing half-written is ever seen. When the owner is stopped, others wait LOCK_WAIT_MS and go on without the cache.
  */

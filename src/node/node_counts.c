@@ -71,12 +71,25 @@ static bool claim(const struct node_counts *c, struct slot *s, uint64_t key)
     return unused;
 }
 
+/* Slots in use cannot be evicted, so a set keeps its last one for another owner. */
+static bool exceeds_share(const struct node_counts *c, uint32_t first, uint64_t key)
+{
+    struct node_slots_set seen = {0};
+    for (uint32_t i = 0; i < NODE_WAYS; i++) {
+        const struct slot *s = slot_at(c, first + i);
+        seen.keys[i] = sum_of(c, s) > 0 ? atomic_load(&s->key) : NODE_FREE;
+    }
+    return node_slots_held(&seen, key) >= NODE_WAYS - 1;
+}
+
 static uint32_t find_or_claim(const struct node_counts *c, uint64_t key)
 {
     uint32_t found = find(c, key);
     if (found != NODE_COUNTS_NONE)
         return found;
     uint32_t first = node_slots_first(key, c->mask);
+    if (exceeds_share(c, first, key))
+        return NODE_COUNTS_NONE;
     for (uint32_t i = first; i < first + NODE_WAYS; i++)
         if (claim(c, slot_at(c, i), key))
             return i;

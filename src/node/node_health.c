@@ -52,20 +52,32 @@ static void clear(struct node_health_slot *s)
     atomic_store(&s->probe, NODE_HEALTH_UNKNOWN);
 }
 
-/* Gives a slot of a full set to key, of an upstream of which only past failures are known: it may have gone since. */
+static bool take(struct node_health_slot *s, uint64_t old, uint64_t key)
+{
+    if (old == NODE_BUSY || !atomic_compare_exchange_strong(&s->key, &old, NODE_BUSY))
+        return false;
+    clear(s);
+    atomic_store(&s->key, key);
+    return true;
+}
+
+/* Evicts a slot of a full set: one that holds only past failures, else one of a namespace that
+ * exceeds its share, healthy upstreams first. */
 static struct node_health_slot *replace(struct node_health_slot *set, uint64_t key, uint64_t now_ns)
 {
+    struct node_slots_set seen;
     for (int i = 0; i < NODE_WAYS; i++) {
-        uint64_t old = atomic_load(&set[i].key);
-        if (old == NODE_BUSY || atomic_load(&set[i].probe) != NODE_HEALTH_UNKNOWN ||
-            atomic_load(&set[i].ejected_until_ns) > now_ns ||
-            !atomic_compare_exchange_strong(&set[i].key, &old, NODE_BUSY))
-            continue;
-        clear(&set[i]);
-        atomic_store(&set[i].key, key);
-        return &set[i];
+        const uint32_t probe = atomic_load(&set[i].probe);
+        const bool is_ejected = atomic_load(&set[i].ejected_until_ns) > now_ns;
+        seen.keys[i] = atomic_load(&set[i].key);
+        seen.ranks[i] = is_ejected || probe == NODE_HEALTH_DOWN;
+        if (probe == NODE_HEALTH_UNKNOWN && !is_ejected && take(&set[i], seen.keys[i], key))
+            return &set[i];
     }
-    return NULL;
+    const int i = node_slots_victim(&seen, key);
+    if (i < 0 || node_slots_held(&seen, seen.keys[i]) <= node_slots_held(&seen, key) + 1)
+        return NULL;
+    return take(&set[i], seen.keys[i], key) ? &set[i] : NULL;
 }
 
 /* NULL when the set is full. All callers look at the slots in the same order, so two that add the same key at once

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdatomic.h>
 
+#include "base/hash_owner.h"
 #include "node/node_slots.h"
 
 struct node_rate_bucket {
@@ -24,22 +25,40 @@ void node_rate_attach(struct node_rate *r, void *memory, uint32_t buckets)
     r->mask = buckets - 1;
 }
 
+/* Owner tags do not count: the reports of other nodes name no namespace. */
+static struct node_rate_bucket *find(struct node_rate_bucket *set, uint64_t key)
+{
+    for (int i = 0; i < NODE_WAYS; i++) {
+        const uint64_t stored = atomic_load_explicit(&set[i].key, memory_order_relaxed);
+        if (hash_owner_strip(stored ^ key) != 0)
+            continue;
+        if (stored != key && hash_owner_of(stored) == HASH_OWNER_NONE)
+            atomic_store_explicit(&set[i].key, key, memory_order_relaxed);
+        return &set[i];
+    }
+    return NULL;
+}
+
 /* The bucket of key, made if need be. */
-static struct node_rate_bucket *bucket_of(struct node_rate *r, uint64_t key)
+static struct node_rate_bucket *bucket_of(struct node_rate *r, uint64_t key, uint64_t now_ns)
 {
     struct node_rate_bucket *set = &r->buckets[node_slots_first(key, r->mask)];
-    struct node_rate_bucket *oldest = set;
+    struct node_rate_bucket *bucket = find(set, key);
+    if (bucket != NULL)
+        return bucket;
+    struct node_slots_set seen;
     for (int i = 0; i < NODE_WAYS; i++) {
-        if (atomic_load_explicit(&set[i].key, memory_order_relaxed) == key)
-            return &set[i];
-        if (atomic_load_explicit(&set[i].full_at_ns, memory_order_relaxed) <
-            atomic_load_explicit(&oldest->full_at_ns, memory_order_relaxed))
-            oldest = &set[i];
+        seen.ranks[i] = atomic_load_explicit(&set[i].full_at_ns, memory_order_relaxed);
+        /* A full bucket holds no information. */
+        seen.keys[i] = seen.ranks[i] <= now_ns
+                           ? NODE_FREE
+                           : atomic_load_explicit(&set[i].key, memory_order_relaxed);
     }
+    bucket = &set[node_slots_victim(&seen, key)]; /* this table has no busy slots */
     /* Two workers may do this at once: the later key stays, the other one's token is not counted. */
-    atomic_store_explicit(&oldest->key, key, memory_order_relaxed);
-    atomic_store_explicit(&oldest->full_at_ns, 0, memory_order_relaxed);
-    return oldest;
+    atomic_store_explicit(&bucket->key, key, memory_order_relaxed);
+    atomic_store_explicit(&bucket->full_at_ns, 0, memory_order_relaxed);
+    return bucket;
 }
 
 uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
@@ -47,7 +66,7 @@ uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rat
 {
     assert(limit->period_ns > 0 && limit->burst > 0 &&
            limit->period_ns < (UINT64_C(1) << 62) / limit->burst);
-    struct node_rate_bucket *b = bucket_of(r, key);
+    struct node_rate_bucket *b = bucket_of(r, key, now_ns);
     uint64_t capacity_ns = limit->period_ns * limit->burst;
     uint64_t old = atomic_load_explicit(&b->full_at_ns, memory_order_relaxed);
     for (;;) {
@@ -63,7 +82,7 @@ uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rat
 void node_rate_charge(struct node_rate *r, uint64_t key, uint64_t cost_ns, uint64_t most_ns,
                       uint64_t now_ns)
 {
-    struct node_rate_bucket *b = bucket_of(r, key);
+    struct node_rate_bucket *b = bucket_of(r, key, now_ns);
     uint64_t old = atomic_load_explicit(&b->full_at_ns, memory_order_relaxed);
     for (;;) {
         const uint64_t owed = (old > now_ns ? old - now_ns : 0) + cost_ns;
@@ -77,15 +96,12 @@ void node_rate_charge(struct node_rate *r, uint64_t key, uint64_t cost_ns, uint6
 
 void node_rate_give(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit)
 {
-    struct node_rate_bucket *set = &r->buckets[node_slots_first(key, r->mask)];
-    for (int i = 0; i < NODE_WAYS; i++) {
-        if (atomic_load_explicit(&set[i].key, memory_order_relaxed) != key)
-            continue;
-        uint64_t old = atomic_load_explicit(&set[i].full_at_ns, memory_order_relaxed);
-        while (old >= limit->period_ns && !atomic_compare_exchange_weak_explicit(
-                                              &set[i].full_at_ns, &old, old - limit->period_ns,
-                                              memory_order_relaxed, memory_order_relaxed)) {
-        }
+    struct node_rate_bucket *b = find(&r->buckets[node_slots_first(key, r->mask)], key);
+    if (b == NULL)
         return;
+    uint64_t old = atomic_load_explicit(&b->full_at_ns, memory_order_relaxed);
+    while (old >= limit->period_ns &&
+           !atomic_compare_exchange_weak_explicit(&b->full_at_ns, &old, old - limit->period_ns,
+                                                  memory_order_relaxed, memory_order_relaxed)) {
     }
 }

@@ -1,9 +1,9 @@
 /* Token buckets that all workers take from: one number per bucket, the "theoretical arrival time" of the
  * generic cell rate algorithm (ITU-T I.371), changed by compare-and-swap.
  *
- * The table is set-associative: a new key takes the place of the bucket of its set that has been full for
- * longest. When none is full, the one that is nearest to it is given up, so an overfull table errs towards
- * letting requests through.
+ * The table is set-associative. A new key replaces a full bucket of its set. If none is full, the
+ * namespace with the most buckets in the set loses the one that is nearest to full. So an overfull
+ * table lets requests through, but only those of the namespace that fills it.
  */
 #ifndef NODE_NODE_RATE_H
 #define NODE_NODE_RATE_H

@@ -7,7 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/hash.h"
+#include "base/container.h"
+#include "base/hash_owner.h"
 #include "base/mem.h"
 #include "io/shm.h"
 #include "node/node_answers.h"
@@ -21,7 +22,7 @@
 #include "node/node_switches.h"
 #include "node/node_trials.h"
 
-enum { LAYOUT = 8, LINE = 64, SLOTS_MAX = 1 << 24 };
+enum { LAYOUT = 9, LINE = 64, SLOTS_MAX = 1 << 24 };
 
 /* At the start of the memory; the tables follow, each on a cache line of its own. */
 struct header {
@@ -35,7 +36,7 @@ struct header {
     uint32_t series;
     uint64_t cache_bytes;
     uint64_t answers_bytes;
-    uint64_t seed;
+    struct hash_key key;
 };
 
 static const char magic[8] = "DGNODE";
@@ -136,7 +137,7 @@ enum err_code node_segment_make(const struct node_segment_options *options, int 
         .answers_bytes = cache_size(options->answers_bytes),
         .switches = power_of_two(options->switches),
         .series = options->series,
-        .seed = hash_make_seed(),
+        .key = hash_make_key(),
     };
     memcpy(h.magic, magic, sizeof(magic));
     size_t size = layout_of(&h).size;
@@ -184,12 +185,25 @@ void node_segment_unmap(struct node_segment *s)
     free(s);
 }
 
+static uint64_t make_key(const struct node_segment *s, char kind, struct str ns,
+                         const struct str *parts, size_t count)
+{
+    const uint64_t hash = hash_keyed_parts(&s->header->key, (uint8_t)kind, parts, count);
+    const uint64_t key = hash_owner_set(hash, ns);
+    return key > NODE_BUSY ? key : NODE_BUSY + 1;
+}
+
 uint64_t node_segment_key(const struct node_segment *s, char kind, struct str a, struct str b)
 {
-    uint64_t h = hash_bytes(s->header->seed, (struct str){&kind, 1});
-    h = hash_bytes(h + a.len, a);
-    h = hash_bytes(h, b);
-    return h > NODE_BUSY ? h : NODE_BUSY + 1;
+    const struct str parts[] = {a, b};
+    return make_key(s, kind, (struct str){0}, parts, ARRAY_LEN(parts));
+}
+
+uint64_t node_segment_owned_key(const struct node_segment *s, char kind, struct str ns,
+                                struct str a, struct str b)
+{
+    const struct str parts[] = {ns, a, b};
+    return make_key(s, kind, ns, parts, ARRAY_LEN(parts));
 }
 
 uint64_t node_segment_series_key(const struct node_segment *s, enum node_series_kind kind,
@@ -199,12 +213,13 @@ uint64_t node_segment_series_key(const struct node_segment *s, enum node_series_
     static_assert(NODE_SERIES_KIND_COUNT * PARTS <= SCHAR_MAX,
                   "a number for each part of each kind");
     assert(part < PARTS);
-    return node_segment_key(s, (char)(kind * PARTS + part), ns, name);
+    const struct str owner = kind == NODE_SERIES_NAMESPACE ? name : ns;
+    return node_segment_owned_key(s, (char)(kind * PARTS + part), owner, name, (struct str){0});
 }
 
 uint64_t node_segment_answers_key(const struct node_segment *s, struct str ns, struct str route)
 {
-    return node_segment_key(s, 'a', ns, route);
+    return node_segment_owned_key(s, 'a', ns, route, (struct str){0});
 }
 
 struct node_rate *node_segment_rate(struct node_segment *s)

@@ -47,6 +47,10 @@ void node_segment_unmap(struct node_segment *s);
  * things of different kinds with the same parts apart. */
 uint64_t node_segment_key(const struct node_segment *s, char kind, struct str a, struct str b);
 
+/* The same for an entry of namespace ns, which counts against its share (base/hash_owner.h). */
+uint64_t node_segment_owned_key(const struct node_segment *s, char kind, struct str ns,
+                                struct str a, struct str b);
+
 /* That of a series. part is which function of a module; else 0. A namespace has only a name. */
 uint64_t node_segment_series_key(const struct node_segment *s, enum node_series_kind kind,
                                  uint32_t part, struct str ns, struct str name);

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/hash_owner.h"
 #include "base/now.h"
 #include "node/node_slots.h"
 
@@ -44,9 +45,14 @@ static size_t whole_lines(size_t size)
     return (size + LINE - 1) / LINE * LINE;
 }
 
+/* A reserve of RESERVED_SHARES shares follows the other slots. It is for namespaces that hold less
+ * than a share (capacity / SHARE_PARTS), so that one namespace cannot take the series of all. */
+enum { RESERVED_SHARES = 8, SHARE_PARTS = 64 };
+
 static uint32_t slots_of(uint32_t capacity)
 {
-    return capacity > 0 ? capacity + NODE_SERIES_FIRST : 0;
+    return capacity > 0 ? NODE_SERIES_FIRST + capacity + capacity / SHARE_PARTS * RESERVED_SHARES
+                        : 0;
 }
 
 static struct layout layout_of(uint32_t capacity, uint32_t workers)
@@ -124,9 +130,8 @@ static void move_end(struct node_series *s, uint32_t end)
 }
 
 /* Takes the first free slot from one on for the key, or finds that another has done so. 0: there is none. */
-static uint32_t take(struct node_series *s, uint64_t key, uint32_t from)
+static uint32_t take(struct node_series *s, uint64_t key, uint32_t from, uint32_t most)
 {
-    const uint32_t most = slots_of(s->capacity);
     for (uint32_t i = from; i < most; i++) {
         uint64_t old = NODE_FREE;
         if (atomic_compare_exchange_strong(&s->keys[i], &old, key) || old == key) {
@@ -141,16 +146,20 @@ static uint32_t look_up(struct node_series *s, uint64_t key)
 {
     const uint32_t end = node_series_end(s);
     uint32_t hole = 0;
+    uint32_t held = 0;
     for (uint32_t i = NODE_SERIES_FIRST; i < end; i++) {
         const uint64_t other = atomic_load_explicit(&s->keys[i], memory_order_relaxed);
         if (other == key)
             return i;
         if (other == NODE_FREE && hole == 0)
             hole = i;
+        held += other > NODE_BUSY && hash_owner_of(other) == hash_owner_of(key);
     }
     if (hole == 0)
         hole = end > NODE_SERIES_FIRST ? end : NODE_SERIES_FIRST;
-    return take(s, key, hole);
+    const bool may_use_reserve = held < s->capacity / SHARE_PARTS;
+    return take(s, key, hole,
+                may_use_reserve ? slots_of(s->capacity) : NODE_SERIES_FIRST + s->capacity);
 }
 
 uint32_t node_series_look(struct node_series *s, enum node_series_kind kind,

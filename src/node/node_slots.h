@@ -16,4 +16,17 @@ static inline uint32_t node_slots_first(uint64_t key, uint32_t mask)
     return (uint32_t)key & mask & ~(uint32_t)(NODE_WAYS - 1);
 }
 
+/* A snapshot of one set. The table defines the ranks: a lower rank is evicted first. */
+struct node_slots_set {
+    uint64_t keys[NODE_WAYS];
+    uint64_t ranks[NODE_WAYS];
+};
+
+/* The number of slots that the owner of key holds (base/hash_owner.h). */
+uint32_t node_slots_held(const struct node_slots_set *set, uint64_t key);
+
+/* The slot for a new key: a free one, else the lowest-ranked one of the owner that holds the most,
+ * the new key included. Returns -1 if all slots are busy. */
+int node_slots_victim(const struct node_slots_set *set, uint64_t key);
+
 #endif

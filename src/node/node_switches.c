@@ -61,19 +61,16 @@ static void begin(struct slot *s, uint64_t key, uint64_t now_ms)
     atomic_store_explicit(&s->key, key, memory_order_release);
 }
 
-/* A free one, else the one that was used longest ago. */
-static struct slot *oldest(struct slot *set)
+/* The slot to evict for key; NULL if all are busy. */
+static struct slot *victim(struct slot *set, uint64_t key)
 {
-    struct slot *found = NULL;
+    struct node_slots_set seen;
     for (int i = 0; i < NODE_WAYS; i++) {
-        const uint64_t key = atomic_load(&set[i].key);
-        if (key == NODE_FREE)
-            return &set[i];
-        if (key != NODE_BUSY &&
-            (found == NULL || atomic_load(&set[i].used_ms) < atomic_load(&found->used_ms)))
-            found = &set[i];
+        seen.keys[i] = atomic_load(&set[i].key);
+        seen.ranks[i] = atomic_load(&set[i].used_ms);
     }
-    return found;
+    const int i = node_slots_victim(&seen, key);
+    return i >= 0 ? &set[i] : NULL;
 }
 
 /* NULL when all places of the set are being given away just now. */
@@ -82,7 +79,7 @@ static struct slot *find_or_add(struct node_switches *s, uint64_t key, uint64_t 
     struct slot *found = find(s, key);
     if (found != NULL)
         return found;
-    found = oldest(&s->table->slots[node_slots_first(key, s->mask)]);
+    found = victim(&s->table->slots[node_slots_first(key, s->mask)], key);
     if (found == NULL)
         return NULL;
     uint64_t old = atomic_load(&found->key);

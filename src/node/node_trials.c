@@ -54,19 +54,16 @@ static struct slot *find(const struct node_trials *t, uint64_t key)
     return NULL;
 }
 
-/* A free one, else the one that was used longest ago. */
-static struct slot *oldest(struct slot *set)
+/* The slot to evict for key; NULL if all are busy. */
+static struct slot *victim(struct slot *set, uint64_t key)
 {
-    struct slot *found = NULL;
+    struct node_slots_set seen;
     for (int i = 0; i < NODE_WAYS; i++) {
-        const uint64_t key = atomic_load(&set[i].key);
-        if (key == NODE_FREE)
-            return &set[i];
-        if (key != NODE_BUSY &&
-            (found == NULL || atomic_load(&set[i].used_ms) < atomic_load(&found->used_ms)))
-            found = &set[i];
+        seen.keys[i] = atomic_load(&set[i].key);
+        seen.ranks[i] = atomic_load(&set[i].used_ms);
     }
-    return found;
+    const int i = node_slots_victim(&seen, key);
+    return i >= 0 ? &set[i] : NULL;
 }
 
 static void begin(struct slot *s, uint64_t key, uint64_t now_ms)
@@ -89,7 +86,7 @@ static struct slot *find_or_add(struct node_trials *t, uint64_t key, uint64_t no
     struct slot *found = find(t, key);
     if (found != NULL)
         return found;
-    found = oldest(&t->table->slots[node_slots_first(key, SLOTS - 1)]);
+    found = victim(&t->table->slots[node_slots_first(key, SLOTS - 1)], key);
     if (found == NULL)
         return NULL;
     uint64_t old = atomic_load(&found->key);

@@ -7,11 +7,11 @@
 #include <assert.h>
 
 #include "base/container.h"
-#include "base/hash.h"
 #include "base/now.h"
 #include "node/node_answers.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
+#include "proxy/catalog_route.h"
 #include "proxy/proxy_cache.h"
 #include "proxy/proxy_hub.h"
 
@@ -36,8 +36,8 @@ static struct node_cache *memory_of(const struct proxy_request *r)
 /* kind tells answers and claims apart. */
 static uint64_t hash_of(const struct proxy_request *r, char kind, struct str key)
 {
-    const struct str none = {0};
-    return hash_long(node_segment_key(r->proxy->options.node, kind, none, none), key);
+    return node_segment_owned_key(r->proxy->options.node, kind, str_of(r->route->model->ns), key,
+                                  (struct str){0});
 }
 
 /* --- copies --- */

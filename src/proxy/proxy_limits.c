@@ -137,9 +137,10 @@ static struct str told_apart_by(const struct proxy_request *r, const struct cata
 static enum proxy_turn judge_route(struct proxy_request *r, const struct catalog_limits *l)
 {
     const struct str who = told_apart_by(r, l);
+    const struct str ns = str_of(r->route->model->ns);
     struct subject s = {
-        .key = node_segment_key(r->proxy->options.node, KEY_ROUTE, l->scope, who),
-        .of = {.scope = l->scope, .who = who, .rate = l->rate, .block = l->block},
+        .key = node_segment_owned_key(r->proxy->options.node, KEY_ROUTE, ns, l->scope, who),
+        .of = {.ns = ns, .scope = l->scope, .who = who, .rate = l->rate, .block = l->block},
         .concurrent_max = l->concurrent_max,
         .rate_refusals = PROXY_COUNTER_LIMITED_ROUTE_RATE,
         .concurrent_refusals = PROXY_COUNTER_LIMITED_ROUTE_REQUESTS,

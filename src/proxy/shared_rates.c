@@ -9,7 +9,7 @@
 
 #include "auth/credential.h"
 #include "base/buf.h"
-#include "base/hash.h"
+#include "base/hash_owner.h"
 #include "base/hmap.h"
 #include "base/mem.h"
 #include "io/ipc.h"
@@ -102,11 +102,12 @@ uint64_t shared_rates_take(struct shared_rates *s, const struct shared_rates_sub
     struct node_rate *rates = node_segment_rate(s->in.node);
     const struct node_rate_limit block = block_of(s, of);
     const uint64_t name = name_of(of);
-    const uint64_t bucket = key_of(s->in.node, KEY_BUCKET, name);
+    const uint64_t bucket = hash_owner_set(key_of(s->in.node, KEY_BUCKET, name), of->ns);
+    const uint64_t block_key = hash_owner_set(key_of(s->in.node, KEY_BLOCK, name), of->ns);
     const uint64_t wait_ns = node_rate_take(rates, bucket, &of->rate, now_ns);
     if (wait_ns > 0)
         return wait_ns;
-    if (node_rate_take(rates, key_of(s->in.node, KEY_BLOCK, name), &block, now_ns) > 0) {
+    if (node_rate_take(rates, block_key, &block, now_ns) > 0) {
         node_rate_give(rates, bucket, &of->rate);
         return (uint64_t)PAUSE_MS * NS_PER_MS;
     }

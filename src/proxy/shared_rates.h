@@ -29,6 +29,7 @@ struct shared_rates_subject {
     struct str who;
     struct node_rate_limit rate;
     uint32_t block; /* at most the burst */
+    struct str ns;  /* empty for a limit of the server */
 };
 
 /* As node_rate_take(). */

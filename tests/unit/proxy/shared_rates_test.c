@@ -41,7 +41,8 @@ static void carry(size_t from, uint64_t age_ms)
 /* All that it can. */
 static unsigned take(size_t at)
 {
-    const struct shared_rates_subject of = {STR("route"), STR("ada"), {SECOND, BURST}, BLOCK};
+    const struct shared_rates_subject of = {
+        STR("route"), STR("ada"), {SECOND, BURST}, BLOCK, STR("shop")};
     unsigned n = 0;
     while (shared_rates_take(nodes[at].rates, &of, now) == 0)
         n++;
