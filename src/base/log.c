@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/control_char.h"
 #include "base/line_queue.h"
 #include "base/utf8.h"
 
@@ -149,21 +150,14 @@ static void put_whole(struct line *l, struct str s)
         put(l, s);
 }
 
-static bool is_control(unsigned char c)
-{
-    return c < 0x20 || c == 0x7f;
-}
-
 /* Bytes from i on that need no escape. */
 static size_t plain_run(struct str s, size_t i, bool quoted)
 {
-    size_t from = i;
-    while (i < s.len) {
-        unsigned char c = (unsigned char)s.p[i];
-        size_t n = c < 0x80 ? 1 : utf8_length(str_skip(s, i));
-        if (n == 0 || is_control(c) || (quoted && (c == '"' || c == '\\')))
+    const size_t from = i;
+    for (size_t len = 0; i < s.len; i += len) {
+        const uint32_t code = utf8_decode(str_skip(s, i), &len);
+        if (control_char_is(code) || (quoted && (code == '"' || code == '\\')))
             break;
-        i += n;
     }
     return i - from;
 }
@@ -172,18 +166,18 @@ static size_t plain_run(struct str s, size_t i, bool quoted)
  * are escaped where the text is quoted only. */
 static void put_escaped(struct line *l, struct str s, bool quoted)
 {
-    for (size_t i = 0; i < s.len && !l->cut; i++) {
+    for (size_t i = 0, len = 0; i < s.len && !l->cut; i += len) {
         size_t run = plain_run(s, i, quoted);
         put(l, str_slice(s, i, i + run));
         i += run;
         if (i == s.len)
             return;
-        unsigned char c = (unsigned char)s.p[i];
-        char esc[8];
-        int n = c == '"' || c == '\\'
-                    ? snprintf(esc, sizeof(esc), "\\%c", c)
-                    : snprintf(esc, sizeof(esc), "\\u%04x", c < 0x80 ? (unsigned)c : 0xfffdu);
-        put_whole(l, (struct str){esc, (size_t)n});
+        char escape[CONTROL_CHAR_ESCAPE_SIZE];
+        const uint32_t code = utf8_decode(str_skip(s, i), &len);
+        if (code == '"' || code == '\\')
+            put_whole(l, code == '"' ? STR("\\\"") : STR("\\\\"));
+        else
+            put_whole(l, control_char_escape(code, escape));
     }
 }
 

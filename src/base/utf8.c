@@ -53,6 +53,19 @@ size_t utf8_length(struct str s)
     return n;
 }
 
+uint32_t utf8_decode(struct str s, size_t *ret_len)
+{
+    static const unsigned char first_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
+    const size_t len = utf8_length(s);
+    *ret_len = len > 0 ? len : 1;
+    if (len == 0)
+        return UTF8_INVALID;
+    uint32_t code = (unsigned char)s.p[0] & first_bits[len];
+    for (size_t i = 1; i < len; i++)
+        code = code << 6 | ((unsigned char)s.p[i] & 0x3f);
+    return code;
+}
+
 bool utf8_is_ascii(struct str s)
 {
     for (size_t i = 0; i < s.len; i++)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/control_char.h"
 #include "cli/action.h"
 #include "cli/command.h"
 #include "cli/context_command.h"
@@ -16,7 +17,6 @@
 #include "cli/kind_usage.h"
 #include "cli/logs_command.h"
 #include "cli/resource_path.h"
-#include "cli/visible.h"
 #include "codec/json.h"
 #include "model/fields.h"
 
@@ -40,9 +40,8 @@ static void offer(const struct completion *c, struct str text, const char *help)
 {
     if (!str_starts(text, str_skip(c->word, c->prefix.len)))
         return;
-    for (size_t i = 0; i < text.len; i++)
-        if (visible_is_hidden(text.p + i, 1) && (unsigned char)text.p[i] < 0x80)
-            return; /* no shell could insert it */
+    if (control_char_is_in(text, ""))
+        return; /* the shell would show it as it is */
     (void)printf("%.*s%.*s\t%s\n", STR_ARG(c->prefix), STR_ARG(text), help);
 }
 

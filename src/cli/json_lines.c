@@ -1,7 +1,7 @@
 #include "cli/json_lines.h"
 
+#include "base/control_char.h"
 #include "base/utf8.h"
-#include "cli/visible.h"
 #include "codec/json.h"
 
 enum { INDENT = 2 };
@@ -17,24 +17,19 @@ static bool add_line(struct buf *b, size_t depth)
     return true;
 }
 
-static bool add_escaped(struct buf *b, uint32_t c)
-{
-    enum { FIRST_OF_TWO = 0x10000 };
-    if (c < FIRST_OF_TWO)
-        return buf_addf(b, "\\u%04x", c);
-    c -= FIRST_OF_TWO;
-    return buf_addf(b, "\\u%04x\\u%04x", 0xd800 | c >> 10, 0xdc00 | (c & 0x3ff));
-}
-
 /* Copies the string that text[i] begins; returns the place after it, or 0 past the maximum. */
 static size_t add_string(struct buf *b, struct str text, size_t i)
 {
     size_t plain = i++;
     while (text.p[i] != '"') {
-        const size_t len = text.p[i] == '\\' ? 2 : utf8_length(str_skip(text, i));
-        if (text.p[i] != '\\' && visible_is_hidden(text.p + i, len)) {
+        char escape[CONTROL_CHAR_ESCAPE_SIZE];
+        size_t len = 0;
+        const uint32_t code = utf8_decode(str_skip(text, i), &len);
+        if (code == '\\') {
+            len = 2;
+        } else if (control_char_is(code)) {
             if (!buf_add(b, str_slice(text, plain, i)) ||
-                !add_escaped(b, visible_code(text.p + i, len)))
+                !buf_add(b, control_char_escape(code, escape)))
                 return 0;
             plain = i + len;
         }

@@ -64,16 +64,16 @@ static bool add_request(struct buf *b, const json_t *line)
     const struct str method = text_of(line, "method");
     const long long status = number_of(line, "status");
     return method.len == 0 ||
-           (buf_addf(b, "   %.*s ", STR_ARG(method)) && visible_add(b, text_of(line, "path")) &&
+           (buf_addf(b, "   %.*s ", STR_ARG(method)) && buf_add(b, text_of(line, "path")) &&
             (status == 0 || buf_addf(b, " %lld", status)));
 }
 
-bool log_text_add(struct buf *b, const json_t *line, const char *source)
+static bool add_line(struct buf *b, const json_t *line, const char *source)
 {
     return add_time(b, text_of(line, "time")) &&
            (source != NULL || buf_addf(b, " %-5.*s", STR_ARG(text_of(line, "level")))) &&
            add_place(b, line, source) && buf_add(b, STR(" ")) &&
-           visible_add(b, text_of(line, "text")) && add_request(b, line);
+           buf_add(b, text_of(line, "text")) && add_request(b, line);
 }
 
 static bool add_item(struct buf *b, const json_t *item)
@@ -86,10 +86,10 @@ static bool add_item(struct buf *b, const json_t *item)
         ok = ok && buf_addf(b, "%.*s/", STR_ARG(ns));
     if (collection.len > 0)
         ok = ok && buf_addf(b, "%.*s/", STR_ARG(collection));
-    return ok && visible_add(b, text_of(item, "name"));
+    return ok && buf_add(b, text_of(item, "name"));
 }
 
-bool log_text_add_change(struct buf *b, const json_t *change)
+static bool add_change(struct buf *b, const json_t *change)
 {
     size_t i = 0;
     const json_t *item = NULL;
@@ -104,7 +104,26 @@ bool log_text_add_change(struct buf *b, const json_t *change)
         ok && (i == 0 || buf_add(b, STR(","))) && add_item(b, item);
     if (more > 0)
         ok = ok && buf_addf(b, ", %lld more", more);
-    return ok && (author.len == 0 || (buf_add(b, STR(" by ")) && visible_add(b, author)));
+    return ok && (author.len == 0 || (buf_add(b, STR(" by ")) && buf_add(b, author)));
+}
+
+/* Lines are escaped as a whole, so that no field can be forgotten. */
+bool log_text_add(struct buf *b, const json_t *line, const char *source)
+{
+    struct buf raw;
+    buf_init(&raw, b->max);
+    const bool ok = add_line(&raw, line, source) && visible_add(b, buf_str(&raw));
+    buf_finish(&raw);
+    return ok;
+}
+
+bool log_text_add_change(struct buf *b, const json_t *change)
+{
+    struct buf raw;
+    buf_init(&raw, b->max);
+    const bool ok = add_change(&raw, change) && visible_add(b, buf_str(&raw));
+    buf_finish(&raw);
+    return ok;
 }
 
 enum terminal_style log_text_style(const json_t *line)

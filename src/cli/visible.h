@@ -7,13 +7,6 @@
 
 #include "base/buf.h"
 
-/* The character of len bytes (base/utf8.h) at p; VISIBLE_NONE when len is 0. */
-#define VISIBLE_NONE UINT32_MAX
-uint32_t visible_code(const char *p, size_t len);
-
-/* Whether that character does something else than to show itself; what is none does. */
-bool visible_is_hidden(const char *p, size_t len);
-
 /* Appends s with \n, \t, \u001b and \xff for what is hidden. False past b's maximum. */
 bool visible_add(struct buf *b, struct str s) __attribute__((warn_unused_result));
 

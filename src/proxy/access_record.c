@@ -5,18 +5,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/control_char.h"
 #include "base/now.h"
 #include "base/utf8.h"
 
 /* What escaped values may take. Together with all names they fit a line. */
-enum {
-    SHORT_MAX = 128,
-    MIDDLE_MAX = 256,
-    LONG_MAX_BYTES = 384,
-    TARGET_MAX = 1024,
-    MARK_SIZE = 3,
-    ESCAPE_MAX = 6
-};
+enum { SHORT_MAX = 128, MIDDLE_MAX = 256, LONG_MAX_BYTES = 384, TARGET_MAX = 1024, MARK_SIZE = 3 };
 
 struct line {
     char *bytes;
@@ -42,34 +36,35 @@ __attribute__((format(printf, 2, 3))) static void putf(struct line *l, const cha
     l->len += (size_t)n;
 }
 
-/* Bytes at the start of s that need no escape: one character, or none. */
-static size_t plain(const struct line *l, struct str s)
+/* The log text for the start of s: the character itself, or its escape in out. *ret_len gets the
+ * bytes of s that it stands for. */
+static struct str next_text(const struct line *l, struct str s, char out[CONTROL_CHAR_ESCAPE_SIZE],
+                            size_t *ret_len)
 {
     const unsigned char c = (unsigned char)s.p[0];
-    if (c < 0x20 || c == 0x7f || c == '"' || c == '\\')
-        return 0;
-    if (c < 0x80)
-        return 1;
-    return l->json ? utf8_length(s) : 0;
+    *ret_len = 1;
+    if (c >= 0x20 && c < 0x7f && c != '"' && c != '\\')
+        return str_slice(s, 0, 1);
+    if (!l->json) {
+        (void)snprintf(out, CONTROL_CHAR_ESCAPE_SIZE, "\\x%02X", c);
+        return str_of(out);
+    }
+    const uint32_t code = utf8_decode(s, ret_len);
+    return code < 0x80 || control_char_is(code) ? control_char_escape(code, out)
+                                                : str_slice(s, 0, *ret_len);
 }
 
 static void put_escaped(struct line *l, struct str s, size_t max)
 {
     const size_t end = l->len + max - MARK_SIZE;
-    while (s.len > 0) {
-        const size_t n = plain(l, s);
-        if (l->len + (n > 0 ? n : ESCAPE_MAX) > end) {
+    char escape[CONTROL_CHAR_ESCAPE_SIZE];
+    for (size_t len = 0; s.len > 0; s = str_skip(s, len)) {
+        const struct str text = next_text(l, s, escape, &len);
+        if (l->len + text.len > end) {
             put(l, STR("..."));
             return;
         }
-        const unsigned char c = (unsigned char)s.p[0];
-        if (n > 0)
-            put(l, str_slice(s, 0, n));
-        else if (l->json)
-            putf(l, "\\u%04x", c < 0x80 ? c : 0xfffdu);
-        else
-            putf(l, "\\x%02X", c);
-        s = str_skip(s, n > 0 ? n : 1);
+        put(l, text);
     }
 }
 
