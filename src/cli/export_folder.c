@@ -1,17 +1,20 @@
 #include "cli/export_folder.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "cli/export_text.h"
 #include "cli/print.h"
 #include "cli/resource_path.h"
 #include "cli/say.h"
 #include "codec/json.h"
+#include "codec/saved_text.h"
 #include "codec/url.h"
-#include "codec/yaml_write.h"
 
 enum { PATH_MAX_BYTES = 4096, NAME_SIZE = 32, TEXT_MAX = 256 * 1024 * 1024 };
 
@@ -27,6 +30,18 @@ static bool add_name(struct buf *path, struct str name, bool dots)
                                                    : buf_add(path, str_slice(text, i, i + 1));
     buf_finish(&encoded);
     return ok;
+}
+
+/* Replaces the end of the last path component by a hash if it is too long for a file name. */
+static bool shorten(struct buf *path, size_t suffix_len)
+{
+    enum { KEPT = 200 };
+    const struct str name = str_of(strrchr(buf_cstr(path), '/') + 1);
+    if (name.len + suffix_len <= NAME_MAX)
+        return true;
+    const uint64_t hash = str_hash(name);
+    path->len -= name.len - KEPT;
+    return buf_addf(path, "~%016" PRIx64, hash);
 }
 
 static enum status fail(const char *path)
@@ -51,7 +66,7 @@ static enum status begin_path(struct buf *path, const char *folder, const struct
     const struct str ns = ref->kind == MODEL_NAMESPACE ? ref->name
                           : ref->ns.len > 0            ? ref->ns
                                                        : STR("default");
-    bool ok = buf_addf(path, "%s/", folder) && add_name(path, ns, true);
+    bool ok = buf_addf(path, "%s/", folder) && add_name(path, ns, true) && shorten(path, 0);
     if (ok && mkdir(folder, 0777) != 0 && errno != EEXIST)
         return fail(folder);
     if (ok && mkdir(buf_cstr(path), 0777) != 0 && errno != EEXIST)
@@ -59,8 +74,8 @@ static enum status begin_path(struct buf *path, const char *folder, const struct
     ok = ok && buf_addf(path, "/%s.", model_kind_name(ref->kind));
     if (ref->collection.len > 0)
         ok = ok && add_name(path, ref->collection, false) && buf_add(path, STR("."));
-    return ok && add_name(path, ref->name, true) ? STATUS_DONE
-                                                 : say_usage("these names are too long");
+    ok = ok && add_name(path, ref->name, true) && shorten(path, strlen(".yaml"));
+    return ok ? STATUS_DONE : say_usage("these names are too long");
 }
 
 /* Moves the source of a module into a file of its own. */
@@ -91,11 +106,14 @@ static enum status write_resource(const char *folder, enum model_kind kind, json
     buf_init(&path, PATH_MAX_BYTES);
     buf_init(&text, TEXT_MAX);
     enum status status = begin_path(&path, folder, &ref);
-    if (status == STATUS_DONE && json_object_get(resource, "payloadRaw") != NULL)
+    /* A source with a byte order mark stays inline: apply drops the mark of a file. */
+    const struct str source = json_text_str(json_object_get(resource, "payloadRaw"));
+    if (status == STATUS_DONE && source.len > 0 && saved_text_unmarked(source).len == source.len)
         status = write_source(buf_cstr(&path), resource);
     (void)snprintf(list, sizeof(list), "%ss", model_kind_name(kind));
     json_t *file = json_pack("{s:O*, s:[O]}", "set", set, list, resource);
-    if (status == STATUS_DONE && (!buf_add(&path, STR(".yaml")) || !yaml_write(&text, file)))
+    if (status == STATUS_DONE &&
+        (!buf_add(&path, STR(".yaml")) || !export_text_write(&text, file, true)))
         status = say_usage("%s: too large for a file", buf_cstr(&path));
     if (status == STATUS_DONE)
         status = write_file(buf_cstr(&path), buf_str(&text));

@@ -127,6 +127,9 @@ bool field_text_value(struct buf *b, const struct fields_field *f, const json_t 
 bool field_text_is_default(const struct fields_field *f, const json_t *value)
 {
     int64_t n = 0;
+    /* null and "" are values of a required JSON field. */
+    if (value != NULL && f->type == FIELDS_JSON && (f->flags & FIELDS_REQUIRED) != 0)
+        return false;
     if (value == NULL || json_is_null(value))
         return true;
     if (json_is_string(value)) {

@@ -37,7 +37,7 @@ static void print_line(struct str line)
     buf_finish(&shown);
 }
 
-static void print_lines(struct str text)
+void print_lines(struct str text)
 {
     while (text.len > 0) {
         const size_t end = str_index(text, '\n', 0);

@@ -20,6 +20,9 @@ void print_rows(enum general_format format, const json_t *list);
 /* Anything else: as YAML on a terminal, else as JSON. */
 void print_value(enum general_format format, const json_t *value);
 
+/* Text as it is. A terminal gets control characters as escapes. */
+void print_lines(struct str text);
+
 /* The resource as people write it: sources as text, durations with units, without what has its default or is set by the
  * server. A new reference. */
 json_t *print_for_people(enum model_kind kind, const json_t *resource);

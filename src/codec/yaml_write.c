@@ -4,6 +4,7 @@
 #include <yaml.h>
 
 #include "base/container.h"
+#include "base/control_char.h"
 #include "codec/json.h"
 
 enum { NUMBER_MAX = 64, INDENT = 2 };
@@ -67,7 +68,8 @@ static bool is_lines(struct str text)
 static bool emit_text(yaml_emitter_t *to, struct str text, bool is_key)
 {
     yaml_scalar_style_t style = YAML_ANY_SCALAR_STYLE;
-    if (needs_quotes(text))
+    /* Outside double quotes, U+0085 and its like are read back as line feeds. */
+    if (needs_quotes(text) || control_char_is_in(text, "\n\t"))
         style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;
     else if (str_index(text, '\n', 0) < text.len)
         style =

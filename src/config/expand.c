@@ -19,8 +19,10 @@ struct reference {
 
 static bool parse_reference(struct str text, struct reference *ret)
 {
+    if (!str_starts(text, STR("${")))
+        return false;
     size_t close = str_index(text, '}', 0);
-    if (!str_starts(text, STR("${")) || close == text.len)
+    if (close == text.len)
         return false;
     struct str inner = str_slice(text, 2, close);
     size_t n = 0;
@@ -70,4 +72,16 @@ enum err_code expand_text(struct str text, expand_lookup_fn lookup, void *user, 
         text = str_skip(text, taken);
     }
     return ERR_OK;
+}
+
+bool expand_escape(struct str text, struct buf *out)
+{
+    while (text.len > 0) {
+        const size_t taken = str_index(text, '$', 1);
+        if ((str_starts(text, STR("${")) && !buf_add(out, STR("$"))) ||
+            !buf_add(out, str_slice(text, 0, taken)))
+            return false;
+        text = str_skip(text, taken);
+    }
+    return true;
 }

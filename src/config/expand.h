@@ -15,4 +15,7 @@ typedef const char *(*expand_lookup_fn)(void *user, const char *name);
 enum err_code expand_text(struct str text, expand_lookup_fn lookup, void *user, struct buf *out,
                           struct err *e) __attribute__((warn_unused_result));
 
+/* Appends text in the form that expand_text() turns back into it. False past out's maximum. */
+bool expand_escape(struct str text, struct buf *out) __attribute__((warn_unused_result));
+
 #endif

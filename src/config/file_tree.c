@@ -1,14 +1,16 @@
 #include "config/file_tree.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "codec/json.h"
 #include "codec/json_document.h"
 #include "codec/saved_text.h"
 #include "codec/yaml.h"
 #include "config/expand.h"
 
-enum { VALUE_MAX = 1024 * 1024 };
+enum { GROWTH_MAX = 1024 * 1024 }; /* bytes that variables may add to one value */
 
 static const char toml_hint[] =
     "TOML is not read; convert the file: python3 -c 'import json, sys, tomllib; "
@@ -61,21 +63,31 @@ struct reading {
     file_tree_wants_fn wants;
 };
 
+static bool is_wanted(const struct reading *reading, const char *path)
+{
+    return !is_source(path) && (reading->wants == NULL || reading->wants(path));
+}
+
+static bool expands_variables(void)
+{
+    return !is_truthy(environment("DG_DISABLE_ENV_PARSER"));
+}
+
 static bool on_scalar(void *user, const char *path, int line, struct str text, char **ret,
                       struct err *e)
 {
     (void)e;
     const struct reading *reading = user;
     struct report *r = reading->report;
-    if (is_source(path) || (reading->wants != NULL && !reading->wants(path)))
+    if (!is_wanted(reading, path))
         return true;
     r->line = line;
     if (has_command(text))
         report_warning(r, path, "\"$(...)\" is taken as it is: commands are not run");
     struct buf out;
     struct err why = {0};
-    buf_init(&out, VALUE_MAX);
-    if (is_truthy(environment("DG_DISABLE_ENV_PARSER")) || str_index(text, '$', 0) == text.len) {
+    buf_init(&out, text.len + GROWTH_MAX);
+    if (!expands_variables() || str_index(text, '$', 0) == text.len) {
         buf_finish(&out);
     } else if (expand_text(text, lookup, NULL, &out, &why) != ERR_OK) {
         report_problem(r, path, "%s", why.msg);
@@ -128,6 +140,15 @@ static bool is_blank(struct str text)
     return true;
 }
 
+/* JSON is valid YAML, and its parser takes deeper and larger documents. */
+static bool is_json_object(struct str text)
+{
+    struct err ignored = {0};
+    json_t *value = str_starts(text, STR("{")) ? json_text_parse(text, &ignored) : NULL;
+    json_decref(value);
+    return value != NULL;
+}
+
 enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct report *r,
                               json_t **tree, struct value_lines **lines, struct err *e)
 {
@@ -142,7 +163,7 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
         return parse_failed(r->file, &why, e);
     if (is_blank(text))
         value = json_null();
-    else if (format == FORMAT_JSON)
+    else if (format == FORMAT_JSON || is_json_object(text))
         value = json_document_parse(text, on_scalar, &reading, lines, &why);
     else
         value = yaml_parse(text, on_scalar, &reading, lines, &why);
@@ -150,4 +171,33 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
         return parse_failed(r->file, &why, e);
     *tree = value;
     return ERR_OK;
+}
+
+static bool escape_scalar(void *user, const char *path, int line, struct str text, char **ret,
+                          struct err *e)
+{
+    (void)line;
+    (void)e;
+    struct buf out;
+    buf_init(&out, 2 * text.len + 1);
+    if (is_wanted(user, path) && str_contains(text, STR("${")) && expand_escape(text, &out))
+        *ret = buf_take(&out, NULL);
+    buf_finish(&out);
+    return true;
+}
+
+/* The tree goes through the parser, so that both directions see the same paths. */
+json_t *file_tree_escape(json_t *tree, file_tree_wants_fn wants)
+{
+    struct reading reading = {.wants = wants};
+    struct err e = {0};
+    struct buf text;
+    buf_init(&text, SIZE_MAX / 4);
+    const bool fits = json_text_write(&text, tree);
+    assert(fits);
+    json_t *escaped = expands_variables() && str_contains(buf_str(&text), STR("${"))
+                          ? json_document_parse(buf_str(&text), escape_scalar, &reading, NULL, &e)
+                          : json_incref(tree);
+    buf_finish(&text);
+    return escaped;
 }

@@ -17,4 +17,9 @@ enum err_code file_tree_parse(struct str text, file_tree_wants_fn wants, struct 
                               json_t **tree, struct value_lines **lines, struct err *e)
     __attribute__((warn_unused_result));
 
+/* The tree to write to a file, so that file_tree_parse() reads tree back: "${" becomes "$${"
+ * wherever it expands variables. Returns a new reference, or NULL if tree nests too deeply. */
+json_t *file_tree_escape(json_t *tree, file_tree_wants_fn wants)
+    __attribute__((warn_unused_result));
+
 #endif

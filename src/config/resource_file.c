@@ -216,3 +216,8 @@ void resource_file_finish(struct resource_file *f)
     json_decref(f->sources);
     *f = (struct resource_file){0};
 }
+
+json_t *resource_file_escape(json_t *lists)
+{
+    return file_tree_escape(lists, is_resource);
+}

@@ -23,4 +23,7 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct err *e) __attribute__((warn_unused_result));
 void resource_file_finish(struct resource_file *f);
 
+/* file_tree_escape() for the lists of such a file. */
+json_t *resource_file_escape(json_t *lists) __attribute__((warn_unused_result));
+
 #endif

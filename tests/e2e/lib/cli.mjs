@@ -25,7 +25,7 @@ export function cli(url, args, { home = '/nonexistent', env = {}, input = '', cw
             env: { PATH: process.env.PATH, HOME: home, TERM: 'xterm', NO_COLOR: '1', DGATE_ADMIN_API: url, ...env },
         });
         const out = { stdout: '', stderr: '' };
-        for (const name of ['stdout', 'stderr']) child[name].on('data', (chunk) => (out[name] += chunk));
+        for (const name of ['stdout', 'stderr']) child[name].setEncoding('utf8').on('data', (chunk) => (out[name] += chunk));
         child.on('error', fail);
         child.on('close', (status) => done({ ...out, stdout: withoutProgress(out.stdout), written: out.stdout, status }));
         child.stdin.on('error', () => {}); // it may end without reading

@@ -1,0 +1,28 @@
+#include "cli/export_text.h"
+
+#include "cli/json_lines.h"
+#include "codec/yaml.h"
+#include "codec/yaml_write.h"
+#include "config/resource_file.h"
+
+/* Appends nothing if the YAML parser would reject the result. */
+static bool add_yaml(struct buf *b, const json_t *lists)
+{
+    struct buf text;
+    buf_init(&text, buf_room(b));
+    json_t *parsed =
+        yaml_write(&text, lists) ? yaml_parse(buf_str(&text), NULL, NULL, NULL, NULL) : NULL;
+    const bool ok = parsed != NULL && buf_add(b, buf_str(&text));
+    json_decref(parsed);
+    buf_finish(&text);
+    return ok;
+}
+
+bool export_text_write(struct buf *b, json_t *lists, bool prefers_yaml)
+{
+    json_t *escaped = resource_file_escape(lists);
+    const bool ok =
+        escaped != NULL && ((prefers_yaml && add_yaml(b, escaped)) || json_lines_write(b, escaped));
+    json_decref(escaped);
+    return ok;
+}
