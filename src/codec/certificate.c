@@ -13,6 +13,8 @@
 
 #include "base/container.h"
 #include "base/mem.h"
+#include "codec/certificate_crl.h"
+#include "codec/certificate_pem.h"
 #include "codec/ip_address.h"
 #include "codec/private_key.h"
 
@@ -25,13 +27,6 @@ struct certificate {
     STACK_OF(X509) * others;
     int64_t expires_ms;
 };
-
-static BIO *text_bio(struct str text)
-{
-    BIO *b = BIO_new_mem_buf(text.p != NULL ? text.p : "", text.len > INT_MAX ? 0 : (int)text.len);
-    assert(b != NULL);
-    return b;
-}
 
 static bool add_chain(struct certificate *c, BIO *from)
 {
@@ -50,7 +45,7 @@ static bool add_chain(struct certificate *c, BIO *from)
 
 static enum err_code read_chain(struct certificate *c, struct str chain, struct err *e)
 {
-    BIO *from = text_bio(chain);
+    BIO *from = certificate_pem_open(chain);
     c->leaf = PEM_read_bio_X509_AUX(from, NULL, NULL, NULL);
     enum err_code rc = ERR_OK;
     if (c->leaf == NULL) {
@@ -102,7 +97,7 @@ static enum err_code try_out(const struct certificate *c, struct err *e)
 enum err_code certificate_authorities(struct str text, struct x509_store_st **ret, struct err *e)
 {
     X509_STORE *store = X509_STORE_new();
-    BIO *from = text_bio(text);
+    BIO *from = certificate_pem_open(text);
     X509 *next = NULL;
     size_t n = 0;
     assert(store != NULL);
@@ -115,6 +110,7 @@ enum err_code certificate_authorities(struct str text, struct x509_store_st **re
     (void)BIO_free(from);
     ERR_clear_error();
     if (n > 0 && whole) {
+        certificate_crl_enforce(store, text);
         *ret = store;
         return ERR_OK;
     }
@@ -128,14 +124,6 @@ enum err_code certificate_authorities(struct str text, struct x509_store_st **re
 void certificate_forget_authorities(struct x509_store_st *s)
 {
     X509_STORE_free(s);
-}
-
-static int64_t time_ms(const ASN1_TIME *time)
-{
-    struct tm t = {0};
-    if (ASN1_TIME_to_tm(time, &t) != 1)
-        return INT64_MAX;
-    return (int64_t)timegm(&t) * 1000;
 }
 
 enum err_code certificate_read(struct str chain, struct str key, struct certificate **ret,
@@ -154,7 +142,7 @@ enum err_code certificate_read(struct str chain, struct str key, struct certific
         certificate_release(c);
         return rc;
     }
-    c->expires_ms = time_ms(X509_get0_notAfter(c->leaf));
+    c->expires_ms = certificate_pem_time_ms(X509_get0_notAfter(c->leaf));
     *ret = c;
     return ERR_OK;
 }
@@ -217,7 +205,7 @@ static ASN1_TIME *find_end(const unsigned char *at, const unsigned char *end)
 /* OpenSSL reads the public key with the rest, which takes thirty times as long as this. */
 bool certificate_ends(struct str chain, int64_t *ret)
 {
-    BIO *from = text_bio(chain);
+    BIO *from = certificate_pem_open(chain);
     unsigned char *der = NULL;
     long n = 0;
     ASN1_TIME *end = NULL;
@@ -225,7 +213,7 @@ bool certificate_ends(struct str chain, int64_t *ret)
         end = find_end(der, der + n);
     const bool found = end != NULL;
     if (found)
-        *ret = time_ms(end);
+        *ret = certificate_pem_time_ms(end);
     ASN1_TIME_free(end);
     OPENSSL_free(der);
     (void)BIO_free(from);

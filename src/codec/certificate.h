@@ -19,7 +19,7 @@ struct x509_store_st;
 enum err_code certificate_read(struct str chain, struct str key, struct certificate **ret,
                                struct err *e) __attribute__((warn_unused_result));
 
-/* The authorities of a PEM text, one or more. */
+/* The authorities of a PEM text, one or more. The store enforces the CRLs in the text. */
 enum err_code certificate_authorities(struct str text, struct x509_store_st **ret, struct err *e)
     __attribute__((warn_unused_result));
 void certificate_forget_authorities(struct x509_store_st *s); /* s may be NULL */

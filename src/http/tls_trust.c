@@ -5,22 +5,29 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/now.h"
 #include "codec/certificate.h"
+#include "codec/certificate_crl.h"
+
+enum { CRL_CHECK_MS = 24 * 60 * 60 * 1000 };
 
 struct tls_trust {
     uint32_t holders;
     bool required;
     bool read;
+    char *owner;
     char *authorities;
+    int64_t crl_check_ms;        /* when the CRLs are next checked for the log */
     X509_STORE *store;           /* NULL: not read, or it cannot be */
     STACK_OF(X509_NAME) * names; /* from which clients choose what they show */
 };
 
-struct tls_trust *tls_trust_create(struct str authorities, bool required)
+struct tls_trust *tls_trust_create(const char *owner, struct str authorities, bool required)
 {
     struct tls_trust *t = mem_calloc(1, sizeof(*t));
     t->holders = 1;
     t->required = required;
+    t->owner = mem_strdup(owner);
     t->authorities = mem_dup(authorities.p, authorities.len);
     return t;
 }
@@ -38,6 +45,7 @@ void tls_trust_release(struct tls_trust *t)
     certificate_forget_authorities(t->store);
     sk_X509_NAME_pop_free(t->names, X509_NAME_free);
     free(t->authorities);
+    free(t->owner);
     free(t);
 }
 
@@ -75,6 +83,19 @@ static void read_authorities(struct tls_trust *t)
                   e.msg);
 }
 
+/* Warns at the first handshake after a CRL has expired, and then once a day. */
+static void check_crls(struct tls_trust *t)
+{
+    const int64_t now_ms = now_wall_ms();
+    struct certificate_crl_report report;
+    if (now_ms < t->crl_check_ms)
+        return;
+    certificate_crl_check(str_of(t->authorities), now_ms, &report);
+    t->crl_check_ms = report.problem[0] != '\0' ? now_ms + CRL_CHECK_MS : report.next_expiry_ms;
+    if (report.problem[0] != '\0')
+        log_warn("tls", "%s: clientCa: %s", t->owner, report.problem);
+}
+
 /* A session of another host could be continued here without showing anything: none is. */
 bool tls_trust_ask(struct tls_trust *t, struct ssl_st *s)
 {
@@ -82,6 +103,7 @@ bool tls_trust_ask(struct tls_trust *t, struct ssl_st *s)
         read_authorities(t);
     if (t->store == NULL || SSL_set1_verify_cert_store(s, t->store) != 1)
         return false;
+    check_crls(t);
     (void)SSL_set_options(s, SSL_OP_NO_TICKET);
     SSL_set_client_CA_list(s, SSL_dup_CA_list(t->names));
     SSL_set_verify(s, SSL_VERIFY_PEER | (t->required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0), NULL);

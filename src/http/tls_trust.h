@@ -12,8 +12,8 @@ struct ssl_st;
 struct tls_trust;
 
 /* Authorities as PEM text, which is copied, and read at first use. required: who shows no certificate is turned away; else only who
- * shows one that proves nothing. */
-struct tls_trust *tls_trust_create(struct str authorities, bool required);
+ * shows one that proves nothing. owner names the domain in the log. */
+struct tls_trust *tls_trust_create(const char *owner, struct str authorities, bool required);
 struct tls_trust *tls_trust_share(struct tls_trust *t);
 void tls_trust_release(struct tls_trust *t); /* t may be NULL */
 

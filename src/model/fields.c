@@ -160,6 +160,17 @@ static const struct fields_field namespace_fields[] = {
     POLICIES_FIELD(namespace.policies,
                    "what all its routes do without modules: cors, access, headers ..."),
     VALIDATOR_FIELD(namespace.validator),
+    {.name = "allowedHosts",
+     .alias = "allowed_hosts",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_KEPT,
+     AT(namespace.allowed_hosts),
+     .max = TEXT_MAX,
+     .check = checks_domain_pattern,
+     .since = 5,
+     .doc = "host patterns that its domains must stay within; only global admins change it; "
+            "omitted: unchanged; empty: any host"},
     TAGS_FIELD(namespace.tags),
 };
 
@@ -181,6 +192,7 @@ static const struct fields_field domain_fields[] = {
      .doc = "of several domains that match, the highest wins"},
     {.name = "cert",
      .type = FIELDS_STRING,
+     .flags = FIELDS_PEM,
      AT(domain.cert),
      .max = SECRET_MAX,
      .since = 2,
@@ -202,11 +214,12 @@ static const struct fields_field domain_fields[] = {
      .alias = "client_ca",
      .type = FIELDS_STRING,
      .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_PEM,
      AT(domain.client_ca),
      .max = SECRET_MAX,
      .since = 3,
      .doc = "PEM certificates of the authorities that clients of these hosts prove themselves to, "
-            "by a certificate of their own"},
+            "by a certificate of their own; CRLs in it are enforced"},
     {.name = "clientCert",
      .alias = "client_cert",
      .type = FIELDS_ENUM,
@@ -218,6 +231,20 @@ static const struct fields_field domain_fields[] = {
          "whether clients need one that clientCa accepts; optional: only what is shown has to be "
          "good"},
     CONFIG_FILE_FIELD("clientCaFile", "client_ca_file", pem_file),
+    {.name = "patternTiers",
+     .alias = "pattern_tiers",
+     .type = FIELDS_INTS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_SERVER_SET,
+     AT(domain.pattern_tiers),
+     .max = INT64_C(1) << 50,
+     .since = 5,
+     .doc = "one tier per pattern; between namespaces the lowest tier wins, whatever the priority; "
+            "set by the server, input is not used"},
+    BOOL_FIELD("certRestricted", "cert_restricted", domain.cert_restricted,
+               .output = FIELDS_OMIT_EMPTY, .flags = FIELDS_SERVER_SET, .since = 5,
+               .doc = "the certificate is not used for hosts of other namespaces; set by the "
+                      "server, input is not used"),
     TAGS_FIELD(domain.tags),
 };
 
@@ -302,6 +329,7 @@ static const struct fields_field service_fields[] = {
      .alias = "tls_ca",
      .type = FIELDS_STRING,
      .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_PEM,
      AT(service.tls_ca),
      .max = SECRET_MAX,
      .since = 3,
@@ -321,6 +349,7 @@ static const struct fields_field service_fields[] = {
      .alias = "tls_cert",
      .type = FIELDS_STRING,
      .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_PEM,
      AT(service.tls_cert),
      .max = SECRET_MAX,
      .since = 3,

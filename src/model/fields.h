@@ -42,6 +42,8 @@ enum {
     FIELDS_CONFIG_ONLY = 32, /* not part of the API */
     FIELDS_NEWS = 64,        /* SERVER_SET, and of interest where resources are listed for people */
     FIELDS_RARE = 128,       /* REDACTED, and left out when it is empty */
+    FIELDS_PEM = 256,  /* certificates and CRLs: private keys are removed (model/pem_fields.h) */
+    FIELDS_KEPT = 512, /* a list that input without it leaves as it is stored (model_keep()) */
 };
 
 enum {

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "base/utf8.h"
 #include "codec/base64.h"
 #include "model/fields.h"
@@ -99,6 +100,15 @@ void model_destroy(struct model_resource *r)
     for (size_t i = 0; i < table.n; i++)
         destroy_field(r, &table.v[i]);
     free(r);
+}
+
+void model_keep(struct model_resource *r, const struct model_resource *stored)
+{
+    if (r->kind != MODEL_NAMESPACE || !r->namespace.keeps_allowed_hosts)
+        return;
+    destroy_field(r, fields_find(MODEL_NAMESPACE, STR("allowedHosts"), MODEL_FROM_STORE));
+    for (size_t i = 0; stored != NULL && i < stored->namespace.allowed_hosts.n; i++)
+        vec_push(&r->namespace.allowed_hosts, mem_strdup(stored->namespace.allowed_hosts.v[i]));
 }
 
 static const char *text_at(const struct model_resource *r, const char *field)

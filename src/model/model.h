@@ -71,6 +71,8 @@ struct model_namespace {
     json_t *policies; /* model/policies.h; NULL: the input did not say */
     json_t *
         validator; /* what the compiler made of policies.validate; NULL: nothing; not part of the API */
+    struct model_strings allowed_hosts; /* host patterns; none: any host */
+    bool keeps_allowed_hosts;           /* the input did not name the field: see model_keep() */
     struct model_strings tags;
 };
 
@@ -86,8 +88,17 @@ struct model_domain {
     bool acme;       /* cert and key come from an authority */
     char *client_ca; /* PEM text or "" */
     enum model_client_cert client_cert;
+    /* Set by the server (change/change_hosts.h): */
+    struct model_ints pattern_tiers; /* none, or one per pattern: see route/host_rank.h */
+    bool cert_restricted;            /* other namespaces do not get the certificate */
     struct model_strings tags;
 };
+
+/* The tier of the pattern at index i. */
+static inline int64_t model_domain_tier(const struct model_domain *d, size_t i)
+{
+    return i < d->pattern_tiers.n ? d->pattern_tiers.v[i] : 0;
+}
 
 enum model_balance { MODEL_BALANCE_ROUND_ROBIN, MODEL_BALANCE_LEAST_CONN, MODEL_BALANCE_HASH };
 
@@ -248,6 +259,7 @@ struct model_token {
 
 struct model_resource {
     enum model_kind kind;
+    bool was_stored; /* decoded from the store, its history or a backup */
     union {
         struct model_namespace namespace;
         struct model_domain domain;
@@ -330,6 +342,10 @@ bool model_ints_has(const struct model_ints *list, int64_t n);
 
 /* Whether both say the same, in whatever words they were written; times that the server sets do not count. */
 bool model_same(const struct model_resource *a, const struct model_resource *b);
+
+/* Copies into r the guards of stored (may be NULL) that r's input did not name. A client that does
+ * not know such a field must not remove it. May be called again with a newer stored resource. */
+void model_keep(struct model_resource *r, const struct model_resource *stored);
 
 void model_destroy(struct model_resource *r);
 

@@ -12,6 +12,7 @@
 #include "model/fields.h"
 #include "model/model.h"
 #include "model/nearest.h"
+#include "model/pem_fields.h"
 #include "model/policies.h"
 #include "model/relations.h"
 #include "model/roles.h"
@@ -65,6 +66,11 @@ static void *slot_of(struct decoding *d, const struct fields_field *f)
     return (char *)d->r + f->offset;
 }
 
+static bool is_unused(const struct decoding *d, const struct fields_field *f)
+{
+    return (f->flags & FIELDS_SERVER_SET) != 0 && d->source != MODEL_FROM_STORE;
+}
+
 static void wrong_type(struct decoding *d, const struct fields_field *f, int index,
                        const char *expected, const json_t *value)
 {
@@ -111,10 +117,9 @@ static void decode_string(struct decoding *d, const struct fields_field *f, cons
     char *text = decode_text(d, f, NO_INDEX, value);
     if (text == NULL)
         return;
-    bool unused = (f->flags & FIELDS_SERVER_SET) != 0 && d->source != MODEL_FROM_STORE;
     if (f->later != NULL && *text != '\0')
         complain(d, str_of(f->name), NO_INDEX, "%s", f->later);
-    if (unused || (*text == '\0' && (f->flags & FIELDS_NS) != 0)) {
+    if (is_unused(d, f) || (*text == '\0' && (f->flags & FIELDS_NS) != 0)) {
         free(text);
         return;
     }
@@ -181,7 +186,8 @@ static void decode_bool(struct decoding *d, const struct fields_field *f, const 
     }
     if (yes && f->later != NULL)
         complain(d, str_of(f->name), NO_INDEX, "%s", f->later);
-    *(bool *)slot_of(d, f) = yes;
+    if (!is_unused(d, f))
+        *(bool *)slot_of(d, f) = yes;
 }
 
 static void decode_int(struct decoding *d, const struct fields_field *f, const json_t *value)
@@ -217,7 +223,7 @@ static void decode_ints(struct decoding *d, const struct fields_field *f, const 
             complain(d, name, (int)i, "expected an integer, got %s", scalar_type_name(element));
         else if (number < f->min || number > f->max)
             complain(d, name, (int)i, "must be %lld to %lld", (long long)f->min, (long long)f->max);
-        else
+        else if (!is_unused(d, f))
             vec_push(list, number);
     }
 }
@@ -586,8 +592,11 @@ static void decode_fields(struct decoding *d, const json_t *input)
         const struct fields_field *f = &d->table.v[i];
         bool absent = json_is_null(given[i].value) && f->type != FIELDS_JSON;
         fill_default(d, f);
-        if (given[i].value == NULL || absent)
+        if (given[i].value == NULL || absent) {
+            if ((f->flags & FIELDS_KEPT) != 0) /* allowedHosts is the only one */
+                d->r->namespace.keeps_allowed_hosts = d->source != MODEL_FROM_STORE;
             continue;
+        }
         d->failed = false;
         decode_field(d, f, &given[i]);
         if (d->failed)
@@ -621,6 +630,7 @@ struct model_resource *model_decode(enum model_kind kind, const json_t *input,
     }
     d.r = mem_alloc(sizeof(*d.r));
     d.r->kind = kind;
+    d.r->was_stored = source == MODEL_FROM_STORE;
     decode_fields(&d, input);
     if (!d.failed && !relations_check(d.r, base, problems))
         d.failed = true;
@@ -631,6 +641,7 @@ struct model_resource *model_decode(enum model_kind kind, const json_t *input,
         model_destroy(d.r);
         return NULL;
     }
+    pem_fields_remove_keys(d.r);
     return d.r;
 }
 

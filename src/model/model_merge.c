@@ -55,6 +55,8 @@ static void merge_field(struct merge *m, json_t *object, const char *key, struct
     if (json_is_null(value)) {
         if (f->type == FIELDS_POLICIES) /* left out, they would stay */
             (void)json_object_set_new(object, key, json_object());
+        if ((f->flags & FIELDS_KEPT) != 0)
+            (void)json_object_set_new(object, key, json_array());
         return;
     }
     const bool merges = f->type == FIELDS_JSON || f->type == FIELDS_POLICIES ||

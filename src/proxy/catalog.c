@@ -7,14 +7,13 @@
 #include "base/ilist.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "http/tls_trust.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
 #include "proxy/catalog_route.h"
 #include "proxy/catalog_service.h"
 #include "proxy/catalog_slot.h"
 #include "proxy/catalog_trial.h"
-#include "proxy/domain_certificate.h"
+#include "proxy/domain_tls.h"
 #include "route/host_pattern.h"
 #include "route/host_table.h"
 #include "route/router.h"
@@ -30,14 +29,14 @@ struct space {
     struct hmap modules;  /* struct catalog_slot */
     struct catalog_trials trials;
     struct hmap domains;  /* struct domain */
+    size_t trusts;        /* domains with a trust */
     struct ilist waiting; /* routes in conflict with others */
 };
 
 struct domain {
     struct hmap_node node;
     char *name;
-    struct domain_certificate *certificate; /* NULL: none */
-    struct tls_trust *trust;                /* NULL: clients need no certificate */
+    struct domain_tls tls;
 };
 
 struct catalog {
@@ -46,8 +45,7 @@ struct catalog {
     struct hmap spaces;
     struct space *fallback; /* "default", or NULL */
     struct host_table *hosts;
-    struct host_table *secured; /* domains with a certificate */
-    size_t trusts;              /* domains with a trust */
+    size_t trusts; /* domains with a trust */
     size_t counts[MODEL_KIND_COUNT];
 };
 
@@ -57,7 +55,6 @@ struct catalog *catalog_create(struct script_vm *vm, const struct catalog_option
     c->vm = vm;
     c->options = *options;
     c->hosts = host_table_create();
-    c->secured = host_table_create();
     return c;
 }
 
@@ -68,7 +65,6 @@ void catalog_destroy(struct catalog *c)
     catalog_clear(c);
     hmap_finish(&c->spaces);
     host_table_destroy(c->hosts);
-    host_table_destroy(c->secured);
     free(c);
 }
 
@@ -115,20 +111,30 @@ static void space_drop_if_empty(struct catalog *c, struct space *s)
     free(s);
 }
 
-static void put_patterns(struct host_table *hosts, const struct model_domain *model)
+static void put_patterns(struct host_table *hosts, const struct model_domain *model,
+                         struct domain_tls *tls)
 {
-    size_t count = 0;
     struct host_pattern **patterns =
         mem_calloc(model->patterns.n + 1, sizeof(struct host_pattern *));
+    int64_t *tiers = mem_calloc(model->patterns.n + 1, sizeof(*tiers));
+    struct host_table_domain domain = {.ns = str_of(model->ns),
+                                       .name = str_of(model->name),
+                                       .priority = model->priority,
+                                       .patterns = patterns,
+                                       .tiers = tiers,
+                                       .flags = tls->flags,
+                                       .data = tls};
     for (size_t i = 0; i < model->patterns.n; i++) {
         struct err e;
-        if (host_pattern_create(str_of(model->patterns.v[i]), &patterns[count], &e) == ERR_OK)
-            count++;
+        if (host_pattern_create(str_of(model->patterns.v[i]), &patterns[domain.count], &e) ==
+            ERR_OK)
+            tiers[domain.count++] = model_domain_tier(model, i);
         else
             log_error("proxy", "domain %s/%s: pattern %s is not used: %s", model->ns, model->name,
                       model->patterns.v[i], e.msg);
     }
-    host_table_put(hosts, str_of(model->ns), str_of(model->name), model->priority, patterns, count);
+    host_table_put(hosts, &domain);
+    free(tiers);
     free(patterns);
 }
 
@@ -144,30 +150,15 @@ static struct domain *domain_get(struct catalog *c, struct space *s, const char 
     return d;
 }
 
-/* Connections keep it as long as it means the same. */
-static void put_trust(struct catalog *c, struct domain *d, const struct model_domain *model)
-{
-    const struct str authorities = str_of(model->client_ca);
-    const bool required = model->client_cert == MODEL_CLIENT_CERT_REQUIRED;
-    if (d->trust != NULL && tls_trust_is(d->trust, authorities, required))
-        return;
-    c->trusts -= d->trust != NULL;
-    tls_trust_release(d->trust);
-    d->trust = authorities.len > 0 ? tls_trust_create(authorities, required) : NULL;
-    c->trusts += d->trust != NULL;
-}
-
 static void put_domain(struct catalog *c, struct space *s, const struct model_domain *model)
 {
     struct domain *d = domain_get(c, s, model->name);
-    put_patterns(c->hosts, model);
-    put_trust(c, d, model);
-    domain_certificate_destroy(d->certificate);
-    d->certificate = domain_certificate_create(model);
-    if (d->certificate != NULL)
-        put_patterns(c->secured, model);
-    else
-        host_table_remove(c->secured, str_of(model->ns), str_of(model->name));
+    c->trusts -= d->tls.trust != NULL;
+    s->trusts -= d->tls.trust != NULL;
+    domain_tls_update(&d->tls, model);
+    c->trusts += d->tls.trust != NULL;
+    s->trusts += d->tls.trust != NULL;
+    put_patterns(c->hosts, model, &d->tls);
 }
 
 static void remove_domain(struct catalog *c, struct space *s, struct str name)
@@ -178,10 +169,9 @@ static void remove_domain(struct catalog *c, struct space *s, struct str name)
     struct domain *d = container_of(n, struct domain, node);
     hmap_remove(&s->domains, n);
     host_table_remove(c->hosts, str_of(s->name), str_of(d->name));
-    host_table_remove(c->secured, str_of(s->name), str_of(d->name));
-    domain_certificate_destroy(d->certificate);
-    c->trusts -= d->trust != NULL;
-    tls_trust_release(d->trust);
+    c->trusts -= d->tls.trust != NULL;
+    s->trusts -= d->tls.trust != NULL;
+    domain_tls_finish(&d->tls);
     free(d->name);
     free(d);
     c->counts[MODEL_DOMAIN]--;
@@ -432,13 +422,20 @@ static struct space *space_without_domain(const struct catalog *c)
 
 struct catalog_space *catalog_find(const struct catalog *c, struct str host)
 {
-    struct str ns;
+    struct host_table_result found = {0};
     struct space *s = NULL;
-    if (!host_table_empty(c->hosts) && host_table_find(c->hosts, host, &ns))
-        s = space_find(c, ns);
-    else
+    if (!host_table_empty(c->hosts))
+        found = host_table_find(c->hosts, host);
+    if (found.match != NULL)
+        s = space_find(c, found.match->rank.ns);
+    else if (found.undecided == NULL)
         s = space_without_domain(c);
     return s != NULL ? &s->served : NULL;
+}
+
+bool catalog_is_undecided(const struct catalog *c, struct str host)
+{
+    return host_table_find(c->hosts, host).undecided != NULL;
 }
 
 struct policy *catalog_find_policy(struct catalog_space *served, catalog_policy_fn fits, void *user)
@@ -464,22 +461,16 @@ const struct router *catalog_router(const struct catalog *c, struct str host)
 
 struct certificate *catalog_certificate(const struct catalog *c, struct str host)
 {
-    struct str ns;
-    struct str name;
-    if (host_table_empty(c->secured) || !host_table_find_domain(c->secured, host, &ns, &name))
-        return NULL;
-    struct hmap_node *n = hmap_get(&space_find(c, ns)->domains, name);
-    return domain_certificate_read(container_of(n, struct domain, node)->certificate);
+    const struct host_table_entry *e = host_table_find(c->hosts, host).match;
+    return e != NULL ? domain_tls_certificate(c->hosts, e->rank.ns, host) : NULL;
 }
 
 struct tls_trust *catalog_trust(const struct catalog *c, struct str host)
 {
-    struct str ns;
-    struct str name;
-    if (c->trusts == 0 || !host_table_find_domain(c->hosts, host, &ns, &name))
+    const struct host_table_entry *e = c->trusts > 0 ? host_table_find(c->hosts, host).match : NULL;
+    if (e == NULL || space_find(c, e->rank.ns)->trusts == 0)
         return NULL;
-    struct hmap_node *n = hmap_get(&space_find(c, ns)->domains, name);
-    return container_of(n, struct domain, node)->trust;
+    return domain_tls_trust(c->hosts, e->rank.ns, host);
 }
 
 bool catalog_trusts(const struct catalog *c)

@@ -61,14 +61,17 @@ struct catalog_space {
 };
 struct catalog_space *catalog_find(const struct catalog *c, struct str host);
 
+/* Returns whether host has no namespace because matching it exceeded the work limit. */
+bool catalog_is_undecided(const struct catalog *c, struct str host);
+
 /* The policies of the namespace, or else of one of its routes, that fit; borrowed; NULL: none do. */
 typedef bool (*catalog_policy_fn)(void *user, const struct policy *p);
 struct policy *catalog_find_policy(struct catalog_space *s, catalog_policy_fn fits, void *user);
 
-/* That of the first domain that matches host and has one; NULL: none. Borrowed until the next change. */
+/* The server certificate for host (proxy/domain_tls.h); NULL: none. Borrowed until the next change. */
 struct certificate *catalog_certificate(const struct catalog *c, struct str host);
 
-/* Whom clients of the first domain that matches host have to prove themselves to; NULL: nobody. Borrowed until the next change. */
+/* The mTLS settings for host (proxy/domain_tls.h); NULL: none. Borrowed until the next change. */
 struct tls_trust *catalog_trust(const struct catalog *c, struct str host);
 
 /* Whether there is such a domain at all. */

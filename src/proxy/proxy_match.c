@@ -56,6 +56,8 @@ enum proxy_turn proxy_match_namespace(struct proxy_request *r)
 {
     const bool is_timed = r->proxy->stats.counts[PROXY_COUNTER_REQUESTS] % TIMED == 1;
     r->space = is_timed ? find_timed(r) : catalog_find(r->proxy->catalog, r->down->request->host);
+    if (r->space == NULL && catalog_is_undecided(r->proxy->catalog, r->down->request->host))
+        return proxy_error_refuse(r, 503, "host matching exceeded its work limit", no_detail);
     if (r->space == NULL && r->proxy->options.strict)
         return proxy_request_abort(r, EXCHANGE_CANCELED);
     if (r->space == NULL)

@@ -5,14 +5,21 @@
 
 #include "base/buf.h"
 #include "base/mem.h"
-#include "route/rex.h"
+#include "route/host_glob.h"
 
 enum kind { KIND_EXACT, KIND_PREFIX, KIND_SUFFIX, KIND_PART, KIND_ANY, KIND_REGEX };
 
+enum {
+    COMPARE_STEPS = 2000, /* for a regular expression against an exact pattern */
+    BYTES_PER_STEP = 8,
+};
+
 struct host_pattern {
     enum kind kind;
-    char *text; /* lower case, without the "*" at its ends; of a regular expression: empty */
+    char *text; /* lower case, without the "*" at its ends; of a regular expression: its source */
     size_t len;
+    char *glob; /* route/host_glob.h; NULL for a regular expression between slashes */
+    size_t glob_len;
     struct rex *rex;
 };
 
@@ -75,11 +82,12 @@ static struct host_pattern *create(enum kind kind, struct str text)
 static enum err_code create_regex(struct str source, struct host_pattern **ret, struct err *e)
 {
     struct rex *rex = NULL;
-    enum err_code code = rex_create(source, REX_SEARCH, &rex, e);
+    enum err_code code = rex_create(source, REX_COUNTED, &rex, e);
     if (code != ERR_OK)
         return code;
-    *ret = create(KIND_REGEX, (struct str){0});
-    (*ret)->rex = rex;
+    *ret = mem_alloc(sizeof(**ret));
+    **ret = (struct host_pattern){
+        .kind = KIND_REGEX, .text = mem_dup(source.p, source.len), .len = source.len, .rex = rex};
     return ERR_OK;
 }
 
@@ -145,6 +153,24 @@ static enum err_code create_wildcard(struct str text, struct host_pattern **ret,
     return ERR_OK;
 }
 
+/* text is the valid wildcard pattern that p was made from. */
+static void set_glob(struct host_pattern *p, struct str text)
+{
+    if (p->kind == KIND_EXACT || p->kind == KIND_SUFFIX)
+        text.len = p->len + (p->kind == KIND_SUFFIX); /* without a final dot */
+    p->glob = mem_alloc(2 * text.len + 1);
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.p[i] != '*') {
+            p->glob[p->glob_len++] = str_lower(text.p[i]);
+        } else if (i == 0 || i + 1 == text.len) {
+            p->glob[p->glob_len++] = HOST_GLOB_ANY;
+        } else {
+            p->glob[p->glob_len++] = HOST_GLOB_LABEL_BYTE;
+            p->glob[p->glob_len++] = HOST_GLOB_LABEL_REST;
+        }
+    }
+}
+
 enum err_code host_pattern_create(struct str text, struct host_pattern **ret, struct err *e)
 {
     if (text.len == 0)
@@ -158,7 +184,11 @@ enum err_code host_pattern_create(struct str text, struct host_pattern **ret, st
     if (text.len == 0)
         return err_set(e, ERR_INVALID, "a host pattern is empty");
     char collapsed[REX_SOURCE_MAX] = "";
-    return create_wildcard(collapse(text, collapsed), ret, e);
+    text = collapse(text, collapsed);
+    const enum err_code code = create_wildcard(text, ret, e);
+    if (code == ERR_OK)
+        set_glob(*ret, text);
+    return code;
 }
 
 void host_pattern_destroy(struct host_pattern *p)
@@ -167,6 +197,7 @@ void host_pattern_destroy(struct host_pattern *p)
         return;
     rex_unref(p->rex);
     free(p->text);
+    free(p->glob);
     free(p);
 }
 
@@ -209,4 +240,106 @@ bool host_pattern_exact(const struct host_pattern *p, struct str *host)
         return false;
     *host = text_of(p);
     return true;
+}
+
+enum rex_result host_pattern_match_within(const struct host_pattern *p, struct str host,
+                                          uint32_t *steps)
+{
+    const struct str plain = without_final_dot(host);
+    if (p->kind == KIND_REGEX && plain.len < HOST_PATTERN_HOST_MAX)
+        return rex_match_within(p->rex, plain, steps);
+    const size_t cost = 1 + (p->kind == KIND_PART ? plain.len / 4 : p->len / BYTES_PER_STEP);
+    *steps -= cost < *steps ? (uint32_t)cost : *steps;
+    return host_pattern_match(p, host) ? REX_MATCH : REX_NO_MATCH;
+}
+
+bool host_pattern_suffix(const struct host_pattern *p, struct str *suffix)
+{
+    if (p->kind != KIND_SUFFIX || p->text[0] != '.')
+        return false;
+    *suffix = text_of(p);
+    return true;
+}
+
+bool host_pattern_is_scanned(const struct host_pattern *p)
+{
+    struct str suffix;
+    return p->kind != KIND_EXACT && !host_pattern_suffix(p, &suffix);
+}
+
+bool host_pattern_is_catch_all(const struct host_pattern *p)
+{
+    return p->kind == KIND_ANY;
+}
+
+bool host_pattern_is_regex(const struct host_pattern *p)
+{
+    return p->glob == NULL;
+}
+
+static struct str glob_of(const struct host_pattern *p)
+{
+    return (struct str){p->glob, p->glob_len};
+}
+
+struct str host_pattern_zone(const struct host_pattern *p)
+{
+    if (p->kind == KIND_EXACT)
+        return text_of(p);
+    const struct str end = host_pattern_is_regex(p) ? STR("") : host_glob_end(glob_of(p));
+    const size_t dot = str_index(end, '.', 0);
+    return str_skip(end, dot < end.len ? dot + 1 : dot);
+}
+
+static enum host_pattern_overlap compare_with_host(const struct host_pattern *p,
+                                                   const struct host_pattern *exact,
+                                                   uint64_t *steps)
+{
+    uint32_t left = COMPARE_STEPS;
+    const enum rex_result result = host_pattern_match_within(p, text_of(exact), &left);
+    *steps += COMPARE_STEPS - left;
+    if (result == REX_LIMIT)
+        return HOST_PATTERN_UNKNOWN;
+    return result == REX_MATCH ? HOST_PATTERN_OVERLAP : HOST_PATTERN_DISJOINT;
+}
+
+static bool is_same_regex(const struct host_pattern *a, const struct host_pattern *b)
+{
+    return host_pattern_is_regex(a) && host_pattern_is_regex(b) && str_eq(text_of(a), text_of(b));
+}
+
+static uint64_t glob_steps(const struct host_pattern *a, const struct host_pattern *b)
+{
+    return 1 + a->glob_len * b->glob_len / BYTES_PER_STEP;
+}
+
+enum host_pattern_overlap host_pattern_overlaps(const struct host_pattern *a,
+                                                const struct host_pattern *b, uint64_t *steps)
+{
+    if (b->kind == KIND_EXACT)
+        return compare_with_host(a, b, steps);
+    if (a->kind == KIND_EXACT)
+        return compare_with_host(b, a, steps);
+    if (a->kind == KIND_ANY || b->kind == KIND_ANY || is_same_regex(a, b))
+        return HOST_PATTERN_OVERLAP;
+    if (host_pattern_is_regex(a) || host_pattern_is_regex(b))
+        return HOST_PATTERN_UNKNOWN;
+    *steps += glob_steps(a, b);
+    return host_glob_overlaps(glob_of(a), glob_of(b)) ? HOST_PATTERN_OVERLAP
+                                                      : HOST_PATTERN_DISJOINT;
+}
+
+bool host_pattern_covers(const struct host_pattern *outer, const struct host_pattern *inner,
+                         uint64_t *steps)
+{
+    if (outer->kind == KIND_ANY || is_same_regex(outer, inner))
+        return true;
+    if (inner->kind == KIND_EXACT)
+        return compare_with_host(outer, inner, steps) == HOST_PATTERN_OVERLAP;
+    if (outer->kind == KIND_EXACT || host_pattern_is_regex(outer) || host_pattern_is_regex(inner))
+        return false;
+    if (outer->kind == KIND_SUFFIX)
+        return str_ends(host_glob_end(glob_of(inner)), text_of(outer));
+    *steps += glob_steps(outer, inner);
+    return host_glob_covers(glob_of(outer), glob_of(inner));
 }

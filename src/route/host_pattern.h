@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/str.h"
+#include "route/rex.h"
 
 struct host_pattern;
 
@@ -20,6 +21,34 @@ bool host_pattern_match(const struct host_pattern *p, struct str host);
 
 /* Whether p stands for one host only: *host is that host in lower case, borrowed from p. */
 bool host_pattern_exact(const struct host_pattern *p, struct str *host);
+
+/* Matches within *steps, and subtracts the steps used (rex_match_within()). */
+enum rex_result host_pattern_match_within(const struct host_pattern *p, struct str host,
+                                          uint32_t *steps);
+
+/* Returns whether p has the form "*.example.com". *suffix is ".example.com", borrowed from p. */
+bool host_pattern_suffix(const struct host_pattern *p, struct str *suffix);
+
+/* Returns whether p is neither exact nor of that form, so that no hash lookup finds it. */
+bool host_pattern_is_scanned(const struct host_pattern *p);
+
+bool host_pattern_is_catch_all(const struct host_pattern *p); /* "*" */
+bool host_pattern_is_regex(const struct host_pattern *p);     /* "/.../" */
+
+/* The whole labels that all hosts of p end with: "example.com" for "*.example.com" and for
+ * "example.com", "" for "api.*". Borrowed from p. */
+struct str host_pattern_zone(const struct host_pattern *p);
+
+enum host_pattern_overlap { HOST_PATTERN_DISJOINT, HOST_PATTERN_OVERLAP, HOST_PATTERN_UNKNOWN };
+
+/* Returns whether some host matches both. A regular expression can only be compared with an exact
+ * host, with "*" and with itself. Both functions add their work, in steps, to *steps. */
+enum host_pattern_overlap host_pattern_overlaps(const struct host_pattern *a,
+                                                const struct host_pattern *b, uint64_t *steps);
+
+/* Returns true only if outer matches every host that inner matches. */
+bool host_pattern_covers(const struct host_pattern *outer, const struct host_pattern *inner,
+                         uint64_t *steps);
 
 /* Hosts have fewer bytes than this (RFC 1035 section 2.3.4). */
 enum { HOST_PATTERN_HOST_MAX = 256 };

@@ -1,5 +1,5 @@
-/* A hash leads from a host to the domains that name it exactly. Domains with other patterns are in a list of
- * their own, in order; a search looks at those of them that come before the first exact one.
+/* Two hash maps lead from a host and from its suffixes to patterns in rank order. Each namespace has
+ * a list of its other patterns. A lookup scans those that precede the best match so far.
  */
 #include "route/host_table.h"
 
@@ -8,49 +8,58 @@
 #include <string.h>
 
 #include "base/hmap.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "route/host_pattern.h"
 
-struct domain {
-    struct hmap_node node; /* in host_table.domains by "namespace NUL name" */
-    char *key;
-    struct str ns; /* both in key */
-    struct str name;
-    int64_t priority;
-    struct host_pattern **patterns;
-    size_t count;
-    bool listed; /* in host_table.others */
-};
+enum { CACHE_SLOTS = 256, CACHED_STEPS_MIN = 16 };
 
-struct entry {
-    struct domain *domain;
-};
-
-/* Domains in order. */
+/* Entries in rank order. */
 struct entries {
-    VEC_OF(struct entry);
+    VEC_OF(const struct host_table_entry *);
 };
 
-/* A host that at least one domain names exactly. */
-struct exact {
-    struct hmap_node node; /* in host_table.exact */
-    char *host;
-    struct entries domains;
+/* The patterns with one host or suffix. */
+struct bucket {
+    struct hmap_node node; /* in host_table.exact or host_table.suffixes */
+    char *key;
+    struct entries entries;
 };
 
-/* How many domains a namespace has. */
+/* A namespace with domains. */
 struct owner {
     struct hmap_node node; /* in host_table.owners */
     char *ns;
     size_t domains;
+    struct entries scanned;
+    bool warned; /* about an undecided pattern, since the last change */
+};
+
+struct domain {
+    struct hmap_node node; /* in host_table.domains by "namespace NUL name" */
+    char *key;
+    struct owner *owner;
+    size_t count;
+    struct host_table_entry entries[];
+};
+
+/* The result of a lookup that had to scan. */
+struct cached {
+    uint64_t version;
+    struct host_table_result result;
+    size_t len;
+    char host[HOST_PATTERN_HOST_MAX];
 };
 
 struct host_table {
     struct hmap domains;
     struct hmap exact;
+    struct hmap suffixes; /* by ".example.com" */
     struct hmap owners;
-    struct entries others;
+    struct entries heads; /* the first scanned entry of each owner */
+    uint64_t version;     /* increases with each change */
+    struct cached *cache; /* CACHE_SLOTS; NULL until it is needed */
 };
 
 struct host_table *host_table_create(void)
@@ -58,22 +67,22 @@ struct host_table *host_table_create(void)
     return mem_alloc(sizeof(struct host_table));
 }
 
-static int compare(const struct domain *a, const struct domain *b)
+/* --- changes --- */
+
+/* Entries of one domain are in the order of its patterns. */
+static bool sorts_before(const struct host_table_entry *a, const struct host_table_entry *b)
 {
-    if (a->priority != b->priority)
-        return a->priority > b->priority ? -1 : 1;
-    int c = str_cmp(a->name, b->name);
-    return c != 0 ? c : str_cmp(a->ns, b->ns);
+    const int order = host_rank_compare(&a->rank, &b->rank);
+    return order != 0 ? order < 0 : a < b;
 }
 
-/* Position of the first one that does not come before d. */
-static size_t position(const struct entries *es, const struct domain *d)
+static size_t position(const struct entries *es, const struct host_table_entry *e)
 {
     size_t low = 0;
     size_t high = es->n;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (compare(es->v[middle].domain, d) < 0)
+        if (sorts_before(es->v[middle], e))
             low = middle + 1;
         else
             high = middle;
@@ -81,248 +90,372 @@ static size_t position(const struct entries *es, const struct domain *d)
     return low;
 }
 
-/* A second time has no effect: a domain may name a host twice. */
-static void insert(struct entries *es, struct domain *d)
+/* NOLINTBEGIN(bugprone-sizeof-expression): the elements are pointers */
+static void insert(struct entries *es, const struct host_table_entry *e)
 {
-    size_t at = position(es, d);
-    if (at < es->n && es->v[at].domain == d)
-        return;
-    vec_push(es, (struct entry){d});
+    size_t at = position(es, e);
+    vec_push(es, e);
     memmove(es->v + at + 1, es->v + at, (es->n - 1 - at) * sizeof(es->v[0]));
-    es->v[at].domain = d;
+    es->v[at] = e;
 }
 
-static void erase(struct entries *es, const struct domain *d)
+static void erase(struct entries *es, const struct host_table_entry *e)
 {
-    size_t at = position(es, d);
-    if (at == es->n || es->v[at].domain != d)
-        return;
+    size_t at = position(es, e);
+    assert(at < es->n && es->v[at] == e);
     memmove(es->v + at, es->v + at + 1, (es->n - 1 - at) * sizeof(es->v[0]));
     es->n--;
 }
+/* NOLINTEND(bugprone-sizeof-expression) */
 
-static struct exact *exact_of(struct hmap_node *n)
+static struct bucket *bucket_find(const struct hmap *map, struct str key)
 {
-    return container_of(n, struct exact, node);
+    struct hmap_node *n = hmap_get(map, key);
+    return n != NULL ? container_of(n, struct bucket, node) : NULL;
 }
 
-static struct owner *owner_of(struct hmap_node *n)
+static void bucket_add(struct hmap *map, struct str key, const struct host_table_entry *e)
 {
-    return container_of(n, struct owner, node);
-}
-
-static struct domain *domain_of(struct hmap_node *n)
-{
-    return container_of(n, struct domain, node);
-}
-
-static void exact_add(struct host_table *t, struct str host, struct domain *d)
-{
-    struct hmap_node *n = hmap_get(&t->exact, host);
-    if (n == NULL) {
-        struct exact *x = mem_alloc(sizeof(*x));
-        x->host = mem_dup(host.p, host.len);
-        n = &x->node;
-        hmap_add(&t->exact, n, (struct str){x->host, host.len});
+    struct bucket *b = bucket_find(map, key);
+    if (b == NULL) {
+        b = mem_alloc(sizeof(*b));
+        b->key = mem_dup(key.p, key.len);
+        hmap_add(map, &b->node, (struct str){b->key, key.len});
     }
-    insert(&exact_of(n)->domains, d);
+    insert(&b->entries, e);
 }
 
-static void exact_remove(struct host_table *t, struct str host, const struct domain *d)
+static void bucket_remove(struct hmap *map, struct str key, const struct host_table_entry *e)
 {
-    struct hmap_node *n = hmap_get(&t->exact, host);
-    if (n == NULL)
+    struct bucket *b = bucket_find(map, key);
+    assert(b != NULL);
+    erase(&b->entries, e);
+    if (b->entries.n > 0)
         return;
-    struct exact *x = exact_of(n);
-    erase(&x->domains, d);
-    if (x->domains.n > 0)
-        return;
-    hmap_remove(&t->exact, n);
-    vec_finish(&x->domains);
-    free(x->host);
-    free(x);
+    hmap_remove(map, &b->node);
+    vec_finish(&b->entries);
+    free(b->key);
+    free(b);
 }
 
-static void owner_add(struct host_table *t, struct str ns)
+static struct owner *owner_find(const struct host_table *t, struct str ns)
 {
     struct hmap_node *n = hmap_get(&t->owners, ns);
-    if (n == NULL) {
-        struct owner *o = mem_alloc(sizeof(*o));
+    return n != NULL ? container_of(n, struct owner, node) : NULL;
+}
+
+static struct owner *owner_ref(struct host_table *t, struct str ns)
+{
+    struct owner *o = owner_find(t, ns);
+    if (o == NULL) {
+        o = mem_alloc(sizeof(*o));
         o->ns = mem_dup(ns.p, ns.len);
-        n = &o->node;
-        hmap_add(&t->owners, n, (struct str){o->ns, ns.len});
+        hmap_add(&t->owners, &o->node, (struct str){o->ns, ns.len});
     }
-    owner_of(n)->domains++;
+    o->domains++;
+    return o;
 }
 
-static void owner_remove(struct host_table *t, struct str ns)
+static void owner_unref(struct host_table *t, struct owner *o)
 {
-    struct hmap_node *n = hmap_get(&t->owners, ns);
-    assert(n != NULL);
-    struct owner *o = owner_of(n);
     if (--o->domains > 0)
         return;
-    hmap_remove(&t->owners, n);
+    hmap_remove(&t->owners, &o->node);
+    vec_finish(&o->scanned);
     free(o->ns);
     free(o);
 }
 
-static struct domain *domain_create(struct str ns, struct str name)
+/* Adds the entries of d to the table, or takes them out. */
+static void set_linked(struct host_table *t, const struct domain *d, bool linked)
 {
-    struct domain *d = mem_alloc(sizeof(*d));
-    d->key = mem_alloc(ns.len + 1 + name.len + 1);
+    struct entries *scanned = &d->owner->scanned;
+    if (scanned->n > 0)
+        erase(&t->heads, scanned->v[0]);
+    for (size_t i = 0; i < d->count; i++) {
+        const struct host_table_entry *e = &d->entries[i];
+        struct str key;
+        if (host_pattern_exact(e->pattern, &key))
+            (linked ? bucket_add : bucket_remove)(&t->exact, key, e);
+        else if (host_pattern_suffix(e->pattern, &key))
+            (linked ? bucket_add : bucket_remove)(&t->suffixes, key, e);
+        else
+            (linked ? insert : erase)(scanned, e);
+    }
+    if (scanned->n > 0)
+        insert(&t->heads, scanned->v[0]);
+    d->owner->warned = false;
+    t->version++;
+}
+
+static char *domain_key(struct str ns, struct str name, struct str *ret)
+{
+    char *key = mem_alloc(ns.len + 1 + name.len + 1);
     if (ns.len > 0)
-        memcpy(d->key, ns.p, ns.len);
+        memcpy(key, ns.p, ns.len);
     if (name.len > 0)
-        memcpy(d->key + ns.len + 1, name.p, name.len);
-    d->ns = (struct str){d->key, ns.len};
-    d->name = (struct str){d->key + ns.len + 1, name.len};
-    return d;
+        memcpy(key + ns.len + 1, name.p, name.len);
+    *ret = (struct str){key, ns.len + 1 + name.len};
+    return key;
 }
 
-static struct str domain_key(const struct domain *d)
+static void domain_destroy(struct host_table *t, struct domain *d)
 {
-    return (struct str){d->key, d->ns.len + 1 + d->name.len};
-}
-
-static void domain_free(struct domain *d)
-{
+    set_linked(t, d, false);
+    owner_unref(t, d->owner);
+    hmap_remove(&t->domains, &d->node);
     for (size_t i = 0; i < d->count; i++)
-        host_pattern_destroy(d->patterns[i]);
-    free(d->patterns);
+        host_pattern_destroy(d->entries[i].pattern);
     free(d->key);
     free(d);
 }
 
-static void link_domain(struct host_table *t, struct domain *d)
+void host_table_put(struct host_table *t, const struct host_table_domain *domain)
 {
-    hmap_add(&t->domains, &d->node, domain_key(d));
-    owner_add(t, d->ns);
+    struct str key;
+    host_table_remove(t, domain->ns, domain->name);
+    struct domain *d = mem_alloc(sizeof(*d) + domain->count * sizeof(d->entries[0]));
+    d->key = domain_key(domain->ns, domain->name, &key);
+    d->owner = owner_ref(t, domain->ns);
+    d->count = domain->count;
     for (size_t i = 0; i < d->count; i++) {
-        struct str host;
-        if (host_pattern_exact(d->patterns[i], &host))
-            exact_add(t, host, d);
-        else
-            d->listed = true;
+        d->entries[i] = (struct host_table_entry){
+            .rank = {.tier = domain->tiers != NULL ? domain->tiers[i] : 0,
+                     .priority = domain->priority,
+                     .name = str_skip(key, domain->ns.len + 1),
+                     .ns = str_slice(key, 0, domain->ns.len)},
+            .pattern = domain->patterns[i],
+            .flags = domain->flags,
+            .data = domain->data,
+        };
     }
-    if (d->listed)
-        insert(&t->others, d);
-}
-
-static void unlink_domain(struct host_table *t, struct domain *d)
-{
-    for (size_t i = 0; i < d->count; i++) {
-        struct str host;
-        if (host_pattern_exact(d->patterns[i], &host))
-            exact_remove(t, host, d);
-    }
-    if (d->listed)
-        erase(&t->others, d);
-    owner_remove(t, d->ns);
-    hmap_remove(&t->domains, &d->node);
-}
-
-void host_table_put(struct host_table *t, struct str ns, struct str name, int64_t priority,
-                    struct host_pattern *const *patterns, size_t count)
-{
-    host_table_remove(t, ns, name);
-    struct domain *d = domain_create(ns, name);
-    d->priority = priority;
-    d->count = count;
-    if (count > 0) {
-        d->patterns = mem_calloc(count, sizeof(struct host_pattern *));
-        memcpy(d->patterns, patterns, count * sizeof(struct host_pattern *));
-    }
-    link_domain(t, d);
+    hmap_add(&t->domains, &d->node, key);
+    set_linked(t, d, true);
 }
 
 void host_table_remove(struct host_table *t, struct str ns, struct str name)
 {
-    struct domain *wanted = domain_create(ns, name);
-    struct hmap_node *n = hmap_get(&t->domains, domain_key(wanted));
-    domain_free(wanted);
-    if (n == NULL)
-        return;
-    struct domain *d = domain_of(n);
-    unlink_domain(t, d);
-    domain_free(d);
+    struct str key;
+    char *bytes = domain_key(ns, name, &key);
+    struct hmap_node *n = hmap_get(&t->domains, key);
+    free(bytes);
+    if (n != NULL)
+        domain_destroy(t, container_of(n, struct domain, node));
 }
 
 void host_table_destroy(struct host_table *t)
 {
     if (t == NULL)
         return;
-    for (struct hmap_node *n = hmap_any(&t->domains); n != NULL; n = hmap_any(&t->domains)) {
-        struct domain *d = domain_of(n);
-        unlink_domain(t, d);
-        domain_free(d);
-    }
+    for (struct hmap_node *n = hmap_any(&t->domains); n != NULL; n = hmap_any(&t->domains))
+        domain_destroy(t, container_of(n, struct domain, node));
     hmap_finish(&t->domains);
     hmap_finish(&t->exact);
+    hmap_finish(&t->suffixes);
     hmap_finish(&t->owners);
-    vec_finish(&t->others);
+    vec_finish(&t->heads);
+    free(t->cache);
     free(t);
 }
 
-/* The first domain that names host exactly. */
-static const struct domain *find_exact(const struct host_table *t, struct str host)
+/* --- lookups --- */
+
+struct lookup {
+    const struct host_table_query *query;
+    struct str host; /* in lower case, without a final dot */
+    const struct host_table_entry *match;
+    const struct host_table_entry *expensive; /* the first that used up its own steps */
+    const struct host_table_entry *skipped;   /* the first that its namespace had no steps for */
+    uint64_t steps;                           /* used so far */
+    char lower[HOST_PATTERN_HOST_MAX];
+};
+
+/* Returns whether e precedes other, which may be NULL. */
+static bool precedes(const struct lookup *l, const struct host_table_entry *e,
+                     const struct host_table_entry *other)
 {
-    char lower[HOST_PATTERN_HOST_MAX] __attribute__((uninitialized));
+    if (other == NULL)
+        return true;
+    return (l->query->ns.len > 0 ? host_rank_compare_domains(&e->rank, &other->rank)
+                                 : host_rank_compare(&e->rank, &other->rank)) < 0;
+}
+
+static bool is_wanted(const struct lookup *l, const struct host_table_entry *e)
+{
+    const struct host_table_query *q = l->query;
+    return (e->flags & q->flags) == q->flags && (q->ns.len == 0 || str_eq(q->ns, e->rank.ns));
+}
+
+static bool is_accepted(const struct lookup *l, const struct host_table_entry *e)
+{
+    return l->query->accept == NULL || l->query->accept(l->query->user, e);
+}
+
+/* Returns whether neither e nor an entry behind it in a list can replace the match. */
+static bool is_past_match(const struct lookup *l, const struct host_table_entry *e)
+{
+    return l->query->ns.len == 0 && !precedes(l, e, l->match);
+}
+
+static void search_bucket(struct lookup *l, const struct bucket *b)
+{
+    for (size_t i = 0; b != NULL && i < b->entries.n && !is_past_match(l, b->entries.v[i]); i++) {
+        const struct host_table_entry *e = b->entries.v[i];
+        if (is_wanted(l, e) && precedes(l, e, l->match) && is_accepted(l, e))
+            l->match = e;
+    }
+}
+
+/* Returns false, with nothing found, for a host that is too long. */
+static bool search_maps(struct lookup *l, const struct host_table *t,
+                        const struct host_table_query *query)
+{
+    struct str host = query->host;
+    l->query = query;
+    l->match = l->expensive = l->skipped = NULL;
+    l->steps = 0;
     if (host.len > 1 && host.p[host.len - 1] == '.')
         host.len--;
-    if (t->exact.count == 0 || host.len >= sizeof(lower))
-        return NULL;
-    for (size_t i = 0; i < host.len; i++)
-        lower[i] = str_lower(host.p[i]);
-    struct hmap_node *n = hmap_get(&t->exact, (struct str){lower, host.len});
-    return n != NULL ? exact_of(n)->domains.v[0].domain : NULL;
-}
-
-static bool matches_other(const struct domain *d, struct str host)
-{
-    for (size_t i = 0; i < d->count; i++) {
-        struct str exact;
-        if (!host_pattern_exact(d->patterns[i], &exact) && host_pattern_match(d->patterns[i], host))
-            return true;
-    }
-    return false;
-}
-
-static const struct domain *find(const struct host_table *t, struct str host)
-{
-    const struct domain *best = find_exact(t, host);
-    for (size_t i = 0; i < t->others.n; i++) {
-        const struct domain *d = t->others.v[i].domain;
-        if (best != NULL && compare(best, d) <= 0)
-            break;
-        if (matches_other(d, host)) {
-            best = d;
-            break;
-        }
-    }
-    return best;
-}
-
-bool host_table_find(const struct host_table *t, struct str host, struct str *ns)
-{
-    struct str name;
-    return host_table_find_domain(t, host, ns, &name);
-}
-
-bool host_table_find_domain(const struct host_table *t, struct str host, struct str *ns,
-                            struct str *name)
-{
-    const struct domain *best = find(t, host);
-    if (best == NULL)
+    if (host.len >= sizeof(l->lower))
         return false;
-    *ns = best->ns;
-    *name = best->name;
+    for (size_t i = 0; i < host.len; i++)
+        l->lower[i] = str_lower(host.p[i]);
+    l->host = (struct str){l->lower, host.len};
+    if (t->exact.count > 0)
+        search_bucket(l, bucket_find(&t->exact, l->host));
+    for (size_t i = 0; t->suffixes.count > 0 && i < host.len; i++) {
+        if (l->lower[i] == '.')
+            search_bucket(l, bucket_find(&t->suffixes, str_skip(l->host, i)));
+    }
     return true;
+}
+
+/* The steps that a pattern may use when `later` patterns of its namespace follow. */
+static uint32_t allowance(uint32_t left, size_t later)
+{
+    const uint64_t reserved = (uint64_t)(later + 1) * HOST_TABLE_RESERVED_STEPS;
+    const uint64_t steps = HOST_TABLE_RESERVED_STEPS + (left > reserved ? left - reserved : 0);
+    return steps < HOST_TABLE_PATTERN_STEPS ? (uint32_t)steps : HOST_TABLE_PATTERN_STEPS;
+}
+
+/* Returns the steps used. */
+static uint32_t try_entry(struct lookup *l, const struct host_table_entry *e, uint32_t allowed)
+{
+    uint32_t left = allowed;
+    const enum rex_result result = host_pattern_match_within(e->pattern, l->query->host, &left);
+    if (result == REX_MATCH && is_accepted(l, e))
+        l->match = e;
+    if (result == REX_LIMIT && precedes(l, e, l->expensive))
+        l->expensive = e;
+    return allowed - left;
+}
+
+static void scan(struct lookup *l, const struct entries *es)
+{
+    uint32_t left = HOST_TABLE_STEPS;
+    for (size_t i = 0; i < es->n && !is_past_match(l, es->v[i]); i++) {
+        const struct host_table_entry *e = es->v[i];
+        if (!is_wanted(l, e) || !precedes(l, e, l->match))
+            continue;
+        if (e->rank.tier > 0 && left > HOST_TABLE_TIERED_STEPS)
+            left = HOST_TABLE_TIERED_STEPS;
+        if (left < HOST_TABLE_RESERVED_STEPS) {
+            if (precedes(l, e, l->skipped))
+                l->skipped = e;
+            return;
+        }
+        const uint32_t used = try_entry(l, e, allowance(left, es->n - 1 - i));
+        left -= used;
+        l->steps += used;
+    }
+}
+
+static void scan_all(struct lookup *l, const struct host_table *t)
+{
+    for (size_t i = 0; i < t->heads.n && !is_past_match(l, t->heads.v[i]); i++)
+        scan(l, &owner_find(t, t->heads.v[i]->rank.ns)->scanned);
+}
+
+struct host_table_result host_table_select(const struct host_table *t,
+                                           const struct host_table_query *query)
+{
+    struct lookup l __attribute__((uninitialized));
+    if (!search_maps(&l, t, query))
+        return (struct host_table_result){0};
+    const struct owner *o = query->ns.len > 0 ? owner_find(t, query->ns) : NULL;
+    if (o != NULL)
+        scan(&l, &o->scanned);
+    else if (query->ns.len == 0)
+        scan_all(&l, t);
+    const bool counts = l.expensive != NULL && precedes(&l, l.expensive, l.match);
+    return (struct host_table_result){l.match, counts ? l.expensive : l.skipped};
+}
+
+/* Returns whether the undecided entry e, which may be NULL, keeps the match from serving. */
+static bool blocks(const struct lookup *l, const struct host_table_entry *e, bool is_expensive)
+{
+    struct str host;
+    if (e == NULL || l->match == NULL)
+        return e != NULL;
+    if (!precedes(l, e, l->match) || str_eq(e->rank.ns, l->match->rank.ns) ||
+        host_pattern_exact(l->match->pattern, &host))
+        return false;
+    return !is_expensive || host_pattern_is_catch_all(l->match->pattern);
+}
+
+static void warn_undecided(const struct host_table *t, const struct host_table_entry *e)
+{
+    struct owner *o = e != NULL ? owner_find(t, e->rank.ns) : NULL;
+    if (o == NULL || o->warned)
+        return;
+    o->warned = true;
+    log_warn("proxy",
+             "domain %.*s/%.*s: host matching exceeded its work limit; simplify the regular "
+             "expressions of this namespace, or use exact and *.suffix patterns",
+             STR_ARG(e->rank.ns), STR_ARG(e->rank.name));
+}
+
+static struct host_table_result conclude(const struct lookup *l, const struct host_table *t)
+{
+    warn_undecided(t, l->expensive);
+    warn_undecided(t, l->skipped);
+    if (blocks(l, l->expensive, true))
+        return (struct host_table_result){.undecided = l->expensive};
+    if (blocks(l, l->skipped, false))
+        return (struct host_table_result){.undecided = l->skipped};
+    return (struct host_table_result){.match = l->match};
+}
+
+/* A hash collision costs one more scan, so the hash needs no key. */
+static struct cached *cache_slot(const struct host_table *t, struct str host)
+{
+    return &t->cache[str_hash(host) % CACHE_SLOTS];
+}
+
+struct host_table_result host_table_find(struct host_table *t, struct str host)
+{
+    const struct host_table_query query = {.host = host};
+    struct lookup l __attribute__((uninitialized));
+    if (!search_maps(&l, t, &query) || t->heads.n == 0 || is_past_match(&l, t->heads.v[0]))
+        return (struct host_table_result){.match = l.match};
+    struct cached *c = t->cache != NULL ? cache_slot(t, l.host) : NULL;
+    if (c != NULL && c->version == t->version && str_eq((struct str){c->host, c->len}, l.host))
+        return c->result;
+    scan_all(&l, t);
+    const struct host_table_result result = conclude(&l, t);
+    if (l.steps < CACHED_STEPS_MIN)
+        return result;
+    if (t->cache == NULL)
+        t->cache = mem_calloc(CACHE_SLOTS, sizeof(*t->cache));
+    c = cache_slot(t, l.host);
+    *c = (struct cached){.version = t->version, .result = result, .len = l.host.len};
+    memcpy(c->host, l.host.p, l.host.len);
+    return result;
 }
 
 bool host_table_has(const struct host_table *t, struct str ns)
 {
-    return hmap_get(&t->owners, ns) != NULL;
+    return owner_find(t, ns) != NULL;
 }
 
 bool host_table_empty(const struct host_table *t)

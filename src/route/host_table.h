@@ -1,32 +1,77 @@
-/* An ordered set of domains: which namespace serves a host. Changed in place, between requests of the one
+/* Host table: finds the domain that serves a host. Changed in place, between requests of the one
  * thread that uses it.
+ *
+ * Exact and "*.suffix" patterns are found by hash. The others are scanned, with a separate work
+ * budget for each namespace and lookup.
  */
 #ifndef ROUTE_HOST_TABLE_H
 #define ROUTE_HOST_TABLE_H
 
-#include "base/str.h"
+#include "route/host_rank.h"
 
 struct host_pattern;
 struct host_table;
 
+/* Budgets, in steps of host_pattern_match_within(). */
+enum {
+    HOST_TABLE_STEPS = 500 * 1000,        /* one namespace */
+    HOST_TABLE_TIERED_STEPS = 32 * 1000,  /* its patterns with a tier above 0 */
+    HOST_TABLE_PATTERN_STEPS = 50 * 1000, /* one pattern */
+    HOST_TABLE_RESERVED_STEPS = 128,      /* what earlier patterns leave to each later one */
+};
+
 struct host_table *host_table_create(void);
 void host_table_destroy(struct host_table *t);
 
-/* Adds or replaces the domain name of namespace ns; takes over the patterns (all valid; the array itself stays
- * the caller's). */
-void host_table_put(struct host_table *t, struct str ns, struct str name, int64_t priority,
-                    struct host_pattern *const *patterns, size_t count);
+struct host_table_domain {
+    struct str ns;
+    struct str name;
+    int64_t priority;
+    struct host_pattern *const *patterns; /* the table takes the patterns, not the array */
+    const int64_t *tiers;                 /* one per pattern; NULL: all 0 */
+    size_t count;
+    unsigned flags; /* the caller's, for queries */
+    void *data;     /* the caller's */
+};
+
+/* Adds or replaces a domain. */
+void host_table_put(struct host_table *t, const struct host_table_domain *domain);
 /* No effect when it is absent. */
 void host_table_remove(struct host_table *t, struct str ns, struct str name);
 
-/* The namespace of the first domain that matches, by priority (highest first), then by domain name (ascending),
- * then by namespace; exact patterns are looked up by hash. False when none matches. *ns is borrowed until the
- * next change. */
-bool host_table_find(const struct host_table *t, struct str host, struct str *ns);
+/* One pattern of a domain. Borrowed until the next change. */
+struct host_table_entry {
+    struct host_rank rank;
+    struct host_pattern *pattern;
+    unsigned flags;
+    void *data;
+};
 
-/* The same, with the domain's name. */
-bool host_table_find_domain(const struct host_table *t, struct str host, struct str *ns,
-                            struct str *name);
+struct host_table_result {
+    const struct host_table_entry *match; /* NULL: none */
+    /* A pattern that ran out of budget and might have been the match; NULL: none. */
+    const struct host_table_entry *undecided;
+};
+
+/* Finds the pattern that decides the namespace of host. At most one member of the result is set.
+ *
+ * An undecided pattern never gives way to another namespace's "*", or to no match. It gives way to
+ * an exact pattern, and to other patterns if it is itself too expensive: otherwise one namespace
+ * could block the hosts of another. */
+struct host_table_result host_table_find(struct host_table *t, struct str host);
+
+struct host_table_query {
+    struct str host;
+    struct str ns;  /* only this namespace, where tiers do not count; empty: all */
+    unsigned flags; /* only domains with all of these */
+    /* Filters the patterns that match; may be NULL. */
+    bool (*accept)(void *user, const struct host_table_entry *entry);
+    void *user;
+};
+
+/* Finds the first match that the query accepts. Both members of the result may be set. */
+struct host_table_result host_table_select(const struct host_table *t,
+                                           const struct host_table_query *query);
 
 /* Whether a namespace has a domain of its own, and whether there is any domain at all. */
 bool host_table_has(const struct host_table *t, struct str ns);

@@ -19,10 +19,12 @@ enum {
     SUBJECT_MAX = 4 * 1024 * 1024,
     NESTING_LIMIT = 50, /* parentheses */
     ERROR_TEXT_SIZE = 160,
+    CALL_STEPS = 4, /* the cost of starting a match */
 };
 
 struct rex {
     unsigned refs;
+    bool counted; /* it calls count_step() before each item */
     pcre2_code *code;
     pcre2_match_data *data;
     pcre2_match_context *context;
@@ -35,7 +37,7 @@ static uint32_t compile_options(enum rex_mode mode)
         PCRE2_NEVER_BACKSLASH_C | PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_DOLLAR_ENDONLY;
     if (mode == REX_WHOLE)
         return common | PCRE2_ANCHORED | PCRE2_ENDANCHORED;
-    return common | PCRE2_CASELESS;
+    return common | PCRE2_CASELESS | (mode == REX_COUNTED ? PCRE2_AUTO_CALLOUT : 0);
 }
 
 static pcre2_code *compile(struct str source, enum rex_mode mode, int *error, size_t *offset)
@@ -60,6 +62,9 @@ enum err_code rex_create(struct str source, enum rex_mode mode, struct rex **ret
     int error = 0;
     size_t offset = 0;
     pcre2_code *code = compile(source, mode, &error, &offset);
+    const bool counted = code != NULL && mode == REX_COUNTED;
+    if (code == NULL && mode == REX_COUNTED) /* the callouts may have made it too large */
+        code = compile(source, REX_SEARCH, &error, &offset);
     if (code == NULL) {
         PCRE2_UCHAR text[ERROR_TEXT_SIZE] = "";
         (void)pcre2_get_error_message(error, text, sizeof(text));
@@ -71,6 +76,7 @@ enum err_code rex_create(struct str source, enum rex_mode mode, struct rex **ret
 
     struct rex *r = mem_alloc(sizeof(*r));
     r->refs = 1;
+    r->counted = counted;
     r->code = code;
     r->data = pcre2_match_data_create(1, NULL);
     r->context = pcre2_match_context_create(NULL);
@@ -119,11 +125,12 @@ static int match_with_stack(const struct rex *r, struct str subject)
     return n;
 }
 
-enum rex_result rex_match(const struct rex *r, struct str subject)
+/* limit bounds PCRE2's own count of steps, which restarts at each start position. */
+static enum rex_result match_limited(const struct rex *r, struct str subject, uint32_t limit)
 {
     const uint32_t len = subject.len < SUBJECT_MAX ? (uint32_t)subject.len : SUBJECT_MAX;
     const uint32_t heap = HEAP_LIMIT_KIB + len;
-    (void)pcre2_set_match_limit(r->context, MATCH_LIMIT + len * STEPS_PER_BYTE);
+    (void)pcre2_set_match_limit(r->context, limit + len * STEPS_PER_BYTE);
     (void)pcre2_set_heap_limit(r->context, heap < HEAP_LIMIT_MAX_KIB ? heap : HEAP_LIMIT_MAX_KIB);
     int n = match(r, subject);
     if (n == PCRE2_ERROR_JIT_STACKLIMIT)
@@ -131,4 +138,33 @@ enum rex_result rex_match(const struct rex *r, struct str subject)
     if (n >= 0)
         return REX_MATCH;
     return n == PCRE2_ERROR_NOMATCH ? REX_NO_MATCH : REX_LIMIT;
+}
+
+enum rex_result rex_match(const struct rex *r, struct str subject)
+{
+    return match_limited(r, subject, MATCH_LIMIT);
+}
+
+static int count_step(pcre2_callout_block *block, void *user)
+{
+    uint32_t *steps = user;
+    (void)block;
+    if (*steps == 0)
+        return PCRE2_ERROR_CALLOUT;
+    --*steps;
+    return 0;
+}
+
+enum rex_result rex_match_within(const struct rex *r, struct str subject, uint32_t *steps)
+{
+    *steps -= *steps < CALL_STEPS ? *steps : CALL_STEPS;
+    if (!r->counted) { /* it is charged the worst case */
+        const uint32_t per_position = *steps / (uint32_t)(subject.len + 1);
+        *steps = 0;
+        return per_position > STEPS_PER_BYTE ? match_limited(r, subject, per_position) : REX_LIMIT;
+    }
+    (void)pcre2_set_callout(r->context, count_step, steps);
+    const enum rex_result result = rex_match(r, subject);
+    (void)pcre2_set_callout(r->context, NULL, NULL);
+    return result;
 }

@@ -10,8 +10,9 @@
 struct rex;
 
 enum rex_mode {
-    REX_WHOLE,  /* the subject as a whole must match */
-    REX_SEARCH, /* a part of it is enough, and the case of ASCII letters does not count */
+    REX_WHOLE,   /* the subject as a whole must match */
+    REX_SEARCH,  /* a part of it is enough, and the case of ASCII letters does not count */
+    REX_COUNTED, /* as REX_SEARCH, and for rex_match_within() */
 };
 
 /* Longest source text. */
@@ -28,5 +29,9 @@ void rex_unref(struct rex *r);
  * backtracks without end reaches it. */
 enum rex_result { REX_MATCH, REX_NO_MATCH, REX_LIMIT };
 enum rex_result rex_match(const struct rex *r, struct str subject);
+
+/* Matches within *steps, and subtracts the steps used. A step is one item of the expression tried
+ * at one position. */
+enum rex_result rex_match_within(const struct rex *r, struct str subject, uint32_t *steps);
 
 #endif

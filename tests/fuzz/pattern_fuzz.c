@@ -73,7 +73,16 @@ static void try_host(struct str text, struct str host)
     struct str exact = {0};
     if (host_pattern_exact(p, &exact))
         assert(host_pattern_match(p, exact));
-    (void)host_pattern_match(p, host);
+    const bool matches = host_pattern_match(p, host);
+    struct host_pattern *other = NULL;
+    uint64_t steps = 0;
+    if (host_pattern_create(host, &other, &e) == ERR_OK) {
+        const enum host_pattern_overlap overlap = host_pattern_overlaps(p, other, &steps);
+        if (matches && host_pattern_exact(other, &exact) && str_eq(exact, host))
+            assert(overlap != HOST_PATTERN_DISJOINT);
+        (void)host_pattern_covers(p, other, &steps);
+    }
+    host_pattern_destroy(other);
     host_pattern_destroy(p);
 }
 

@@ -4,9 +4,10 @@
 #include "route/host_table.h"
 #include "testing.h"
 
-static void put(struct host_table *t, const char *ns, const char *name, int64_t priority,
-                const char *patterns)
+static void put_tier(struct host_table *t, const char *ns, const char *name, int64_t priority,
+                     int64_t tier, const char *patterns)
 {
+    const int64_t tiers[8] = {tier, tier, tier, tier, tier, tier, tier, tier};
     struct host_pattern *list[8];
     size_t n = 0;
     char copy[128];
@@ -16,16 +17,27 @@ static void put(struct host_table *t, const char *ns, const char *name, int64_t 
         struct err e = {0};
         assert_int_equal(host_pattern_create(str_of(p), &list[n++], &e), ERR_OK);
     }
-    host_table_put(t, str_of(ns), str_of(name), priority, list, n);
+    host_table_put(t, &(struct host_table_domain){.ns = str_of(ns),
+                                                  .name = str_of(name),
+                                                  .priority = priority,
+                                                  .patterns = list,
+                                                  .tiers = tiers,
+                                                  .count = n});
 }
 
-static const char *find(const struct host_table *t, const char *host)
+static void put(struct host_table *t, const char *ns, const char *name, int64_t priority,
+                const char *patterns)
+{
+    put_tier(t, ns, name, priority, 0, patterns);
+}
+
+static const char *find(struct host_table *t, const char *host)
 {
     static char text[64];
-    struct str ns = {0};
-    if (!host_table_find(t, str_of(host), &ns))
-        return "none";
-    (void)snprintf(text, sizeof(text), "%.*s", STR_ARG(ns));
+    const struct host_table_result found = host_table_find(t, str_of(host));
+    if (found.match == NULL)
+        return found.undecided != NULL ? "undecided" : "none";
+    (void)snprintf(text, sizeof(text), "%.*s", STR_ARG(found.match->rank.ns));
     return text;
 }
 
@@ -88,6 +100,84 @@ static void test_owners(void **state)
     host_table_remove(t, STR("one"), STR("e"));
     assert_false(host_table_has(t, STR("one")));
     assert_true(host_table_empty(t));
+    host_table_destroy(t);
+}
+
+static void test_tiers(void **state)
+{
+    (void)state;
+    struct host_table *t = host_table_create();
+    put_tier(t, "late", "a", 9, 2, "/x$/ c.x");
+    put_tier(t, "early", "b", 5, 1, "/^[ab]/");
+    put(t, "plain", "z", -1, "a.*");
+    assert_string_equal(find(t, "a.x"), "plain");
+    assert_string_equal(find(t, "b.x"), "early");
+    assert_string_equal(find(t, "c.x"), "late");
+    /* Within a namespace, the priority decides. */
+    put(t, "late", "low", 0, "c.x");
+    const struct host_table_query query = {.host = STR("c.x"), .ns = STR("late")};
+    assert_str(host_table_select(t, &query).match->rank.name, "a");
+    host_table_destroy(t);
+}
+
+#define LONG_HOST "orders-api.eu-west-1.internal.b.example"
+
+static void put_many(struct host_table *t, size_t n, int64_t tier, const char *pattern)
+{
+    for (size_t i = 0; i < n; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof(name), "d%zu", i);
+        put_tier(t, "slow", name, 10, tier, pattern);
+    }
+}
+
+static void test_expensive_patterns(void **state)
+{
+    (void)state;
+    for (int64_t tier = 0; tier < 2; tier++) {
+        struct host_table *t = host_table_create();
+        put_many(t, 100, tier, "/^([a-z0-9.-]+)*\\d{5}$/");
+        assert_string_equal(find(t, LONG_HOST), "undecided");
+        put_tier(t, "other", "d", 0, tier, "*");
+        assert_string_equal(find(t, LONG_HOST), "undecided");
+        /* Another namespace has its own budget. */
+        put_tier(t, "other", "d", 0, tier, "/\\.b\\.example$/");
+        assert_string_equal(find(t, LONG_HOST), "other");
+        /* A cheap pattern behind the expensive ones still gets its steps. */
+        put_tier(t, "slow", "last", 5, tier, "/^orders-/");
+        assert_string_equal(find(t, LONG_HOST), "slow");
+        host_table_destroy(t);
+    }
+}
+
+static void test_exhausted_budget(void **state)
+{
+    (void)state;
+    struct host_table *t = host_table_create();
+    put_many(t, HOST_TABLE_TIERED_STEPS / HOST_TABLE_RESERVED_STEPS + 1, 1,
+             "/^([a-z0-9.-]+)*\\d{5}$/");
+    put_tier(t, "slow", "last", 5, 1, "/^orders-/");
+    put_tier(t, "other", "d", 0, 2, "*.example");
+    assert_string_equal(find(t, LONG_HOST), "undecided");
+    put_tier(t, "other", "d", 0, 2, LONG_HOST);
+    assert_string_equal(find(t, LONG_HOST), "other");
+    host_table_destroy(t);
+}
+
+static void test_many_ordinary_patterns(void **state)
+{
+    (void)state;
+    struct host_table *t = host_table_create();
+    for (int i = 0; i < 10000; i++) {
+        char name[32];
+        char patterns[96];
+        (void)snprintf(name, sizeof(name), "d%05d", i);
+        (void)snprintf(patterns, sizeof(patterns), "/^[a-z]+\\.tenant%d\\.example$/ *.t%d.x", i, i);
+        put(t, "saas", name, 0, patterns);
+    }
+    assert_string_equal(find(t, "www.tenant9999.example"), "saas");
+    assert_string_equal(find(t, "a.b.t9999.x"), "saas");
+    assert_string_equal(find(t, "www.tenant10000.example"), "none");
     host_table_destroy(t);
 }
 
@@ -175,6 +265,10 @@ int main(void)
         cmocka_unit_test(test_find),
         cmocka_unit_test(test_order),
         cmocka_unit_test(test_owners),
+        cmocka_unit_test(test_tiers),
+        cmocka_unit_test(test_expensive_patterns),
+        cmocka_unit_test(test_exhausted_budget),
+        cmocka_unit_test(test_many_ordinary_patterns),
         cmocka_unit_test(test_random),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
