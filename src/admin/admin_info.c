@@ -10,6 +10,7 @@
 #include "base/container.h"
 #include "base/log.h"
 #include "codec/json.h"
+#include "model/pem_fields.h"
 #include "store/store.h"
 
 enum { NUMBER_SIZE = 24, METRICS_MAX = 4 * 1024 * 1024 };
@@ -42,6 +43,7 @@ static bool add_entry(void *user, struct str key, struct str value)
         log_error("admin", "change-log entry %" PRIu64 " cannot be read: %s", store_u64_of(key),
                   e.msg);
     } else {
+        pem_fields_remove_logged_keys(entry);
         (void)json_array_append_new(page->entries, entry);
     }
     page->left--;

@@ -117,6 +117,7 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
     struct model_resource *stored = read_stored(d, wanted->kind, key, &revision);
     char *set = change_set_of(d->read, key, &joined);
     policies_keep(wanted, stored);
+    model_keep(wanted, stored);
     const bool same = is_same(wanted, stored);
     const bool joins = (d->set.len > 0 || d->is_whole) && !str_eq(str_of(set), wanted_set);
     if (!same || joins) {

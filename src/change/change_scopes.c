@@ -27,6 +27,14 @@ static struct str scope_of(const struct change_part *e)
     return e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns;
 }
 
+/* Domain writes are checked against the domains of all namespaces, so they share one more scope.
+ * No name contains a NUL, and no key starts with one. */
+static struct str scope_at(const struct change_scopes_user *u, size_t i)
+{
+    const struct change_part *e = &u->parts[i / 2];
+    return i % 2 == 1 && e->ref.kind == MODEL_DOMAIN ? STR("\0hosts") : scope_of(e);
+}
+
 static const struct change_scopes_user *owner_of(const struct change_scopes *s, struct str scope)
 {
     const struct hmap_node *n = hmap_get(&s->locks, scope);
@@ -39,12 +47,12 @@ static bool try_enter(struct change_scopes *s, struct change_scopes_user *u)
 {
     if (s->alone != NULL || (u->is_alone && s->inside > 0))
         return false;
-    for (size_t i = 0; i < u->n; i++)
-        if (owner_of(s, scope_of(&u->parts[i])) != NULL)
+    for (size_t i = 0; i < 2 * u->n; i++)
+        if (owner_of(s, scope_at(u, i)) != NULL)
             return false;
-    u->locks = mem_calloc(u->n > 0 ? u->n : 1, sizeof(u->locks[0]));
-    for (size_t i = 0; i < u->n; i++) {
-        struct str scope = scope_of(&u->parts[i]);
+    u->locks = mem_calloc(u->n + 1, sizeof(u->locks[0]));
+    for (size_t i = 0; i < 2 * u->n; i++) {
+        struct str scope = scope_at(u, i);
         if (owner_of(s, scope) == u)
             continue;
         struct change_scopes_lock *lock = &u->locks[u->lock_count++];

@@ -7,6 +7,7 @@
 #include "change/change_check.h"
 #include "codec/json.h"
 #include "model/fields.h"
+#include "model/pem_fields.h"
 #include "model/relations.h"
 #include "store/store.h"
 
@@ -120,6 +121,7 @@ static void settle_certificate(struct reading *d, const struct change_target_ite
     if (**slot == '\0')
         **text_at(r, key) = '\0';
     (void)!relations_check_certificates(r, item->path, d->problems);
+    pem_fields_remove_keys(r);
 }
 
 /* Takes the certificate of a private key out of an entry; NULL: there is none. */

@@ -50,6 +50,8 @@ static void read_before(struct change_view *v, struct change_part *e)
         log_warn("change", "%s as stored cannot be read: %s", e->label.p, error.msg);
     if (e->keeps_policies)
         policies_keep(e->resource, e->before);
+    if (e->command == CHANGE_PUT)
+        model_keep(e->resource, e->before);
     if (e->before != NULL)
         e->same = e->command == CHANGE_PUT && model_same(e->resource, e->before);
 }
@@ -236,6 +238,16 @@ void change_view_each(struct change_view *v, const struct model_ref *scope, chan
         }
     }
     buf_finish(&prefix);
+}
+
+struct store_read *change_view_read(const struct change_view *v)
+{
+    return v->read;
+}
+
+void change_view_guard_range(struct change_view *v, struct str prefix, uint64_t revision)
+{
+    note(v, ENGINE_GUARD_RANGE, STORE_RESOURCES, prefix, revision);
 }
 
 const struct engine_guard *change_view_guards(const struct change_view *v, size_t *count)

@@ -43,6 +43,12 @@ typedef bool (*change_view_fn)(void *user, const struct change_view_item *item);
 void change_view_each(struct change_view *v, const struct model_ref *scope, change_view_fn fn,
                       void *user);
 
+/* The snapshot, for reads that note no guard. */
+struct store_read *change_view_read(const struct change_view *v);
+
+/* Notes a guard: no resource under prefix was written after revision. */
+void change_view_guard_range(struct change_view *v, struct str prefix, uint64_t revision);
+
 /* What was looked at. Borrowed. */
 const struct engine_guard *change_view_guards(const struct change_view *v, size_t *count);
 
