@@ -26,9 +26,13 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "change/change_allowed_hosts.h"
+#include "change/change_certificates.h"
 #include "change/change_check.h"
+#include "change/change_claims.h"
 #include "change/change_compile.h"
 #include "change/change_facts.h"
+#include "change/change_hosts.h"
 #include "change/change_log.h"
 #include "change/change_once.h"
 #include "change/change_parts.h"
@@ -40,6 +44,7 @@
 #include "change/change_wanted.h"
 #include "change/proposal.h"
 #include "io/loop.h"
+#include "model/roles.h"
 
 struct change_sink {
     struct loop *loop;
@@ -48,6 +53,7 @@ struct change_sink {
     struct change_host host;
     struct change_options options;
     struct change_facts *facts;
+    struct change_claims *claims;
     struct change_scopes *scopes;
     struct change_reader *reader;
     struct ilist changes;
@@ -62,6 +68,7 @@ struct change {
     struct change_parts parts;
     char *author;
     char *source;
+    json_t *roles;
     char *set;             /* "": none */
     uint64_t set_revision; /* that is wanted; CHANGE_ANY */
     bool take_over;
@@ -97,6 +104,7 @@ static void change_free(struct change *c)
     change_parts_finish(&c->parts);
     free(c->author);
     free(c->source);
+    json_decref(c->roles);
     free(c->set);
     model_problems_finish(&c->result.problems);
     model_problems_finish(&c->result.warnings);
@@ -255,6 +263,30 @@ static enum err_code make_plan(struct change *c)
     return change_plan_create(&input, &c->plan, &c->result.error);
 }
 
+/* The checks that depend on the author's roles. They also set the server's fields of domains. */
+static void check_hosts(struct change *c)
+{
+    struct engine_status status = {0};
+    engine_status_get(c->sink->engine, &status);
+    const struct change_hosts_request request = {
+        .view = c->view,
+        .claims = c->sink->claims,
+        .parts = c->parts.v,
+        .n = c->parts.n,
+        .roles = c->roles,
+        .is_restore = c->is_restore,
+        .is_config = strcmp(c->source, "config") == 0,
+        .default_namespace = c->sink->options.default_namespace,
+        .has_older_nodes = status.oldest_format != 0 && status.oldest_format < CHANGE_HOSTS_FORMAT,
+        .result = &c->result,
+    };
+    change_allowed_hosts_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_hosts_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_certificates_check(&request);
+}
+
 /* Leaves an error or problems, or a plan. */
 static void check(struct change *c)
 {
@@ -271,6 +303,8 @@ static void check(struct change *c)
     change_check_run(c->view, s->facts, c->parts.v, c->parts.n, &c->result);
     if (c->set[0] != '\0' && !c->take_over)
         change_set_check(c->parts.v, c->parts.n, str_of(c->set), &c->result.problems);
+    if (c->result.problems.n == 0 && e->code == ERR_OK)
+        check_hosts(c);
     if (c->result.problems.n > 0) {
         sum_up(c);
     } else if (e->code == ERR_OK && check_format(c) == ERR_OK) {
@@ -379,8 +413,10 @@ static void conflicted(struct change *c, const struct err *why)
         validate(c);
         return;
     }
-    (void)err_set(&c->result.error, ERR_UNAVAILABLE,
-                  "other changes came in between %u times, at last: %s", c->conflicts, why->msg);
+    /* The guard that failed may be in a namespace that the author cannot read. */
+    const bool is_shown = roles_everywhere(c->roles) >= ROLES_VIEWER;
+    (void)err_set(&c->result.error, ERR_UNAVAILABLE, "other changes came in between %u times%s%s",
+                  c->conflicts, is_shown ? ", at last: " : "", is_shown ? why->msg : "");
     end(c);
 }
 
@@ -457,6 +493,7 @@ struct change_sink *change_create(struct loop *loop, struct store *store, struct
     s->host = *host;
     s->options = *options;
     s->facts = change_facts_create();
+    s->claims = change_claims_create();
     s->scopes = change_scopes_create(loop);
     s->reader = change_reader_create(loop);
     ilist_init(&s->changes);
@@ -475,6 +512,7 @@ void change_destroy(struct change_sink *s)
     change_reader_close(s->reader);
     change_scopes_destroy(s->scopes);
     change_facts_destroy(s->facts);
+    change_claims_destroy(s->claims);
     free(s);
 }
 
@@ -495,7 +533,20 @@ void change_on_applied(struct change_sink *s, const struct engine_applied *appli
     for (size_t i = 0; i < applied->key_count; i++)
         if (applied->keys[i].table == STORE_RESOURCES)
             change_facts_forget(s->facts, applied->keys[i].key);
+    change_claims_on_applied(s->claims, applied);
     s->host.publish(s->host.user, applied);
+}
+
+void change_report_overlaps(struct change_sink *s)
+{
+    struct store_read *read = NULL;
+    struct err e = {0};
+    if (store_read_begin(s->store, &read, &e) != ERR_OK) {
+        log_warn("state", "domains cannot be checked for overlaps: %s", e.msg);
+        return;
+    }
+    change_claims_log_overlaps(s->claims, read);
+    store_read_end(read);
 }
 
 void change_submit(struct change_sink *s, const struct change_request *request, change_done_fn done,
@@ -508,6 +559,7 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
     c->user = user;
     c->author = mem_dup(request->author.p, request->author.len);
     c->source = mem_dup(request->source.p, request->source.len);
+    c->roles = json_incref(request->roles);
     c->set = mem_dup(request->set.p, request->set.len);
     c->set_revision = request->set_revision;
     c->take_over = request->take_over;

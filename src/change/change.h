@@ -51,6 +51,9 @@ struct change_request {
     size_t item_count;
     struct str author; /* authenticated user, "" when none; for the change log */
     struct str source; /* "admin", "config", "module default/name" */
+    /* The author's roles (model/roles.h), for the rules on hosts; a reference is taken. NULL: a
+     * global admin. The submitter checks that the author may write the items. */
+    json_t *roles;
     /* Extra META writes that belong to the change (init hashes); copied. */
     const struct engine_op *meta_ops;
     size_t meta_op_count;
@@ -71,6 +74,7 @@ struct change_request {
  *   INVALID          something is wrong with the request; problems says what, all of it
  *   NOT_FOUND        a single DELETE of what is not there
  *   CONFLICT         a single DELETE of what is still used (the users are named)
+ *   FORBIDDEN        a domain claims hosts that the author may not claim, or allowedHosts would change
  *   CHANGED          what is stored is not of the revision that an item asks for, or a change of that name was made already
  *   UNAVAILABLE      too many changes wait, or others changed the same things again and again
  *   UNKNOWN_OUTCOME  the engine does not know whether it was committed
@@ -146,6 +150,9 @@ const char *change_compiler(const struct change_sink *s);
 
 /* The engine's on_applied: passes it on to host.publish. */
 void change_on_applied(struct change_sink *s, const struct engine_applied *applied);
+
+/* Logs the stored domains that overlap a domain of another namespace. */
+void change_report_overlaps(struct change_sink *s);
 
 /* Notes that the token with that digest was used at wall_ms; 0: forgets it. It is no change: the change log does not have it, and nobody is told
  * whether it was kept. */
