@@ -59,6 +59,7 @@ static void run(struct admin_request *rq, struct change_item item)
         .item_count = 1,
         .author = rq->author,
         .source = STR("admin"),
+        .roles = rq->roles,
         .once = rq->once,
     };
     request.once.is_secret = rq->secret != NULL;

@@ -154,6 +154,7 @@ static void submit(struct apply *a, struct change_differences *d, uint64_t set_r
         .item_count = d->n,
         .author = a->request.author,
         .source = a->request.source,
+        .roles = a->request.roles,
         .set = a->request.set,
         .set_revision = set_revision != 0 ? set_revision : CHANGE_ABSENT,
         .take_over = a->request.take_over,

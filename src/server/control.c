@@ -368,6 +368,7 @@ static void on_initialised(void *user, const struct err *e)
         refuse(c);
         return;
     }
+    change_report_overlaps(c->changes);
     open_links(c);
     atomic_store(&c->pages->control_ready, 1);
     c->ready = true;
