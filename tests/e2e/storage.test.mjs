@@ -86,6 +86,7 @@ const FORMATS = {
     2: ['service/default/stock', { hideVia: true }],
     3: ['service/default/quick', { failFast: true }],
     4: ['route/default/limited', { rateLimit: 100, rateScope: 'cluster', rateBlock: 20 }],
+    5: ['domain/team/main', { patternTiers: [0, 1], certRestricted: true }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
@@ -93,6 +94,7 @@ for (const format of Object.keys(FORMATS)) {
         await withGateway({ workers: 1 }, async (gateway) => {
             for (const [since, [path, want]] of Object.entries(FORMATS))
                 if (since <= format) assertHas((await gateway.admin('GET', `/api/v1/${path}`)).json.data, want, path);
+            if (format >= 5) assertHas((await gateway.admin('GET', '/api/v1/namespace/confined')).json.data, { allowedHosts: ['*.confined.example'] }, 'namespace');
             assert.deepEqual((await gateway.proxy('/count')).json, { visits: Number(format) });
         }, { dir: home });
     }));
