@@ -18,8 +18,9 @@
 #include "route/host_pattern.h"
 
 enum {
-    STEPS_MAX = 10 * 1000 * 1000, /* for a request, */
-    PATTERN_STEPS = 1000,         /* and this many more for each pattern */
+    STEPS_FIRST = 2 * 1000 * 1000, /* for a request, */
+    PATTERN_STEPS = 2000,          /* this many more for each pattern, */
+    STEPS_MAX = 30 * 1000 * 1000,  /* up to here */
     WARNINGS_MAX = 20,
     FIELD_SIZE = 32,
 };
@@ -43,7 +44,8 @@ struct candidate {
     struct host_pattern *pattern;
     struct host_rank rank;
     bool is_new;
-    bool starts_acme; /* the domain starts to order certificates */
+    bool is_new_regex; /* to its namespace; the caller is restricted, so it gets the lowest tier */
+    bool starts_acme;  /* the domain starts to order certificates */
     /* Stored claims; NULL: none. */
     const struct host_index_claim *cover;    /* the caller's best one that covers the pattern */
     const struct host_index_claim *conflict; /* a foreign one that rejects it */
@@ -97,7 +99,7 @@ static bool find_cover(void *user, const struct host_index_claim *claim)
     struct candidate *c = user;
     const bool is_better = !is_foreign(c->hosts, claim) &&
                            (c->cover == NULL || precedes(&claim->rank, &c->cover->rank));
-    if ((is_better || !c->is_claimed) &&
+    if ((is_better || (c->hosts->has_fallback && !c->is_claimed)) &&
         host_pattern_covers(claim->pattern, c->pattern, &c->hosts->steps)) {
         c->is_claimed = true;
         c->cover = is_better ? claim : c->cover;
@@ -121,18 +123,19 @@ static bool changes_nothing(const struct candidate *c, const struct host_index_c
 static void compare_foreign(struct candidate *c, const struct host_index_claim *claim)
 {
     uint64_t *steps = &c->hosts->steps;
-    if (changes_nothing(c, claim))
-        return;
-    if (c->is_new && host_pattern_is_regex(c->pattern)) { /* it gets the lowest tier anyway */
-        if (host_pattern_covers(claim->pattern, c->pattern, steps))
+    if (c->is_new_regex) { /* behind a claim that covers it, it would never match */
+        if (c->cover == NULL && host_pattern_covers(claim->pattern, c->pattern, steps))
             c->conflict = claim;
         return;
     }
-    if (host_pattern_overlaps(c->pattern, claim->pattern, steps) == HOST_PATTERN_DISJOINT)
+    if (changes_nothing(c, claim))
         return;
-    c->is_doubtful = true;
-    if (host_pattern_covers(claim->pattern, c->pattern, steps) ||
-        host_pattern_covers(c->pattern, claim->pattern, steps))
+    const enum host_pattern_overlap overlap =
+        host_pattern_overlaps(c->pattern, claim->pattern, steps);
+    c->is_doubtful = c->is_doubtful || overlap != HOST_PATTERN_DISJOINT;
+    if (overlap == HOST_PATTERN_OVERLAP &&
+        (host_pattern_covers(claim->pattern, c->pattern, steps) ||
+         host_pattern_covers(c->pattern, claim->pattern, steps)))
         c->conflict = claim;
 }
 
@@ -163,9 +166,16 @@ static void survey(struct candidate *c)
     struct hosts *h = c->hosts;
     const bool has_others =
         host_index_namespaces(h->index) > (host_index_has(h->index, c->rank.ns) ? 1 : 0);
-    h->steps_max += PATTERN_STEPS;
-    (void)host_index_each_wider(h->index, c->pattern, find_cover, c);
-    if (has_others && !host_index_each_near(h->index, c->pattern, compare, c))
+    h->steps_max += h->steps_max < STEPS_MAX ? PATTERN_STEPS : 0;
+    if (take_step(h))
+        (void)host_index_each_wider(h->index, c->pattern, find_cover, c);
+    if (c->is_new && h->is_restricted && host_pattern_is_regex(c->pattern)) {
+        /* One that moves to another domain of its namespace keeps its tier. */
+        c->is_new_regex = c->cover == NULL || !str_eq(c->cover->rank.ns, c->rank.ns) ||
+                          strcmp(c->cover->text, c->text) != 0;
+        c->rank.tier = c->is_new_regex ? host_index_next_tier(h->index) : c->cover->rank.tier;
+    }
+    if (has_others && !(take_step(h) && host_index_each_near(h->index, c->pattern, compare, c)))
         c->is_doubtful = h->is_restricted;
 }
 
@@ -223,8 +233,7 @@ static void judge(struct candidate *c)
         reject(c);
         return;
     }
-    const bool is_lowered =
-        c->is_doubtful || (c->is_new && h->is_restricted && host_pattern_is_regex(c->pattern));
+    const bool is_lowered = c->is_doubtful || c->is_new_regex;
     if (is_lowered)
         c->rank.tier = host_index_next_tier(h->index);
     warn(c, is_lowered);
@@ -290,7 +299,9 @@ static json_int_t count_scanned(const struct model_resource *r)
     json_int_t n = 0;
     for (size_t i = 0; r != NULL && i < r->domain.patterns.n; i++) {
         struct host_pattern *p = NULL;
-        if (host_pattern_create(str_of(r->domain.patterns.v[i]), &p, NULL) == ERR_OK)
+        if (r->domain.patterns.v[i][0] == '/') /* a regular expression: no need to compile it */
+            n++;
+        else if (host_pattern_create(str_of(r->domain.patterns.v[i]), &p, NULL) == ERR_OK)
             n += host_pattern_is_scanned(p);
         host_pattern_destroy(p);
     }
@@ -380,7 +391,7 @@ void change_hosts_check(const struct change_hosts_request *r)
         .request = r,
         .index = change_claims_get(r->claims, change_view_read(r->view)),
         .is_restricted = roles_everywhere(r->roles) < ROLES_EDITOR,
-        .steps_max = STEPS_MAX,
+        .steps_max = STEPS_FIRST,
     };
     h.has_fallback = has_fallback(&h);
     if (h.is_restricted) {

@@ -64,6 +64,11 @@ test('stored overlaps keep serving, can be edited, and are logged at startup', (
     await must('root', 'PUT', 'domain/a/wide', { patterns: ['*.a.example'] });
     await must('b', 'PATCH', 'domain/b/rest', { tags: ['x'], priority: -1 });
     for (const name of ['rest', 'regex']) assert.equal((await call('b', 'PATCH', `domain/b/${name}`, { priority: 1 })).status, 403, name);
+    // Renaming a domain keeps its hosts.
+    await must('root', 'PUT', 'domain/a/old', { patterns: ['/^old/'] });
+    await must('a', 'PUT', 'domain/a/renamed', { patterns: ['/^old/'] });
+    await must('a', 'DELETE', 'domain/a/old');
+    assert.equal(await owner('old.example'), 'a');
     // a may subdivide what it has, but not take more from b.
     assert.equal((await must('a', 'PUT', 'domain/a/part', { patterns: ['www.a.example'], priority: 7 })).data.patternTiers, undefined);
     assert.equal((await call('a', 'PUT', 'domain/a/more', { patterns: ['c.example'] })).status, 403);
