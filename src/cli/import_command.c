@@ -19,9 +19,9 @@ static const struct usage USAGE = {
     .synopsis = "[--split DIR] FILE",
     .summary = "print what a declarative file of Kong describes as a file that apply takes",
     .text =
-        "Formats 1.1 to 3.0, in YAML or JSON; - is standard input. What has no counterpart is "
-        "listed on standard error, and the exit status is 1 then. No server is asked: apply brings "
-        "it there, diff shows what would change.",
+        "Formats 1.1 to 3.0, in YAML or JSON; - is standard input. What cannot be translated is "
+        "listed on standard error, the affected routes respond with 503, and the exit status is 1. "
+        "No server is asked: apply brings it there, diff shows what would change.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
 };
@@ -31,6 +31,8 @@ static void tell(const struct kong_notes *notes)
     size_t i = 0;
     const json_t *line = NULL;
     json_array_foreach(notes->lines, i, line) say_note("%s", json_string_value(line));
+    json_array_foreach(notes->closed, i, line)
+        say_note("route %s is closed: it responds with 503", json_string_value(line));
     if (notes->missing > 0)
         say_error("%zu things have no counterpart, or another one", notes->missing);
 }
@@ -41,13 +43,14 @@ static enum status convert(const struct general *g, const char *path, const char
     struct kong_file file = {0};
     struct err e = {0};
     enum status status = STATUS_DONE;
+    json_t *all = NULL;
     json_t *value = value_file_read(path, &e);
     if (value == NULL) {
         status = say_usage("%s", e.msg);
-    } else if (!kong_file_read(&file, value, &notes, &e)) {
+    } else if (!kong_file_read(&file, value, &notes, &e) ||
+               (all = kong_import_convert(&file, &notes, &e)) == NULL) {
         status = say_usage("%s: %s", path, e.msg);
     } else {
-        json_t *all = kong_import_convert(&file, &notes);
         if (folder != NULL)
             status = export_folder_write(folder, all);
         else

@@ -5,172 +5,355 @@
 #include "auth/credential.h"
 #include "auth/password_hash.h"
 #include "base/container.h"
+#include "cli/kong_identity.h"
+#include "cli/kong_options.h"
+#include "cli/kong_placeholder.h"
+#include "cli/kong_plugin_shape.h"
+#include "codec/json.h"
+#include "model/rate.h"
 
-enum { WHERE_SIZE = 200, POINTER_SIZE = 24 };
+enum { WHERE_SIZE = 300, POINTER_SIZE = 24 };
 
-/* Lists of what consumers have. */
-static const char *const lists[] = {"acls",
-                                    "plugins",
-                                    "keyauth_credentials",
-                                    "basicauth_credentials",
-                                    "jwt_secrets",
-                                    "hmacauth_credentials",
-                                    "oauth2_credentials",
-                                    "mtls_auth_credentials"};
+#define NOT_IMPORTED "; the credential is not imported"
 
-struct callers {
-    const struct kong_file *file;
-    json_t *owned; /* by the consumer's address: its own part of each list */
-    struct kong_notes *notes;
-    json_t *documents;
-};
-
-static void write_address(const json_t *consumer, char out[POINTER_SIZE])
+static const char *address_of(const json_t *consumer, char out[POINTER_SIZE])
 {
     (void)snprintf(out, POINTER_SIZE, "%p", (const void *)consumer);
+    return out;
 }
 
-/* There may be many of both: each list is gone through once. */
-static json_t *divide(const struct kong_file *f)
+static bool is_named(const json_t *plugin, const char *name)
 {
-    json_t *owned = json_object();
-    for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
-        size_t i = 0;
-        json_t *entity = NULL;
-        json_array_foreach(kong_file_list(f, lists[k]), i, entity)
+    return str_eq(json_text_str(json_object_get(plugin, "name")), str_of(name));
+}
+
+static bool matters(const struct kong_callers *c, const json_t *plugin)
+{
+    return kong_plugins_is_enabled(c->file, plugin) && !kong_plugins_is_harmless(plugin);
+}
+
+/* --- consumer groups --- */
+
+static bool group_restricts(const struct kong_callers *c, const json_t *group)
+{
+    size_t i = 0;
+    const json_t *plugin = NULL;
+    json_array_foreach(kong_file_children(c->file, group, "plugins"), i, plugin)
+    {
+        if (matters(c, plugin))
+            return true;
+    }
+    return kong_file_is_faulty(c->file, group);
+}
+
+static void restrict_consumer(const struct kong_callers *c, const json_t *consumer)
+{
+    char address[POINTER_SIZE];
+    (void)json_object_set_new(c->restricted, address_of(consumer, address), json_true());
+}
+
+/* A membership may be written in the group or in the consumer. */
+static void read_groups(const struct kong_callers *c)
+{
+    size_t i = 0;
+    size_t k = 0;
+    const json_t *entity = NULL;
+    const json_t *member = NULL;
+    json_array_foreach(kong_file_list(c->file, "consumer_groups"), i, entity)
+    {
+        char where[WHERE_SIZE];
+        const json_t *plugin = NULL;
+        if (!group_restricts(c, entity))
+            continue;
+        restrict_consumer(c, entity);
+        json_array_foreach(json_object_get(entity, "consumers"), k, member)
+            restrict_consumer(c, kong_file_find(c->file, "consumers", member));
+        json_array_foreach(kong_file_children(c->file, entity, "plugins"), k, plugin)
         {
-            const json_t *consumer = json_object_get(entity, "consumer");
-            char address[POINTER_SIZE];
-            if (consumer == NULL)
-                continue;
-            write_address(consumer, address);
-            json_t *own = json_object_get(owned, address);
-            if (own == NULL) {
-                own = json_object();
-                (void)json_object_set_new(owned, address, own);
-            }
-            json_t *list = json_object_get(own, lists[k]);
-            if (list == NULL) {
-                list = json_array();
-                (void)json_object_set_new(own, lists[k], list);
-            }
-            (void)json_array_append(list, entity);
+            (void)snprintf(where, sizeof(where), "consumer group %s: plugin %s",
+                           kong_file_name(entity), kong_file_name(plugin));
+            if (matters(c, plugin))
+                kong_notes_missing(c->notes, where, "policies are the same for all callers");
         }
     }
-    return owned;
+    json_array_foreach(kong_file_list(c->file, "consumers"), i, entity)
+    {
+        const json_t *groups = json_object_get(entity, "groups");
+        if (!json_is_array(groups) && !kong_file_is_empty(groups))
+            restrict_consumer(c, entity);
+        json_array_foreach(groups, k, member)
+        {
+            char address[POINTER_SIZE];
+            const json_t *group = kong_file_find(c->file, "consumer_groups", member);
+            if (group == NULL || json_object_get(c->restricted, address_of(group, address)) != NULL)
+                restrict_consumer(c, entity);
+        }
+    }
 }
 
-static json_t *groups_of(const json_t *own)
+static bool is_restricted(const struct kong_callers *c, const json_t *consumer)
+{
+    char address[POINTER_SIZE];
+    return json_object_get(c->restricted, address_of(consumer, address)) != NULL ||
+           kong_file_is_faulty(c->file, consumer);
+}
+
+/* --- plugins of consumers --- */
+
+/* The limit of a consumer's plugin, if it is one that a credential can have. */
+static bool read_limit(const struct kong_callers *c, const json_t *plugin,
+                       struct kong_plugin_shape_limit *ret)
+{
+    struct kong_notes unused = {0};
+    const json_t *config = json_object_get(plugin, "config");
+    const bool ok = is_named(plugin, "rate-limiting") && !kong_file_is_faulty(c->file, plugin) &&
+                    kong_schema_check(kong_options_rate, config, &unused, "") &&
+                    kong_plugin_shape_limit(config, ret);
+    kong_notes_finish(&unused);
+    return ok;
+}
+
+void kong_callers_init(struct kong_callers *c, const struct kong_file *f, struct kong_notes *notes)
+{
+    size_t i = 0;
+    const json_t *plugin = NULL;
+    *c = (struct kong_callers){.file = f, .notes = notes, .restricted = json_object()};
+    read_groups(c);
+    json_array_foreach(kong_file_list(f, "plugins"), i, plugin)
+    {
+        struct kong_plugin_shape_limit limit;
+        if (c->limit_seconds == 0 && json_object_get(plugin, "consumer") != NULL &&
+            matters(c, plugin) && read_limit(c, plugin, &limit))
+            c->limit_seconds = limit.seconds;
+    }
+}
+
+void kong_callers_finish(struct kong_callers *c)
+{
+    json_decref(c->restricted);
+}
+
+enum kong_callers_access kong_callers_anonymous(const struct kong_callers *c,
+                                                const json_t *consumer, const json_t *route)
+{
+    bool restricts = is_restricted(c, consumer);
+    size_t i = 0;
+    const json_t *plugin = NULL;
+    json_array_foreach(kong_file_children(c->file, consumer, "plugins"), i, plugin)
+    {
+        if (!matters(c, plugin) || !kong_plugins_is_for(plugin, route))
+            continue;
+        if (is_named(plugin, "request-termination"))
+            return KONG_CALLERS_REJECTED;
+        restricts = true;
+    }
+    return restricts ? KONG_CALLERS_RESTRICTED : KONG_CALLERS_SERVED;
+}
+
+void kong_callers_add_route(struct kong_callers *c, struct kong_plugins_target *t)
+{
+    const json_t *service = json_object_get(t->source, "service");
+    json_int_t seconds = t->rate_seconds;
+    if (seconds == 0 && c->limit_seconds > 0) { /* a credential's limit replaces the route's */
+        seconds = c->limit_seconds;
+        kong_plugin_shape_set_limit(t->route,
+                                    (struct kong_plugin_shape_limit){RATE_REQUESTS_MAX, seconds});
+        (void)json_object_set_new(t->route, "limitBy", json_string("caller"));
+    }
+    if (!str_eq(json_text_str(json_object_get(t->route, "limitBy")), STR("caller")))
+        seconds = 0;
+    const bool is_first = c->routes++ == 0;
+    c->only_route = is_first ? t->source : NULL;
+    c->only_service = is_first || c->only_service == service ? service : NULL;
+    c->rate_seconds = is_first || c->rate_seconds == seconds ? seconds : 0;
+}
+
+/* Whether a limit in the credential has the effect of this plugin. */
+static bool can_enforce(const struct kong_callers *c, const json_t *plugin,
+                        struct kong_plugin_shape_limit *limit)
+{
+    const json_t *route = json_object_get(plugin, "route");
+    const json_t *service = json_object_get(plugin, "service");
+    return read_limit(c, plugin, limit) && limit->seconds == c->rate_seconds &&
+           (route == NULL || route == c->only_route) &&
+           (service == NULL || service == c->only_service);
+}
+
+/* Puts the consumer's rate limit into data. False if it has another plugin. */
+static bool apply_plugins(const struct kong_callers *c, const json_t *consumer, json_t *data)
+{
+    bool ok = true;
+    size_t i = 0;
+    const json_t *plugin = NULL;
+    json_array_foreach(kong_file_children(c->file, consumer, "plugins"), i, plugin)
+    {
+        char where[WHERE_SIZE];
+        struct kong_plugin_shape_limit limit;
+        if (!matters(c, plugin))
+            continue;
+        (void)snprintf(where, sizeof(where), "consumer %s: plugin %s", kong_file_name(consumer),
+                       kong_file_name(plugin));
+        if (json_object_get(data, "rateLimit") == NULL && can_enforce(c, plugin, &limit)) {
+            (void)json_object_set_new(data, "rateLimit", json_integer(limit.requests));
+            kong_notes_differs(c->notes, where,
+                               "it counts in the ratePeriod of each route with limitBy: caller");
+        } else {
+            kong_notes_missing(c->notes, where, "policies are the same for all callers");
+            ok = false;
+        }
+    }
+    return ok;
+}
+
+/* --- credentials --- */
+
+struct account {
+    const struct kong_callers *callers;
+    const json_t *consumer;
+    json_t *data;      /* what all its credentials have */
+    json_t *documents; /* by id; null for an id that several credentials have */
+    char where[WHERE_SIZE];
+};
+
+static json_t *groups_of(const struct kong_file *f, const json_t *consumer)
 {
     json_t *groups = json_array();
     size_t i = 0;
     const json_t *acl = NULL;
-    json_array_foreach(json_object_get(own, "acls"), i, acl)
+    json_array_foreach(kong_file_children(f, consumer, "acls"), i, acl)
     {
-        if (kong_file_text(acl, "group") != NULL)
+        if (kong_file_text(acl, "group") != NULL && !kong_file_is_faulty(f, acl))
             (void)json_array_append(groups, json_object_get(acl, "group"));
     }
     return groups;
 }
 
-/* What a consumer may ask more or less often than others: the plugin's smallest window. */
-static json_int_t limit_of(const json_t *own)
+/* Takes id. hash is NULL for a key. */
+static void add_document(const struct account *a, json_t *id, const json_t *credential,
+                         const char *hash)
 {
-    static const char *const windows[] = {"second", "minute", "hour", "day"};
-    size_t i = 0;
-    const json_t *plugin = NULL;
-    json_array_foreach(json_object_get(own, "plugins"), i, plugin)
-    {
-        const char *name = kong_file_text(plugin, "name");
-        if (name == NULL || strcmp(name, "rate-limiting") != 0 ||
-            json_is_false(json_object_get(plugin, "enabled")))
-            continue;
-        for (size_t k = 0; k < ARRAY_LEN(windows); k++) {
-            const json_int_t n = kong_file_number(json_object_get(plugin, "config"), windows[k], 0);
-            if (n > 0)
-                return n;
-        }
+    struct kong_notes *notes = a->callers->notes;
+    json_t *data = json_deep_copy(a->data);
+    (void)json_object_set_new(
+        data, "kong",
+        kong_identity_claims(a->consumer, credential, json_object_get(data, "groups")));
+    if (hash != NULL)
+        (void)json_object_set_new(data, "password", json_string(hash));
+    json_t *document =
+        json_pack("{s:o, s:s, s:o}", "id", id, "collection", KONG_CALLERS_COLLECTION, "data", data);
+    const bool is_twin = json_object_get(a->documents, json_string_value(id)) != NULL;
+    if (is_twin)
+        kong_notes_missing(notes, a->where, "a key or user name occurs twice" NOT_IMPORTED);
+    if (kong_notes_check(notes, a->where, MODEL_DOCUMENT, document))
+        (void)json_object_set(a->documents, json_string_value(id),
+                              is_twin ? json_null() : document);
+    json_decref(document);
+}
+
+static bool has_placeholder(const struct account *a, const json_t *credential, const char *key)
+{
+    const struct str found =
+        kong_placeholder_find_in_secret(str_of(kong_file_text(credential, key)));
+    if (found.len > 0) {
+        kong_notes_missing(a->callers->notes, a->where,
+                           "%s contains the placeholder %.*s" NOT_IMPORTED, key, STR_ARG(found));
     }
-    return 0;
+    return found.len > 0;
 }
 
-static void add_document(json_t *documents, json_t *id, const json_t *data)
-{
-    (void)json_array_append_new(documents,
-                                json_pack("{s:o, s:s, s:o}", "id", id, "collection",
-                                          KONG_CALLERS_COLLECTION, "data", json_deep_copy(data)));
-}
-
-static void add_key(json_t *documents, const json_t *credential, const json_t *data,
-                    const char *where, struct kong_notes *notes)
+static void add_key(const struct account *a, const json_t *credential)
 {
     const char *key = kong_file_text(credential, "key");
     char id[CREDENTIAL_ID_SIZE];
-    if (key != NULL)
-        add_document(documents, json_string(credential_id(str_of(key), id).p), data);
-    else
-        kong_notes_missing(notes, where, "a key that Kong makes itself is not in the file");
+    if (key == NULL)
+        kong_notes_missing(a->callers->notes, a->where,
+                           "a key that Kong makes itself is not in the file");
+    else if (!has_placeholder(a, credential, "key"))
+        add_document(a, json_string(credential_id(str_of(key), id).p), credential, NULL);
 }
 
-static void add_password(json_t *documents, const struct kong_file *f, const json_t *credential,
-                         json_t *data, const char *where, struct kong_notes *notes)
+static void add_password(const struct account *a, const json_t *credential)
 {
     const char *user = kong_file_text(credential, "username");
-    const char *password = kong_file_text(credential, "password");
+    const struct str password = str_of(kong_file_text(credential, "password"));
     char hash[PASSWORD_HASH_SIZE];
-    if (user == NULL || password == NULL || f->has_hashes) {
-        kong_notes_missing(notes, where,
+    struct err e = {0};
+    if (user == NULL || password.len == 0 || a->callers->file->has_hashes ||
+        kong_placeholder_is_hash(password)) {
+        kong_notes_missing(a->callers->notes, a->where,
                            "its password is not in the file, or as a hash of Kong's: make it anew "
                            "with dgate-cli credential " KONG_CALLERS_COLLECTION " --user %s",
                            user != NULL ? user : "NAME");
-        return;
+    } else if (password_hash_check(password, &e) != ERR_OK) {
+        kong_notes_missing(a->callers->notes, a->where, "password: %s" NOT_IMPORTED, e.msg);
+    } else if (!has_placeholder(a, credential, "username") &&
+               !has_placeholder(a, credential, "password")) {
+        password_hash_make(password, hash);
+        add_document(a, json_sprintf("%s%s", CREDENTIAL_USER, user), credential, hash);
     }
-    password_hash_make(str_of(password), hash);
-    (void)json_object_set_new(data, "password", json_string(hash));
-    add_document(documents, json_sprintf("%s%s", CREDENTIAL_USER, user), data);
-    (void)json_object_del(data, "password");
 }
 
-static void add_consumer(const struct callers *c, const json_t *consumer)
+static void add_credentials(const struct account *a, const json_t *credentials,
+                            void (*add)(const struct account *a, const json_t *credential))
+{
+    size_t i = 0;
+    const json_t *credential = NULL;
+    json_array_foreach(credentials, i, credential)
+    {
+        if (kong_file_is_faulty(a->callers->file, credential))
+            kong_notes_missing(a->callers->notes, a->where,
+                               "a field is not translated" NOT_IMPORTED);
+        else
+            add(a, credential);
+    }
+}
+
+static void add_consumer(const struct kong_callers *c, const json_t *consumer, json_t *documents)
 {
     static const char *const others[] = {"jwt_secrets", "hmacauth_credentials",
                                          "oauth2_credentials", "mtls_auth_credentials"};
-    char address[POINTER_SIZE];
-    char where[WHERE_SIZE];
-    size_t i = 0;
-    const json_t *credential = NULL;
-    write_address(consumer, address);
-    const json_t *own = json_object_get(c->owned, address);
-    json_t *groups = groups_of(own);
-    json_t *data = json_pack("{s:s}", "caller", kong_file_name(consumer));
-    const json_int_t limit = limit_of(own);
-    (void)snprintf(where, sizeof(where), "consumer %s", kong_file_name(consumer));
-    if (json_array_size(groups) > 0)
-        (void)json_object_set(data, "groups", groups);
-    if (limit > 0)
-        (void)json_object_set_new(data, "rateLimit", json_integer(limit));
-    json_array_foreach(json_object_get(own, "keyauth_credentials"), i, credential)
-        add_key(c->documents, credential, data, where, c->notes);
-    json_array_foreach(json_object_get(own, "basicauth_credentials"), i, credential)
-        add_password(c->documents, c->file, credential, data, where, c->notes);
+    const json_t *keys = kong_file_children(c->file, consumer, "keyauth_credentials");
+    const json_t *passwords = kong_file_children(c->file, consumer, "basicauth_credentials");
+    struct account a = {.callers = c, .consumer = consumer, .documents = documents};
+    (void)snprintf(a.where, sizeof(a.where), "consumer %s", kong_file_name(consumer));
     for (size_t k = 0; k < ARRAY_LEN(others); k++) {
-        if (json_object_get(own, others[k]) != NULL) {
-            kong_notes_missing(c->notes, where,
+        if (kong_file_children(c->file, consumer, others[k]) != NULL) {
+            kong_notes_differs(c->notes, a.where,
                                "%s: callers have keys and passwords here, or tokens of an issuer",
                                others[k]);
         }
     }
+    if (keys == NULL && passwords == NULL)
+        return;
+    json_t *groups = groups_of(c->file, consumer);
+    a.data = json_pack("{s:s, s:O*}", "caller", kong_file_name(consumer), "groups",
+                       json_array_size(groups) > 0 ? groups : NULL);
+    if (apply_plugins(c, consumer, a.data) && !is_restricted(c, consumer)) {
+        add_credentials(&a, keys, add_key);
+        add_credentials(&a, passwords, add_password);
+    } else {
+        kong_notes_missing(c->notes, a.where,
+                           "its credentials are not imported, because a field, plugin or consumer "
+                           "group of it is not translated");
+    }
     json_decref(groups);
-    json_decref(data);
+    json_decref(a.data);
 }
 
-json_t *kong_callers_convert(const struct kong_file *f, struct kong_notes *notes)
+json_t *kong_callers_convert(const struct kong_callers *c)
 {
-    const struct callers c = {
-        .file = f, .owned = divide(f), .notes = notes, .documents = json_array()};
+    json_t *by_id = json_object();
+    json_t *documents = json_array();
     size_t i = 0;
-    const json_t *consumer = NULL;
-    json_array_foreach(kong_file_list(f, "consumers"), i, consumer) add_consumer(&c, consumer);
-    json_decref(c.owned);
-    return c.documents;
+    const char *id = NULL;
+    json_t *value = NULL;
+    json_array_foreach(kong_file_list(c->file, "consumers"), i, value)
+        add_consumer(c, value, by_id);
+    json_object_foreach(by_id, id, value)
+    {
+        if (json_is_object(value))
+            (void)json_array_append(documents, value);
+    }
+    json_decref(by_id);
+    return documents;
 }

@@ -1,12 +1,40 @@
-/* Consumers of Kong as credentials of DGate: documents of a private collection. */
+/* Consumers of Kong as credentials of DGate: documents of a private collection.
+ *
+ * Policies are the same for all callers. A consumer with a plugin of its own therefore gets no
+ * credentials, unless the plugin is harmless or a rate limit that every route can enforce.
+ */
 #ifndef CLI_KONG_CALLERS_H
 #define CLI_KONG_CALLERS_H
 
-#include "cli/kong_file.h"
+#include "cli/kong_plugins.h"
 
 #define KONG_CALLERS_COLLECTION "consumers"
 
+struct kong_callers {
+    const struct kong_file *file;
+    struct kong_notes *notes;
+    json_t *restricted;       /* addresses of consumers whose group has a plugin */
+    json_int_t limit_seconds; /* the period of the first consumer's rate limit; 0: none has one */
+    /* About the served routes that take credentials: */
+    size_t routes;
+    const json_t *only_route; /* NULL: there are several */
+    const json_t *only_service;
+    json_int_t rate_seconds; /* the period in which all of them count by caller; 0: there is none */
+};
+
+void kong_callers_init(struct kong_callers *c, const struct kong_file *f, struct kong_notes *notes);
+void kong_callers_finish(struct kong_callers *c);
+
+enum kong_callers_access { KONG_CALLERS_SERVED, KONG_CALLERS_REJECTED, KONG_CALLERS_RESTRICTED };
+
+/* What Kong does with the requests of an anonymous consumer on a route. */
+enum kong_callers_access kong_callers_anonymous(const struct kong_callers *c,
+                                                const json_t *consumer, const json_t *route);
+
+/* Records a served route that takes credentials. Gives it a rate limit if consumers need one. */
+void kong_callers_add_route(struct kong_callers *c, struct kong_plugins_target *t);
+
 /* A new list of documents, without a namespace. Passwords are hashed, which takes a moment each. */
-json_t *kong_callers_convert(const struct kong_file *f, struct kong_notes *notes);
+json_t *kong_callers_convert(const struct kong_callers *c);
 
 #endif

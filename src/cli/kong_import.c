@@ -1,192 +1,198 @@
 #include "cli/kong_import.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/kong_callers.h"
-#include "cli/kong_plugins.h"
-#include "cli/kong_route.h"
+#include "cli/kong_hosts.h"
+#include "cli/kong_identity.h"
+#include "cli/kong_names.h"
+#include "cli/kong_plugin_auth.h"
 #include "cli/kong_service.h"
+#include "cli/kong_space.h"
 #include "codec/json.h"
-#include "model/model.h"
 
-enum { NAME_SIZE = 256 };
-
-/* A route that was converted. */
-struct made {
-    const json_t *source;
-    json_t *route;
-    json_t *service; /* NULL: none */
-    bool has_callers;
+/* A route with the rate-limiting plugin that applies to it. */
+struct limited {
+    const struct kong_route *route;
+    const json_t *plugin;
 };
 
 struct import {
     const struct kong_file *file;
     struct kong_notes *notes;
+    struct kong_regex_pool pool;
+    struct kong_callers callers;
     struct {
-        VEC_OF(struct made);
+        VEC_OF(struct kong_route *);
     } routes;
-    json_t *names;    /* of routes and services, each once */
-    json_t *services; /* by the name in the file; null: there can be none */
-    json_t *callers;  /* documents, without a namespace; NULL: nobody asked */
+    struct {
+        VEC_OF(struct limited);
+    } limited;
+    json_t *route_names; /* as cli/kong_names.h has them */
+    json_t *service_names;
+    json_t *space_names;
+    json_t *domain_names;
+    json_t *services;  /* by the address in the file; null: there can be none */
+    json_t *documents; /* without a namespace; NULL: nobody asked */
     json_t *result;
+    bool has_identity;
 };
-
-/* --- names --- */
-
-/* A name that nothing else of the kind has: Kong does not need one. */
-static void make_name(const struct import *m, const char *kind, const char *wanted,
-                      char out[NAME_SIZE])
-{
-    char key[NAME_SIZE + 16];
-    for (int i = 1;; i++) {
-        if (i == 1)
-            (void)snprintf(out, NAME_SIZE, "%s", wanted);
-        else
-            (void)snprintf(out, NAME_SIZE, "%s-%d", wanted, i);
-        (void)snprintf(key, sizeof(key), "%s %s", kind, out);
-        if (json_object_get(m->names, key) == NULL)
-            break;
-    }
-    (void)json_object_set_new(m->names, key, json_true());
-}
 
 /* --- routes and what they need --- */
 
-static json_t *service_of(const struct import *m, const json_t *service)
+static json_t *service_of(struct import *m, const json_t *service)
 {
-    char key[32];
-    char name[NAME_SIZE];
-    (void)snprintf(key, sizeof(key), "%p", (const void *)service);
+    const char *key = kong_regex_pool_printf(&m->pool, "%p", (const void *)service).p;
     json_t *known = json_object_get(m->services, key);
     if (known == NULL) {
         const char *own = kong_file_text(service, "name");
-        make_name(m, "service", own != NULL ? own : "service", name);
+        const char *name = kong_names_take(m->service_names, own != NULL ? own : "service");
         known = kong_service_convert(m->file, service, name, m->notes);
         (void)json_object_set_new(m->services, key, known != NULL ? known : json_null());
     }
     return json_is_object(known) ? known : NULL;
 }
 
-static bool is_off(const struct import *m, const json_t *service, const char *name)
+/* Whether Kong's HTTP router has the route. */
+static bool is_routed(struct import *m, const struct kong_route *r)
 {
-    if (!json_is_false(json_object_get(service, "enabled")))
+    const json_t *service = json_object_get(r->source, "service");
+    if (json_is_false(json_object_get(service, "enabled"))) {
+        kong_notes_differs(m->notes, r->where, "its service is not enabled; it is left out");
         return false;
-    char where[NAME_SIZE + 16];
-    (void)snprintf(where, sizeof(where), "route %s", name);
-    kong_notes_differs(m->notes, where, "its service is not enabled; it is left out");
+    }
+    if (kong_file_is_stream(r->source)) {
+        if (service != NULL)
+            (void)service_of(m, service); /* for its notes */
+        kong_notes_missing(m->notes, r->where, "only HTTP is served here; it is left out");
+        return false;
+    }
     return true;
+}
+
+static void link_service(struct import *m, struct kong_route *r, json_t *policies)
+{
+    const json_t *service = json_object_get(r->source, "service");
+    if (service == NULL)
+        return;
+    r->service = service_of(m, service);
+    if (r->service == NULL) {
+        r->is_closed = true;
+        return;
+    }
+    (void)json_object_set(r->fields, "service", json_object_get(r->service, "name"));
+    const char *host = kong_file_text(kong_service_upstream(m->file, service), "host_header");
+    if (host != NULL && json_object_get(r->fields, "preserveHost") == NULL)
+        (void)json_object_set_new(kong_plugin_auth_section(policies, "rewrite"), "host",
+                                  json_string(host));
+    if (str_eq(json_text_str(json_object_get(r->source, "path_handling")), STR("v1")) &&
+        kong_service_has_path(service))
+        kong_notes_differs(m->notes, r->where,
+                           "path_handling: paths are joined with a slash, as in v0");
+}
+
+/* A route whose fields the server would reject keeps none, and is closed. */
+static void check_fields(const struct import *m, struct kong_route *r)
+{
+    json_t *sample =
+        json_pack("{s:s, s:[s], s:[s]}", "name", r->name, "paths", "/", "methods", "*");
+    (void)json_object_update(sample, r->fields);
+    if (!kong_notes_check(m->notes, r->where, MODEL_ROUTE, sample)) {
+        (void)json_object_clear(r->fields);
+        r->service = NULL;
+        r->has_callers = false;
+        r->is_closed = true;
+    }
+    json_decref(sample);
+}
+
+static void add_plugins(struct import *m, struct kong_route *r, json_t *policies)
+{
+    struct kong_plugins_target t = {.file = m->file,
+                                    .callers = &m->callers,
+                                    .source = r->source,
+                                    .route = r->fields,
+                                    .policies = policies,
+                                    .name = r->name,
+                                    .notes = m->notes};
+    kong_plugins_apply(&t);
+    if (m->has_identity)
+        kong_identity_apply(&t);
+    r->has_callers = t.has_callers;
+    r->is_closed = r->is_closed || t.is_closed || m->file->is_faulty;
+    if (r->is_closed)
+        return;
+    if (t.has_callers)
+        kong_callers_add_route(&m->callers, &t);
+    if (t.rate_plugin != NULL)
+        vec_push(&m->limited, ((struct limited){r, t.rate_plugin}));
+    if (json_object_get(json_object_get(policies, "auth"), "optional") != NULL)
+        kong_notes_differs(m->notes, r->where,
+                           "anonymous: upstreams get no X-Anonymous-Consumer; requests without a "
+                           "credential have no X-Consumer-* headers");
+}
+
+static bool responds(const json_t *policies)
+{
+    return json_object_get(policies, "respond") != NULL ||
+           json_object_get(policies, "redirect") != NULL;
+}
+
+static struct kong_route *create_route(struct import *m, const json_t *source, const char *name)
+{
+    struct kong_route *r = kong_regex_pool_alloc(&m->pool, sizeof(*r));
+    r->source = source;
+    r->name = name;
+    r->where = kong_regex_pool_printf(&m->pool, "route %s", name).p;
+    return r;
+}
+
+/* Without TLS, Kong matches a route that has snis but no hosts on every host. Those requests are
+ * closed where another route would serve them. */
+static void close_other_hosts(struct import *m, const struct kong_route *original)
+{
+    struct kong_route *r =
+        create_route(m, original->source, kong_names_take(m->route_names, original->name));
+    r->hosts = json_object();
+    r->fields = json_object();
+    r->methods = original->methods;
+    r->is_closed = true;
+    r->is_optional = true;
+    for (size_t i = 0; i < original->rules.n; i++)
+        vec_push(&r->rules, original->rules.v[i]);
+    kong_route_classify(r);
+    vec_push(&m->routes, r);
 }
 
 static void add_route(struct import *m, const json_t *source)
 {
-    const json_t *service = json_object_get(source, "service");
     const char *own = kong_file_text(source, "name");
-    char name[NAME_SIZE];
     if (own == NULL)
-        own = service != NULL ? kong_file_text(service, "name") : NULL;
-    make_name(m, "route", own != NULL ? own : "route", name);
-    if (json_object_get(source, "_lost") != NULL || is_off(m, service, name))
+        own = kong_file_text(json_object_get(source, "service"), "name");
+    struct kong_route *r =
+        create_route(m, source, kong_names_take(m->route_names, own != NULL ? own : "route"));
+    if (!is_routed(m, r))
         return;
-    struct made made = {.source = source};
-    made.service = service != NULL ? service_of(m, service) : NULL;
-    if (service != NULL && made.service == NULL)
-        return;
-    made.route = kong_route_convert(m->file, source, name, m->notes);
-    if (made.route == NULL)
-        return;
-    if (made.service != NULL)
-        (void)json_object_set(made.route, "service", json_object_get(made.service, "name"));
-    struct kong_plugins_target to = {.file = m->file,
-                                     .route = made.route,
-                                     .policies = json_object(),
-                                     .name = name,
-                                     .notes = m->notes};
-    json_t *plugins = kong_plugins_of(m->file, source);
-    kong_plugins_apply(plugins, &to);
-    if (json_object_size(to.policies) > 0)
-        (void)json_object_set(made.route, "policies", to.policies);
-    made.has_callers = to.has_callers;
-    json_decref(plugins);
-    json_decref(to.policies);
-    vec_push(&m->routes, made);
-}
-
-/* --- hosts --- */
-
-static const json_t *hosts_of(const json_t *route)
-{
-    const json_t *hosts = json_object_get(route, "hosts");
-    return json_array_size(hosts) > 0 ? hosts : json_object_get(route, "snis");
-}
-
-/* "*.example.com" and "example.*" stand for many. */
-static bool matches(struct str pattern, struct str host)
-{
-    if (str_eq_nocase(pattern, host))
-        return true;
-    if (str_starts(pattern, STR("*")) && host.len >= pattern.len)
-        return str_eq_nocase(str_skip(host, host.len - (pattern.len - 1)), str_skip(pattern, 1));
-    return str_ends(pattern, STR("*")) && host.len >= pattern.len &&
-           str_eq_nocase(str_slice(host, 0, pattern.len - 1),
-                         str_slice(pattern, 0, pattern.len - 1));
-}
-
-static bool answers(const json_t *route, struct str host)
-{
-    const json_t *hosts = hosts_of(route);
-    size_t i = 0;
-    const json_t *pattern = NULL;
-    json_array_foreach(hosts, i, pattern)
-    {
-        if (matches(json_text_str(pattern), host))
-            return true;
-    }
-    return json_array_size(hosts) == 0;
-}
-
-/* Which routes answer for a host: a digit for each. One that only those without hosts answer for is no different from all others. */
-static char *signature(const struct import *m, struct str host, bool *is_own)
-{
-    char *text = calloc(m->routes.n + 1, 1);
-    if (text == NULL)
-        abort();
-    *is_own = false;
-    for (size_t i = 0; i < m->routes.n; i++) {
-        const bool yes = answers(m->routes.v[i].source, host);
-        text[i] = yes ? '1' : '0';
-        *is_own = *is_own || (yes && json_array_size(hosts_of(m->routes.v[i].source)) > 0);
-    }
-    return text;
-}
-
-static void add_hosts(json_t *all, const json_t *hosts)
-{
-    size_t i = 0;
-    const json_t *host = NULL;
-    json_array_foreach(hosts, i, host)
-    {
-        if (json_string_length(host) > 0)
-            (void)json_object_set_new(all, json_string_value(host), json_null());
-    }
-}
-
-/* All that the file names, each with its certificate. */
-static json_t *all_hosts(const struct import *m)
-{
-    json_t *all = json_object();
-    size_t i = 0;
-    const json_t *sni = NULL;
-    for (i = 0; i < m->routes.n; i++)
-        add_hosts(all, hosts_of(m->routes.v[i].source));
-    json_array_foreach(kong_file_list(m->file, "snis"), i, sni)
-    {
-        json_t *certificate = json_object_get(sni, "certificate");
-        const char *name = kong_file_text(sni, "name");
-        if (name != NULL && json_is_object(certificate))
-            (void)json_object_set(all, name, certificate);
-    }
-    return all;
+    json_t *policies = json_object();
+    kong_route_read(r, m->file, &m->pool, m->notes);
+    link_service(m, r, policies);
+    add_plugins(m, r, policies);
+    if (r->service == NULL && !responds(policies)) /* as Kong does */
+        (void)json_object_set_new(policies, "respond",
+                                  json_pack("{s:i, s:{s:s}}", "status", 503, "json", "message",
+                                            "no Service found with those values"));
+    if (json_object_size(policies) > 0)
+        (void)json_object_set(r->fields, "policies", policies);
+    json_decref(policies);
+    check_fields(m, r);
+    kong_route_classify(r);
+    if (r->is_closed)
+        kong_notes_closed(m->notes, r->name);
+    vec_push(&m->routes, r);
+    if (r->strictness != KONG_ROUTE_OPEN && json_object_size(r->hosts) > 0 &&
+        json_array_size(json_object_get(source, "snis")) > 0 &&
+        kong_file_is_empty(json_object_get(source, "hosts")))
+        close_other_hosts(m, r);
 }
 
 /* --- what comes out --- */
@@ -199,173 +205,204 @@ static void add(const struct import *m, const char *list, const char *ns, json_t
     (void)json_array_append_new(all, resource);
 }
 
-static bool share_text(const json_t *a, const json_t *b)
-{
-    size_t i = 0;
-    const json_t *text = NULL;
-    json_array_foreach(a, i, text)
-    {
-        size_t k = 0;
-        const json_t *other = NULL;
-        json_array_foreach(b, k, other)
-        {
-            if (json_equal(text, other))
-                return true;
-        }
-    }
-    return false;
-}
-
-/* Whether a route that the namespace has answers one of the same requests: in Kong that could be told apart by more. */
-static size_t rival(const json_t *routes, const json_t *route)
-{
-    size_t i = 0;
-    const json_t *other = NULL;
-    json_array_foreach(routes, i, other)
-    {
-        if (share_text(json_object_get(other, "paths"), json_object_get(route, "paths")) &&
-            share_text(json_object_get(other, "methods"), json_object_get(route, "methods")))
-            return i;
-    }
-    return SIZE_MAX;
-}
-
-struct space {
-    const char *name;
-    json_t *routes; /* what it has */
-    size_t own;     /* of them that are for its hosts */
-    json_t *services;
-    bool has_callers;
-};
-
-static void add_to_space(struct import *m, struct space *s, const struct made *made,
-                         bool is_general)
-{
-    const size_t i = rival(s->routes, made->route);
-    const char *name = json_string_value(json_object_get(made->route, "name"));
-    if (i != SIZE_MAX) {
-        char where[NAME_SIZE + 16];
-        (void)snprintf(where, sizeof(where), "route %s", name);
-        if (!is_general || i >= s->own) { /* else the one with the host goes before, as in Kong */
-            const json_t *other = json_object_get(json_array_get(s->routes, i), "name");
-            kong_notes_missing(m->notes, where,
-                               "route %s has the same path and method; it is left out",
-                               json_string_value(other));
-        }
-        return;
-    }
-    s->own += is_general ? 0 : 1;
-    (void)json_array_append(s->routes, made->route);
-    add(m, "routes", s->name, json_deep_copy(made->route));
-    s->has_callers = s->has_callers || made->has_callers;
-    if (made->service == NULL)
-        return;
-    const char *service = json_string_value(json_object_get(made->service, "name"));
-    if (json_object_get(s->services, service) != NULL)
-        return;
-    (void)json_object_set_new(s->services, service, json_true());
-    add(m, "services", s->name, json_deep_copy(made->service));
-}
-
 static void add_callers(struct import *m, const char *ns)
 {
     size_t i = 0;
     const json_t *document = NULL;
-    if (m->callers == NULL)
-        m->callers = kong_callers_convert(m->file, m->notes);
+    if (m->documents == NULL)
+        m->documents = kong_callers_convert(&m->callers);
     add(m, "collections", ns,
         json_pack("{s:s, s:s}", "name", KONG_CALLERS_COLLECTION, "visibility", "private"));
-    json_array_foreach(m->callers, i, document) add(m, "documents", ns, json_deep_copy(document));
+    json_array_foreach(m->documents, i, document) add(m, "documents", ns, json_deep_copy(document));
 }
 
-/* The routes that the signature marks. */
-static void fill_space(struct import *m, const char *ns, const char *marks)
+static void add_needs(struct import *m, const char *ns, const struct kong_claims *claims)
 {
-    struct space s = {.name = ns, .routes = json_array(), .services = json_object()};
-    for (int general = 0; general < 2; general++) {
-        for (size_t i = 0; i < m->routes.n; i++) {
-            const bool is_general = json_array_size(hosts_of(m->routes.v[i].source)) == 0;
-            if (marks[i] == '1' && is_general == (general == 1))
-                add_to_space(m, &s, &m->routes.v[i], is_general);
+    json_t *services = json_object();
+    bool has_callers = false;
+    for (size_t i = 0; i < claims->n; i++) {
+        const struct kong_route *r = claims->v[i].route;
+        const char *service = kong_file_text(r->service, "name");
+        if (claims->v[i].is_dormant || claims->v[i].is_shadowed)
+            continue;
+        has_callers = has_callers || r->has_callers;
+        if (service != NULL && json_object_get(services, service) == NULL) {
+            (void)json_object_set_new(services, service, json_true());
+            add(m, "services", ns, json_deep_copy(r->service));
         }
     }
-    if (s.has_callers)
+    if (has_callers)
         add_callers(m, ns);
-    json_decref(s.routes);
-    json_decref(s.services);
+    json_decref(services);
 }
 
-static void add_domain(const struct import *m, const char *ns, const char *host,
-                       const json_t *certificate)
+/* own and general are positions of routes: those for the hosts of the namespace, those for all. */
+static void fill_space(struct import *m, const char *ns, const json_t *own, const json_t *general)
 {
-    const bool is_exact = strchr(host, '*') == NULL;
-    json_t *domain = json_pack("{s:s, s:[s]}", "name", host, "patterns", host);
-    if (is_exact)
-        (void)json_object_set_new(domain, "priority", json_integer(1));
-    if (json_is_object(certificate)) {
+    const json_t *lists[] = {own, general};
+    struct kong_claims claims = {0};
+    size_t i = 0;
+    json_t *value = NULL;
+    for (size_t k = 0; k < 2; k++) {
+        json_array_foreach(lists[k], i, value)
+            kong_priority_add(&claims, m->routes.v[json_integer_value(value)]);
+    }
+    json_t *routes = kong_space_routes(&claims, m->route_names, &m->pool, m->notes);
+    json_array_foreach(routes, i, value) add(m, "routes", ns, json_incref(value));
+    add_needs(m, ns, &claims);
+    json_decref(routes);
+    vec_finish(&claims);
+}
+
+/* --- hosts --- */
+
+/* The certificates by host. Each of these hosts gets an entry in routes_by_host. */
+static json_t *read_certificates(struct import *m, json_t *routes_by_host)
+{
+    json_t *certificates = json_object();
+    size_t i = 0;
+    const json_t *sni = NULL;
+    json_array_foreach(kong_file_list(m->file, "snis"), i, sni)
+    {
+        char host[KONG_HOSTS_NAME_SIZE] = "*";
+        json_t *certificate = json_object_get(sni, "certificate");
+        const struct str name = json_text_str(json_object_get(sni, "name"));
+        const char *where = kong_regex_pool_printf(&m->pool, "SNI %.*s", STR_ARG(name)).p;
+        if (certificate == NULL || kong_file_is_faulty(m->file, certificate) ||
+            (!str_eq(name, STR("*")) && kong_hosts_read(name, host) != KONG_HOSTS_PLAIN)) {
+            kong_notes_missing(m->notes, where,
+                               "it needs a host name and a certificate; it is left out");
+            continue;
+        }
+        (void)json_object_set(certificates, host, certificate);
+        if (strcmp(host, "*") != 0 && json_object_get(routes_by_host, host) == NULL)
+            (void)json_object_set_new(routes_by_host, host, json_array());
+    }
+    return certificates;
+}
+
+static void add_domain(struct import *m, const char *ns, const char *name, const char *pattern,
+                       json_int_t priority, const json_t *certificate)
+{
+    json_t *domain = json_pack("{s:s, s:[s]}", "name", kong_names_take(m->domain_names, name),
+                               "patterns", pattern);
+    if (priority != 0)
+        (void)json_object_set_new(domain, "priority", json_integer(priority));
+    if (certificate != NULL) {
         (void)json_object_set(domain, "cert", json_object_get(certificate, "cert"));
         (void)json_object_set(domain, "key", json_object_get(certificate, "key"));
+        const char *where = kong_regex_pool_printf(&m->pool, "SNI %s", pattern).p;
+        if (!kong_notes_check(m->notes, where, MODEL_DOMAIN, domain)) {
+            (void)json_object_del(domain, "cert");
+            (void)json_object_del(domain, "key");
+        }
     }
     add(m, "domains", ns, domain);
 }
 
-static void divide(struct import *m)
+/* The namespace for a domain's routes, which is filled when it is new. */
+static const char *space_of(struct import *m, json_t *spaces, const json_t *domain,
+                            const json_t *general)
 {
-    json_t *hosts = all_hosts(m);
-    json_t *spaces = json_object(); /* names by signature */
-    const char *host = NULL;
-    json_t *certificate = NULL;
-    bool is_own = false;
-    bool default_has_domain = false;
-    char *general = signature(m, STR("\n"), &is_own);
-    json_object_foreach(hosts, host, certificate)
-    {
-        char *marks = signature(m, str_of(host), &is_own);
-        const char *ns = is_own ? json_string_value(json_object_get(spaces, marks)) : "default";
-        if (ns == NULL) {
-            char name[NAME_SIZE];
-            make_name(m, "namespace", host[0] == '*' ? host + strspn(host, "*.") : host, name);
-            (void)json_object_set_new(spaces, marks, json_string(name));
-            (void)json_array_append_new(json_object_get(m->result, "namespaces"),
-                                        json_pack("{s:s}", "name", name));
-            ns = json_string_value(json_object_get(spaces, marks));
-            fill_space(m, ns, marks);
-        }
-        default_has_domain = default_has_domain || !is_own;
-        add_domain(m, ns, host, certificate);
-        free(marks);
+    const json_t *own = json_object_get(domain, "routes");
+    if (json_array_size(own) == 0)
+        return "default";
+    char *key = json_dumps(own, JSON_COMPACT);
+    const char *ns = json_string_value(json_object_get(spaces, key));
+    if (ns == NULL) {
+        const char *host = kong_file_text(domain, "name");
+        ns = kong_names_take(m->space_names, host + strspn(host, "*."));
+        (void)json_object_set_new(spaces, key, json_string(ns));
+        (void)json_array_append_new(json_object_get(m->result, "namespaces"),
+                                    json_pack("{s:s}", "name", ns));
+        fill_space(m, ns, own, general);
     }
-    fill_space(m, "default", general);
-    if (default_has_domain) /* else no other host would lead there */
-        add(m, "domains", "default",
-            json_pack("{s:s, s:[s], s:i}", "name", "others", "patterns", "*", "priority", -1));
-    free(general);
-    json_decref(spaces);
-    json_decref(hosts);
+    free(key);
+    return ns;
 }
 
-/* What the server would refuse is said now. */
-static void check(const struct import *m)
+static void add_spaces(struct import *m, const json_t *domains, const json_t *certificates,
+                       const json_t *general)
 {
-    for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
-        char list[32];
-        size_t i = 0;
-        const json_t *resource = NULL;
-        (void)snprintf(list, sizeof(list), "%ss", model_kind_name(kind));
-        json_array_foreach(json_object_get(m->result, list), i, resource)
+    json_t *spaces = json_object(); /* names, by the positions of their routes */
+    const json_t *fallback = json_object_get(certificates, "*");
+    bool default_has_domain = fallback != NULL;
+    size_t i = 0;
+    const json_t *domain = NULL;
+    json_array_foreach(domains, i, domain)
+    {
+        const char *ns = space_of(m, spaces, domain, general);
+        const char *pattern = kong_file_text(domain, "pattern");
+        default_has_domain = default_has_domain || strcmp(ns, "default") == 0;
+        add_domain(m, ns, kong_file_text(domain, "name"), pattern,
+                   kong_file_number(domain, "priority", 0), json_object_get(certificates, pattern));
+    }
+    fill_space(m, "default", NULL, general);
+    if (default_has_domain) /* else no other host would lead there */
+        add_domain(m, "default", "others", "*", -1, fallback);
+    json_decref(spaces);
+}
+
+static bool divide(struct import *m)
+{
+    json_t *routes_by_host = json_object();
+    json_t *general = json_array();
+    for (size_t i = 0; i < m->routes.n; i++) {
+        const char *host = NULL;
+        const json_t *unused = NULL;
+        if (json_object_size(m->routes.v[i]->hosts) == 0)
+            (void)json_array_append_new(general, json_integer((json_int_t)i));
+        json_object_foreach(m->routes.v[i]->hosts, host, unused)
         {
-            struct model_problems problems = {0};
-            char where[NAME_SIZE + 16];
-            const char *name = json_string_value(
-                json_object_get(resource, kind == MODEL_DOCUMENT ? "id" : "name"));
-            (void)snprintf(where, sizeof(where), "%s %s", model_kind_name(kind), name);
-            model_destroy(model_decode(kind, resource, MODEL_FROM_API, "default", "", &problems));
-            for (size_t k = 0; k < problems.n; k++)
-                kong_notes_missing(m->notes, where, "%s: %s", problems.v[k].path,
-                                   problems.v[k].text);
-            model_problems_finish(&problems);
+            if (json_object_get(routes_by_host, host) == NULL)
+                (void)json_object_set_new(routes_by_host, host, json_array());
+            (void)json_array_append_new(json_object_get(routes_by_host, host),
+                                        json_integer((json_int_t)i));
         }
     }
+    json_t *certificates = read_certificates(m, routes_by_host);
+    json_t *domains = kong_hosts_domains(routes_by_host);
+    const bool ok = domains != NULL;
+    if (ok)
+        add_spaces(m, domains, certificates, general);
+    json_decref(domains);
+    json_decref(certificates);
+    json_decref(general);
+    json_decref(routes_by_host);
+    return ok;
+}
+
+/* --- notes about the whole --- */
+
+/* Kong has one counter for each rate-limiting plugin. Here each route has its own. */
+static void note_shared_limits(struct import *m)
+{
+    json_t *counts = json_object();
+    for (size_t i = 0; i < m->limited.n; i++) {
+        const struct limited l = m->limited.v[i];
+        const char *key = kong_regex_pool_printf(&m->pool, "%p", (const void *)l.plugin).p;
+        const json_int_t count =
+            json_integer_value(json_object_get(counts, key)) + (json_int_t)l.route->copies;
+        (void)json_object_set_new(counts, key, json_integer(count));
+        if (count > 1) {
+            json_t *where = kong_plugins_describe(l.plugin, l.route->name);
+            kong_notes_differs(m->notes, json_string_value(where),
+                               "it applies to several routes, and each has the whole limit here");
+            json_decref(where);
+        }
+    }
+    json_decref(counts);
+}
+
+static void note_whole(struct import *m)
+{
+    for (size_t i = 0; i < m->routes.n; i++) {
+        const struct kong_route *r = m->routes.v[i];
+        if (r->copies == 0 && !r->is_optional)
+            kong_notes_differs(m->notes, r->where,
+                               "other routes take all its requests; it is left out");
+    }
+    note_shared_limits(m);
 }
 
 static void drop_empty(json_t *result)
@@ -378,28 +415,53 @@ static void drop_empty(json_t *result)
     }
 }
 
-json_t *kong_import_convert(const struct kong_file *f, struct kong_notes *notes)
+static void finish(struct import *m)
+{
+    for (size_t i = 0; i < m->routes.n; i++)
+        kong_route_finish(m->routes.v[i]);
+    vec_finish(&m->routes);
+    vec_finish(&m->limited);
+    kong_callers_finish(&m->callers);
+    kong_regex_pool_finish(&m->pool);
+    json_decref(m->route_names);
+    json_decref(m->service_names);
+    json_decref(m->space_names);
+    json_decref(m->domain_names);
+    json_decref(m->services);
+    json_decref(m->documents);
+    json_decref(m->result);
+}
+
+json_t *kong_import_convert(const struct kong_file *f, struct kong_notes *notes, struct err *e)
 {
     struct import m = {.file = f,
                        .notes = notes,
-                       .names = json_object(),
+                       .route_names = json_object(),
+                       .service_names = json_object(),
+                       .space_names = json_object(),
+                       .domain_names = json_object(),
                        .services = json_object(),
+                       .has_identity = kong_identity_is_used(f),
                        .result =
                            json_pack("{s:[], s:[], s:[], s:[], s:[], s:[]}", "namespaces",
                                      "domains", "services", "routes", "collections", "documents")};
+    json_t *result = NULL;
     size_t i = 0;
     const json_t *route = NULL;
-    (void)json_object_set_new(m.names, "namespace default", json_true());
+    kong_regex_pool_init(&m.pool);
+    kong_callers_init(&m.callers, f, notes);
+    (void)kong_names_take(m.space_names, "default");
     json_array_foreach(kong_file_list(f, "routes"), i, route) add_route(&m, route);
-    divide(&m);
-    kong_plugins_note_consumers(f, notes);
-    check(&m);
-    drop_empty(m.result);
-    for (i = 0; i < m.routes.n; i++)
-        json_decref(m.routes.v[i].route);
-    vec_finish(&m.routes);
-    json_decref(m.names);
-    json_decref(m.services);
-    json_decref(m.callers);
-    return m.result;
+    if (divide(&m)) {
+        note_whole(&m);
+        drop_empty(m.result);
+        result = json_incref(m.result);
+    } else {
+        (void)err_set(
+            e, ERR_TOO_LARGE,
+            "hosts such as api.* and *.example.com form more than %d pairs; use fewer wildcards",
+            KONG_HOSTS_PAIRS_MAX);
+    }
+    finish(&m);
+    return result;
 }

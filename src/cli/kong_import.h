@@ -8,7 +8,8 @@
 
 #include "cli/kong_file.h"
 
-/* Lists of resources, as files that "apply" takes have them: a new object. */
-json_t *kong_import_convert(const struct kong_file *f, struct kong_notes *notes);
+/* Lists of resources, as files that "apply" takes have them: a new object. NULL with e filled if the
+ * file is over a limit. */
+json_t *kong_import_convert(const struct kong_file *f, struct kong_notes *notes, struct err *e);
 
 #endif

@@ -11,6 +11,7 @@ void kong_notes_finish(struct kong_notes *n)
 {
     json_decref(n->lines);
     json_decref(n->said);
+    json_decref(n->closed);
     *n = (struct kong_notes){0};
 }
 
@@ -51,4 +52,23 @@ void kong_notes_differs(struct kong_notes *n, const char *where, const char *fmt
     va_start(args, fmt);
     (void)add(n, where, fmt, args);
     va_end(args);
+}
+
+void kong_notes_closed(struct kong_notes *n, const char *route)
+{
+    if (n->closed == NULL)
+        n->closed = json_array();
+    (void)json_array_append_new(n->closed, json_string(route));
+}
+
+bool kong_notes_check(struct kong_notes *n, const char *where, enum model_kind kind,
+                      const json_t *resource)
+{
+    struct model_problems problems = {0};
+    model_destroy(model_decode(kind, resource, MODEL_FROM_API, "default", "", &problems));
+    const bool is_valid = problems.n == 0;
+    for (size_t i = 0; i < problems.n; i++)
+        kong_notes_missing(n, where, "%s: %s", problems.v[i].path, problems.v[i].text);
+    model_problems_finish(&problems);
+    return is_valid;
 }

@@ -2,8 +2,9 @@
 
 #include <string.h>
 
-#include "base/container.h"
 #include "cli/kong_callers.h"
+#include "codec/json.h"
+#include "model/policies.h"
 
 json_t *kong_plugin_auth_section(json_t *policies, const char *path)
 {
@@ -27,59 +28,48 @@ void kong_plugin_auth_append(json_t *section, const char *list, const char *text
         texts = json_array();
         (void)json_object_set_new(section, list, texts);
     }
-    (void)json_array_append_new(texts, json_string(text));
+    if (json_array_size(texts) <= POLICIES_LIST_MAX && !kong_file_lists(texts, text))
+        (void)json_array_append_new(texts, json_string(text));
 }
 
-void kong_plugin_auth_close(const struct kong_plugins_target *t, const char *plugin)
+/* Whether requests without a credential are served, as those of the anonymous consumer. Kong's way
+ * to require one of several credentials is such a consumer with request-termination. */
+static bool serves_anybody(struct kong_plugins_target *t, const json_t *anonymous,
+                           const char *where)
 {
-    json_t *why = json_sprintf("the plugin %s of Kong is missing here", plugin);
-    (void)json_object_set_new(t->policies, "respond",
-                              json_pack("{s:i, s:{s:o}}", "status", 503, "json", "error", why));
-}
-
-static bool is_called(const json_t *consumer, const char *name)
-{
-    static const char *const keys[] = {"id", "username"};
-    bool found = false;
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *text = kong_file_text(consumer, keys[i]);
-        found = found || (text != NULL && strcmp(text, name) == 0);
-    }
-    return found;
-}
-
-/* Whether requests without a credential are served, as those of the consumer of that name. Kong's way to ask for one of several credentials is
- * such a consumer that request-termination turns away. */
-static bool serves_anybody(const struct kong_file *f, const char *anonymous)
-{
-    size_t i = 0;
-    const json_t *plugin = NULL;
-    if (anonymous == NULL)
+    if (kong_file_is_empty(anonymous))
         return false;
-    json_array_foreach(kong_file_list(f, "plugins"), i, plugin)
-    {
-        const char *name = kong_file_text(plugin, "name");
-        if (name != NULL && strcmp(name, "request-termination") == 0 &&
-            !json_is_false(json_object_get(plugin, "enabled")) &&
-            is_called(json_object_get(plugin, "consumer"), anonymous))
-            return false;
+    const json_t *consumer = kong_file_find(t->file, "consumers", anonymous);
+    if (consumer == NULL) {
+        kong_notes_missing(t->notes, where,
+                           "anonymous: the file does not have that consumer; requests without a "
+                           "credential get 401");
+        return false;
     }
-    return true;
+    const enum kong_callers_access access = kong_callers_anonymous(t->callers, consumer, t->source);
+    if (access == KONG_CALLERS_RESTRICTED)
+        kong_plugins_close(t, where,
+                           "anonymous: the plugins of that consumer cannot be translated");
+    return access == KONG_CALLERS_SERVED;
 }
 
 /* Kong asks for all that a route has, but for those with "anonymous", and here one is enough. */
 static json_t *begin(struct kong_plugins_target *t, const json_t *config, const char *where)
 {
     json_t *auth = kong_plugin_auth_section(t->policies, "auth");
-    const char *anonymous = kong_file_text(config, "anonymous");
-    if (t->has_auth && (anonymous == NULL || t->has_required))
-        kong_notes_missing(t->notes, where, "of several ways to show who calls one is enough here");
-    if (!serves_anybody(t->file, anonymous))
+    const json_t *anonymous = json_object_get(config, "anonymous");
+    const bool is_required = kong_file_is_empty(anonymous);
+    if (t->has_auth && (is_required || t->has_required))
+        kong_plugins_close(t, where, "of several ways to show who calls one is enough here");
+    if (!serves_anybody(t, anonymous, where))
         (void)json_object_del(auth, "optional");
     else if (!t->has_auth)
         (void)json_object_set_new(auth, "optional", json_true());
+    if (json_is_false(json_object_get(config, "run_on_preflight")))
+        kong_notes_differs(t->notes, where,
+                           "run_on_preflight: OPTIONS needs a credential, unless cors responds");
     t->has_auth = true;
-    t->has_required = t->has_required || anonymous == NULL;
+    t->has_required = t->has_required || is_required;
     return auth;
 }
 
@@ -106,12 +96,15 @@ void kong_plugin_auth_key(struct kong_plugins_target *t, const json_t *config, c
         kong_notes_missing(t->notes, where, "of key_names only %s is kept", name);
     if (json_is_true(json_object_get(config, "key_in_body")))
         kong_notes_missing(t->notes, where, "key_in_body: keys are in a header field or the query");
-    if (json_is_true(json_object_get(config, "hide_credentials"))) {
+    if (!json_is_true(json_object_get(config, "hide_credentials")))
+        return;
+    for (size_t i = 0; i == 0 || i < json_array_size(names); i++) {
+        const char *hidden = i == 0 ? name : json_string_value(json_array_get(names, i));
         kong_plugin_auth_append(kong_plugin_auth_section(t->policies, "headers.request"), "remove",
-                                name);
+                                hidden);
         if (in_query) {
             kong_plugin_auth_append(kong_plugin_auth_section(t->policies, "rewrite.query"),
-                                    "remove", name);
+                                    "remove", hidden);
         }
     }
 }
@@ -130,53 +123,90 @@ void kong_plugin_auth_basic(struct kong_plugins_target *t, const json_t *config,
     }
 }
 
+/* Kong accepts any element of the list, and requires every word of that element. */
+static struct str first_choice(const struct kong_plugins_target *t, const json_t *config,
+                               const char *key, const char *where)
+{
+    const json_t *choices = json_object_get(config, key);
+    if (json_array_size(choices) > 1)
+        kong_notes_missing(t->notes, where,
+                           "%s: only tokens that meet the first entry are accepted", key);
+    return str_trim(json_text_str(json_array_get(choices, 0)));
+}
+
+static void set_scopes(json_t *jwt, struct str scopes)
+{
+    for (size_t end = 0; scopes.len > 0; scopes = str_trim(str_skip(scopes, end))) {
+        end = str_index(scopes, ' ', 0);
+        json_t *scope = json_text_string(str_slice(scopes, 0, end));
+        kong_plugin_auth_append(jwt, "scopes", json_string_value(scope));
+        json_decref(scope);
+    }
+}
+
+/* The claim that has the groups for the plugin acl. */
+static void set_groups_claim(json_t *jwt, const json_t *path)
+{
+    for (size_t i = 0; i < json_array_size(path); i++) {
+        const char *before = json_string_value(json_object_get(jwt, "groups"));
+        (void)json_object_set_new(jwt, "groups",
+                                  json_sprintf("%s%s%s", i > 0 ? before : "", i > 0 ? "." : "",
+                                               json_string_value(json_array_get(path, i))));
+    }
+}
+
 /* Tokens only: the plugin's login is another matter. */
 void kong_plugin_auth_openid(struct kong_plugins_target *t, const json_t *config, const char *where)
 {
-    static const char discovery[] = "/.well-known/openid-configuration";
-    const char *issuer = kong_file_text(config, "issuer");
-    const json_t *audiences = json_object_get(config, "audience_required");
-    const char *audience = json_string_value(json_array_get(audiences, 0));
-    if (audience == NULL)
-        audience = json_string_value(json_array_get(json_object_get(config, "audience"), 0));
-    if (issuer == NULL || audience == NULL) {
-        kong_notes_missing(t->notes, where,
-                           "tokens need the audience that they are for: policies.auth.jwt; until "
-                           "then the route answers 503");
-        kong_plugin_auth_close(t, "openid-connect");
+    const struct str discovery = STR("/.well-known/openid-configuration");
+    const json_t *methods = json_object_get(config, "auth_methods");
+    struct str issuer = str_of(kong_file_text(config, "issuer"));
+    struct str audience = first_choice(t, config, "audience_required", where);
+    if (audience.len == 0)
+        audience = json_text_str(json_array_get(json_object_get(config, "audience"), 0));
+    if (issuer.len == 0 || audience.len == 0 || str_contains(audience, STR(" "))) {
+        kong_plugins_close(t, where, "policies.auth.jwt needs an issuer and exactly one audience");
+        return;
+    }
+    if (json_array_size(methods) > 0 && !kong_file_lists(methods, "bearer")) {
+        kong_plugins_close(t, where, "auth_methods lacks bearer; policies.auth.login has a login");
         return;
     }
     json_t *jwt = kong_plugin_auth_section(begin(t, config, where), "jwt");
-    size_t len = strlen(issuer);
-    if (len > strlen(discovery) && strcmp(issuer + len - strlen(discovery), discovery) == 0)
-        len -= strlen(discovery);
-    (void)json_object_set_new(jwt, "issuer", json_stringn(issuer, len));
-    (void)json_object_set_new(jwt, "audience", json_string(audience));
-    const json_t *scopes = json_object_get(config, "scopes_required");
-    if (json_array_size(scopes) > 0)
-        (void)json_object_set_new(jwt, "scopes", json_deep_copy(scopes));
+    if (str_ends(issuer, discovery))
+        issuer.len -= discovery.len;
+    (void)json_object_set_new(jwt, "issuer", json_text_string(issuer));
+    (void)json_object_set_new(jwt, "audience", json_text_string(audience));
+    set_scopes(jwt, first_choice(t, config, "scopes_required", where));
+    set_groups_claim(jwt, json_object_get(config, "authenticated_groups_claim"));
     kong_notes_differs(t->notes, where, "callers show tokens; browsers are not sent to a login");
 }
 
 /* By its name, or as it was called before Kong 2.1. */
-static const json_t *list_of(const json_t *config, const char *name, const char *old)
+static const json_t *list_of(struct kong_plugins_target *t, const json_t *config, const char *name,
+                             const char *old, const char *where)
 {
     const json_t *list = json_object_get(config, name);
+    if (json_array_size(list) > 0 && json_array_size(json_object_get(config, old)) > 0)
+        kong_plugins_close(t, where, "%s and %s are both set", name, old);
     return json_array_size(list) > 0 ? list : json_object_get(config, old);
 }
 
 void kong_plugin_auth_groups(struct kong_plugins_target *t, const json_t *config, const char *where)
 {
-    const json_t *allowed = list_of(config, "allow", "whitelist");
-    if (!t->has_auth || json_array_size(allowed) == 0) {
-        kong_notes_missing(t->notes, where, "%s; until then the route answers 503",
-                           t->has_auth ? "groups that may not call: policies.auth.groups has those "
-                                         "that may"
-                                       : "nobody says who calls");
-        kong_plugin_auth_close(t, "acl");
+    const json_t *allowed = list_of(t, config, "allow", "whitelist", where);
+    json_t *auth = json_object_get(t->policies, "auth");
+    const json_t *jwt = json_object_get(auth, "jwt");
+    if (json_array_size(allowed) == 0 ||
+        json_array_size(list_of(t, config, "deny", "blacklist", where)) > 0) {
+        kong_plugins_close(t, where, "only allow can be translated, to policies.auth.groups");
         return;
     }
-    json_t *auth = kong_plugin_auth_section(t->policies, "auth");
+    if (auth == NULL || (jwt != NULL && json_object_get(jwt, "groups") == NULL)) {
+        kong_plugins_close(t, where, "no translated plugin supplies the caller's groups");
+        return;
+    }
+    t->shows_groups = !json_is_true(json_object_get(config, "hide_groups_header"));
     (void)json_object_set_new(auth, "groups", json_deep_copy(allowed));
     if (json_object_del(auth, "optional") == 0)
         kong_notes_differs(t->notes, where,
@@ -186,12 +216,13 @@ void kong_plugin_auth_groups(struct kong_plugins_target *t, const json_t *config
 void kong_plugin_auth_clients(struct kong_plugins_target *t, const json_t *config,
                               const char *where)
 {
-    const json_t *allowed = list_of(config, "allow", "whitelist");
-    const json_t *denied = list_of(config, "deny", "blacklist");
+    const json_t *allowed = list_of(t, config, "allow", "whitelist", where);
+    const json_t *denied = list_of(t, config, "deny", "blacklist", where);
     json_t *access = NULL;
-    (void)where;
-    if (json_array_size(allowed) + json_array_size(denied) == 0)
+    if (json_array_size(allowed) + json_array_size(denied) == 0) {
+        kong_plugins_close(t, where, "allow and deny are both empty");
         return;
+    }
     access = kong_plugin_auth_section(t->policies, "access");
     if (json_array_size(allowed) > 0)
         (void)json_object_set_new(access, "allow", json_deep_copy(allowed));

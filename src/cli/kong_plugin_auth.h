@@ -16,10 +16,7 @@ void kong_plugin_auth_clients(struct kong_plugins_target *t, const json_t *confi
 /* The object at a path of names in policies, made if there is none. */
 json_t *kong_plugin_auth_section(json_t *policies, const char *path);
 
-/* Adds a text to the list of that name. */
+/* Adds a text to the list of that name, once. A list that is too long for a policy stops growing. */
 void kong_plugin_auth_append(json_t *section, const char *list, const char *text);
-
-/* The route answers 503 until somebody has looked: it would be open. */
-void kong_plugin_auth_close(const struct kong_plugins_target *t, const char *plugin);
 
 #endif

@@ -4,6 +4,16 @@
 
 #include "cli/kong_plugins.h"
 
+struct kong_plugin_shape_limit {
+    json_int_t requests;
+    json_int_t seconds;
+};
+
+/* The limit of a rate-limiting plugin. False if one limit of a route cannot express it. */
+bool kong_plugin_shape_limit(const json_t *config, struct kong_plugin_shape_limit *ret)
+    __attribute__((warn_unused_result));
+void kong_plugin_shape_set_limit(json_t *route, struct kong_plugin_shape_limit limit);
+
 void kong_plugin_shape_rate(struct kong_plugins_target *t, const json_t *config, const char *where);
 void kong_plugin_shape_cors(struct kong_plugins_target *t, const json_t *config, const char *where);
 void kong_plugin_shape_size(struct kong_plugins_target *t, const json_t *config, const char *where);

@@ -1,125 +1,74 @@
 #include "cli/kong_plugins.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/container.h"
+#include "cli/kong_options.h"
 #include "cli/kong_plugin_auth.h"
 #include "cli/kong_plugin_shape.h"
+#include "codec/json.h"
 
-enum { WHERE_SIZE = 300 };
-
-static bool is_on(const json_t *plugin)
-{
-    return !json_is_false(json_object_get(plugin, "enabled")) &&
-           json_object_get(plugin, "_lost") == NULL && kong_file_text(plugin, "name") != NULL;
-}
-
-/* The consumer or the group of them that it is for; NULL: for all. */
-static const json_t *callers_of(const json_t *plugin)
-{
-    const json_t *consumer = json_object_get(plugin, "consumer");
-    return consumer != NULL ? consumer : json_object_get(plugin, "consumer_group");
-}
-
-/* For how few a plugin is; 0: not for this route. */
-static int rank(const json_t *plugin, const json_t *route)
-{
-    const json_t *its_route = json_object_get(plugin, "route");
-    const json_t *its_service = json_object_get(plugin, "service");
-    const bool fits = (its_route == NULL || its_route == route) &&
-                      (its_service == NULL || its_service == json_object_get(route, "service"));
-    return fits ? 1 + (its_service != NULL ? 1 : 0) + (its_route != NULL ? 2 : 0) : 0;
-}
-
-json_t *kong_plugins_of(const struct kong_file *f, const json_t *route)
-{
-    json_t *found = json_object();
-    json_t *ranks = json_object();
-    size_t i = 0;
-    json_t *plugin = NULL;
-    json_array_foreach(kong_file_list(f, "plugins"), i, plugin)
-    {
-        const char *name = kong_file_text(plugin, "name");
-        const int n = rank(plugin, route);
-        if (!is_on(plugin) || callers_of(plugin) != NULL ||
-            n <= json_integer_value(json_object_get(ranks, name)))
-            continue;
-        (void)json_object_set(found, name, plugin);
-        (void)json_object_set_new(ranks, name, json_integer(n));
-    }
-    json_decref(ranks);
-    return found;
-}
-
-void kong_plugins_note_consumers(const struct kong_file *f, struct kong_notes *notes)
-{
-    size_t i = 0;
-    const json_t *plugin = NULL;
-    json_array_foreach(kong_file_list(f, "plugins"), i, plugin)
-    {
-        const json_t *callers = callers_of(plugin);
-        const bool is_one = json_object_get(plugin, "consumer") != NULL;
-        char where[WHERE_SIZE];
-        if (callers == NULL || !is_on(plugin))
-            continue;
-        (void)snprintf(where, sizeof(where), "%s %s: plugin %s",
-                       is_one ? "consumer" : "consumer group", kong_file_name(callers),
-                       kong_file_text(plugin, "name"));
-        if (is_one && strcmp(kong_file_text(plugin, "name"), "rate-limiting") == 0) {
-            kong_notes_differs(notes, where,
-                               "it counts in the ratePeriod of each route with limitBy: caller");
-        } else
-            kong_notes_missing(notes, where, "policies are the same for all callers");
-    }
-}
+enum { WHERE_SIZE = 300, TEXT_SIZE = 512 };
 
 /* In the order in which they build on each other. */
 static const struct {
     const char *name;
     void (*apply)(struct kong_plugins_target *t, const json_t *config, const char *where);
+    const struct kong_schema_row *options;
 } known[] = {
-    {"key-auth", kong_plugin_auth_key},
-    {"key-auth-enc", kong_plugin_auth_key},
-    {"basic-auth", kong_plugin_auth_basic},
-    {"openid-connect", kong_plugin_auth_openid},
-    {"acl", kong_plugin_auth_groups},
-    {"ip-restriction", kong_plugin_auth_clients},
-    {"rate-limiting", kong_plugin_shape_rate},
-    {"rate-limiting-advanced", kong_plugin_shape_rate},
-    {"cors", kong_plugin_shape_cors},
-    {"request-size-limiting", kong_plugin_shape_size},
-    {"request-transformer", kong_plugin_shape_request},
-    {"request-transformer-advanced", kong_plugin_shape_request},
-    {"response-transformer", kong_plugin_shape_response},
-    {"response-transformer-advanced", kong_plugin_shape_response},
-    {"request-validator", kong_plugin_shape_validate},
-    {"proxy-cache", kong_plugin_shape_cache},
-    {"proxy-cache-advanced", kong_plugin_shape_cache},
-    {"request-termination", kong_plugin_shape_respond},
-    {"redirect", kong_plugin_shape_redirect},
+    {"key-auth", kong_plugin_auth_key, kong_options_key},
+    {"basic-auth", kong_plugin_auth_basic, kong_options_basic},
+    {"openid-connect", kong_plugin_auth_openid, kong_options_openid},
+    {"acl", kong_plugin_auth_groups, kong_options_acl},
+    {"ip-restriction", kong_plugin_auth_clients, kong_options_ip},
+    {"rate-limiting", kong_plugin_shape_rate, kong_options_rate},
+    {"rate-limiting-advanced", kong_plugin_shape_rate, kong_options_rate_advanced},
+    {"cors", kong_plugin_shape_cors, kong_options_cors},
+    {"request-size-limiting", kong_plugin_shape_size, kong_options_size},
+    {"request-transformer", kong_plugin_shape_request, kong_options_request},
+    {"request-transformer-advanced", kong_plugin_shape_request, kong_options_request},
+    {"response-transformer", kong_plugin_shape_response, kong_options_response},
+    {"response-transformer-advanced", kong_plugin_shape_response, kong_options_response},
+    {"request-validator", kong_plugin_shape_validate, kong_options_validate},
+    {"proxy-cache", kong_plugin_shape_cache, kong_options_cache},
+    {"proxy-cache-advanced", kong_plugin_shape_cache, kong_options_cache},
+    {"request-termination", kong_plugin_shape_respond, kong_options_respond},
+    {"redirect", kong_plugin_shape_redirect, kong_options_redirect},
 };
 
 enum fate {
-    BUILT_IN, /* the server does it, or its configuration says so */
-    MISSING,
-    CLOSED, /* who may use the route would be open, or what it does */
-    LUA,    /* CLOSED if it runs before the upstream, where it may refuse requests */
+    HARMLESS, /* with any options: it rejects no request and hides nothing in a response */
+    CLOSED,
+    LUA, /* HARMLESS if it runs only after the response */
 };
 
-static const struct {
+#define LOG_TEXT "not imported; the configuration has the access log and otlp"
+
+/* Plugins that are in neither table close their routes, too. */
+static const struct other {
     const char *name;
     enum fate fate;
     const char *text;
 } others[] = {
-    {"prometheus", BUILT_IN, "/metrics of the admin API is always there"},
-    {"correlation-id", BUILT_IN, "X-Request-Id is always there"},
-    {"grpc-web", BUILT_IN, "it is always there"},
-    {"opentelemetry", BUILT_IN, "the configuration has otlp"},
-    {"zipkin", BUILT_IN, "the configuration has otlp, for traces"},
-    {"file-log", BUILT_IN, "the configuration has the access log"},
-    {"acme", BUILT_IN, "a domain with acme: true has its certificate made"},
+    {"prometheus", HARMLESS, "/metrics of the admin API is always there"},
+    {"correlation-id", HARMLESS, "X-Request-Id is always there"},
+    {"grpc-web", HARMLESS, "it is always there"},
+    {"opentelemetry", HARMLESS, "the configuration has otlp"},
+    {"zipkin", HARMLESS, "the configuration has otlp, for traces"},
+    {"file-log", HARMLESS, "the configuration has the access log"},
+    {"acme", HARMLESS, "a domain with acme: true has its certificate made"},
+    {"http-log", HARMLESS, LOG_TEXT},
+    {"tcp-log", HARMLESS, LOG_TEXT},
+    {"udp-log", HARMLESS, LOG_TEXT},
+    {"syslog", HARMLESS, LOG_TEXT},
+    {"loggly", HARMLESS, LOG_TEXT},
+    {"kafka-log", HARMLESS, LOG_TEXT},
+    {"statsd", HARMLESS, "not imported; the admin API has /metrics"},
+    {"datadog", HARMLESS, "not imported; the admin API has /metrics"},
     {"jwt", CLOSED, "tokens need the audience that they are for: policies.auth.jwt"},
+    {"key-auth-enc", CLOSED, "the file does not have its keys: policies.auth.key"},
     {"hmac-auth", CLOSED, "signed requests can be checked by a module"},
     {"ldap-auth", CLOSED, "policies.auth.forward asks another service who calls"},
     {"ldap-auth-advanced", CLOSED, "policies.auth.forward asks another service who calls"},
@@ -131,10 +80,16 @@ static const struct {
     {"azure-functions", CLOSED, "a module can ask it with fetch()"},
     {"pre-function", LUA, "Lua becomes a module with requestModifier"},
     {"post-function", LUA, "Lua becomes a module, with responseModifier for responses"},
-    {"canary", MISSING, "policies.split gives some callers another service"},
-    {"session", MISSING, "there are no sessions of callers with keys or passwords"},
-    {"bot-detection", MISSING, "a module can look at User-Agent"},
+    {"canary", CLOSED, "policies.split gives some callers another service"},
+    {"session", CLOSED, "there are no sessions of callers with keys or passwords"},
+    {"bot-detection", CLOSED, "a module can look at User-Agent"},
 };
+
+static const char *name_of(const json_t *plugin)
+{
+    const char *name = kong_file_text(plugin, "name");
+    return name != NULL ? name : "(without a name)";
+}
 
 static bool is_known(const char *name)
 {
@@ -144,73 +99,193 @@ static bool is_known(const char *name)
     return false;
 }
 
-static bool is_before_upstream(const json_t *config)
+static const struct other *find_other(const char *name)
 {
-    static const char *const phases[] = {"certificate", "rewrite", "access", "functions"};
-    for (size_t i = 0; i < ARRAY_LEN(phases); i++)
-        if (json_array_size(json_object_get(config, phases[i])) > 0)
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        if (strcmp(others[i].name, name) == 0)
+            return &others[i];
+    return NULL;
+}
+
+static bool is_config(const json_t *config)
+{
+    return config == NULL || json_is_null(config) || json_is_object(config) ||
+           (json_is_array(config) && json_array_size(config) == 0);
+}
+
+bool kong_plugins_is_harmless(const json_t *plugin)
+{
+    const struct other *other = find_other(name_of(plugin));
+    const json_t *config = json_object_get(plugin, "config");
+    if (other == NULL || other->fate != LUA)
+        return other != NULL && other->fate == HARMLESS;
+    struct kong_notes unused = {0};
+    const bool is_late =
+        is_config(config) && kong_schema_check(kong_options_lua, config, &unused, "");
+    kong_notes_finish(&unused);
+    return is_late;
+}
+
+bool kong_plugins_may_authenticate(const json_t *plugin)
+{
+    const char *name = name_of(plugin);
+    if (is_known(name))
+        return strstr(name, "-auth") != NULL || strcmp(name, "openid-connect") == 0;
+    return !kong_plugins_is_harmless(plugin);
+}
+
+bool kong_plugins_is_enabled(const struct kong_file *f, const json_t *plugin)
+{
+    return !json_is_false(json_object_get(plugin, "enabled")) &&
+           (kong_file_is_faulty(f, plugin) || !kong_file_is_stream(plugin));
+}
+
+bool kong_plugins_is_for(const json_t *plugin, const json_t *route)
+{
+    const json_t *its_route = json_object_get(plugin, "route");
+    const json_t *its_service = json_object_get(plugin, "service");
+    return (its_route == NULL || its_route == route) &&
+           (its_service == NULL || its_service == json_object_get(route, "service"));
+}
+
+json_t *kong_plugins_describe(const json_t *plugin, const char *route)
+{
+    const json_t *service = json_object_get(plugin, "service");
+    if (json_object_get(plugin, "route") != NULL)
+        return json_sprintf("route %s: plugin %s", route, name_of(plugin));
+    if (service != NULL)
+        return json_sprintf("service %s: plugin %s", kong_file_name(service), name_of(plugin));
+    return json_sprintf("plugin %s", name_of(plugin));
+}
+
+void kong_plugins_close(struct kong_plugins_target *t, const char *where, const char *fmt, ...)
+{
+    char text[TEXT_SIZE];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    kong_notes_missing(t->notes, where, "%s", text);
+    t->is_closed = true;
+}
+
+/* --- selection --- */
+
+/* Higher for plugins that are more specific. */
+static int rank(const json_t *plugin)
+{
+    return (json_object_get(plugin, "service") != NULL ? 1 : 0) +
+           (json_object_get(plugin, "route") != NULL ? 2 : 0);
+}
+
+/* Whether a plugin's protocols leave out one on which the route is served. */
+static bool skips_protocol(const json_t *plugin, const json_t *route)
+{
+    static const char *const names[] = {"http", "https"};
+    const json_t *own = json_object_get(plugin, "protocols");
+    const json_t *served = json_object_get(route, "protocols");
+    for (size_t i = 0; json_array_size(own) > 0 && i < ARRAY_LEN(names); i++) {
+        if (!kong_file_lists(own, names[i]) &&
+            (json_array_size(served) == 0 || kong_file_lists(served, names[i])))
             return true;
+    }
     return false;
 }
 
-static void note_other(const struct kong_plugins_target *t, const char *name, const json_t *config)
+/* Puts plugin into found, by name, unless a more specific one is there. */
+static void select_plugin(struct kong_plugins_target *t, json_t *found, json_t *plugin)
+{
+    json_t *rival = json_object_get(found, name_of(plugin));
+    const bool is_harmless = kong_plugins_is_harmless(plugin);
+    json_t *winner = rival == NULL || rank(plugin) > rank(rival) ? plugin : rival;
+    (void)json_object_set(found, name_of(plugin), winner);
+    if (is_harmless && (rival == NULL || kong_plugins_is_harmless(rival)))
+        return;
+    json_t *where = kong_plugins_describe(winner, t->name);
+    if (kong_file_is_faulty(t->file, plugin))
+        t->is_closed = true;
+    if (rival != NULL && rank(plugin) == rank(rival) && !json_equal(plugin, rival)) {
+        kong_plugins_close(t, json_string_value(where), "it is set twice for the same scope");
+    } else if (skips_protocol(winner, t->source) && rival != NULL) {
+        kong_plugins_close(t, json_string_value(where),
+                           "protocols: a route cannot have other options for each protocol");
+    } else if (skips_protocol(winner, t->source)) {
+        kong_notes_differs(t->notes, json_string_value(where), "protocols: it applies to all here");
+    }
+    json_decref(where);
+}
+
+/* The plugins that Kong runs on the route for all consumers: a new object by name. */
+static json_t *select_plugins(struct kong_plugins_target *t)
+{
+    const json_t *service = json_object_get(t->source, "service");
+    const json_t *scopes[] = {kong_file_children(t->file, NULL, "plugins"),
+                              service != NULL ? kong_file_children(t->file, service, "plugins")
+                                              : NULL,
+                              kong_file_children(t->file, t->source, "plugins")};
+    json_t *found = json_object();
+    for (size_t k = 0; k < ARRAY_LEN(scopes); k++) {
+        size_t i = 0;
+        json_t *plugin = NULL;
+        json_array_foreach(scopes[k], i, plugin)
+        {
+            const bool is_own = k == 2 || json_object_get(plugin, "route") == NULL;
+            if (is_own && kong_plugins_is_for(plugin, t->source) &&
+                kong_plugins_is_enabled(t->file, plugin) &&
+                json_object_get(plugin, "consumer") == NULL &&
+                json_object_get(plugin, "consumer_group") == NULL)
+                select_plugin(t, found, plugin);
+        }
+    }
+    return found;
+}
+
+/* --- translation --- */
+
+static void apply_known(struct kong_plugins_target *t, size_t i, const json_t *plugin)
+{
+    const json_t *config = json_object_get(plugin, "config");
+    json_t *text = kong_plugins_describe(plugin, t->name);
+    const char *where = json_string_value(text);
+    if (!is_config(config))
+        kong_plugins_close(t, where, "config: expected an object");
+    else if (!kong_schema_check(known[i].options, config, t->notes, where))
+        t->is_closed = true;
+    else
+        known[i].apply(t, config, where);
+    if (t->rate_seconds > 0 && t->rate_plugin == NULL)
+        t->rate_plugin = plugin;
+    json_decref(text);
+}
+
+static void apply_other(struct kong_plugins_target *t, const json_t *plugin)
 {
     char where[WHERE_SIZE];
-    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        if (strcmp(others[i].name, name) != 0)
-            continue;
-        (void)snprintf(where, sizeof(where), "plugin %s", name);
-        if (others[i].fate == BUILT_IN) {
-            kong_notes_differs(t->notes, where, "%s", others[i].text);
-        } else if (others[i].fate == MISSING ||
-                   (others[i].fate == LUA && !is_before_upstream(config))) {
-            kong_notes_missing(t->notes, where, "%s", others[i].text);
-        } else {
-            (void)snprintf(where, sizeof(where), "route %s: plugin %s", t->name, name);
-            kong_notes_missing(t->notes, where, "%s; until then the route answers 503",
-                               others[i].text);
-            kong_plugin_auth_close(t, name);
-        }
+    const struct other *other = find_other(name_of(plugin));
+    if (other != NULL && kong_plugins_is_harmless(plugin)) {
+        (void)snprintf(where, sizeof(where), "plugin %s", other->name);
+        kong_notes_differs(t->notes, where, "%s", other->text);
         return;
     }
-    /* Nobody knows what it kept out. */
-    const bool is_auth = strstr(name, "auth") != NULL;
-    (void)snprintf(where, sizeof(where), "route %s: plugin %s", t->name, name);
-    kong_notes_missing(t->notes, where, "there is nothing like it here%s",
-                       is_auth ? "; until then the route answers 503" : "");
-    if (is_auth)
-        kong_plugin_auth_close(t, name);
+    (void)snprintf(where, sizeof(where), "route %s: plugin %s", t->name, name_of(plugin));
+    kong_plugins_close(t, where, "%s; until then the route answers 503",
+                       other != NULL ? other->text : "there is nothing like it here");
 }
 
-/* What it is said for: a plugin for all is noted once. */
-static void name_place(const struct kong_plugins_target *t, const json_t *plugin,
-                       char where[WHERE_SIZE])
+void kong_plugins_apply(struct kong_plugins_target *t)
 {
-    const json_t *service = json_object_get(plugin, "service");
-    const char *name = kong_file_text(plugin, "name");
-    if (json_object_get(plugin, "route") != NULL)
-        (void)snprintf(where, WHERE_SIZE, "route %s: plugin %s", t->name, name);
-    else if (service != NULL)
-        (void)snprintf(where, WHERE_SIZE, "service %s: plugin %s", kong_file_name(service), name);
-    else
-        (void)snprintf(where, WHERE_SIZE, "plugin %s", name);
-}
-
-void kong_plugins_apply(json_t *plugins, struct kong_plugins_target *t)
-{
+    json_t *plugins = select_plugins(t);
     const char *name = NULL;
     json_t *plugin = NULL;
-    char where[WHERE_SIZE];
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-        const json_t *found = json_object_get(plugins, known[i].name);
-        if (found == NULL)
-            continue;
-        name_place(t, found, where);
-        known[i].apply(t, json_object_get(found, "config"), where);
+        plugin = json_object_get(plugins, known[i].name);
+        if (plugin != NULL)
+            apply_known(t, i, plugin);
     }
     json_object_foreach(plugins, name, plugin)
     {
         if (!is_known(name))
-            note_other(t, name, json_object_get(plugin, "config"));
+            apply_other(t, plugin);
     }
+    json_decref(plugins);
 }

@@ -5,7 +5,7 @@
 #include "base/container.h"
 #include "codec/json.h"
 
-enum { WHERE_SIZE = 200, PORT_SIZE = 24, WEIGHT_MAX = 1000, RETRIES_MAX = 100 };
+enum { WHERE_SIZE = 200, PORT_SIZE = 24, WEIGHT_MAX = 1000, RETRIES_MAX = 100, DAY_MS = 86400000 };
 
 /* Where requests go, taken apart. */
 struct place {
@@ -21,6 +21,7 @@ struct converting {
     struct kong_notes *notes;
     char where[WHERE_SIZE];
     json_t *made;
+    bool is_faulty;
 };
 
 static void set_time(json_t *object, const char *key, json_int_t n, const char *unit)
@@ -68,7 +69,7 @@ static struct place read_place(const json_t *service, char text[PORT_SIZE])
     const size_t slash = str_index(url, '/', 0);
     const struct str authority = str_slice(url, 0, slash);
     colon = str_index(authority, ':', 0);
-    if (authority.len > 0 && authority.p[0] == '[') /* an IPv6 address */
+    if (str_starts(authority, STR("["))) /* an IPv6 address */
         colon = str_index(authority, ']', 0) + 1;
     if (colon > authority.len)
         colon = authority.len;
@@ -78,16 +79,20 @@ static struct place read_place(const json_t *service, char text[PORT_SIZE])
     return p;
 }
 
-static const json_t *upstream_of(const struct kong_file *f, struct str host)
+const json_t *kong_service_upstream(const struct kong_file *f, const json_t *service)
 {
-    size_t i = 0;
-    const json_t *upstream = NULL;
-    json_array_foreach(kong_file_list(f, "upstreams"), i, upstream)
-    {
-        if (str_eq(str_of(kong_file_text(upstream, "name")), host))
-            return upstream;
-    }
-    return NULL;
+    char text[PORT_SIZE];
+    json_t *reference =
+        json_pack("{s:o}", "name", json_text_string(read_place(service, text).host));
+    const json_t *upstream = kong_file_find(f, "upstreams", reference);
+    json_decref(reference);
+    return upstream;
+}
+
+bool kong_service_has_path(const json_t *service)
+{
+    char text[PORT_SIZE];
+    return read_place(service, text).path.len > 1;
 }
 
 static void add_url(const struct converting *c, const char *scheme, const struct place *p)
@@ -125,11 +130,12 @@ static void add_targets(struct converting *c, const json_t *upstream, const char
     json_t *weights = json_array();
     size_t i = 0;
     const json_t *target = NULL;
-    json_array_foreach(kong_file_list(c->file, "targets"), i, target)
+    json_array_foreach(kong_file_children(c->file, upstream, "targets"), i, target)
     {
         const struct str text = str_of(kong_file_text(target, "target"));
         const json_int_t weight = kong_file_number(target, "weight", 100);
-        if (json_object_get(target, "upstream") != upstream || text.len == 0 || weight <= 0)
+        c->is_faulty = c->is_faulty || kong_file_is_faulty(c->file, target);
+        if (text.len == 0 || weight <= 0)
             continue;
         const bool has_port =
             text.p[0] == '[' ? str_contains(text, STR("]:")) : str_index(text, ':', 0) < text.len;
@@ -158,7 +164,7 @@ static void set_hash(struct converting *c, const json_t *upstream)
              (name = kong_file_text(upstream, "hash_on_cookie")) != NULL)
         (void)json_object_set_new(c->made, "hashOn", json_sprintf("cookie:%s", name));
     else
-        kong_notes_missing(c->notes, c->where, "hash_on %s: the client's address decides", on);
+        kong_notes_differs(c->notes, c->where, "hash_on %s: the client's address decides", on);
 }
 
 static void set_balance(struct converting *c, const json_t *upstream)
@@ -173,7 +179,7 @@ static void set_balance(struct converting *c, const json_t *upstream)
     else if (strcmp(algorithm, "consistent-hashing") == 0)
         set_hash(c, upstream);
     else if (strcmp(algorithm, "round-robin") != 0)
-        kong_notes_missing(c->notes, c->where, "algorithm %s: URLs get requests in turn",
+        kong_notes_differs(c->notes, c->where, "algorithm %s: URLs get requests in turn",
                            algorithm);
 }
 
@@ -223,7 +229,7 @@ static void set_times(const struct converting *c)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const json_int_t ms = kong_file_number(c->service, rows[i].kong, 0);
         if (ms > 0)
-            set_time(c->made, rows[i].here, ms, "ms");
+            set_time(c->made, rows[i].here, ms < DAY_MS ? ms : DAY_MS, "ms");
     }
     const json_int_t retries = kong_file_number(c->service, "retries", -1);
     if (retries >= 0)
@@ -231,23 +237,12 @@ static void set_times(const struct converting *c)
                                   json_integer(retries < RETRIES_MAX ? retries : RETRIES_MAX));
 }
 
-static const json_t *by_id(const json_t *list, const json_t *reference)
-{
-    const json_t *id = json_is_object(reference) ? json_object_get(reference, "id") : reference;
-    size_t i = 0;
-    const json_t *entity = NULL;
-    json_array_foreach(list, i, entity)
-    {
-        if (json_is_string(id) && json_equal(id, json_object_get(entity, "id")))
-            return entity;
-    }
-    return NULL;
-}
-
-static void set_tls(struct converting *c)
+static void set_tls(struct converting *c, const json_t *upstream)
 {
     const json_t *own = json_object_get(c->service, "client_certificate");
-    const json_t *found = by_id(kong_file_list(c->file, "certificates"), own);
+    if (kong_file_is_empty(own))
+        own = json_object_get(upstream, "client_certificate");
+    const json_t *found = kong_file_find(c->file, "certificates", own);
     const json_t *authorities = json_object_get(c->service, "ca_certificates");
     struct buf texts;
     size_t i = 0;
@@ -258,18 +253,23 @@ static void set_tls(struct converting *c)
         kong_notes_differs(c->notes, c->where,
                            "its certificate is verified here; Kong does so only with tls_verify");
     if (found != NULL) {
+        c->is_faulty = c->is_faulty || kong_file_is_faulty(c->file, found);
         (void)json_object_set(c->made, "tlsCert", json_object_get(found, "cert"));
         (void)json_object_set(c->made, "tlsKey", json_object_get(found, "key"));
     } else if (own != NULL && !json_is_null(own)) {
         kong_notes_missing(c->notes, c->where, "the file does not have its client_certificate");
+        c->is_faulty = true;
     }
     buf_init(&texts, 65536);
     json_array_foreach(authorities, i, id)
     {
-        const char *text =
-            kong_file_text(by_id(kong_file_list(c->file, "ca_certificates"), id), "cert");
-        if (text == NULL || !buf_addf(&texts, "%s\n", text))
+        const json_t *ca = kong_file_find(c->file, "ca_certificates", id);
+        const char *text = kong_file_text(ca, "cert");
+        c->is_faulty = c->is_faulty || kong_file_is_faulty(c->file, ca);
+        if (text == NULL || !buf_addf(&texts, "%s\n", text)) {
             kong_notes_missing(c->notes, c->where, "the file does not have its ca_certificates");
+            c->is_faulty = true;
+        }
     }
     if (texts.len > 0)
         (void)json_object_set_new(c->made, "tlsCa", json_text_string(buf_str(&texts)));
@@ -285,7 +285,8 @@ json_t *kong_service_convert(const struct kong_file *f, const json_t *service, c
     c.made = json_pack("{s:s, s:[]}", "name", name, "urls");
     const struct place p = read_place(service, text);
     const char *scheme = scheme_of(&c, p.scheme);
-    const json_t *upstream = upstream_of(f, p.host);
+    const json_t *upstream = kong_service_upstream(f, service);
+    c.is_faulty = kong_file_is_faulty(f, service) || kong_file_is_faulty(f, upstream);
     if (scheme != NULL && upstream != NULL) {
         add_targets(&c, upstream, scheme, p.path);
         set_balance(&c, upstream);
@@ -301,6 +302,10 @@ json_t *kong_service_convert(const struct kong_file *f, const json_t *service, c
     }
     set_times(&c);
     if (scheme != NULL && strcmp(scheme, "https") == 0)
-        set_tls(&c);
+        set_tls(&c, upstream);
+    if (c.is_faulty || !kong_notes_check(notes, c.where, MODEL_SERVICE, c.made)) {
+        json_decref(c.made);
+        return NULL;
+    }
     return c.made;
 }

@@ -8,4 +8,10 @@
 json_t *kong_service_convert(const struct kong_file *f, const json_t *service, const char *name,
                              struct kong_notes *notes);
 
+/* The upstream that the host of a service names; NULL if there is none. */
+const json_t *kong_service_upstream(const struct kong_file *f, const json_t *service);
+
+/* Whether the URL of a service has a path other than "/". */
+bool kong_service_has_path(const json_t *service);
+
 #endif

@@ -65,6 +65,7 @@ test('a shop from Kong works as it did', (t) => {
             'plugin prometheus: /metrics of the admin API is always there',
             'plugin response-transformer: add.headers also replaces what is there',
             'route item: plugin request-transformer: add.headers also replaces what is there',
+            'service orders: plugin rate-limiting: it applies to several routes, and each has the whole limit here',
         ]);
         assert.equal(imported.status, 0);
         const applied = spawnSync(CLI, ['--admin', gateway.adminUrl, '-y', 'apply', '-f', '-'], { encoding: 'utf8', input: imported.stdout });
@@ -160,7 +161,8 @@ vaults: [{ name: env, prefix: e }]
         'route own: plugin my-auth-thing: there is nothing like it here; until then the route answers 503',
         'route lua: plugin pre-function: Lua becomes a module with requestModifier; until then the route answers 503',
         'plugin post-function: Lua becomes a module',
-        'route chosen: headers do not choose a route here; it is left out.',
+        'route chosen: a route cannot match on headers',
+        'route chosen is closed: it responds with 503',
         'route twin: route tokens has the same path and method; it is left out',
         'service db: protocol tcp: only HTTP is served here',
         'plugin cors: credentials with all origins: every site could act as the user; list the origins',
@@ -171,7 +173,7 @@ vaults: [{ name: env, prefix: e }]
         'have no counterpart',
     ]) assert.ok(stderr.includes(line), `${line} is not in\n${stderr}`);
     assert.doesNotMatch(stderr, /headers also/); // added and replaced, it is set
-    assert.deepEqual(made.routes.map((r) => [r.name, r.policies.respond?.status, r.rateLimit, r.policies.headers?.request.set]), [['tokens', 503, undefined, { A: 'b' }], ['own', 503, undefined, { A: 'b' }], ['lua', 503, undefined, { A: 'b' }], ['late', undefined, undefined, { A: 'b' }]]);
+    assert.deepEqual(made.routes.map((r) => [r.name, r.policies.respond?.status, r.rateLimit, r.policies.headers?.request.set]), [['tokens', 503, undefined, { A: 'b' }], ['own', 503, undefined, { A: 'b' }], ['lua', 503, undefined, { A: 'b' }], ['late', undefined, undefined, { A: 'b' }], ['chosen', 503, undefined, { A: 'b' }]]);
 });
 
 test('a route is open for anybody only if it was so in Kong', () => {

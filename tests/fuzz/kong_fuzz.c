@@ -1,11 +1,51 @@
-/* Declarative files of Kong: whatever is in them, the result is a list of resources, or an error. */
+/* Declarative files of Kong: whatever is in them, the result is an error, or routes that the
+ * server accepts. */
 #include <assert.h>
 #include <stdint.h>
 
 #include "cli/kong_import.h"
 #include "codec/json.h"
+#include "route/pattern.h"
+#include "route/router.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void add_paths(struct router *router, json_t *route)
+{
+    const json_t *paths = json_object_get(route, "paths");
+    const json_t *methods = json_object_get(route, "methods");
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        struct pattern *p = NULL;
+        struct err e = {0};
+        bool ok = pattern_create(json_text_str(json_array_get(paths, i)), &p, &e) == ERR_OK;
+        for (size_t k = 0; ok && k < json_array_size(methods); k++)
+            ok = router_add(router, p, json_text_str(json_array_get(methods, k)), route);
+        assert(ok);
+        pattern_unref(p);
+    }
+}
+
+/* The routes of a namespace follow each other. */
+static void check_routes(const json_t *made)
+{
+    struct kong_notes notes = {0};
+    struct router *router = router_create();
+    struct str ns = {0};
+    size_t i = 0;
+    json_t *route = NULL;
+    json_array_foreach(json_object_get(made, "routes"), i, route)
+    {
+        const bool is_valid = kong_notes_check(&notes, "", MODEL_ROUTE, route);
+        assert(is_valid);
+        if (!str_eq(ns, json_text_str(json_object_get(route, "namespace")))) {
+            ns = json_text_str(json_object_get(route, "namespace"));
+            router_destroy(router);
+            router = router_create();
+        }
+        add_paths(router, route);
+    }
+    router_destroy(router);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -15,8 +55,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err e = {0};
     json_t *value = json_text_parse(text, &e);
     if (value != NULL && kong_file_read(&file, value, &notes, &e)) {
-        json_t *made = kong_import_convert(&file, &notes);
-        assert(json_is_object(made));
+        json_t *made = kong_import_convert(&file, &notes, &e);
+        if (made != NULL)
+            check_routes(made);
         json_decref(made);
     }
     kong_file_finish(&file);

@@ -1,0 +1,221 @@
+#include "cli/kong_space.h"
+
+#include "base/mem.h"
+#include "cli/kong_names.h"
+#include "cli/kong_plugin_auth.h"
+#include "codec/json.h"
+#include "model/fields.h"
+
+struct space {
+    struct kong_regex_pool *pool;
+    struct kong_notes *notes;
+    json_t *names;
+    json_t *routes;
+    json_t *groups;  /* the route that takes further paths, by what its paths have in common */
+    json_t *named;   /* Kong routes whose own name is in use here */
+    json_t *slashes; /* patterns for repeated slashes, by key */
+};
+
+static json_t *create_response(const char *error)
+{
+    return json_pack("{s:i, s:{s:s}}", "status", 503, "json", "error", error);
+}
+
+void kong_space_close(json_t *fields)
+{
+    json_t *policies = kong_plugin_auth_section(fields, "policies");
+    (void)json_object_del(policies, "redirect"); /* it runs before respond */
+    (void)json_object_set_new(policies, "respond",
+                              create_response("route closed: its Kong import is incomplete"));
+}
+
+static json_t *list_methods(unsigned methods)
+{
+    json_t *list = json_array();
+    if ((methods & KONG_ROUTE_OTHER_METHODS) != 0) {
+        (void)json_array_append_new(list, json_string("*"));
+        return list;
+    }
+    for (size_t i = 0; i < KONG_ROUTE_METHOD_NAMES; i++) {
+        if ((methods >> i & 1) != 0)
+            (void)json_array_append_new(list, json_string(kong_route_methods[i]));
+    }
+    return list;
+}
+
+static json_t *add_route(const struct space *s, const char *name, unsigned methods)
+{
+    json_t *route =
+        json_pack("{s:s, s:[], s:o}", "name", name, "paths", "methods", list_methods(methods));
+    (void)json_array_append_new(s->routes, route);
+    return route;
+}
+
+static json_t *add_copy(const struct space *s, struct kong_route *source, unsigned methods,
+                        const struct kong_route_target *target, bool is_closed)
+{
+    const bool is_first = json_object_get(s->named, source->name) == NULL;
+    json_t *route =
+        add_route(s, is_first ? source->name : kong_names_take(s->names, source->name), methods);
+    (void)json_object_set_new(s->named, source->name, json_true());
+    if (target->strips)
+        (void)json_object_set_new(route, "stripPath", json_true());
+    (void)json_object_update_new(route, json_deep_copy(source->fields));
+    if (target->rewrite.len > 0) {
+        (void)json_object_set_new(kong_plugin_auth_section(route, "policies.rewrite"), "path",
+                                  json_text_string(target->rewrite));
+    }
+    if (is_closed)
+        kong_space_close(route);
+    source->copies++;
+    return route;
+}
+
+static bool has_room(const json_t *route)
+{
+    return route != NULL && json_array_size(json_object_get(route, "paths")) < FIELDS_LIST_MAX;
+}
+
+static void add_path(const struct space *s, const struct kong_claim *c, unsigned methods)
+{
+    struct kong_route_target target = {.strips = c->route->strips};
+    bool is_closed = c->is_closed;
+    if (!is_closed && !kong_route_target(c->route, c->rule, c->pattern, s->pool, &target)) {
+        kong_notes_missing(s->notes, c->route->where,
+                           "replace.uri uses a capture that is not a whole segment of the path; %s "
+                           "is closed (503)",
+                           c->pattern->text.p);
+        target.rewrite = (struct str){0};
+        is_closed = true;
+    }
+    const struct str group =
+        kong_regex_pool_printf(s->pool, "%p %x %d %d %.*s", (const void *)c->route, methods,
+                               is_closed, target.strips, STR_ARG(target.rewrite));
+    json_t *route = json_object_get(s->groups, group.p);
+    if (!has_room(route)) {
+        route = add_copy(s, c->route, methods, &target, is_closed);
+        (void)json_object_set_nocheck(s->groups, group.p, route);
+    }
+    (void)json_array_append_new(json_object_get(route, "paths"),
+                                json_text_string(c->pattern->text));
+}
+
+/* --- claims with the same pattern --- */
+
+/* The claim that gets each method of a pattern. The last one is for unlisted methods. */
+struct owners {
+    const struct kong_claim *of[KONG_ROUTE_METHOD_NAMES + 1];
+};
+
+static bool is_live(const struct kong_claim *c)
+{
+    return !c->is_dormant && !c->is_shadowed;
+}
+
+/* Fills owners at the position of the first claim of each pattern, and first for every claim. */
+static void find_owners(const struct kong_claims *claims, struct owners *owners, size_t *first)
+{
+    json_t *positions = json_object();
+    for (size_t i = 0; i < claims->n; i++) {
+        const struct kong_claim *c = &claims->v[i];
+        if (!is_live(c))
+            continue;
+        const json_t *known = json_object_get(positions, c->pattern->key.p);
+        first[i] = known != NULL ? (size_t)json_integer_value(known) : i;
+        if (known == NULL)
+            (void)json_object_set_new_nocheck(positions, c->pattern->key.p,
+                                              json_integer((json_int_t)i));
+        for (size_t k = 0; k <= KONG_ROUTE_METHOD_NAMES; k++) {
+            const struct kong_claim **owner = &owners[first[i]].of[k];
+            if ((c->methods >> k & 1) != 0 &&
+                (*owner == NULL || kong_priority_compare(c, *owner) > 0))
+                *owner = c;
+        }
+    }
+    json_decref(positions);
+}
+
+static void add_claim(const struct space *s, const struct kong_claim *c,
+                      const struct owners *owners)
+{
+    unsigned methods = 0;
+    for (size_t k = 0; k <= KONG_ROUTE_METHOD_NAMES; k++)
+        methods |= owners->of[k] == c ? 1U << k : 0;
+    if ((methods & KONG_ROUTE_OTHER_METHODS) == 0) {
+        if (methods != 0)
+            add_path(s, c, methods);
+        return;
+    }
+    add_path(s, c, KONG_ROUTE_ALL_METHODS);
+    /* The router prefers another route's GET to "*" for HEAD. */
+    if ((methods & (KONG_ROUTE_GET | KONG_ROUTE_HEAD)) == KONG_ROUTE_HEAD &&
+        kong_priority_loses_guard(c, owners->of[0]))
+        add_path(s, c, KONG_ROUTE_HEAD);
+}
+
+/* --- repeated slashes --- */
+
+/* Kong routes "//admin" as "/admin". Here it would miss the guarded route and reach another. */
+static void guard_slashes(const struct space *s, const struct kong_pattern *p)
+{
+    const bool takes_last = p->end == KONG_PATTERN_REST && p->v[p->n - 1].text.len == 0;
+    for (size_t n = 0; n < p->n - (takes_last ? 1 : 0); n++) {
+        const struct kong_pattern *guard = kong_pattern_cut(s->pool, p, n, 2, KONG_PATTERN_REST);
+        if (guard != NULL)
+            (void)json_object_set_new_nocheck(s->slashes, guard->key.p,
+                                              json_text_string(guard->text));
+    }
+}
+
+static void add_slash_routes(const struct space *s)
+{
+    json_t *route = NULL;
+    const char *key = NULL;
+    json_t *path = NULL;
+    if (json_object_size(s->slashes) > 0) {
+        kong_notes_differs(s->notes, "route repeated-slashes",
+                           "Kong merges slashes, so paths such as //admin get 503 where they could "
+                           "bypass a guard. Set proxy.merge_slashes to serve them");
+    }
+    json_object_foreach(s->slashes, key, path)
+    {
+        if (!has_room(route)) {
+            route =
+                add_route(s, kong_names_take(s->names, "repeated-slashes"), KONG_ROUTE_ALL_METHODS);
+            (void)json_object_set_new(
+                route, "policies",
+                json_pack("{s:o}", "respond", create_response("path has repeated slashes")));
+        }
+        (void)json_array_append(json_object_get(route, "paths"), path);
+    }
+}
+
+json_t *kong_space_routes(struct kong_claims *claims, json_t *names, struct kong_regex_pool *pool,
+                          struct kong_notes *notes)
+{
+    const struct space s = {.pool = pool,
+                            .notes = notes,
+                            .names = names,
+                            .routes = json_array(),
+                            .groups = json_object(),
+                            .named = json_object(),
+                            .slashes = json_object()};
+    kong_priority_resolve(claims, pool, notes);
+    struct owners *owners = mem_calloc(claims->n + 1, sizeof(*owners));
+    size_t *first = mem_calloc(claims->n + 1, sizeof(*first));
+    find_owners(claims, owners, first);
+    for (size_t i = 0; i < claims->n; i++) {
+        const struct kong_claim *c = &claims->v[i];
+        if (is_live(c))
+            add_claim(&s, c, &owners[first[i]]);
+        if (is_live(c) && c->is_contested)
+            guard_slashes(&s, c->pattern);
+    }
+    add_slash_routes(&s);
+    free(owners);
+    free(first);
+    json_decref(s.groups);
+    json_decref(s.named);
+    json_decref(s.slashes);
+    return s.routes;
+}
