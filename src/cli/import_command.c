@@ -3,6 +3,7 @@
 
 #include "base/container.h"
 #include "cli/export_folder.h"
+#include "cli/kong_escape.h"
 #include "cli/kong_import.h"
 #include "cli/print.h"
 #include "cli/say.h"
@@ -51,10 +52,12 @@ static enum status convert(const struct general *g, const char *path, const char
                (all = kong_import_convert(&file, &notes, &e)) == NULL) {
         status = say_usage("%s: %s", path, e.msg);
     } else {
-        if (folder != NULL)
+        if (folder != NULL) {
             status = export_folder_write(folder, all);
-        else
+        } else {
+            kong_escape_variables(all);
             print_value(g->format == GENERAL_JSON ? GENERAL_JSON : GENERAL_YAML, all);
+        }
         json_decref(all);
         tell(&notes);
         if (status == STATUS_DONE && notes.missing > 0)
