@@ -265,11 +265,12 @@ static void add_key(const struct account *a, const json_t *credential)
 {
     const char *key = kong_file_text(credential, "key");
     char id[CREDENTIAL_ID_SIZE];
-    if (key == NULL)
+    if (key == NULL) {
         kong_notes_missing(a->callers->notes, a->where,
                            "a key that Kong makes itself is not in the file");
-    else if (!has_placeholder(a, credential, "key"))
+    } else if (!has_placeholder(a, credential, "key")) {
         add_document(a, json_string(credential_id(str_of(key), id).p), credential, NULL);
+    }
 }
 
 static void add_password(const struct account *a, const json_t *credential)
@@ -300,11 +301,12 @@ static void add_credentials(const struct account *a, const json_t *credentials,
     const json_t *credential = NULL;
     json_array_foreach(credentials, i, credential)
     {
-        if (kong_file_is_faulty(a->callers->file, credential))
+        if (kong_file_is_faulty(a->callers->file, credential)) {
             kong_notes_missing(a->callers->notes, a->where,
                                "a field is not translated" NOT_IMPORTED);
-        else
+        } else {
             add(a, credential);
+        }
     }
 }
 

@@ -126,10 +126,11 @@ static void add_plugins(struct import *m, struct kong_route *r, json_t *policies
         kong_callers_add_route(&m->callers, &t);
     if (t.rate_plugin != NULL)
         vec_push(&m->limited, ((struct limited){r, t.rate_plugin}));
-    if (json_object_get(json_object_get(policies, "auth"), "optional") != NULL)
+    if (json_object_get(json_object_get(policies, "auth"), "optional") != NULL) {
         kong_notes_differs(m->notes, r->where,
                            "anonymous: upstreams get no X-Anonymous-Consumer; requests without a "
                            "credential have no X-Consumer-* headers");
+    }
 }
 
 static bool responds(const json_t *policies)
@@ -158,8 +159,12 @@ static void close_other_hosts(struct import *m, const struct kong_route *origina
     r->methods = original->methods;
     r->is_closed = true;
     r->is_optional = true;
-    for (size_t i = 0; i < original->rules.n; i++)
+    for (size_t i = 0; i < original->rules.n; i++) {
         vec_push(&r->rules, original->rules.v[i]);
+        r->rules.v[i].rank--; /* the original wins on its own hosts */
+    }
+    kong_notes_differs(m->notes, original->where,
+                       "snis: other hosts get 503 where another route would serve its paths");
     kong_route_classify(r);
     vec_push(&m->routes, r);
 }
@@ -177,10 +182,11 @@ static void add_route(struct import *m, const json_t *source)
     kong_route_read(r, m->file, &m->pool, m->notes);
     link_service(m, r, policies);
     add_plugins(m, r, policies);
-    if (r->service == NULL && !responds(policies)) /* as Kong does */
+    if (r->service == NULL && !responds(policies)) { /* as Kong does */
         (void)json_object_set_new(policies, "respond",
                                   json_pack("{s:i, s:{s:s}}", "status", 503, "json", "message",
                                             "no Service found with those values"));
+    }
     if (json_object_size(policies) > 0)
         (void)json_object_set(r->fields, "policies", policies);
     json_decref(policies);

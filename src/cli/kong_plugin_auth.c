@@ -92,6 +92,9 @@ void kong_plugin_auth_key(struct kong_plugins_target *t, const json_t *config, c
     (void)json_object_set_new(key, "header", json_string(name));
     if (in_query)
         (void)json_object_set_new(key, "query", json_string(name));
+    if (str_eq_nocase(str_of(name), STR("Authorization")))
+        kong_notes_missing(t->notes, where,
+                           "key_names: a key in Authorization must follow the word Bearer");
     if (json_array_size(names) > 1)
         kong_notes_missing(t->notes, where, "of key_names only %s is kept", name);
     if (json_is_true(json_object_get(config, "key_in_body")))

@@ -5,8 +5,8 @@
 
 #include "cli/kong_trie.h"
 
-/* Limits for one namespace. Each is a base, and as much again for every 1,000 patterns. */
-enum { STEPS_BASE = 2000000, ADDED_BASE = 10000, PATTERNS_PER_BASE = 1000 };
+/* Limits for one namespace: a base, and more for each of its patterns. */
+enum { STEPS_BASE = 2000000, STEPS_EACH = 500, ADDED_BASE = 10000, ADDED_EACH = 10 };
 
 struct resolver {
     struct kong_claims *claims;
@@ -245,12 +245,12 @@ static void close_all(const struct resolver *r)
 void kong_priority_resolve(struct kong_claims *claims, struct kong_regex_pool *pool,
                            struct kong_notes *notes)
 {
-    const size_t scale = 1 + claims->n / PATTERNS_PER_BASE;
+    const size_t steps_max = STEPS_BASE + STEPS_EACH * claims->n;
     struct resolver r = {.claims = claims,
                          .pool = pool,
                          .notes = notes,
                          .added = json_object(),
-                         .claims_max = claims->n + scale * ADDED_BASE};
+                         .claims_max = ADDED_BASE + (1 + ADDED_EACH) * claims->n};
     struct kong_trie_values found = {0};
     size_t steps = 0;
     for (size_t i = 0; i < claims->n; i++)
@@ -260,7 +260,7 @@ void kong_priority_resolve(struct kong_claims *claims, struct kong_regex_pool *p
     for (size_t next = 0; next < r.queue.n; next++) {
         const size_t at = r.queue.v[next];
         steps += kong_trie_find(&r.trie, claims->v[at].pattern, &found);
-        if (steps > scale * STEPS_BASE) {
+        if (steps > steps_max) {
             close_all(&r);
             break;
         }

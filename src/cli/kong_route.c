@@ -228,8 +228,9 @@ static void check_others(const struct reader *r)
 }
 
 /* A malformed condition is read as far as possible, so that the right requests are closed. */
-static json_t *read_conditions(const json_t *route, bool *is_wellformed)
+static json_t *read_conditions(struct reader *r)
 {
+    const json_t *route = r->route->source;
     static const char *const keys[] = {"paths", "hosts", "methods"};
     if (has(route, "expression"))
         return kong_expression_bounds(json_text_str(json_object_get(route, "expression")));
@@ -240,7 +241,8 @@ static json_t *read_conditions(const json_t *route, bool *is_wellformed)
             (void)json_object_set(conditions, keys[i], value);
         } else if (!kong_file_is_empty(value)) {
             (void)json_object_set_new(conditions, keys[i], json_pack("[O]", value));
-            *is_wellformed = false;
+            close_route(r, keys[i], STR(": expected a list"));
+            r->is_rank_known = false;
         }
     }
     return conditions;
@@ -257,7 +259,7 @@ void kong_route_read(struct kong_route *route, const struct kong_file *f,
     route->strips = !json_is_false(json_object_get(source, "strip_path"));
     r.is_rank_known =
         !has(source, "expression") && !(route->is_closed && kong_schema_may_hide_condition(source));
-    r.conditions = read_conditions(source, &r.is_rank_known);
+    r.conditions = read_conditions(&r);
     check_others(&r);
     read_paths(&r);
     read_methods(&r);

@@ -88,6 +88,13 @@ static void add_path(const struct space *s, const struct kong_claim *c, unsigned
         target.rewrite = (struct str){0};
         is_closed = true;
     }
+    const struct kong_pattern *own = c->rule->path.pattern;
+    const struct kong_regex *last = own->v[own->n - 1].regex;
+    if (!is_closed && c->route->strips && last != NULL && last->head != NULL &&
+        !c->rule->path.matches_rest) {
+        kong_notes_differs(s->notes, c->route->where,
+                           "strip_path removes the whole segment in which the expression ends");
+    }
     const struct str group =
         kong_regex_pool_printf(s->pool, "%p %x %d %d %.*s", (const void *)c->route, methods,
                                is_closed, target.strips, STR_ARG(target.rewrite));

@@ -81,8 +81,9 @@ test('a shop from Kong works as it did', (t) => {
         const login = (password) => ({ Host: 'admin.example.com', Authorization: `Basic ${Buffer.from(`ada:${password}`).toString('base64')}` });
         assert.equal((await ask('/any', login('wrong'))).status, 401);
         assert.equal((await ask('/any', login('correct horse'))).status, 200);
-        // Routes without hosts answer for all.
-        assert.equal((await ask('/items/42', { Host: 'admin.example.com' })).status, 200);
+        // Kong ranks a route with a host and a path above one with only a path.
+        assert.equal((await ask('/items/42', { Host: 'admin.example.com' })).status, 401);
+        assert.equal((await ask('/orders/7', { Host: 'other.example.com', 'X-Key': 'secret-of-bob' })).status, 403);
         assert.equal((await ask('/any')).status, 404);
         const limited = [];
         for (let i = 0; i < 4; i++) limited.push((await ask('/orders/7', { 'X-Key': 'secret-of-ada' })).status);

@@ -37,7 +37,7 @@ export function winners(routes, { method, host, path: raw, headers }) {
         .sort((a, b) => compare(b.priority, a.priority));
     return matches.filter((match) => compare(match.priority, matches[0].priority) === 0).map(({ route, path, prefix }) => {
         const rest = route.strip_path ? requested.slice(prefix.length) : requested;
-        const isPartial = /[^/]$/.test(prefix) && /^[^/]/.test(requested.slice(prefix.length));
+        const isPartial = (/[^/]$/.test(prefix) || /\\d\*$/.test(path)) && /^[^/]/.test(requested.slice(prefix.length));
         return { route, path, isPartial, upstreamPath: rest.startsWith('/') ? rest : `/${rest}` };
     });
 }
@@ -53,7 +53,7 @@ export function generator(seed, level) {
     const below = random(seed);
     const pick = (list) => list[below(list.length)];
     const several = (max, make) => [...new Set(Array.from({ length: 1 + below(max) }, make))];
-    const join = (max, make) => Array.from({ length: 1 + below(max) }, () => `/${make()}`).join('');
+    const join = (max, make) => Array.from({ length: 1 + below(max) }, (_, i) => `/${make().replace('<id>', `<id${i}>`)}`).join('');
     const path = () => {
         if (level === 2 && below(10) === 0) return `~/${pick(WORDS)}${pick(['/.*/admin', '.*7$', '(?!/a)', '/[a-z/]+$'])}`;
         if (level > 0 && below(5) < 2) return `~${join(3, () => (below(2) ? pick(SEGMENTS) : pick(WORDS).replace('.', '\\.')))}${pick(ENDINGS)}`;

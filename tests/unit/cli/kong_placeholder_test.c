@@ -1,6 +1,5 @@
-#include "cli/kong_placeholder.h"
-
 #include "base/container.h"
+#include "cli/kong_placeholder.h"
 #include "testing.h"
 
 static void test_secrets(void **state)
