@@ -97,6 +97,7 @@ struct http_head {
     bool ends;
     bool expect_continue; /* requests: Expect: 100-continue */
     bool te_trailers;     /* requests: TE contains "trailers" */
+    bool has_trailers;    /* requests: a Trailer header announces trailers */
     /* Requests: the protocols offered with Connection: Upgrade; responses with status 101: the
      * protocol, with 426: those that are asked for; else empty. */
     struct str upgrade;

@@ -73,6 +73,7 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
     h1_addresses_init(&h->addresses);
     h->look_ms = resolver_is_fixed(h->name) ? UINT64_MAX : 0;
     ilist_init(&h->queue);
+    ilist_init(&h->pinned);
     hmap_add(&hosts->table, &h->node, (struct str){h->key, key.len});
     return h;
 }

@@ -42,6 +42,8 @@ struct client_host {
     struct h1_addresses addresses;
     struct ilist queue;
     uint32_t queued;
+    struct ilist pinned; /* idle pinned connections, the oldest first; they count as tunnels */
+    uint32_t pinned_count;
     uint32_t connections; /* all of them, those being made included */
     uint32_t tunnels;     /* of them, which take no place from requests */
     uint32_t dialing;     /* of them, as far as calls wait for them */

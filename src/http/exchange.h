@@ -28,6 +28,7 @@
 #include "codec/http2_frame.h"
 #include "codec/http_head.h"
 
+struct client_pins;
 struct exchange;
 struct tls_trust;
 
@@ -65,6 +66,8 @@ struct exchange_reset {
     /* Client side: the connection was a pooled one and not a byte of a response came: likely the peer
      * closed it as idle, so that an idempotent request may be repeated without counting it a failure. */
     bool stale;
+    /* Client side: the request or we may be the cause, so it says nothing about the peer's health. */
+    bool blameless;
     const char *detail; /* more for the log, or NULL; static or valid during the event */
 };
 
@@ -118,7 +121,11 @@ struct exchange {
      * Valid until on_done. */
     const struct tls_trust *trust; /* NULL: nobody */
     struct str certificate;
+    /* Server side: the upstream connections pinned to the client's; NULL: it has no connection. */
+    struct client_pins *pins;
     bool secure; /* over TLS */
+    /* Client side: other requests held this one up, so a timeout says nothing about the peer. */
+    bool delayed;
     /* Server side, HTTP/2: how long the client may say nothing within the request's body, instead of the server's limits. 0: those. */
     uint64_t patience_ms;
     bool head_sent; /* final head */

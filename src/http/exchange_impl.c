@@ -9,6 +9,8 @@ void exchange_impl_init(struct exchange *x, const struct exchange_impl *impl, si
     x->user = NULL;
     arena_init(&x->arena, memory);
     x->request = NULL;
+    x->pins = NULL;
+    x->delayed = false;
     x->body_sent = 0;
     x->patience_ms = 0;
     x->head_sent = false;

@@ -9,6 +9,7 @@
 #include "http/http_client.h"
 #include "io/timeout.h"
 
+struct client_pin;
 struct h1_client;
 struct h1_call;
 
@@ -24,12 +25,14 @@ struct h1_call_shared {
     void (*on_forget)(struct h1_call *call);
 };
 
-/* h1_pool.c reads x, each, faulty, fresh and connect_timeout_ms, and uses node, host and dialing; the rest is private. */
+/* h1_pool.c reads x, each, faulty, fresh and connect_timeout_ms, and uses node, host, dialing, pin and is_private; the rest is private. */
 struct h1_call {
     struct exchange x;
     struct ilist_node node; /* in the host's queue, while neither dialing nor attached */
     void *host;             /* while not attached */
     struct h1_client *dialing;
+    struct client_pin *pin; /* owned; NULL: none */
+    bool is_private;        /* its connection must not return to the pool */
     struct ilist_node each; /* in shared->all */
     uint64_t connect_timeout_ms;
     uint64_t idle_timeout_ms;

@@ -21,6 +21,7 @@ struct h1_client {
     struct h1_client_shared *shared;
     void *place;
     void *spot;
+    struct client_pin *pin;
     union resolver_address address;
     struct h1_call *call;
     struct loop_task task; /* frees it */
@@ -187,6 +188,11 @@ void **h1_client_spot(struct h1_client *c)
     return &c->spot;
 }
 
+struct client_pin **h1_client_pin(struct h1_client *c)
+{
+    return &c->pin;
+}
+
 struct h1_wire *h1_client_wire(struct h1_client *c)
 {
     return &c->wire;
@@ -232,7 +238,12 @@ bool h1_client_is_tunnel(const struct h1_client *c)
 void h1_client_release(struct h1_client *c, enum h1_client_fate fate)
 {
     assert(c->state == STATE_BUSY);
+    struct h1_call *call = c->call;
     c->call = NULL;
+    if (fate == H1_CLIENT_PIN) {
+        c->shared->on_pinned(c, call);
+        return;
+    }
     if (fate == H1_CLIENT_REUSE) {
         c->shared->on_free(c);
         return;

@@ -12,6 +12,7 @@
 struct client_dial_end;
 struct client_dial_target;
 union resolver_address;
+struct client_pin;
 struct h1_call;
 struct h1_client;
 struct http_client_options;
@@ -28,6 +29,8 @@ struct h1_client_shared {
     /* It is closed already and will be freed; *why is valid during the event. */
     void (*on_failed)(struct h1_client *c, struct h1_call *call, const struct exchange_reset *why);
     void (*on_free)(struct h1_client *c); /* its call ended, it can take another */
+    /* Its call ended, and it stays pinned to that call's client. */
+    void (*on_pinned)(struct h1_client *c, struct h1_call *call);
     void (*on_closed)(struct h1_client *c, bool was_idle);
     void (*on_tunnel)(struct h1_client *c); /* it carries no more requests, until it is closed */
     /* The upstream is ending an idle one right after its first response, without having said that it would. */
@@ -51,6 +54,7 @@ const union resolver_address *h1_client_address(const struct h1_client *c);
 
 /* What the pool keeps beside the place; NULL at first. */
 void **h1_client_spot(struct h1_client *c);
+struct client_pin **h1_client_pin(struct h1_client *c); /* while it is idle and pinned */
 struct h1_wire *h1_client_wire(struct h1_client *c);
 const struct exchange_peer *h1_client_peer(const struct h1_client *c);
 
@@ -65,12 +69,12 @@ void h1_client_use(struct h1_client *c, struct h1_call *call);
 void h1_client_tunnel(struct h1_client *c);
 bool h1_client_is_tunnel(const struct h1_client *c);
 
-enum h1_client_fate { H1_CLIENT_REUSE, H1_CLIENT_CLOSE, H1_CLIENT_ABORT };
+enum h1_client_fate { H1_CLIENT_REUSE, H1_CLIENT_PIN, H1_CLIENT_CLOSE, H1_CLIENT_ABORT };
 
 /* The server closes it after so many seconds without a request; 0: it does not say. */
 void h1_client_note_idle_limit(struct h1_client *c, uint32_t seconds);
 
-/* Its call is over. Calls on_free, or closes it (ABORT: with a reset) and calls on_closed. */
+/* Its call is over. Calls on_free or on_pinned, or closes it (ABORT: with a reset) and calls on_closed. */
 void h1_client_release(struct h1_client *c, enum h1_client_fate fate);
 
 /* Nobody uses it: closed when anything comes, after the keep-alive timeout, or shortly before the server's. */

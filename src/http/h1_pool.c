@@ -2,6 +2,8 @@
  * then end by themselves; and a queue of calls for which there is no connection and may not be one more. A call that
  * may have a new connection dials its own.
  *
+ * Idle pinned connections (client_pins.h) have a limit of their own, so they never make a call wait.
+ *
  * While a host is in use its name is looked at once a second, which also lets the resolver renew its answer.
  */
 #include "http/h1_pool.h"
@@ -12,6 +14,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "http/client_hosts.h"
+#include "http/client_pins.h"
 #include "http/h1_call.h"
 #include "http/h1_client.h"
 
@@ -23,7 +26,10 @@ struct h1_pool {
     bool closing;
 };
 
-enum { DISTRUST_MS = 10000 };
+enum {
+    DISTRUST_MS = 10000,
+    PINNED_MIN = 256, /* idle pinned connections that a host may have, however low its limit is */
+};
 
 static struct h1_pool *pool_of(const struct client_host *h)
 {
@@ -157,6 +163,13 @@ static void on_failed(struct h1_client *c, struct h1_call *call, const struct ex
     h1_call_fail(call, why->code, why->detail);
 }
 
+static void limit_idle(struct h1_pool *p)
+{
+    const uint32_t idle_max = p->shared->options->idle_max;
+    if (idle_max > 0 && p->shared->stats->idle > idle_max)
+        h1_client_close_oldest(&p->connections);
+}
+
 static void on_free(struct h1_client *c)
 {
     struct client_host *h = h1_client_place(c);
@@ -177,9 +190,49 @@ static void on_free(struct h1_client *c)
         h1_client_close(c);
         return;
     }
-    const uint32_t idle_max = p->shared->options->idle_max;
-    if (idle_max > 0 && stats->idle > idle_max)
-        h1_client_close_oldest(&p->connections);
+    limit_idle(p);
+}
+
+static void close_oldest_pinned(const struct client_host *h)
+{
+    h1_client_close(container_of(h->pinned.head.next, struct client_pin, parked)->idle);
+}
+
+static void on_pinned(struct h1_client *c, struct h1_call *call)
+{
+    struct client_host *h = h1_client_place(c);
+    struct h1_pool *p = pool_of(h);
+    struct client_pin *pin = call->pin;
+    call->pin = NULL;
+    pin->idle = c;
+    *h1_client_pin(c) = pin;
+    ilist_push(&h->pinned, &pin->parked);
+    h->pinned_count++;
+    h->tunnels++;
+    p->shared->stats->active--;
+    p->shared->stats->idle++;
+    h1_client_idle(c);
+    serve_queue(h);
+    if (client_hosts_is_outdated(h, *h1_client_spot(c)))
+        h1_client_close(c);
+    else if (h->pinned_count > PINNED_MIN && h->pinned_count > p->shared->options->connections_max)
+        close_oldest_pinned(h);
+    else
+        limit_idle(p);
+}
+
+/* Takes the pin off an idle connection; NULL: it has none. */
+static struct client_pin *unpark(struct client_host *h, struct h1_client *c)
+{
+    struct client_pin *pin = *h1_client_pin(c);
+    if (pin == NULL)
+        return NULL;
+    *h1_client_pin(c) = NULL;
+    pin->idle = NULL;
+    ilist_remove(&pin->parked);
+    h->pinned_count--;
+    h->tunnels--;
+    return pin;
 }
 
 static void on_closed(struct h1_client *c, bool was_idle)
@@ -191,6 +244,7 @@ static void on_closed(struct h1_client *c, bool was_idle)
         h->all->shared->stats->active--;
     if (h1_client_is_tunnel(c))
         h->tunnels--;
+    client_pins_free(unpark(h, c));
     leave_address(c);
     connection_gone(h);
 }
@@ -251,6 +305,21 @@ static void dial_anew(struct client_host *h, struct h1_call *call, struct h1_add
         h1_client_close(old);
 }
 
+/* Gives the call its client's pinned connection. False: there is none. */
+static bool resume_pinned(struct client_host *h, struct h1_call *call,
+                          const struct client_pins_request *r)
+{
+    const struct client_pin *pin = client_pins_find(r, h);
+    if (pin == NULL)
+        return false;
+    struct h1_client *c = pin->idle;
+    call->pin = unpark(h, c);
+    call->is_private = true;
+    h->all->shared->stats->idle--;
+    attach(pool_of(h), c, call, true);
+    return true;
+}
+
 static void find_place(struct h1_pool *p, struct h1_call *call, const struct http_client_request *r)
 {
     struct client_host *h = client_hosts_get(&p->hosts, r);
@@ -258,6 +327,8 @@ static void find_place(struct h1_pool *p, struct h1_call *call, const struct htt
         h1_call_fail_later(call, EXCHANGE_RESOLVE, "the name is too long");
         return;
     }
+    if (r->pin != NULL && resume_pinned(h, call, r->pin))
+        return;
     look(h);
     if (is_distrusted(h) && !http_head_method_idempotent(r->head->method))
         call->fresh = true;
@@ -275,7 +346,11 @@ static void find_place(struct h1_pool *p, struct h1_call *call, const struct htt
         client_hosts_wait(h, &call->node);
     } else {
         h1_call_fail_later(call, EXCHANGE_OVERLOADED, NULL);
+        return;
     }
+    /* Last, because it may close another pinned connection, and free a host that has no other. */
+    if (r->pin != NULL && call->is_private)
+        call->pin = client_pins_add(r->pin, h);
 }
 
 struct exchange *h1_pool_open(struct h1_pool *p, const struct http_client_request *r)
@@ -313,6 +388,11 @@ void h1_pool_destroy(struct h1_pool *p)
     while (!ilist_empty(&p->calls.all))
         h1_call_fail(container_of(p->calls.all.head.next, struct h1_call, each), EXCHANGE_SHUTDOWN,
                      NULL);
+    hmap_for_each (n, &p->hosts.table) {
+        const struct client_host *h = container_of(n, struct client_host, node);
+        while (h->pinned_count > 0)
+            close_oldest_pinned(h);
+    }
     h1_client_free_all(&p->connections);
     h1_call_free_spares(&p->calls);
     client_hosts_finish(&p->hosts);
@@ -330,6 +410,7 @@ struct h1_pool *h1_pool_create(struct client_shared *shared)
         .on_connected = on_connected,
         .on_failed = on_failed,
         .on_free = on_free,
+        .on_pinned = on_pinned,
         .on_closed = on_closed,
         .on_left = on_left,
         .on_tunnel = on_tunnel,

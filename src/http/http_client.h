@@ -7,6 +7,7 @@
 #include "codec/http1.h"
 #include "http/exchange.h"
 
+struct client_pins_request;
 struct loop;
 struct http_client;
 struct own_listener;
@@ -23,6 +24,9 @@ enum http_client_protocol { HTTP_CLIENT_HTTP1, HTTP_CLIENT_HTTP2, HTTP_CLIENT_EI
 struct http_client_request {
     struct str host; /* name or address, without brackets */
     uint16_t port;
+    /* The namespace that the request is made for; empty: none. Tenants share no connection, queue
+     * or TLS session, and each has its own limits. */
+    struct str tenant;
     enum http_client_security security;
     struct tls_terms *terms; /* with TLS; NULL: none; borrowed */
     enum http_client_protocol protocol;
@@ -32,6 +36,9 @@ struct http_client_request {
     uint64_t idle_timeout_ms;    /* instead of the client's; 0: the client's */
     bool
         fresh; /* on a new connection: a pooled one may have been closed by now, and the body cannot be sent again */
+    /* A request with NTLM or Negotiate credentials gets a connection that no other client uses
+     * afterwards. It stays pinned as this says (HTTP_CLIENT_HTTP1 only); NULL: it is closed. */
+    const struct client_pins_request *pin;
     const struct exchange_events *events;
     void *user;
 };
@@ -72,7 +79,7 @@ struct http_client_options {
     struct resolver *resolver;             /* borrowed; must outlive the client */
 };
 
-/* Never NULL. Connections are shared by requests with the same host, port, security, terms and protocol. */
+/* Never NULL. Connections are shared by requests with the same tenant, host, port, security, terms and protocol. */
 struct http_client *http_client_create(struct loop *loop,
                                        const struct http_client_options *options);
 

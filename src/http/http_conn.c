@@ -124,9 +124,10 @@ void http_conn_know_peer(struct http_conn *c)
     learn_peer(c, (const struct sockaddr *)&address);
 }
 
-void http_conn_tell_client(const struct http_conn *c, struct exchange *x)
+void http_conn_tell_client(struct http_conn *c, struct exchange *x)
 {
     const bool proved = c->secure && c->wire.tls->trust != NULL;
+    x->pins = &c->pins;
     x->trust = proved ? c->wire.tls->trust : NULL;
     x->certificate = proved ? tls_client_certificate(c->wire.tls) : (struct str){0};
 }
@@ -366,6 +367,7 @@ static void release(struct http_conn *c)
 {
     struct http_server_shared *shared = c->shared;
     leave(c);
+    client_pins_close(&c->pins);
     loop_unschedule(&c->task);
     send_batch_cancel(&c->post);
     h1_wire_finish(&c->wire);
@@ -448,6 +450,7 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
     ilist_push(&shared->connections, &c->node);
     shared->stats->connections++;
     c->secure = how->secure;
+    client_pins_init(&c->pins);
     h1_server_begin(c);
     if (!sock_open(&c->wire.sock, shared->loop, fd, on_ready)) {
         http_conn_close(c, false);

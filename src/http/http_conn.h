@@ -5,6 +5,7 @@
 #define HTTP_HTTP_CONN_H
 
 #include "base/ilist.h"
+#include "http/client_pins.h"
 #include "http/h1_server.h"
 #include "http/h1_wire.h"
 #include "http/http_server.h"
@@ -104,6 +105,7 @@ struct http_conn {
     bool entered;     /* the gate let it in: ticket is to be given back */
     bool limited;     /* the gate did not */
     bool secure;      /* it speaks TLS */
+    struct client_pins pins;
     struct h1_server h1;
     struct h2_server *h2; /* NULL: it does not speak HTTP/2 */
 };
@@ -152,8 +154,8 @@ void http_conn_conclude(struct http_conn *c);
 /* Whether its handshake has just begun or ended, so that the first request is on its way. */
 bool http_conn_is_greeting(const struct http_conn *c);
 
-/* What its client proved, for x. */
-void http_conn_tell_client(const struct http_conn *c, struct exchange *x);
+/* What its client proved, and its pins, for x. */
+void http_conn_tell_client(struct http_conn *c, struct exchange *x);
 
 /* Makes sure that c->peer is the client's address. */
 void http_conn_know_peer(struct http_conn *c);

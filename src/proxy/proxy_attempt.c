@@ -14,6 +14,7 @@
 #include "proxy/proxy_grpc.h"
 #include "proxy/proxy_headers.h"
 #include "proxy/proxy_mirror.h"
+#include "proxy/proxy_pin.h"
 #include "proxy/proxy_trace.h"
 #include "proxy/proxy_upload.h"
 #include "proxy/upstream_way.h"
@@ -181,6 +182,7 @@ enum proxy_turn proxy_attempt_open(struct proxy_request *r)
     if ((r->grpc.kind != GRPC_NONE || r->proxy->options.upstream_http2) &&
         request.protocol == HTTP_CLIENT_HTTP1)
         request.protocol = HTTP_CLIENT_EITHER;
+    proxy_pin_set(r, PROXY_PIN_SERVICE, a->url->text, &request);
     a->up = http_client_open(client_for(r), &request);
     proxy_upload_begin(r);
     if (r->policy != NULL)

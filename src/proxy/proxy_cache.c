@@ -12,6 +12,7 @@
 #include "proxy/proxy_cache_reply.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_headers.h"
+#include "proxy/proxy_pin.h"
 #include "proxy/proxy_refresh.h"
 
 enum {
@@ -66,7 +67,7 @@ static bool begin(struct proxy_request *r)
         return false;
     r->cache = c;
     c->invalidates = !is_safe(r);
-    if (!is_question(r) || !proxy_cache_key_make(r, &c->key) || !proxy_headers_complete(r))
+    if (!is_question(r) || proxy_pin_is_private(r) || !proxy_cache_key_make(r, &c->key) || !proxy_headers_complete(r))
         return false;
     read_conditions(r);
     const struct cache_control asked = cache_control_of(&r->down->request->fields);

@@ -13,6 +13,7 @@
 #include "proxy/proxy_cache.h"
 #include "proxy/proxy_client.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_pin.h"
 
 /* The URLs of a service as they are now. */
 struct outlook {
@@ -143,6 +144,20 @@ static bool has_no_choice(const struct proxy_request *r)
     return r->service->url_count == 1 && !r->service->model->fail_fast;
 }
 
+/* Takes the URL that the client's connection is pinned to, if it is among these. */
+static bool take_pinned(struct proxy_request *r, const struct balance_set *among)
+{
+    const struct str url = proxy_pin_url(r);
+    for (size_t i = 0; url.len > 0 && i < r->service->url_count; i++) {
+        if (!balance_set_has(among, i) || !str_eq(r->service->urls[i].text, url))
+            continue;
+        /* The pinned connection works, so it needs no claim, and it takes nobody's turn. */
+        take(r, i);
+        return true;
+    }
+    return false;
+}
+
 /* False: there is none that may be asked. */
 static bool take_first(struct proxy_request *r)
 {
@@ -154,7 +169,9 @@ static bool take_first(struct proxy_request *r)
         return true;
     }
     look(r, &o);
-    return take_of(r, &o, o.usable) || (!r->service->model->fail_fast && take_any(r, &o.all));
+    if (take_pinned(r, &o.usable) || take_of(r, &o, o.usable))
+        return true;
+    return !r->service->model->fail_fast && (take_pinned(r, &o.all) || take_any(r, &o.all));
 }
 
 enum proxy_turn proxy_choice_first(struct proxy_request *r)
