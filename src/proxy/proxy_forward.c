@@ -1,6 +1,7 @@
 #include "proxy/proxy_forward.h"
 
 #include "http/http_client.h"
+#include "model/model.h"
 #include "policy/policy.h"
 #include "policy/policy_auth.h"
 #include "policy/policy_forward.h"
@@ -9,6 +10,7 @@
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_headers.h"
 #include "proxy/proxy_hops.h"
+#include "proxy/proxy_pin.h"
 #include "proxy/proxy_reply.h"
 #include "proxy/upstream_url.h"
 
@@ -178,9 +180,10 @@ static void open_exchange(struct proxy_forward *f)
                                                   .on_reset = on_reset,
                                                   .on_done = on_done};
     const uint64_t timeout_ms = f->request->policy->auth->forward->timeout_ms;
-    const struct http_client_request request = {
+    struct http_client_request request = {
         .host = f->url.host,
         .port = f->url.port,
+        .tenant = str_of(f->request->route->model->ns),
         .security = f->url.secure ? HTTP_CLIENT_VERIFIED : HTTP_CLIENT_PLAIN,
         .protocol = HTTP_CLIENT_HTTP1,
         .head = &f->question,
@@ -190,6 +193,7 @@ static void open_exchange(struct proxy_forward *f)
         .events = &events,
         .user = f,
     };
+    proxy_pin_set(f->request, PROXY_PIN_FORWARD_AUTH, f->url.text, &request);
     f->up = http_client_open(f->request->proxy->client, &request);
 }
 

@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/container.h"
 #include "base/mem.h"
+#include "codec/http_auth.h"
 #include "script/fetch_curl.h"
 
 /* LIFETIME_S: a connection may lead to an address that its name has left. */
@@ -121,6 +122,8 @@ static void set_limits(struct request *q, const struct http_client_request *r)
     set_long(q, CURLOPT_LOW_SPEED_TIME, (long)((o->idle_timeout_ms + MS_PER_S - 1) / MS_PER_S));
     set_long(q, CURLOPT_MAXAGE_CONN, (long)((o->keepalive_ms + MS_PER_S - 1) / MS_PER_S));
     set_long(q, CURLOPT_MAXLIFETIME_CONN, LIFETIME_S);
+    if (http_auth_binds_connection(&r->head->fields))
+        set_long(q, CURLOPT_FORBID_REUSE, 1);
 }
 
 /* Authorities that are trusted in place of the system's, as OpenSSL and curl's command have it. */
