@@ -45,15 +45,6 @@ static struct client_choice *choice_of(const struct client_host *h)
     return h->all->pool;
 }
 
-/* Where the requests of a host lead to. */
-static void describe(const struct client_host *h, struct http_client_request *r)
-{
-    r->host = h->name;
-    r->port = h->port;
-    r->security = h->security;
-    r->terms = h->terms;
-}
-
 static void offer(struct client_host *h, uint64_t timeout_ms);
 
 static void end_offer(struct offer *o)
@@ -93,7 +84,7 @@ static void open_all(struct client_host *h)
         call->host = NULL;
         if (call->x.reset_done || call->faulty)
             continue; /* its task ends it */
-        describe(h, &r);
+        client_hosts_describe(h, &r);
         r.fresh = r.fresh && !first;
         first = false;
         choice_call_go(call, h->takes_http2 ? h2_pool_open(c->h2, &r) : h1_pool_open(c->h1, &r));
@@ -112,7 +103,7 @@ static void on_dialed(void *user, const struct client_dial_end *end)
         end_offer(o);
         return;
     }
-    describe(h, &r);
+    client_hosts_describe(h, &r);
     h->takes_http2 = tls_speaks_http2(o->wire.tls);
     h->chosen_until_ms = loop_now_ms(c->shared->loop) + CHOSEN_MS;
     if (h->takes_http2)
@@ -140,7 +131,7 @@ static void find_session(struct client_host *h)
 {
     const struct client_choice *c = choice_of(h);
     struct http_client_request r = {0};
-    describe(h, &r);
+    client_hosts_describe(h, &r);
     struct ssl_session_st *session = h2_pool_session(c->h2, &r);
     if (session == NULL)
         session = h1_pool_session(c->h1, &r);

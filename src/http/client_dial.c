@@ -38,7 +38,7 @@ struct client_dial {
     uint32_t next; /* address to try */
     uint32_t open; /* attempts */
     bool securing;
-    bool timed_out; /* the last one failed for that */
+    enum exchange_reset_code code; /* of the last attempt that failed */
     struct client_dial_end end;
     char detail[RESOLVER_TEXT_SIZE + 160];
 };
@@ -77,6 +77,15 @@ static void fail(struct client_dial *d, enum exchange_reset_code code, const cha
     const struct exchange_reset why = {.code = code, .unsent = true, .detail = detail};
     d->end.why = &why;
     finish(d);
+}
+
+/* A lack of descriptors, memory or local ports is not the upstream's failure. */
+static enum exchange_reset_code code_of(int error, const union resolver_address *a)
+{
+    if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM ||
+        (error == EADDRNOTAVAIL && a->any.sa_family == AF_INET))
+        return EXCHANGE_OVERLOADED;
+    return error == ETIMEDOUT ? EXCHANGE_CONNECT_TIMEOUT : EXCHANGE_CONNECT;
 }
 
 static void note_failure(struct client_dial *d, uint32_t i, const char *reason)
@@ -153,7 +162,7 @@ static void on_attempt(struct client_dial *d, struct sock *s, uint32_t i)
     }
     sock_close(s);
     d->open--;
-    d->timed_out = error == ETIMEDOUT;
+    d->code = code_of(error, &d->answer.v[i]);
     note_failure(d, i, strerrordesc_np(error));
     try_next(d);
 }
@@ -214,6 +223,8 @@ static bool attempt(struct client_dial *d, uint32_t i)
         d->open++;
         return true;
     }
+    if (d->code == EXCHANGE_CONNECT)
+        d->code = code_of(errno, a);
     note_failure(d, i, strerrordesc_np(errno));
     return false;
 }
@@ -237,7 +248,7 @@ static void try_next(struct client_dial *d)
         return;
     }
     if (d->open == 0)
-        fail(d, d->timed_out ? EXCHANGE_CONNECT_TIMEOUT : EXCHANGE_CONNECT, d->detail);
+        fail(d, d->code, d->detail);
 }
 
 /* The order of attempts (RFC 8305 section 4): families alternate. The address that is wanted first stands before all. */
@@ -272,7 +283,7 @@ static void on_resolved(struct resolver_query *q, const struct resolver_answer *
 {
     struct client_dial *d = container_of(q, struct client_dial, query);
     if (answer == NULL) {
-        fail(d, EXCHANGE_RESOLVE, error);
+        fail(d, error == resolver_busy ? EXCHANGE_OVERLOADED : EXCHANGE_RESOLVE, error);
         return;
     }
     d->answer = *answer;
@@ -298,6 +309,7 @@ struct client_dial *client_dial_start(const struct client_dial_owner *owner,
     assert(owner->wire->sock.fd < 0);
     d->owner = *owner;
     d->target = *target;
+    d->code = EXCHANGE_CONNECT;
     for (uint32_t i = 0; i < RESOLVER_ADDRESSES_MAX; i++)
         d->racers[i].sock.fd = -1;
     if (target->first != NULL) {
@@ -307,6 +319,7 @@ struct client_dial *client_dial_start(const struct client_dial_owner *owner,
     timeout_init(&d->timer, owner->loop, on_timer);
     d->task.run = on_start;
     d->query.done = on_resolved;
+    d->query.tenant = target->tenant;
     if (resolver_lookup(resolver, target->host, &d->answer))
         loop_schedule(owner->loop, &d->task);
     else

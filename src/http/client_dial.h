@@ -13,6 +13,7 @@ struct http_client_options;
 
 struct client_dial_target {
     struct str host; /* must outlive it */
+    struct str tenant;
     uint16_t port;
     struct tls_context *tls; /* NULL: none; borrowed */
     struct tls_peer peer;    /* with tls; its name is the host's when it is NULL */

@@ -10,7 +10,8 @@
 
 enum {
     NAME_MAX_BYTES = 297,
-    REST_BYTES = 3 + TLS_TERMS_ID_SIZE, /* of a key, behind the name */
+    HEAD_BYTES = 5, /* of a key, before the name */
+    KEY_BYTES = HEAD_BYTES + NAME_MAX_BYTES + UINT8_MAX + TLS_TERMS_ID_SIZE,
     SESSION_MS = 60000,
     KEPT_MAX = 1000,
     LOOK_MS = 1000,
@@ -69,7 +70,8 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
     h->security = r->security;
     h->terms = tls_terms_share(r->terms);
     memcpy(h->key, key.p, key.len);
-    h->name = (struct str){h->key, r->host.len};
+    h->name = (struct str){h->key + HEAD_BYTES, r->host.len};
+    h->tenant = (struct str){h->name.p + h->name.len, r->tenant.len};
     h1_addresses_init(&h->addresses);
     h->look_ms = resolver_is_fixed(h->name) ? UINT64_MAX : 0;
     ilist_init(&h->queue);
@@ -78,22 +80,31 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
     return h;
 }
 
-/* name.len <= NAME_MAX_BYTES */
+static bool fits(const struct http_client_request *r)
+{
+    return r->host.len <= NAME_MAX_BYTES && r->tenant.len <= UINT8_MAX;
+}
+
+static char *put(char *to, const void *bytes, size_t n)
+{
+    if (n > 0)
+        memcpy(to, bytes, n);
+    return to + n;
+}
+
+/* Port, security and the sizes of the parts come first, so that no two requests' keys are
+ * confused. Name, tenant and TLS settings follow. */
 static struct str write_key(const struct http_client_request *r, char *key)
 {
-    const struct str name = r->host;
-    if (name.len > 0)
-        memcpy(key, name.p, name.len);
-    /* The port's bytes: the key needs not be text. */
-    char *rest = key + name.len;
-    *rest++ = (char)(r->port >> 8);
-    *rest++ = (char)(r->port & 0xff);
-    *rest++ = (char)r->security;
-    if (r->terms != NULL) {
-        memcpy(rest, tls_terms_id(r->terms), TLS_TERMS_ID_SIZE);
-        rest += TLS_TERMS_ID_SIZE;
-    }
-    return (struct str){key, (size_t)(rest - key)};
+    const uint8_t head[HEAD_BYTES] = {(uint8_t)(r->port >> 8), (uint8_t)r->port,
+                                      (uint8_t)r->security, r->terms != NULL,
+                                      (uint8_t)r->tenant.len};
+    char *end = put(key, head, sizeof(head));
+    end = put(end, r->host.p, r->host.len);
+    end = put(end, r->tenant.p, r->tenant.len);
+    if (r->terms != NULL)
+        end = put(end, tls_terms_id(r->terms), TLS_TERMS_ID_SIZE);
+    return (struct str){key, (size_t)(end - key)};
 }
 
 static struct client_host *find(const struct client_hosts *hosts, struct str key)
@@ -105,15 +116,15 @@ static struct client_host *find(const struct client_hosts *hosts, struct str key
 struct client_host *client_hosts_find(const struct client_hosts *hosts,
                                       const struct http_client_request *r)
 {
-    char key[NAME_MAX_BYTES + REST_BYTES] __attribute__((uninitialized));
-    return r->host.len <= NAME_MAX_BYTES ? find(hosts, write_key(r, key)) : NULL;
+    char key[KEY_BYTES] __attribute__((uninitialized));
+    return fits(r) ? find(hosts, write_key(r, key)) : NULL;
 }
 
 struct client_host *client_hosts_get(struct client_hosts *hosts,
                                      const struct http_client_request *r)
 {
-    char key[NAME_MAX_BYTES + REST_BYTES] __attribute__((uninitialized));
-    if (r->host.len > NAME_MAX_BYTES)
+    char key[KEY_BYTES] __attribute__((uninitialized));
+    if (!fits(r))
         return NULL;
     const struct str k = write_key(r, key);
     struct client_host *h = find(hosts, k);
@@ -121,6 +132,15 @@ struct client_host *client_hosts_get(struct client_hosts *hosts,
         return h;
     tidy(hosts);
     return create(hosts, k, r);
+}
+
+void client_hosts_describe(const struct client_host *h, struct http_client_request *r)
+{
+    r->tenant = h->tenant;
+    r->host = h->name;
+    r->port = h->port;
+    r->security = h->security;
+    r->terms = h->terms;
 }
 
 void client_hosts_take_session(struct client_host *h, struct tls *tls)
@@ -210,6 +230,7 @@ void client_hosts_target(struct client_host *h, const char *protocol,
         shared->tls = tls_context_for_client();
     *ret = (struct client_dial_target){
         .host = h->name,
+        .tenant = h->tenant,
         .port = h->port,
         .tls = secure ? shared->tls : NULL,
         .peer = {.name = name[0] != '\0' ? name : NULL,

@@ -1,4 +1,4 @@
-/* The upstreams that a pool of connections knows: one for each name, port and way to secure it, with its addresses and what is
+/* The upstreams that a pool of connections knows: one for each tenant, name, port and way to secure it, with its addresses and what is
  * remembered of it for a while after its last connection.
  */
 #ifndef HTTP_CLIENT_HOSTS_H
@@ -39,6 +39,7 @@ struct client_host {
     struct tls_terms *terms;        /* NULL: none */
     struct ssl_session_st *session; /* of TLS, for the next connection */
     struct str name;
+    struct str tenant;
     struct h1_addresses addresses;
     struct ilist queue;
     uint32_t queued;
@@ -65,6 +66,9 @@ struct client_host *client_hosts_get(struct client_hosts *hosts,
 /* The same, but NULL when there is none. */
 struct client_host *client_hosts_find(const struct client_hosts *hosts,
                                       const struct http_client_request *r);
+
+/* Sets where r leads to: to h. The strings are h's. */
+void client_hosts_describe(const struct client_host *h, struct http_client_request *r);
 
 /* What tls learns of its session from now on is for the next connections to h. */
 void client_hosts_take_session(struct client_host *h, struct tls *tls);

@@ -23,6 +23,7 @@
 #include "base/mem.h"
 #include "io/loop.h"
 #include "io/poller.h"
+#include "io/shares.h"
 #include "io/timeout.h"
 
 enum {
@@ -36,10 +37,13 @@ enum {
     LOOK_MS = 1000, /* the system's files are looked at so often, when names are asked for */
 };
 
+const char resolver_busy[] = "too many names are being resolved";
+
 struct resolver_entry {
     struct hmap_node node;
     struct ilist_node decided; /* in resolver.decided: the queries are to be told */
     struct resolver *resolver;
+    struct share *share; /* NULL: the entry for names that cannot be resolved */
     struct ilist queries;
     bool asking;
     bool asking_v4;
@@ -77,6 +81,7 @@ struct resolver {
     struct resolver_options options;
     ares_channel channel;
     struct hmap names;
+    struct shares shares;
     struct ilist decided;
     struct ilist sockets;
     struct loop_task task;
@@ -150,6 +155,8 @@ static void entry_destroy(struct resolver_entry *e)
     timeout_finish(&e->late);
     hmap_remove(&e->resolver->names, &e->node);
     ilist_remove(&e->decided);
+    if (e->share != NULL)
+        shares_give(&e->resolver->shares, e->share);
     free(e);
 }
 
@@ -185,7 +192,7 @@ static void tell(struct resolver_entry *e)
             give(e, &answer);
             q->done(q, &answer, NULL);
         } else {
-            q->done(q, NULL, e->error);
+            q->done(q, NULL, q->is_refused ? resolver_busy : e->error);
         }
     }
     e->telling = false;
@@ -430,8 +437,9 @@ static void look_at_files(struct resolver *r)
     }
 }
 
-/* Makes room for a name: one that nobody waits for, expired if possible. */
-static bool evict(struct resolver *r)
+/* Evicts a name that no query waits for, from a tenant that holds at least `held` names: from the
+ * one that holds most, and an expired one if possible. */
+static bool evict(struct resolver *r, uint32_t held)
 {
     const uint64_t now = loop_now_ms(r->loop);
     struct resolver_entry *victim = NULL;
@@ -440,9 +448,11 @@ static bool evict(struct resolver *r)
         if (e->asking || e->asking_v4 || e->telling || !ilist_empty(&e->queries) ||
             e->node.key.len == 0)
             continue;
+        const uint32_t its = shares_held(e->share);
+        if (its < held || (its == held && victim != NULL && victim->due_ms <= now))
+            continue;
         victim = e;
-        if (e->due_ms <= now)
-            break;
+        held = its;
     }
     if (victim == NULL)
         return false;
@@ -463,14 +473,18 @@ static struct resolver_entry *entry_create(struct resolver *r, struct str host)
 }
 
 /* The entry of a name, made if need be; NULL when there are too many. */
-static struct resolver_entry *entry_of(struct resolver *r, struct str host)
+static struct resolver_entry *entry_of(struct resolver *r, struct str host, struct str tenant)
 {
     struct hmap_node *n = hmap_get(&r->names, host);
     if (n != NULL)
         return container_of(n, struct resolver_entry, node);
-    if (r->names.count >= r->options.names_max && !evict(r))
-        return NULL;
-    return entry_create(r, host);
+    struct share *share = NULL;
+    while ((share = shares_take(&r->shares, tenant, 2 * r->options.names_max)) == NULL)
+        if (!evict(r, shares_held_by(&r->shares, tenant)))
+            return NULL;
+    struct resolver_entry *e = entry_create(r, host);
+    e->share = share;
+    return e;
 }
 
 bool resolver_is_address(struct str host, union resolver_address *ret)
@@ -562,15 +576,16 @@ void resolver_ask(struct resolver *r, struct resolver_query *q, struct str host)
     assert(q->done != NULL && !ilist_linked(&q->node));
     const struct str none = {"", 0};
     look_at_files(r);
-    struct resolver_entry *e = entry_of(r, host.len <= NAME_MAX_LEN ? host : none);
+    struct resolver_entry *e = entry_of(r, host.len <= NAME_MAX_LEN ? host : none, q->tenant);
+    q->is_refused = e == NULL;
     if (e == NULL)
-        e = entry_of(r, none);
+        e = entry_of(r, none, q->tenant);
     q->entry = e;
     ilist_push(&e->queries, &q->node);
     if (e->asking && !e->has_v4)
         return;
     if (e->node.key.len == 0) {
-        e->error = "the name is too long, or too many names are asked for";
+        e->error = "the name is too long";
         decide(e);
         return;
     }

@@ -23,7 +23,7 @@ struct resolver_options {
     uint64_t ttl_max_ms;  /* answers are kept for their TTL, at least a second, at most this long */
     uint64_t negative_ms; /* after a failure a name is not asked for again so long */
     uint64_t timeout_ms;  /* of one try of a question */
-    uint32_t names_max;   /* kept at the same time, those being asked for included */
+    uint32_t names_max;   /* of one tenant, pending ones included; all share twice as many */
     const char *resolv_conf; /* instead of /etc/resolv.conf; NULL: that. For tests */
     const char
         *servers; /* "address[:port],..." instead of those that resolv_conf names; borrowed */
@@ -41,10 +41,15 @@ struct resolver_answer {
     uint32_t n;
 };
 
+/* The error of a query whose tenant has too many names pending. Compare the pointer. */
+extern const char resolver_busy[];
+
 /* A question under way; embedded in the asker's object. */
 struct resolver_query {
     struct ilist_node node; /* private */
     struct resolver_entry *entry;
+    bool is_refused;   /* private */
+    struct str tenant; /* whose share a new name counts toward; read by resolver_ask() only */
     /* Called once, from the loop, unless cancelled. answer is NULL on failure, error says why then. */
     void (*done)(struct resolver_query *q, const struct resolver_answer *answer, const char *error);
 };

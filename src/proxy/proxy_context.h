@@ -5,6 +5,7 @@
 #include "base/ilist.h"
 #include "base/vec.h"
 #include "codec/ip_address.h"
+#include "io/shares.h"
 #include "proxy/proxy_id.h"
 #include "proxy/proxy_options.h"
 #include "proxy/proxy_stats.h"
@@ -56,9 +57,9 @@ struct proxy {
     struct passwords *passwords;   /* NULL: nobody has shown one */
     struct node_series *series;    /* where requests are counted; NULL: nowhere */
     struct ilist refreshes;        /* of proxy_refresh.c */
-    uint32_t refresh_count;
+    struct shares refresh_shares;
     struct ilist mirrors; /* of proxy_mirror.c, as the next two */
-    uint32_t mirror_count;
+    struct shares mirror_shares;
     uint64_t mirror_turn;
     size_t cache_held; /* bytes of answers that requests have copies of: proxy_cache_record.c */
     const struct exchange_events

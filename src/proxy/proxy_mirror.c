@@ -16,7 +16,7 @@
 #include "proxy/upstream_way.h"
 
 enum {
-    COPIES_MAX = 1024, /* at once in a worker; a service that is too slow gets no more */
+    COPIES_MAX = 2048, /* at once in a worker, shared between namespaces (io/shares.h) */
     ALL = 100,
     WINDOW = 64 * 1024,
     TIMEOUT_MS = 60000, /* for the whole, where the service does not say */
@@ -25,6 +25,7 @@ enum {
 struct copy {
     struct ilist_node node;
     struct proxy *proxy;
+    struct share *share;
     struct catalog_service *service;
     struct exchange *up; /* NULL: it is done */
     struct timeout timer;
@@ -43,7 +44,7 @@ static void end(struct copy *c)
         exchange_reset(up, EXCHANGE_CANCELED);
     }
     ilist_remove(&c->node);
-    c->proxy->mirror_count--;
+    shares_give(&c->proxy->mirror_shares, c->share);
     timeout_finish(&c->timer);
     buf_finish(&c->body);
     catalog_service_unref(c->service);
@@ -166,7 +167,8 @@ static const struct upstream_url *choose_url(const struct catalog_service *s)
     return i != BALANCE_NONE ? &s->urls[i] : NULL;
 }
 
-static void open_copy(struct proxy_request *r, struct catalog_service *s,
+/* False: the namespace has its share of copies. */
+static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                       const struct upstream_url *url, const struct http_head *head)
 {
     static const struct exchange_events events = {.on_head = on_head,
@@ -178,6 +180,9 @@ static void open_copy(struct proxy_request *r, struct catalog_service *s,
     const struct str body = body_of(&r->upload);
     const uint64_t own_ms =
         s->model->request_timeout_ns > 0 ? model_ms(s->model->request_timeout_ns) : TIMEOUT_MS;
+    struct share *share = shares_take(&p->mirror_shares, str_of(s->model->ns), COPIES_MAX);
+    if (share == NULL)
+        return false;
     struct copy *c = mem_alloc(sizeof(*c));
     struct http_client_request request = {.head = head,
                                           .connect_timeout_ms = own_ms,
@@ -185,6 +190,7 @@ static void open_copy(struct proxy_request *r, struct catalog_service *s,
                                           .events = &events,
                                           .user = c};
     c->proxy = p;
+    c->share = share;
     c->service = catalog_service_ref(s);
     c->has_body = !head->no_body;
     buf_init(&c->body, body.len + 1);
@@ -192,10 +198,10 @@ static void open_copy(struct proxy_request *r, struct catalog_service *s,
     timeout_init(&c->timer, p->loop, on_timeout);
     timeout_set(&c->timer, own_ms);
     ilist_push(&p->mirrors, &c->node);
-    p->mirror_count++;
     upstream_way_set(&request, url, s->model, s->terms);
     c->up = http_client_open(p->client, &request);
     pump(c);
+    return true;
 }
 
 /* Whether all of its body is there, and may be kept. */
@@ -218,10 +224,7 @@ void proxy_mirror_send(struct proxy_request *r)
         return;
     struct catalog_service *s = catalog_route_other_service(r->route, m->service);
     const struct upstream_url *url = s != NULL ? choose_url(s) : NULL;
-    if (url != NULL && is_whole(r) && r->proxy->mirror_count < COPIES_MAX &&
-        describe(r, s, url, &head))
-        open_copy(r, s, url, &head);
-    else
+    if (url == NULL || !is_whole(r) || !describe(r, s, url, &head) || !open_copy(r, s, url, &head))
         proxy_request_count(r, PROXY_COUNTER_MIRRORED_DROPPED);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "http/exchange_impl.h"
+#include "model/model.h"
 #include "node/node_series.h"
 #include "policy/policy.h"
 #include "proxy/catalog_route.h"
@@ -9,7 +10,8 @@
 #include "proxy/proxy_cache.h"
 #include "proxy/proxy_hub.h"
 
-enum { REFRESHES_MAX = 256 /* at once in a worker; past it old answers stay as they are */ };
+/* At once in a worker, shared between namespaces (io/shares.h). Past it, stale responses stay. */
+enum { REFRESHES_MAX = 512 };
 
 /* The exchange of a client that there is not. */
 struct refresh {
@@ -17,6 +19,7 @@ struct refresh {
     struct ilist_node node;
     struct loop_task over;
     struct proxy *proxy;
+    struct share *slot;
     struct http_head request;
 };
 
@@ -29,7 +32,7 @@ static void end(struct refresh *f)
 {
     loop_unschedule(&f->over);
     ilist_remove(&f->node);
-    f->proxy->refresh_count--;
+    shares_give(&f->proxy->refresh_shares, f->slot);
     exchange_impl_done(&f->x);
     free(f);
 }
@@ -148,10 +151,13 @@ static void share(const struct proxy_request *from, struct proxy_request *to)
 void proxy_refresh_start(struct proxy_request *r)
 {
     struct proxy *p = r->proxy;
-    if (p->refresh_count == REFRESHES_MAX)
+    struct share *slot =
+        shares_take(&p->refresh_shares, str_of(r->route->model->ns), REFRESHES_MAX);
+    if (slot == NULL)
         return;
     struct refresh *f = mem_alloc(sizeof(*f));
     f->proxy = p;
+    f->slot = slot;
     f->over.run = on_over;
     exchange_impl_init(&f->x, &impl, r->down->arena.limit);
     f->x.peer = r->down->peer;
@@ -166,7 +172,6 @@ void proxy_refresh_start(struct proxy_request *r)
         own = proxy_hub_enter(p, &f->x);
     }
     ilist_push(&p->refreshes, &f->node);
-    p->refresh_count++;
     if (own == NULL) {
         exchange_forget(&f->x);
         end(f);

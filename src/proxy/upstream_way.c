@@ -17,6 +17,7 @@ struct tls_terms *upstream_way_terms(const struct model_service *s)
 void upstream_way_set(struct http_client_request *r, const struct upstream_url *url,
                       const struct model_service *s, struct tls_terms *terms)
 {
+    r->tenant = str_of(s->ns);
     r->host = url->host;
     r->port = url->port;
     r->protocol = url->http2 || s->http2_only ? HTTP_CLIENT_HTTP2

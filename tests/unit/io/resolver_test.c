@@ -307,6 +307,29 @@ static void test_names_are_bounded(void **state)
     assert_false(b.ok);
 }
 
+static void test_a_tenant_leaves_room_for_others(void **state)
+{
+    (void)state;
+    struct asker kept;
+    struct asker flood[20] = {0};
+    struct asker other = {.query.tenant = STR("other")};
+    struct resolver_answer answer;
+    char name[32];
+    ask_and_wait(&kept, "kept.test");
+    for (size_t i = 0; i < ARRAY_LEN(flood); i++) {
+        (void)snprintf(name, sizeof(name), "n%zu.test", i);
+        flood[i].query.tenant = STR("flood");
+        ask(&flood[i], name);
+    }
+    ask(&other, "other.test");
+    until((names_serve(), other.calls == 1));
+    assert_true(other.ok);
+    assert_true(flood[19].calls == 1 && !flood[19].ok);
+    assert_true(resolver_lookup(resolver, STR("kept.test"), &answer));
+    for (size_t i = 0; i < ARRAY_LEN(flood); i++)
+        resolver_cancel(&flood[i].query);
+}
+
 static void test_names_are_evicted(void **state)
 {
     (void)state;
@@ -346,6 +369,7 @@ int main(void)
         T(test_no_answer_for_v6),
         T(test_files_change),
         T(test_names_are_bounded),
+        T(test_a_tenant_leaves_room_for_others),
         T(test_names_are_evicted),
         T(test_destroyed_while_asking),
 #undef T
