@@ -30,6 +30,7 @@ struct special {
     bool keep_alive;
     bool upgrades; /* Connection names upgrade */
     bool trailers;
+    bool announces_trailers;
     bool expects;
     uint32_t options;
     uint32_t named; /* how many of names are set */
@@ -172,8 +173,10 @@ static const struct http1_error *take(struct special *s, const struct http_field
     case HTTP_FIELD_KEEP_ALIVE:
         s->keep_alive_terms = f->value;
         return NULL;
-    case HTTP_FIELD_PROXY_CONNECTION:
     case HTTP_FIELD_TRAILER:
+        s->announces_trailers = true;
+        return NULL;
+    case HTTP_FIELD_PROXY_CONNECTION:
         return NULL;
     default:
         *keep = true;
@@ -433,6 +436,7 @@ static const struct http1_error *finish_request(const struct special *s, struct 
     }
     if (head->version >= HTTP_1_1) {
         head->te_trailers = s->trailers;
+        head->has_trailers = s->announces_trailers;
         head->expect_continue = s->expects && !head->no_body;
         if (s->upgrades)
             head->upgrade = s->upgrade;

@@ -129,6 +129,8 @@ static const struct http1_error *take(struct http2_head *h, enum http_field_id i
         return h->is_request && !str_eq_nocase(value, STR("100-continue")) ? &http1_error_bad_expect
                                                                            : NULL;
     case HTTP_FIELD_TRAILER:
+        h->head.has_trailers = h->is_request;
+        return NULL;
     case HTTP_FIELD_CONNECTION:
     case HTTP_FIELD_KEEP_ALIVE:
     case HTTP_FIELD_PROXY_CONNECTION:

@@ -185,6 +185,7 @@ static void on_reset(struct exchange *inner, const struct exchange_reset *why)
 {
     struct choice_call *c = inner->user;
     c->x.peer = inner->peer;
+    c->x.delayed = inner->delayed;
     exchange_impl_reset(&c->x, why);
 }
 
@@ -236,6 +237,7 @@ void choice_call_go(struct choice_call *c, struct exchange *inner)
     stop_waiting(c);
     c->inner = inner;
     c->x.peer = inner->peer;
+    c->x.delayed = inner->delayed;
     if (c->credit > 0)
         exchange_grant(inner, c->credit);
     if (c->body.len > 0)

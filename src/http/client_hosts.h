@@ -48,6 +48,7 @@ struct client_host {
     uint32_t connections; /* all of them, those being made included */
     uint32_t tunnels;     /* of them, which take no place from requests */
     uint32_t dialing;     /* of them, as far as calls wait for them */
+    uint32_t list_max;    /* its last SETTINGS_MAX_HEADER_LIST_SIZE; 0: none */
     bool connected;       /* one was made since there were none */
     bool takes_http2;     /* it chose it when it was offered, which counts until ... */
     uint64_t chosen_until_ms;

@@ -59,6 +59,8 @@ struct h1_call {
     bool tunnel;
     bool shut;
     bool want_room;
+    bool is_large;  /* its head exceeds what many servers accept */
+    bool blameless; /* as in struct exchange_reset */
     bool faulty;
     enum exchange_reset_code fault;
     const char *fault_detail;

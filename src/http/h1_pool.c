@@ -343,6 +343,7 @@ static void find_place(struct h1_pool *p, struct h1_call *call, const struct htt
         dial_anew(h, call, e);
     } else if (h->queued < p->shared->options->queue_max) {
         call->host = h;
+        call->x.delayed = true;
         client_hosts_wait(h, &call->node);
     } else {
         h1_call_fail_later(call, EXCHANGE_OVERLOADED, NULL);

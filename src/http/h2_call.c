@@ -10,6 +10,7 @@
 
 #include "base/container.h"
 #include "base/mem.h"
+#include "http/client_blame.h"
 #include "http/exchange_impl.h"
 #include "http/h2_request.h"
 
@@ -71,14 +72,33 @@ static void reset_stream(struct h2_call *c, uint32_t error)
         return;
     c->cut = true;
     (void)nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, c->id, error);
+    if (c->written)
+        c->counts_reset = true;
 }
 
 /* Sending */
 
+static void refuse(struct h2_call *c, const char *why, bool blameless)
+{
+    set_fault(c, &(struct h2_call_fault){.code = EXCHANGE_PROTOCOL,
+                                         .unsent = !c->written,
+                                         .blameless = blameless,
+                                         .detail = why});
+}
+
 void h2_call_refuse(struct h2_call *c, const char *why)
 {
-    set_fault(c, &(struct h2_call_fault){
-                     .code = EXCHANGE_PROTOCOL, .unsent = !c->written, .detail = why});
+    refuse(c, why, true);
+}
+
+/* Trailers end the whole connection at some servers. Unannounced ones come when the call has its
+ * connection already: they are dropped if it carries other calls (RFC 9110 section 6.5.1). */
+static bool may_send_trailers(struct h2_call *c)
+{
+    c->sharing.has_trailers = c->client == NULL || c->client->count == 1;
+    if (c->sharing.has_trailers && c->client != NULL && !c->client->is_exclusive)
+        h2_client_retire(c->client);
+    return c->sharing.has_trailers;
 }
 
 /* An extended CONNECT waits until it is known whether the upstream takes it. */
@@ -130,9 +150,11 @@ static void call_send_end(struct exchange *x, const struct http_fields *trailers
     struct h2_call *c = of(x);
     if (c->faulty)
         return;
+    if (c->tunnel || trailers == NULL || trailers->n == 0 || !may_send_trailers(c))
+        trailers = NULL;
     if (c->left > 0)
         h2_call_refuse(c, "the request's body is shorter than announced");
-    else if (!h2_out_end(&c->out, c->tunnel ? NULL : trailers))
+    else if (!h2_out_end(&c->out, trailers))
         h2_call_refuse(c, "the request's trailers cannot be written");
     else
         resume(c);
@@ -210,7 +232,7 @@ void h2_call_on_head(struct h2_call *c, bool ends)
     if (!c->head_read)
         http2_head_end_response(&c->head, ends, c->request.method);
     if (c->head.error != NULL) {
-        h2_call_refuse(c, c->head.error->text);
+        refuse(c, c->head.error->text, client_blame_is_size(c->head.error));
     } else if (c->head_read) {
         c->trailers = head->fields;
         c->in_ended = true;
@@ -268,8 +290,29 @@ void h2_call_on_taken(struct h2_call *c)
 
 void h2_call_on_settings(struct h2_call *c)
 {
+    /* The first call of a connection was sent before the upstream's limit was known. */
+    if (!c->client->is_exclusive && !h2_sharing_allows(&c->sharing, h2_client_list_max(c->client)))
+        h2_client_retire(c->client);
     if (!c->over)
         try_to_submit(c);
+}
+
+/* Whether the upstream may have rejected the request for its size or its trailers. */
+static bool is_unusual(const struct h2_call *c)
+{
+    struct h2_sharing s = c->sharing;
+    s.is_private = false;
+    return c->written && !h2_sharing_allows(&s, h2_client_list_max(c->client));
+}
+
+/* Whether the call's failure counts. Those that fail together on one connection count once. */
+static bool takes_blame(const struct h2_call *c)
+{
+    if (c->over || c->faulty || c->x.reset_done || c->head_read || is_unusual(c) ||
+        c->blames_before != c->client->blames)
+        return false;
+    c->client->blames++;
+    return true;
 }
 
 /* Why a stream ended before its time. One that the upstream left out when it went away, or that had not begun, is no failure of it. */
@@ -283,6 +326,9 @@ static void explain(struct h2_call *c, uint32_t error)
         .peer_code = c->peer_reset ? error : 0,
         .unsent = refused,
         .stale = refused && !c->peer_reset && c->client->left_with == NGHTTP2_NO_ERROR,
+        /* With any other code, a working server rejects or cancels this one request. */
+        .blameless = refused || (c->peer_reset && error != NGHTTP2_INTERNAL_ERROR) ||
+                     client_blame_is_size(c->head.error) || !takes_blame(c),
         .detail = nghttp2_http2_strerror(error),
     };
     set_fault(c, &fault);
@@ -301,6 +347,7 @@ void h2_call_on_close(struct h2_call *c, uint32_t error)
         c->in_ended = true;
     if (!c->over && (!c->in_ended || (c->tunnel && !c->out_ended)))
         explain(c, error);
+    c->counts_reset |= c->peer_reset && error != NGHTTP2_NO_ERROR;
     c->id = 0;
     schedule(c);
 }
@@ -313,6 +360,7 @@ void h2_call_on_lost(struct h2_call *c, enum exchange_reset_code code, const cha
         .code = code,
         .unsent = !c->written,
         .stale = closed && c->reused && client->heard == c->heard_before,
+        .blameless = client->left_with == NGHTTP2_ENHANCE_YOUR_CALM || !takes_blame(c),
         .detail = detail,
     };
     ilist_remove(&c->ready);
@@ -330,6 +378,8 @@ static void destroy(struct h2_call *c)
 {
     assert(c->over && !ilist_linked(&c->node));
     ilist_remove(&c->ready);
+    if (c->client != NULL && c->counts_reset)
+        h2_client_note_reset(c->client);
     if (c->client != NULL)
         h2_client_detach(c->client, &c->each_of);
     loop_unschedule(&c->task);
@@ -364,6 +414,7 @@ static void fail(struct h2_call *c)
         .peer_code = c->fault.peer_code,
         .unsent = c->fault.unsent,
         .stale = c->fault.stale,
+        .blameless = c->fault.blameless,
         .detail = c->fault.detail,
     };
     reset_stream(c, c->fault.code == EXCHANGE_PROTOCOL ? NGHTTP2_PROTOCOL_ERROR : NGHTTP2_CANCEL);
@@ -402,6 +453,8 @@ static void watch(struct h2_call *c)
     const bool writing = c->out.data.len > 0;
     if (c->client == NULL && c->host != NULL)
         return;
+    if (writing && c->client != NULL && c->client->count > 1 && h2_client_is_blocked(c->client))
+        c->x.delayed = true;
     if (!reading && !writing) {
         if (c->wait != WAIT_NOTHING)
             set_wait(c, WAIT_NOTHING, 0);
@@ -433,6 +486,10 @@ static void on_timer(struct timeout *t)
     c->wait = WAIT_NOTHING;
     if (c->x.reset_done)
         return;
+    if (connecting && c->x.delayed) {
+        h2_call_fail_later(c, EXCHANGE_OVERLOADED, CLIENT_BLAME_POOL_FULL);
+        return;
+    }
     set_fault(
         c, &(struct h2_call_fault){.code = connecting ? EXCHANGE_CONNECT_TIMEOUT : EXCHANGE_TIMEOUT,
                                    .unsent = !c->written});
@@ -450,6 +507,7 @@ struct h2_call *h2_call_create(struct h2_call_shared *shared, const struct http_
     c->x.secure = r->security != HTTP_CLIENT_PLAIN;
     c->shared = shared;
     c->request = *head;
+    c->sharing = h2_sharing_of(head);
     c->extended = head->upgrade.len > 0;
     c->left = head->no_body ? HTTP_LENGTH_UNKNOWN : head->content_length;
     c->connect_timeout_ms = r->connect_timeout_ms;
@@ -477,9 +535,12 @@ void h2_call_attach(struct h2_call *c, struct h2_client *client)
     c->client = client;
     c->reused = client->was_used && client->is_idle;
     c->heard_before = client->heard;
+    c->blames_before = client->blames;
     c->x.peer = client->peer;
     set_wait(c, WAIT_NOTHING, 0);
     h2_client_attach(client, &c->each_of);
+    if (c->sharing.is_private)
+        h2_client_leave(client);
     try_to_submit(c);
     schedule(c);
 }

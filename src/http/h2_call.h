@@ -7,6 +7,7 @@
 #include "codec/http2_head.h"
 #include "http/h2_client.h"
 #include "http/h2_out.h"
+#include "http/h2_sharing.h"
 #include "http/http_client.h"
 #include "http/websocket_key.h"
 
@@ -24,16 +25,18 @@ struct h2_call_fault {
     uint32_t peer_code;
     bool unsent;
     bool stale;
+    bool blameless;
     const char *detail;
 };
 
-/* h2_pool.c uses x, node, each, host and connect_timeout_ms; h2_client.c uses those from each_of to
+/* h2_pool.c uses x, node, each, host, sharing and connect_timeout_ms; h2_client.c uses those from each_of to
  * peer_reset; the rest is private. */
 struct h2_call {
     struct exchange x;
     struct ilist_node node; /* in the host's queue, while it waits */
     struct ilist_node each; /* in shared->all */
     void *host;             /* while it waits */
+    struct h2_sharing sharing;
     uint64_t connect_timeout_ms;
 
     struct ilist_node each_of; /* in the connection's calls */
@@ -52,6 +55,7 @@ struct h2_call {
     uint8_t wait;
     uint64_t idle_timeout_ms;
     uint64_t heard_before; /* by the connection when it took this call */
+    uint32_t blames_before; /* of the connection, likewise */
     bool reused;           /* it had served others, and was idle */
     bool over;             /* the owner has heard the end; the stream has not ended yet */
     bool kept;             /* request was copied */
@@ -65,6 +69,7 @@ struct h2_call {
     bool want_room;
     bool wide; /* the window was raised */
     bool cut;  /* we reset the stream */
+    bool counts_reset; /* the upstream may hold its reset against the connection */
     bool progress;
     bool faulty;
     struct h2_call_fault fault;
@@ -84,7 +89,7 @@ struct h2_call *h2_call_create(struct h2_call_shared *shared, const struct http_
 /* Gives it a connection that has room. */
 void h2_call_attach(struct h2_call *c, struct h2_client *client);
 
-/* Fails it on a later turn for something that is wrong with the request, or the response. */
+/* Fails it on a later turn for something that is wrong with the request, or too large. */
 void h2_call_refuse(struct h2_call *c, const char *why);
 
 /* Fails it: on a later turn; or with its events from here. */

@@ -20,6 +20,9 @@ enum {
     GATHERED_MAX = 65536, /* bytes that are written together */
     DIAL_MS = 60000,      /* when no call says how long it waits */
     ANSWER_MS = 5000,
+    /* Rapid reset guards (CVE-2023-44487) allow 200 in Netty and 1,000 in nghttp2. */
+    RESETS_MAX = 100,
+    STALL_MS = 1000,
 };
 
 static uint64_t now_ms(const struct h2_client *c)
@@ -189,8 +192,12 @@ static void run_calls(struct h2_client *c)
 static void run(struct h2_client *c)
 {
     const enum sock_result result = receive(c);
+    if (c->stalled_ms != 0 && !h2_client_is_blocked(c))
+        c->stalled_ms = 0;
     run_calls(c);
     write_frames(c);
+    if (c->stalled_ms == 0 && h2_client_is_blocked(c))
+        c->stalled_ms = now_ms(c);
     const bool is_over =
         !nghttp2_session_want_read(c->session) && !nghttp2_session_want_write(c->session);
     if (result == SOCK_EOF)
@@ -264,7 +271,7 @@ bool h2_client_has_room(const struct h2_client *c)
     if (c->closed || c->leaving || c->doubted || c->session == NULL)
         return false;
     /* One need not wait until the upstream has said how many it takes. */
-    const uint32_t theirs = c->has_settings
+    const uint32_t theirs = c->has_settings && !c->is_exclusive
                                 ? nghttp2_session_get_remote_settings(
                                       c->session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS)
                                 : 1;
@@ -277,6 +284,37 @@ void h2_client_leave(struct h2_client *c)
     begin_to_leave(c);
     ilist_remove(&c->rest);
     h2_client_schedule(c);
+}
+
+void h2_client_retire(struct h2_client *c)
+{
+    if (c->leaving || c->closed)
+        return;
+    c->retired = true;
+    h2_client_leave(c);
+}
+
+void h2_client_note_reset(struct h2_client *c)
+{
+    if (++c->resets == RESETS_MAX)
+        h2_client_retire(c);
+}
+
+bool h2_client_is_blocked(const struct h2_client *c)
+{
+    return nghttp2_session_get_remote_window_size(c->session) <= 0;
+}
+
+bool h2_client_is_stalled(const struct h2_client *c)
+{
+    return c->stalled_ms != 0 && now_ms(c) - c->stalled_ms >= STALL_MS;
+}
+
+uint32_t h2_client_list_max(const struct h2_client *c)
+{
+    const uint32_t max =
+        nghttp2_session_get_remote_settings(c->session, NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE);
+    return max != UINT32_MAX ? max : 0;
 }
 
 void h2_client_close_oldest(struct h2_client_shared *shared)

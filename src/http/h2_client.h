@@ -35,6 +35,8 @@ struct h2_client {
     void *place;
     void *spot;
     bool is_new; /* calls wait for it */
+    bool is_exclusive; /* it takes one call at a time */
+    bool is_uncounted; /* toward the limit of connections */
     union resolver_address address;
 
     nghttp2_session *session;
@@ -50,6 +52,8 @@ struct h2_client {
     bool spoke;             /* something came */
     bool has_settings;      /* ... the upstream's settings first */
     bool takes_connections; /* ... and allow an extended CONNECT (RFC 8441) */
+    bool retired;           /* it leaves because of what its calls did */
+    uint32_t blames;        /* failures that its calls have held against the upstream */
     bool was_used;          /* by a call that has ended */
 
     struct ilist_node each; /* in shared->all */
@@ -59,6 +63,8 @@ struct h2_client {
     struct timeout timer;
     struct h2_guard guard;
     uint32_t count; /* of calls */
+    uint32_t resets; /* streams that either side has reset */
+    uint64_t stalled_ms; /* since when its send window is empty; 0: it is not */
     bool is_idle;
     bool leaving; /* it takes no more calls */
     bool doubted; /* it has to answer first */
@@ -79,6 +85,19 @@ bool h2_client_has_room(const struct h2_client *c);
 
 /* It takes no more calls, and is closed after the last one. */
 void h2_client_leave(struct h2_client *c);
+
+/* The same, because the upstream may end it for what its calls do. */
+void h2_client_retire(struct h2_client *c);
+
+/* A stream was reset. Servers end a connection that has too many resets, so it retires before. */
+void h2_client_note_reset(struct h2_client *c);
+
+/* Whether its send window is empty; whether it has been for so long that new calls would hang. */
+bool h2_client_is_blocked(const struct h2_client *c);
+bool h2_client_is_stalled(const struct h2_client *c);
+
+/* The upstream's SETTINGS_MAX_HEADER_LIST_SIZE; 0: it has named none. */
+uint32_t h2_client_list_max(const struct h2_client *c);
 
 /* Closes the one that has been idle for the longest time, if any. */
 void h2_client_close_oldest(struct h2_client_shared *shared);

@@ -28,6 +28,16 @@ void h2_fields_add(struct h2_fields *f, struct str name, struct str value);
 bool h2_fields_add_number(struct h2_fields *f, struct str name, uint64_t n)
     __attribute__((warn_unused_result));
 
+/* Cookies are sent as separate headers (RFC 9113 section 8.2.3). Servers also limit the number of
+ * headers, so a request with very many cookies packs several into each. */
+bool h2_fields_packs_cookies(const struct http_fields *fields);
+
+/* Takes the next header's value off a Cookie value. Joined with "; ", they are that value again. */
+struct str h2_fields_next_cookie(struct str *rest, bool packs);
+
+/* The number of headers that h2_fields_add_all() adds at most. */
+size_t h2_fields_count(const struct http_fields *fields);
+
 /* Adds all that belong into a message; false also when one is not legal. */
 bool h2_fields_add_all(struct h2_fields *f, const struct http_fields *fields)
     __attribute__((warn_unused_result));

@@ -18,7 +18,7 @@ void h2_out_finish(struct h2_out *o)
 static void submit_trailers(struct h2_out *o, nghttp2_session *session, int32_t id, uint32_t *flags)
 {
     struct h2_fields f;
-    if (o->trailers == NULL || !h2_fields_begin(&f, o->arena, o->trailers->n) ||
+    if (o->trailers == NULL || !h2_fields_begin(&f, o->arena, h2_fields_count(o->trailers)) ||
         !h2_fields_add_all(&f, o->trailers) || f.n == 0)
         return;
     if (nghttp2_submit_trailer(session, id, f.v, f.n) == 0)

@@ -1,6 +1,9 @@
 /* A host has its addresses with the connections to each that can take another call. Requests take turns over the addresses, so
  * each gets a connection; one more is made when all are full. Calls wait for what is being made, whoever it was begun for,
  * and fail with it.
+ *
+ * Calls that must not share a connection (h2_sharing.h) have a second table of hosts. Its connections
+ * take one call at a time, and each waiting call gets its own.
  */
 #include "http/h2_pool.h"
 
@@ -19,6 +22,7 @@ struct h2_pool {
     struct h2_client_shared connections;
     struct h2_call_shared calls;
     struct client_hosts hosts;
+    struct client_hosts exclusive;
     bool closing;
 };
 
@@ -37,9 +41,14 @@ static struct h2_client *client_of(struct ilist_node *n)
     return container_of(n, struct h2_client, node);
 }
 
+static bool is_exclusive(const struct client_host *h)
+{
+    return h->all == &pool_of(h)->exclusive;
+}
+
 static bool may_connect(const struct client_host *h)
 {
-    return h->connections < h->all->shared->options->connections_max;
+    return h->connections - h->tunnels < h->all->shared->options->connections_max;
 }
 
 /* first: the address that it is for; NULL: any. */
@@ -55,6 +64,7 @@ static void dial(struct client_host *h, struct h1_address *first, uint64_t timeo
     struct h2_client *c = h2_client_dial(&pool_of(h)->connections, &target, h);
     c->spot = first;
     c->is_new = true;
+    c->is_exclusive = is_exclusive(h);
     if (first != NULL)
         first->connections++;
 }
@@ -68,15 +78,49 @@ static void attach(struct client_host *h, struct h2_client *c, struct h2_call *c
         ilist_remove(&c->node);
 }
 
+static void find_place(struct client_host *h, struct h2_call *call);
+
+/* Moves a call from the host of shared connections to that of exclusive ones. */
+static void isolate(const struct client_host *shared, struct h2_call *call)
+{
+    struct http_client_request r = {0};
+    client_hosts_describe(shared, &r);
+    call->host = NULL;
+    find_place(client_hosts_get(&pool_of(shared)->exclusive, &r), call);
+}
+
+/* Whether more calls wait than the connections that are being made can take. */
+static bool lacks_connection(const struct client_host *h)
+{
+    return is_exclusive(h) ? h->queued > h->dialing : h->queued > 0 && h->dialing == 0;
+}
+
+/* The waiting calls depend on others to finish. Those at the front are marked already. */
+static void mark_delayed(const struct client_host *h)
+{
+    for (struct ilist_node *n = h->queue.head.prev; n != &h->queue.head; n = n->prev) {
+        struct exchange *x = &container_of(n, struct h2_call, node)->x;
+        if (x->delayed)
+            return;
+        x->delayed = true;
+    }
+}
+
 /* Lets those that wait use what there is, and makes one more connection if that is not enough. */
 static void serve_queue(struct client_host *h)
 {
     const struct h1_address *e = NULL;
-    while (!ilist_empty(&h->queue) && (e = h1_addresses_idle(&h->addresses)) != NULL)
-        attach(h, client_of(e->idle.head.next),
-               container_of(client_hosts_next(h), struct h2_call, node));
-    if (!ilist_empty(&h->queue) && h->dialing == 0 && may_connect(h))
+    while (!ilist_empty(&h->queue) && (e = h1_addresses_idle(&h->addresses)) != NULL) {
+        struct h2_call *call = container_of(client_hosts_next(h), struct h2_call, node);
+        if (is_exclusive(h) || h2_sharing_allows(&call->sharing, h->list_max))
+            attach(h, client_of(e->idle.head.next), call);
+        else
+            isolate(h, call);
+    }
+    if (lacks_connection(h) && may_connect(h))
         dial(h, NULL, container_of(h->queue.head.next, struct h2_call, node)->connect_timeout_ms);
+    if (lacks_connection(h) && !may_connect(h))
+        mark_delayed(h);
 }
 
 /* A connection less. */
@@ -119,9 +163,21 @@ static void on_room(struct h2_client *c)
     if (pool_of(h)->closing || e == NULL)
         return;
     if (c->has_settings)
+        h->list_max = h2_client_list_max(c);
+    const bool was_new = c->is_new;
+    if (c->has_settings || c->is_exclusive)
         settle(h, c);
-    if (!h2_client_has_room(c)) {
+    if (c->retired && !c->is_uncounted) {
+        /* One long call could keep it open, so it must not take the place of its successor. */
+        c->is_uncounted = true;
+        h->tunnels++;
+        settle(h, c);
         ilist_remove(&c->node);
+        serve_queue(h);
+    } else if (!h2_client_has_room(c)) {
+        ilist_remove(&c->node);
+        if (was_new && !c->is_new) /* it is full at once: the others need the next one */
+            serve_queue(h);
     } else if (client_hosts_is_outdated(h, e)) {
         h2_client_leave(c);
     } else {
@@ -198,6 +254,7 @@ static void on_closed(struct h2_client *c)
         stats->idle--;
     else
         stats->active--;
+    h->tunnels -= c->is_uncounted;
     settle(h, c);
     leave_address(c);
     connection_gone(h);
@@ -223,26 +280,29 @@ static void look(struct client_host *h)
         h2_client_leave(client_of(old->idle.head.next));
 }
 
-/* h: NULL: the name is too long to have one. */
-static void find_place(struct client_host *h, struct h2_call *call,
-                       const struct http_client_request *r)
+/* An upload that the upstream does not read can use up the send window of its whole connection. */
+static void retire_stalled(const struct h1_address *e)
 {
-    if (h == NULL) {
-        h2_call_fail_later(call, EXCHANGE_RESOLVE, "the name is too long");
-        return;
-    }
+    if (e != NULL && !ilist_empty(&e->idle) && h2_client_is_stalled(client_of(e->idle.head.next)))
+        h2_client_retire(client_of(e->idle.head.next));
+}
+
+static void find_place(struct client_host *h, struct h2_call *call)
+{
     look(h);
     /* An address whose turn it is gets its first connection, while others do the work. */
     struct h1_address *e = h1_addresses_next(&h->addresses, may_connect(h), now_of(h));
+    retire_stalled(e);
     if (e != NULL && ilist_empty(&e->idle) && e->connections == 0)
-        dial(h, e, r->connect_timeout_ms);
+        dial(h, e, call->connect_timeout_ms);
     if (e == NULL || ilist_empty(&e->idle))
         e = h1_addresses_idle(&h->addresses);
     if (e != NULL) {
         attach(h, client_of(e->idle.head.next), call);
         return;
     }
-    if (h->queued >= h->all->shared->options->queue_max) {
+    const uint32_t served = is_exclusive(h) ? h->dialing : 0; /* have a connection coming */
+    if (h->queued >= h->all->shared->options->queue_max + served) {
         h2_call_fail_later(call, EXCHANGE_OVERLOADED, NULL);
         return;
     }
@@ -251,28 +311,39 @@ static void find_place(struct client_host *h, struct h2_call *call,
     serve_queue(h);
 }
 
-static struct exchange *open_at(struct client_host *h, struct h2_pool *p,
-                                const struct http_client_request *r)
+/* NULL: the name is too long to have one. */
+static struct client_host *host_for(struct h2_pool *p, const struct http_client_request *r,
+                                    const struct h2_sharing *sharing)
+{
+    struct client_host *shared = client_hosts_find(&p->hosts, r);
+    const struct client_host *known = shared != NULL ? shared : client_hosts_find(&p->exclusive, r);
+    const uint32_t list_max = known != NULL ? known->list_max : 0;
+    if (!h2_sharing_allows(sharing, list_max))
+        return client_hosts_get(&p->exclusive, r);
+    if (shared == NULL && (shared = client_hosts_get(&p->hosts, r)) != NULL)
+        shared->list_max = list_max;
+    return shared;
+}
+
+struct exchange *h2_pool_open(struct h2_pool *p, const struct http_client_request *r)
 {
     struct h2_call *call = h2_call_create(&p->calls, r);
+    struct client_host *h = p->closing ? NULL : host_for(p, r, &call->sharing);
     if (p->closing)
         h2_call_fail_later(call, EXCHANGE_SHUTDOWN, NULL);
+    else if (h == NULL)
+        h2_call_fail_later(call, EXCHANGE_RESOLVE, "the name is too long");
     else
-        find_place(h, call, r);
+        find_place(h, call);
     if (!call->submitted)
         h2_request_keep(call);
     return &call->x;
 }
 
-struct exchange *h2_pool_open(struct h2_pool *p, const struct http_client_request *r)
-{
-    return open_at(client_hosts_get(&p->hosts, r), p, r);
-}
-
 struct exchange *h2_pool_open_connected(struct h2_pool *p, const struct http_client_request *r)
 {
-    struct client_host *h = client_hosts_find(&p->hosts, r);
-    return h != NULL && h->connected ? open_at(h, p, r) : NULL;
+    const struct client_host *h = client_hosts_find(&p->hosts, r);
+    return h != NULL && h->connected ? h2_pool_open(p, r) : NULL;
 }
 
 bool h2_pool_takes_websockets(const struct h2_pool *p, const struct http_client_request *r)
@@ -307,6 +378,7 @@ void h2_pool_destroy(struct h2_pool *p)
                      NULL);
     h2_client_free_all(&p->connections);
     client_hosts_finish(&p->hosts);
+    client_hosts_finish(&p->exclusive);
     free(p);
 }
 
@@ -327,6 +399,7 @@ struct h2_pool *h2_pool_create(struct client_shared *shared)
     p->calls = (struct h2_call_shared){
         .loop = shared->loop, .options = shared->options, .on_forget = on_forget};
     client_hosts_init(&p->hosts, shared, p);
+    client_hosts_init(&p->exclusive, shared, p);
     ilist_init(&p->connections.all);
     ilist_init(&p->connections.idle);
     ilist_init(&p->calls.all);

@@ -40,7 +40,7 @@ static bool describe(struct h2_call *c, struct h2_fields *f)
     enum { OTHERS = 9 };
     const struct http_head *r = &c->request;
     const bool is_connect = str_eq(r->method, STR("CONNECT"));
-    if (!h2_fields_begin(f, &c->x.arena, r->fields.n + OTHERS))
+    if (!h2_fields_begin(f, &c->x.arena, h2_fields_count(&r->fields) + OTHERS))
         return false;
     h2_fields_add(f, STR(":method"), c->extended ? STR("CONNECT") : r->method);
     if (!is_connect) {

@@ -17,6 +17,7 @@
 #include "proxy/proxy_pin.h"
 #include "proxy/proxy_trace.h"
 #include "proxy/proxy_upload.h"
+#include "proxy/proxy_verdict.h"
 #include "proxy/upstream_way.h"
 
 enum {
@@ -29,6 +30,7 @@ static void orphan(struct proxy_request *r)
     struct exchange *up = r->attempt.up;
     proxy_choice_end(r);
     proxy_trace_answered(r, 0); /* unless it was */
+    r->attempt.delayed = up->delayed;
     r->attempt.up = NULL;
     exchange_forget(up);
 }
@@ -169,6 +171,7 @@ enum proxy_turn proxy_attempt_open(struct proxy_request *r)
     a->received = 0;
     proxy_choice_begin(r);
     r->times.attempt_ns = proxy_request_now(r);
+    a->waits_since_ns = r->times.attempt_ns;
     struct http_client_request request = {
         .head = &head,
         .connect_timeout_ms =
@@ -194,6 +197,7 @@ enum proxy_turn proxy_attempt_open(struct proxy_request *r)
 void proxy_attempt_progress(struct proxy_request *r)
 {
     uint64_t ms = head_limit_ms(r);
+    r->attempt.waits_since_ns = proxy_request_now(r);
     if (ms > 0)
         proxy_request_wait(r, ms);
 }
@@ -217,7 +221,9 @@ static void on_time_up(struct proxy_request *r)
     }
     r->attempt.failed = true;
     r->attempt.timed_out = true;
-    r->attempt.why = (struct exchange_reset){.code = EXCHANGE_TIMEOUT};
+    /* An upstream may ignore Expect and wait for the body, which the client still holds back. */
+    r->attempt.why = (struct exchange_reset){.code = EXCHANGE_TIMEOUT,
+                                             .blameless = !u->open && !u->ended};
     proxy_attempt_drop(r);
 }
 
@@ -340,10 +346,12 @@ void proxy_attempt_expire(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     if (a->up != NULL && a->head == NULL && (r->upload.ended || r->upload.credit == 0)) {
         a->failed = true;
-        a->why = (struct exchange_reset){.code = EXCHANGE_TIMEOUT};
+        a->why = (struct exchange_reset){.code = EXCHANGE_TIMEOUT,
+                                         .blameless = !proxy_verdict_deadline_counts(r)};
         r->times.upstream_ns += proxy_request_now(r) - r->times.attempt_ns;
         proxy_attempt_drop(r);
-        proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
+        if (!r->grpc.timed)
+            proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
         proxy_choice_failed(r);
     }
     proxy_attempt_drop(r);

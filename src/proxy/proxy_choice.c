@@ -14,6 +14,7 @@
 #include "proxy/proxy_client.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_pin.h"
+#include "proxy/proxy_verdict.h"
 
 /* The URLs of a service as they are now. */
 struct outlook {
@@ -277,6 +278,8 @@ static void report(struct proxy_request *r, bool ok, const char *why)
     struct node_health *health = node_segment_health(r->proxy->options.node);
     const struct upstream_url *url = &s->urls[c->index];
     c->trying = false;
+    if (!ok)
+        balance_set_add(&c->blamed, c->index);
     switch (node_health_report(health, s->marks[c->index].key, ok, &s->policy, now_mono_ns())) {
     case NODE_HEALTH_EJECTED:
         log_warn("proxy",
@@ -303,36 +306,12 @@ void proxy_choice_answered(struct proxy_request *r)
     if (model_ints_has(&s->model->fail_statuses, status)) {
         char why[16];
         (void)snprintf(why, sizeof(why), "status %u", (unsigned)status);
-        report(r, false, why);
+        if (proxy_verdict_status_counts(r))
+            report(r, false, why);
     } else if (node_health_is_known(node_segment_health(r->proxy->options.node),
                                     &s->marks[c->index])) {
         report(r, true, NULL);
     }
-}
-
-/* Whether an attempt that ended so says something about the upstream. */
-static bool is_failure(const struct exchange_reset *why)
-{
-    switch (why->code) {
-    case EXCHANGE_PEER_CLOSED:
-    case EXCHANGE_PEER_RESET:
-        return !why->stale;
-    case EXCHANGE_PROTOCOL:
-        return !why->unsent; /* a request that cannot be put to it */
-    case EXCHANGE_TIMEOUT:
-    case EXCHANGE_RESOLVE:
-    case EXCHANGE_CONNECT:
-    case EXCHANGE_TLS:
-    case EXCHANGE_CONNECT_TIMEOUT:
-        return true;
-    case EXCHANGE_CANCELED:
-    case EXCHANGE_OVERLOADED:
-    case EXCHANGE_REFUSED:
-    case EXCHANGE_TOO_LARGE:
-    case EXCHANGE_SHUTDOWN:
-        break;
-    }
-    return false;
 }
 
 void proxy_choice_failed(struct proxy_request *r)
@@ -341,7 +320,7 @@ void proxy_choice_failed(struct proxy_request *r)
     const struct catalog_service *s = r->service;
     if (!a->choice.made || s->marks == NULL || s->policy.max_fails == 0)
         return;
-    if (is_failure(&a->why))
+    if (proxy_verdict_is_failure(r))
         report(r, false, exchange_reset_text(a->why.code));
     else
         unclaim(r);

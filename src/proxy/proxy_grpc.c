@@ -27,7 +27,9 @@ static void set_deadline(struct proxy_request *r)
         http_head_find_name(&r->down->request->fields, STR("grpc-timeout"));
     int64_t ns = 0;
     const int64_t total = r->service_model != NULL ? r->service_model->total_timeout_ns : 0;
-    if (f == NULL || !grpc_timeout_parse(f->value, &ns) || ns == 0 || (total > 0 && total <= ns))
+    r->grpc.has_timeout = f != NULL && grpc_timeout_parse(f->value, &ns);
+    r->grpc.timeout_ns = ns;
+    if (!r->grpc.has_timeout || ns == 0 || (total > 0 && total <= ns))
         return;
     proxy_request_deadline_clear(r);
     proxy_request_deadline_set(r, ns);

@@ -130,6 +130,7 @@ struct proxy_choice {
     uint32_t slot;            /* when counted: of node_counts */
     struct balance_set tried; /* URLs that failed this request */
     struct balance_set late;  /* URLs that timed out, and do not get it again */
+    struct balance_set blamed; /* URLs that this request has counted against */
 };
 
 /* The current attempt at an upstream, and what is known of the ones before. */
@@ -148,6 +149,8 @@ struct proxy_attempt {
     const struct http_head *head; /* of the response, once it came */
     bool ended;
     const struct http_fields *trailers; /* valid when ended; may be NULL */
+    uint64_t waits_since_ns; /* when it began, or the request last made progress */
+    bool delayed;            /* other requests held it up */
     bool failed;
     bool timed_out;            /* what failed is our waiting for the head */
     bool too_large;            /* ... or that the body passed maxResponseBody */
@@ -171,6 +174,8 @@ struct proxy_reply {
 /* A call of gRPC (proxy_grpc.c). Zeroed at first: it is none. */
 struct proxy_grpc {
     enum grpc_kind kind;
+    int64_t timeout_ns; /* the client's grpc-timeout, if has_timeout */
+    bool has_timeout;
     bool timed;   /* by the client's grpc-timeout */
     bool expired; /* ... which is over */
     bool framed;  /* trailers go to the client in the body */

@@ -4,6 +4,7 @@
 
 #include "model/model.h"
 #include "proxy/catalog_route.h"
+#include "proxy/proxy_attempt.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_headers.h"
 #include "proxy/proxy_mirror.h"
@@ -103,6 +104,8 @@ void proxy_upload_data(struct proxy_request *r, struct str data)
 void proxy_upload_end(struct proxy_request *r, const struct http_fields *trailers)
 {
     r->upload.ended = true;
+    if (r->step == PROXY_AWAIT)
+        proxy_attempt_progress(r);
     if (trailers != NULL && trailers->n > 0)
         r->upload.trailers = proxy_headers_trailers(r, trailers);
     if (r->policy != NULL)
@@ -123,6 +126,7 @@ void proxy_upload_describe(const struct proxy_request *r, struct http_head *head
     }
     head->expect_continue = received->expect_continue && !u->open && !u->replaced;
     head->te_trailers = received->te_trailers;
+    head->has_trailers = !u->replaced && (u->ended ? u->trailers != NULL : received->has_trailers);
 }
 
 void proxy_upload_begin(struct proxy_request *r)

@@ -1,9 +1,8 @@
 // NTLM and Negotiate authenticate a connection: it must serve no other client afterwards.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
-import net from 'node:net';
 import test from 'node:test';
 import { until, withGateway, withUpstream } from './lib/gateway.mjs';
 
@@ -223,17 +222,17 @@ test('a handshake that has begun survives a reload', () => withWindows({}, async
     let held;
     await withUpstream((req, res) => (held ? server(req, res) : (held = () => server(req, res))), async (url) => {
         await route(gateway, 'a', [url]);
-        const ada = connect(gateway);
-        const idle = net.connect(gateway.proxyPort, '127.0.0.1').on('error', () => {});
-        idle.write('GET /none HTTP/1.1\r\nHost: x\r\n\r\n');
-        await once(idle, 'data');
+        const [ada, probe] = [connect(gateway), connect(gateway)];
+        await probe.send('/none');
         const login = ada.login('/a', 'ada');
         await until('the first step has arrived', () => held);
-        process.kill(gateway.supervisorPid, 'SIGHUP');
-        await until('the old worker drains', () => idle.resume().destroyed);
+        writeFileSync(gateway.file, JSON.stringify({ ...gateway.config, limits: { upstream_queue: 7 } }));
+        gateway.child.kill('SIGHUP');
+        await until('the old worker retires', async () => (await probe.send('/none')).headers.connection === 'close');
         held();
         assert.equal(await login, 'ada');
         await until('the connection is closed', () => server.bound() === 0);
         ada.close();
+        probe.close();
     });
 }));
