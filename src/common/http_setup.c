@@ -66,6 +66,8 @@ struct http_client_options http_setup_client(const struct config_limits *l,
         .request_memory = (size_t)l->request_memory,
         .connections_max = (uint32_t)l->upstream_connections,
         .queue_max = (uint32_t)l->upstream_queue,
+        /* Idle connections to many hosts must not use up the worker's descriptors. */
+        .idle_max = (uint32_t)(l->client_connections / 2 + l->upstream_connections),
         .resolver = resolver,
     };
 }

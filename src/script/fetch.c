@@ -481,6 +481,7 @@ static void begin_exchange(struct fetch *f)
     const struct http_client_request request = {
         .host = f->url.host,
         .port = f->url.port,
+        .tenant = q->tenant,
         .security = f->url.secure ? HTTP_CLIENT_VERIFIED : HTTP_CLIENT_PLAIN,
         .protocol = HTTP_CLIENT_EITHER,
         .head = &head,

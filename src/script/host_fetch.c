@@ -13,6 +13,7 @@
 #include "script/host_stream.h"
 #include "script/jsvalue.h"
 #include "script/script_pending.h"
+#include "script/script_program.h"
 #include "script/script_vm.h"
 #include "script/unit.h"
 
@@ -224,7 +225,7 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
         .redirect = (enum fetch_redirect)jsvalue_number(ctx, argv[3]),
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
     };
-    if (!take_head(ctx, argv[2], a, &q)) {
+    if (!arena_copy(a, h->run->program->place.ns, &q.tenant) || !take_head(ctx, argv[2], a, &q)) {
         return err_set(e, ERR_TOO_LARGE,
                        "the URL and the headers are too large: at most %d headers, %d bytes",
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);
