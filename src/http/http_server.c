@@ -59,9 +59,25 @@ struct http_server *http_server_create(struct loop *loop, const struct http_serv
     return s;
 }
 
+/* Connections that stay go to the end of the list, so that the next search does not meet them. */
+static void evict_one(struct http_server *s)
+{
+    for (uint32_t left = s->stats.connections; left > 0; left--) {
+        struct http_conn *c = http_conn_of(s->shared.connections.head.next);
+        if (s->options.may_evict(s->shared.user, &c->peer)) {
+            http_conn_kill(c);
+            return;
+        }
+        ilist_remove(&c->node);
+        ilist_push(&s->shared.connections, &c->node);
+    }
+}
+
 static void take(struct http_server *s, int fd, const struct sockaddr *peer, bool secure)
 {
     s->stats.accepted++;
+    if (s->stats.connections >= s->options.connections_max && s->options.may_evict != NULL)
+        evict_one(s);
     const bool refuse = s->stats.connections >= s->options.connections_max;
     if (refuse)
         s->stats.overloaded++;
