@@ -85,7 +85,7 @@ function Changes({ entry: { changes, more = 0 } }: { entry: Entry }) {
     const others = changes.length - some.length;
     return (
         <ul>
-            {some.map(c => <One key={`${c.resource}/${c.namespace}/${c.collection}/${c.name}`} change={c} />)}
+            {some.map(c => <One key={JSON.stringify([c.resource, c.namespace, c.collection, c.name])} change={c} />)}
             {others > 0 ? <li><button type="button" class="plain" onClick={() => setAll(true)}>and {others + more} others</button></li> : more > 0 && <li>and {more} others</li>}
         </ul>
     );

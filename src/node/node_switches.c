@@ -6,7 +6,6 @@
 
 #include <assert.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "node/node_slots.h"
@@ -146,8 +145,28 @@ static bool is_off(const struct slot *slot)
 
 struct str node_switches_route(struct str ns, struct str name, char out[NODE_SWITCHES_ROUTE_SIZE])
 {
-    (void)snprintf(out, NODE_SWITCHES_ROUTE_SIZE, "%.*s/%.*s", STR_ARG(ns), STR_ARG(name));
+    size_t at = 0;
+    for (size_t i = 0; i < ns.len && at + 3 < NODE_SWITCHES_ROUTE_SIZE; i++) {
+        if (ns.p[i] == '/' || ns.p[i] == '\\')
+            out[at++] = '\\';
+        out[at++] = ns.p[i];
+    }
+    out[at++] = '/';
+    copy(out + at, NODE_SWITCHES_ROUTE_SIZE - at, name);
     return str_of(out);
+}
+
+void node_switches_split_route(char *route, struct str *ns, struct str *name)
+{
+    const char *from = route;
+    size_t len = 0;
+    for (; *from != '\0' && *from != '/'; from++) {
+        if (*from == '\\' && from[1] != '\0')
+            from++;
+        route[len++] = *from;
+    }
+    *ns = (struct str){route, len};
+    *name = str_of(*from == '/' ? from + 1 : from);
 }
 
 bool node_switches_are_used(const struct node_switches *s)

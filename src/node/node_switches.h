@@ -24,8 +24,12 @@ struct node_switches {
 size_t node_switches_size(uint32_t slots);
 void node_switches_attach(struct node_switches *s, void *memory, uint32_t slots);
 
-/* "namespace/name", as routes are called here, cut to what fits. out is the caller's, and what is returned is in it. */
+/* "namespace/name", as routes are called here, cut to what fits. out is the caller's, and what is returned is in it.
+ * A slash or backslash in the namespace gets a backslash before it, so that no two namespaces share a text. */
 struct str node_switches_route(struct str ns, struct str name, char out[NODE_SWITCHES_ROUTE_SIZE]);
+
+/* Takes such a text apart in place. The results point into it. */
+void node_switches_split_route(char *route, struct str *ns, struct str *name);
 
 enum node_switches_reason {
     NODE_SWITCHES_KILLS, /* workers that were killed */

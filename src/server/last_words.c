@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/node_switches.h"
+
 enum { TEXT_SIZE = 128 };
 
 void last_words_write(struct node_logs *logs, uint32_t slot, const struct pages_worker *page,
@@ -18,12 +20,13 @@ void last_words_write(struct node_logs *logs, uint32_t slot, const struct pages_
     else
         (void)snprintf(text, sizeof(text), "its worker ended with signal %d (%s)", signum,
                        strsignal(signum)); /* NOLINT(concurrency-mt-unsafe): the only thread */
-    const struct str route = str_of(what.route);
-    const size_t slash = str_index(route, '/', 0);
+    struct str ns = {0};
+    struct str route = {0};
+    node_switches_split_route(what.route, &ns, &route);
     const struct node_logs_line line = {
         .level = LOG_ERROR,
-        .ns = str_slice(route, 0, slash),
-        .route = str_skip(route, slash < route.len ? slash + 1 : slash),
+        .ns = ns,
+        .route = route,
         .module = str_of(what.module),
         .function = str_of(what.function),
         .text = str_of(text),

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "io/shm.h"
+#include "node/node_switches.h"
 
 /* Differs from that of a program that counts something else. */
 enum { LAYOUT_VERSION = 3 };
@@ -90,9 +91,8 @@ void pages_running_set(struct pages_worker *w, const struct script_place *what)
     const uint64_t seq = before | 1;
     atomic_store_explicit(&w->running_seq, seq, memory_order_relaxed);
     atomic_thread_fence(memory_order_release);
-    size_t at = append(r->route, sizeof(r->route), 0, what->ns);
-    at = append(r->route, sizeof(r->route), at, STR("/"));
-    (void)append(r->route, sizeof(r->route), at, what->route);
+    static_assert(sizeof(r->route) == NODE_SWITCHES_ROUTE_SIZE, "it becomes a switch's route");
+    (void)node_switches_route(what->ns, what->route, r->route);
     (void)append(r->module, sizeof(r->module), 0, what->module);
     (void)append(r->function, sizeof(r->function), 0, what->function);
     r->program = what->program;

@@ -38,6 +38,15 @@ static void test_what_is_said(void **state)
     last_words_write(&logs, 0, page, SIGKILL, true);
     assert_true(node_logs_read(&logs, 0, &reader, UINT64_MAX, bytes, &line, &lost));
     assert_str(line.text, "it hung: its worker was killed (limits.hang_cpu_ms)");
+
+    /* The line goes to the log of the whole namespace, not to that of its first part. */
+    const struct script_place nested = {
+        .ns = STR("shop/eu\\"), .route = STR("r"), .module = STR("m"), .program = 6};
+    pages_running_set(page, &nested);
+    last_words_write(&logs, 0, page, SIGKILL, true);
+    assert_true(node_logs_read(&logs, 0, &reader, UINT64_MAX, bytes, &line, &lost));
+    assert_str(line.ns, "shop/eu\\");
+    assert_str(line.route, "r");
     free(page);
     free(memory);
 }
