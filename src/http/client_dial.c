@@ -196,9 +196,7 @@ static const char *refusal(const struct client_dial *d, const union resolver_add
     struct ip_address ip;
     if (o->refuse_private && ip_address_of_socket(&a->any, &ip) && ip_address_is_private(&ip))
         return "a private address (proxy.client_transport.disable_private_ips)";
-    return o->refuse_own != NULL && own_listener_takes(o->refuse_own, &a->any)
-               ? OWN_LISTENER_REFUSED
-               : NULL;
+    return own_listener_refusal(o->refuse_own, &a->any);
 }
 
 /* Starts an attempt; false: it failed at once. */

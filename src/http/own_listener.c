@@ -72,3 +72,12 @@ bool own_listener_takes(const struct own_listener *l, const struct sockaddr *to)
         ip = LOOPBACK_6;
     return l->takes_all ? is_local(to, &ip) : ip_address_in_list(&ip, &l->addresses);
 }
+
+const char *own_listener_refusal(const struct own_listener *l, const struct sockaddr *to)
+{
+    for (; l != NULL; l = l->next) {
+        if (own_listener_takes(l, to))
+            return l->why != NULL ? l->why : OWN_LISTENER_REFUSED;
+    }
+    return NULL;
+}

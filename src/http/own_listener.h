@@ -15,6 +15,8 @@ struct own_listener {
     uint16_t tls_port; /* 0: none */
     bool takes_all;    /* addresses of this machine */
     struct ip_address_list addresses;
+    const char *why;                 /* static; NULL: OWN_LISTENER_REFUSED */
+    const struct own_listener *next; /* another one, for own_listener_refusal(); borrowed */
 };
 
 /* An address that it is bound to; one that is unspecified, or a name, stands for all of this machine. */
@@ -23,5 +25,9 @@ void own_listener_finish(struct own_listener *l);
 
 /* Whether a connection to that address and port would come to it. */
 bool own_listener_takes(const struct own_listener *l, const struct sockaddr *to);
+
+/* Why a connection to that address and port is refused, by l or one that follows it; NULL: it is
+ * not. l may be NULL. */
+const char *own_listener_refusal(const struct own_listener *l, const struct sockaddr *to);
 
 #endif

@@ -152,7 +152,8 @@ static struct http_client *client_for(const struct proxy_request *r)
     const struct proxy_options *o = &r->proxy->options;
     const bool is_chosen = r->attempt.url == &r->attempt.fetched;
     const uint16_t port = r->attempt.url->port;
-    const bool is_admin = port == o->admin_port || port == o->admin_tls_port;
+    const bool is_admin =
+        port == o->admin_port || port == o->admin_tls_port || port == o->metrics_port;
     return is_chosen && o->module_client != NULL && is_admin ? o->module_client : r->proxy->client;
 }
 

@@ -57,9 +57,10 @@ struct proxy_options {
     struct shared_rates *shared_rates;  /* borrowed; NULL: there is no cluster */
     uint32_t client_requests_max;       /* at the same time; 0: no limit */
     struct http_client *
-        module_client; /* for upstreams that modules choose at these two ports; borrowed, NULL: as for all */
+        module_client; /* for upstreams that modules choose at these ports; borrowed, NULL: as for all */
     uint16_t admin_port;
     uint16_t admin_tls_port; /* 0: none */
+    uint16_t metrics_port;   /* 0: none */
     /* Told of each traced request when it is over; NULL: none is traced. */
     proxy_traced_fn traced;
     void *traced_user;

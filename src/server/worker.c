@@ -22,7 +22,6 @@
 #include "common/http_setup.h"
 #include "http/http_client.h"
 #include "http/http_server.h"
-#include "http/own_listener.h"
 #include "io/line_writer.h"
 #include "io/listeners.h"
 #include "io/loop.h"
@@ -236,18 +235,6 @@ static void on_term(void *user, int signum)
         close_sockets(w);
 }
 
-/* Modules do not administer the gateway that they run in, unless they are allowed to. */
-static void guard_admin(struct worker *w)
-{
-    const struct config *c = w->launch->config;
-    if (!c->admin.enabled || c->admin.allow_modules)
-        return;
-    w->admin.port = (uint16_t)w->launch->admin_port;
-    w->admin.tls_port = c->admin.tls.enabled ? (uint16_t)w->launch->admin_tls_port : 0;
-    for (size_t i = 0; i < c->admin.hosts.n; i++)
-        own_listener_add(&w->admin, str_of(c->admin.hosts.v[i]));
-}
-
 static void open_http(struct worker *w)
 {
     const struct config_limits *l = &w->launch->config->limits;
@@ -267,9 +254,10 @@ static void open_http(struct worker *w)
     w->resolver = http_setup_resolver(w->loop, w->launch->config);
     struct http_client_options client = http_setup_client(l, w->resolver);
     client.refuse_private = w->launch->config->proxy.disable_private_ips;
+    listener_guard_init(&w->guard, w->launch);
+    client.refuse_own = w->guard.of_services;
     w->client = http_client_create(w->loop, &client);
-    guard_admin(w);
-    client.refuse_own = &w->admin;
+    client.refuse_own = &w->guard.admin;
     w->module_client = http_client_create(w->loop, &client);
 }
 
@@ -328,7 +316,7 @@ static void finish(struct worker *w)
     shared_rates_destroy(w->rates);
     catalog_destroy(w->catalog);
     script_vm_destroy(w->vm);
-    own_listener_finish(&w->admin);
+    listener_guard_finish(&w->guard);
     resolver_destroy(w->resolver);
     free(w->global_headers);
     free(w->tags);

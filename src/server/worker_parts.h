@@ -4,11 +4,11 @@
 
 #include "common/http_setup.h"
 #include "common/module_cache.h"
-#include "http/own_listener.h"
 #include "io/timeout.h"
 #include "server/client_gate.h"
 #include "server/counters.h"
 #include "server/launch.h"
+#include "server/listener_guard.h"
 #include "server/module_lines.h"
 
 struct worker {
@@ -29,7 +29,7 @@ struct worker {
     struct script_vm *vm;
     struct resolver *resolver;
     struct http_client *client;
-    struct own_listener admin;         /* where modules may not go */
+    struct listener_guard guard;       /* where modules may not go */
     struct http_client *module_client; /* which does not */
     struct http_server *http;
     struct identities *identities; /* NULL: no TLS */

@@ -121,8 +121,9 @@ void worker_proxy_open(struct worker *w)
     options.session = read_session;
     options.fetch = &w->fetch;
     options.module_client = w->module_client;
-    options.admin_port = w->admin.port;
-    options.admin_tls_port = w->admin.tls_port;
+    options.admin_port = w->guard.admin.port;
+    options.admin_tls_port = w->guard.admin.tls_port;
+    options.metrics_port = w->guard.metrics.port;
     options.access_log = w->access_log;
     options.access_format =
         c->proxy.access_log == CONFIG_ACCESS_LOG_JSON ? ACCESS_RECORD_JSON : ACCESS_RECORD_TEXT;

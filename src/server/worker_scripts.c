@@ -115,7 +115,7 @@ void worker_scripts_open(struct worker *w)
     w->cache = (struct module_cache){.node = w->node, .value_max = (size_t)l->cache_value_max};
     w->fetch = http_setup_fetch(w->launch->config, w->resolver);
     struct fetch_options fetch = w->fetch;
-    fetch.refuse_own = &w->admin;
+    fetch.refuse_own = &w->guard.admin;
     struct script_host host = {.user = w,
                                .environment = &w->launch->config->proxy.module_env,
                                .state = script_state,
