@@ -6,11 +6,13 @@
 #include "base/container.h"
 #include "codec/json.h"
 #include "runtime/compiler_link.h"
+#include "runtime/deny_list.h"
+#include "runtime/hang_guard.h"
 #include "runtime/problem_text.h"
 #include "runtime/request_options.h"
 #include "runtime/stage_route.h"
 
-enum { UPSTREAM = REQUEST_OPTIONS_COUNT, CONFIG, MODULE_API, ROOT, OPTION_HELP };
+enum { UPSTREAM = REQUEST_OPTIONS_COUNT, CONFIG, MODULE_API, ROOT, DENY, OPTION_HELP };
 static const struct usage_option OPTIONS[] = {
     REQUEST_OPTIONS_TABLE,
     {"--upstream", "-u", "URL", "the route's service: what is forwarded goes there"},
@@ -18,6 +20,7 @@ static const struct usage_option OPTIONS[] = {
     {"--module-api", NULL, SOURCES_APIS,
      "which ctx the modules get, as their field moduleApi says to a server"},
     {"--root", NULL, "FOLDER", "imports find files below it only (default: any)"},
+    {"--deny", NULL, "ADDRESS:PORT", "connect to no listener of this machine there; repeatable"},
     {"--help", "-h", NULL, "print this and exit"},
 };
 
@@ -39,6 +42,7 @@ struct run {
     const char *config_file;
     const char *api;
     const char *root; /* NULL: none */
+    struct deny_list denied;
     struct config *config;
     struct compiler_link *compiler;
     struct sources *sources;
@@ -68,6 +72,7 @@ static void print_response(const struct exchange_mem_sent *sent)
 static bool pump(void *user)
 {
     const struct run *r = user;
+    hang_guard_set((uint64_t)r->config->limits.hang_cpu_ms);
     return stage_route_pump(r->route);
 }
 
@@ -103,13 +108,16 @@ static int make_route(struct run *r)
     json_t *fields = json_pack("{s:[o]}", "paths", json_text_string(r->pattern));
     json_t *service = r->upstream != NULL ? json_pack("{s:[s]}", "urls", r->upstream) : NULL;
     int status = ARGUMENTS_FAILED;
+    r->stage.denied = deny_list_chain(&r->denied);
     stage_open(&r->stage, r->config);
+    hang_guard_set((uint64_t)r->config->limits.hang_cpu_ms);
     if (request_options_fill(&r->request, &r->stage.state))
         r->route = stage_route_create(&r->stage, fields, service, &r->modules, true, &problems);
     if (r->route != NULL)
         status = request(r);
     else
         problem_text_print(&problems);
+    hang_guard_set(0);
     stage_route_destroy(r->route);
     stage_close(&r->stage);
     model_problems_finish(&problems);
@@ -173,6 +181,8 @@ static bool take_option(struct run *r, int option)
         r->config_file = r->arguments.value;
     else if (option == ROOT)
         r->root = r->arguments.value;
+    else if (option == DENY)
+        return deny_list_take(&r->denied, &r->arguments);
     else if (option == MODULE_API)
         return (r->api = sources_take_api(&r->arguments)) != NULL;
     else
@@ -196,6 +206,7 @@ int run_command_run(char **args)
     } else if (ok && option == ARGUMENTS_END) {
         status = start(&r);
     }
+    deny_list_finish(&r.denied);
     request_options_finish(&r.request);
     arguments_finish(&r.arguments);
     return status;

@@ -91,6 +91,7 @@ static void open_client(struct stage *s)
     s->resolver = http_setup_resolver(s->loop, s->config);
     struct http_client_options options = http_setup_client(&s->config->limits, s->resolver);
     options.refuse_private = s->config->proxy.disable_private_ips;
+    options.refuse_own = s->denied;
     s->client = http_client_create(s->loop, &options);
 }
 
@@ -143,7 +144,8 @@ void stage_open(struct stage *s, const struct config *config)
     open_cache(s);
     open_client(s);
     const struct script_limits limits = script_setup_limits(&config->limits);
-    const struct fetch_options fetch = http_setup_fetch(config, s->resolver);
+    struct fetch_options fetch = http_setup_fetch(config, s->resolver);
+    fetch.refuse_own = s->denied;
     const struct script_host host = {.user = s,
                                      .state = on_state,
                                      .state_now = on_state_now,

@@ -12,6 +12,7 @@
 struct compiler_link;
 struct http_client;
 struct loop;
+struct own_listener;
 struct resolver;
 
 struct stage {
@@ -27,6 +28,7 @@ struct stage {
     /* Answers "dgate/tool"; set tool before stage_open(). */
     void (*tool)(void *user, struct str args, script_state_done done, void *done_user);
     void *tool_user;
+    const struct own_listener *denied; /* set before stage_open(); borrowed, may be NULL */
 };
 
 /* Makes all of it in a zeroed stage (tool and tool_user may be set). config is borrowed. The engine is used from here on,

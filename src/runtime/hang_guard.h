@@ -1,0 +1,13 @@
+/* Hang guard: ends the process when it uses too much CPU time without a turn of the loop, as the
+ * supervisor of a server does with a worker.
+ */
+#ifndef RUNTIME_HANG_GUARD_H
+#define RUNTIME_HANG_GUARD_H
+
+#include <stdint.h>
+
+/* Allows cpu_ms from now on; after that the process reports the hang and exits with status 1.
+ * 0 turns the guard off. */
+void hang_guard_set(uint64_t cpu_ms);
+
+#endif
