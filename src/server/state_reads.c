@@ -51,14 +51,15 @@ static json_t *require_collection(struct store_read *read, const struct place *p
         return NULL;
     }
     json_t *found = get_one(read, &ref);
-    if (!json_is_object(found)) {
+    if (!str_eq(place->own, place->ns) &&
+        !str_eq(json_text_str(json_object_get(found, "visibility")), STR("public"))) {
+        (void)err_set(e, ERR_FORBIDDEN,
+                      "collection %.*s/%.*s is private or not found: modules read only the public "
+                      "collections of other namespaces",
+                      STR_ARG(place->ns), STR_ARG(name));
+    } else if (!json_is_object(found)) {
         (void)err_set(e, ERR_NOT_FOUND, "collection %.*s/%.*s: not found", STR_ARG(place->ns),
                       STR_ARG(name));
-    } else if (!str_eq(place->own, place->ns) &&
-               !str_eq(json_text_str(json_object_get(found, "visibility")), STR("public"))) {
-        (void)err_set(e, ERR_FORBIDDEN,
-                      "collection %.*s/%.*s is private: only modules of its namespace may read it",
-                      STR_ARG(place->ns), STR_ARG(name));
     } else {
         return found;
     }
