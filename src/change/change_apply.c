@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "change/change_access.h"
 #include "change/change_log.h"
 #include "change/change_members.h"
 #include "change/change_reader.h"
@@ -15,7 +16,6 @@
 #include "change/change_set.h"
 #include "change/change_storage.h"
 #include "codec/json.h"
-#include "model/roles.h"
 #include "store/store.h"
 
 enum { ATTEMPTS_MAX = 20 };
@@ -168,37 +168,17 @@ static void submit(struct apply *a, struct change_differences *d, uint64_t set_r
     free(items);
 }
 
-/* Whoever may not read a resource must not learn from a plan what it is like, either. */
-static bool may_read(struct apply *a, const struct change_target *t)
-{
-    for (size_t i = 0; i < t->n; i++) {
-        const struct model_ref ref = model_ref_of(t->v[i]->resource);
-        if (roles_check(a->request.roles, &ref, ROLES_READ, &a->refusal) != ERR_OK)
-            return false;
-    }
-    return true;
-}
-
-static bool may_change(struct apply *a, const struct change_differences *d)
-{
-    const enum roles_use use = a->request.only_plan ? ROLES_READ : ROLES_WRITE;
-    for (size_t i = 0; i < d->n; i++) {
-        struct model_ref ref = {0};
-        if (model_key_parse_all((struct str){d->v[i].key, d->v[i].key_len}, &ref) &&
-            roles_check(a->request.roles, &ref, use, &a->refusal) != ERR_OK)
-            return false;
-    }
-    return true;
-}
-
 /* What the lists say. */
-static void compare_lists(struct apply *a, struct change_differences *d)
+static void compare_lists(struct apply *a, struct change_differences *d,
+                          struct change_access *access)
 {
     struct change_target t;
     const struct str ns = a->request.default_ns;
-    change_target_init(&t, d->read, a->request.lists, ns.len > 0 ? ns.p : NULL, &a->problems);
-    check_prune(a, &t);
-    const bool judged = a->problems.n == 0 && may_read(a, &t);
+    change_target_init(&t, d->read, a->request.lists, ns.len > 0 ? ns.p : NULL,
+                       change_access_listed, access, &a->problems);
+    if (a->refusal.code == ERR_OK)
+        check_prune(a, &t);
+    const bool judged = a->problems.n == 0 && a->refusal.code == ERR_OK;
     if (judged)
         change_difference_compare(d, &t);
     if (judged && a->request.prune)
@@ -240,15 +220,18 @@ static void describe_storage(const struct apply *a)
 /* Compares, judges and describes; false when there are problems. */
 static bool make_plan(struct apply *a, struct change_differences *d)
 {
+    struct change_access access = {.request = &a->request, .read = d->read, .refusal = &a->refusal};
     if (a->request.whole)
         compare_whole(a, d);
     else if (a->request.lists != NULL)
-        compare_lists(a, d);
+        compare_lists(a, d, &access);
+    else if (!change_access_rollback(&access))
+        return false;
     else if (a->request.undo != 0)
         change_rollback_undo(d, a->request.undo, &a->problems);
     else
         change_rollback_to(d, a->request.to, a->request.ns, &a->problems);
-    if (a->problems.n > 0 || a->refusal.code != ERR_OK || !may_change(a, d))
+    if (a->problems.n > 0 || a->refusal.code != ERR_OK || !change_access_differences(&access, d))
         return false;
     json_decref(a->plan);
     a->revision = state_revision(d->read);
@@ -292,12 +275,14 @@ static void on_looked(void *user, bool is_closed)
         submit(a, d, a->set_revision);
     change_difference_finish(d);
     *d = (struct change_differences){.read = NULL};
-    if (a->refusal.code != ERR_OK)
+    if (a->refusal.code != ERR_OK) {
         e = a->refusal;
-    else if (!planned)
+        model_problems_finish(&a->problems); /* a rejection goes before them */
+    } else if (!planned) {
         (void)err_set(&e, ERR_INVALID, "%s", a->problems.v[0].text);
-    else if (!expected)
+    } else if (!expected) {
         (void)err_set(&e, ERR_CHANGED, "the plan is another one by now: look at it again");
+    }
     if (!expected || !differs)
         end(a, &e, NULL);
 }

@@ -3,18 +3,17 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "model/roles.h"
 
-static bool is_public(struct store_read *read, struct str key)
+static void look_up(struct change_contents *c, struct store_read *read, struct str key)
 {
     struct str value = {0};
     struct err e = {0};
+    c->exists = store_get(read, STORE_RESOURCES, key, &value);
     struct model_resource *r =
-        store_get(read, STORE_RESOURCES, key, &value)
-            ? model_decode_stored(MODEL_COLLECTION, store_value_json(value), &e)
-            : NULL;
-    const bool is = r != NULL && r->collection.visibility != MODEL_VISIBILITY_PRIVATE;
+        c->exists ? model_decode_stored(MODEL_COLLECTION, store_value_json(value), &e) : NULL;
+    c->are_shown = r != NULL && r->collection.visibility != MODEL_VISIBILITY_PRIVATE;
     model_destroy(r);
-    return is;
 }
 
 bool change_contents_are_shown(struct change_contents *c, struct store_read *read,
@@ -33,8 +32,22 @@ bool change_contents_are_shown(struct change_contents *c, struct store_read *rea
     if (!str_eq(buf_str(&key), (struct str){c->key, c->key_len})) {
         memcpy(c->key, buf_str(&key).p, key.len);
         c->key_len = key.len;
-        c->are_shown = is_public(read, buf_str(&key));
+        look_up(c, read, buf_str(&key));
     }
     buf_finish(&key);
     return c->are_shown;
+}
+
+bool change_contents_are_private(struct change_contents *c, struct store_read *read,
+                                 const struct model_ref *ref)
+{
+    return !change_contents_are_shown(c, read, ref) && c->exists;
+}
+
+bool change_contents_may_see(struct change_contents *c, struct store_read *read,
+                             const json_t *roles, const struct model_ref *ref)
+{
+    return roles_allow(roles, ref, ROLES_READ) &&
+           (ref->kind != MODEL_DOCUMENT || roles_allow(roles, ref, ROLES_WRITE) ||
+            change_contents_are_shown(c, read, ref));
 }

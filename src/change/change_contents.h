@@ -9,11 +9,21 @@
 struct change_contents {
     char key[STORE_KEY_MAX];
     size_t key_len;
+    bool exists;
     bool are_shown;
 };
 
 /* Of the document that ref names; others than documents are always shown. */
 bool change_contents_are_shown(struct change_contents *c, struct store_read *read,
                                const struct model_ref *ref);
+
+/* Whether ref names a document of a collection that exists and does not show its documents. */
+bool change_contents_are_private(struct change_contents *c, struct store_read *read,
+                                 const struct model_ref *ref);
+
+/* Whether a caller with these roles may learn that ref exists. The ids of private documents are
+ * user names and key hashes, so they need the editor role. */
+bool change_contents_may_see(struct change_contents *c, struct store_read *read,
+                             const json_t *roles, const struct model_ref *ref);
 
 #endif

@@ -120,6 +120,7 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
     model_keep(wanted, stored);
     const bool same = is_same(wanted, stored);
     const bool joins = (d->set.len > 0 || d->is_whole) && !str_eq(str_of(set), wanted_set);
+    d->has_new_members = d->has_new_members || joins;
     if (!same || joins) {
         const struct model_ref ref = model_ref_of(wanted);
         const char *action = revision == 0 ? "create" : same ? "join" : "update";

@@ -19,6 +19,7 @@ struct change_differences {
     struct store_read *read;          /* borrowed by the functions below */
     struct str set;                   /* borrowed */
     bool is_whole;                    /* each of the target has its own set, or none */
+    bool has_new_members;             /* a resource joins the set */
     size_t unchanged;
     json_t *last; /* the entry of the change log that was read last */
     struct change_contents contents;

@@ -21,6 +21,9 @@ struct reading {
     struct store_read *read;
     const char *default_ns;
     struct model_problems *problems;
+    change_target_allow_fn allow; /* of read_entry() */
+    void *user;
+    bool is_rejected;
 };
 
 enum store_table change_target_table(enum model_kind kind)
@@ -147,6 +150,13 @@ static const struct fields_field *hidden_of(enum model_kind kind)
     return NULL;
 }
 
+static bool is_allowed(struct reading *d, const struct model_resource *r)
+{
+    const struct model_ref ref = model_ref_of(r);
+    d->is_rejected = !d->allow(d->user, &ref);
+    return !d->is_rejected;
+}
+
 static void read_entry(struct reading *d, enum model_kind kind, json_t *given, const char *path)
 {
     const struct fields_field *hidden = hidden_of(kind);
@@ -157,6 +167,10 @@ static void read_entry(struct reading *d, enum model_kind kind, json_t *given, c
     struct model_resource *r =
         model_decode(kind, entry, MODEL_FROM_CONFIG, d->default_ns, path, d->problems);
     json_decref(entry);
+    if (r != NULL && !is_allowed(d, r)) {
+        model_destroy(r);
+        r = NULL;
+    }
     if (r != NULL)
         add(d, r, path, kept ? hidden : NULL);
     if (r != NULL && is_key)
@@ -186,7 +200,7 @@ static void read_lists(struct reading *d, const json_t *lists, enum model_kind e
         const json_t *list = json_object_get(lists, name);
         if (list != NULL && !json_is_array(list) && !json_is_null(list))
             change_check_problem(d->problems, name, "", "expected a list");
-        for (size_t i = 0; i < json_array_size(list); i++) {
+        for (size_t i = 0; i < json_array_size(list) && !d->is_rejected; i++) {
             char path[PATH_SIZE];
             (void)snprintf(path, sizeof(path), "%s[%zu]", name, i);
             read_one(d, kind, json_array_get(list, i), path);
@@ -195,16 +209,17 @@ static void read_lists(struct reading *d, const json_t *lists, enum model_kind e
 }
 
 void change_target_init(struct change_target *t, struct store_read *read, const json_t *lists,
-                        const char *default_ns, struct model_problems *problems)
+                        const char *default_ns, change_target_allow_fn allow, void *user,
+                        struct model_problems *problems)
 {
-    struct reading d = {t, read, default_ns, problems};
+    struct reading d = {t, read, default_ns, problems, allow, user, false};
     read_lists(&d, lists, MODEL_KIND_COUNT, read_entry);
 }
 
 void change_target_init_whole(struct change_target *t, struct store_read *read, const json_t *lists,
                               struct model_problems *problems)
 {
-    struct reading d = {t, read, NULL, problems};
+    struct reading d = {.target = t, .read = read, .problems = problems};
     read_lists(&d, lists, MODEL_ALL_COUNT, read_stored);
 }
 

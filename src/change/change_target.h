@@ -21,9 +21,13 @@ struct change_target {
     struct hmap keys;
 };
 
+/* Authorizes a resource before the store is asked about it. False ends the reading. */
+typedef bool (*change_target_allow_fn)(void *user, const struct model_ref *ref);
+
 /* Reads the lists; what is wrong with them goes to problems. Secrets that they leave out come from the store. */
 void change_target_init(struct change_target *t, struct store_read *read, const json_t *lists,
-                        const char *default_ns, struct model_problems *problems);
+                        const char *default_ns, change_target_allow_fn allow, void *user,
+                        struct model_problems *problems);
 
 /* Reads lists of all kinds, accounts too, as the store has resources. */
 void change_target_init_whole(struct change_target *t, struct store_read *read, const json_t *lists,

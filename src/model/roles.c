@@ -115,19 +115,36 @@ enum roles_role roles_in(const json_t *roles, struct str ns)
     return parse(json_text_str(own != NULL ? own : json_object_get(roles, "*")));
 }
 
-enum roles_role roles_everywhere(const json_t *roles)
+struct range {
+    enum roles_role least;
+    enum roles_role most;
+};
+
+static struct range range_of(const json_t *roles)
 {
-    enum roles_role least = roles_in(roles, STR("*"));
+    const enum roles_role others = roles_in(roles, STR("*"));
+    struct range range = {others, others};
     json_t *copy = json_deep_copy(roles);
     const char *ns = NULL;
     json_t *role = NULL;
     json_object_foreach(copy, ns, role)
     {
         const enum roles_role one = parse(json_text_str(role));
-        least = one < least ? one : least;
+        range.least = one < range.least ? one : range.least;
+        range.most = one > range.most ? one : range.most;
     }
     json_decref(copy);
-    return least;
+    return range;
+}
+
+enum roles_role roles_everywhere(const json_t *roles)
+{
+    return range_of(roles).least;
+}
+
+enum roles_role roles_anywhere(const json_t *roles)
+{
+    return range_of(roles).most;
 }
 
 enum roles_role roles_needed(const struct model_ref *ref, enum roles_use use, bool *everywhere)
@@ -163,6 +180,17 @@ enum err_code roles_check_everywhere(const json_t *roles, enum roles_role needed
 {
     return roles_everywhere(roles) >= needed ? ERR_OK
                                              : refuse_everywhere(roles, needed, what, "", e);
+}
+
+enum err_code roles_check_anywhere(const json_t *roles, enum roles_role needed, const char *what,
+                                   struct err *e)
+{
+    if (roles_anywhere(roles) >= needed)
+        return ERR_OK;
+    return err_set(e, ERR_FORBIDDEN,
+                   "to %s needs the role %s in a namespace, and you have it in none: ask an admin "
+                   "for it",
+                   what, roles_name(needed));
 }
 
 enum err_code roles_check(const json_t *roles, const struct model_ref *ref, enum roles_use use,

@@ -26,6 +26,9 @@ enum roles_role roles_in(const json_t *roles, struct str ns);
 /* The least of the roles in all namespaces, also those to come. */
 enum roles_role roles_everywhere(const json_t *roles);
 
+/* The highest role in any namespace. */
+enum roles_role roles_anywhere(const json_t *roles);
+
 enum roles_use { ROLES_READ, ROLES_WRITE };
 
 /* The role that somebody needs to read or write what ref names, and whether they need it everywhere. An empty name is all of that kind. */
@@ -39,5 +42,9 @@ enum err_code roles_check(const json_t *roles, const struct model_ref *ref, enum
 /* The same for what concerns all namespaces: what is what it does, "list the routes of all namespaces". */
 enum err_code roles_check_everywhere(const json_t *roles, enum roles_role needed, const char *what,
                                      struct err *e);
+
+/* The same for a request whose namespace is not known yet: the role in any one suffices. */
+enum err_code roles_check_anywhere(const json_t *roles, enum roles_role needed, const char *what,
+                                   struct err *e);
 
 #endif
