@@ -1,4 +1,5 @@
-/* Who asks is found out first, then the target decides which function answers, then the body is collected. */
+/* Who asks is found out first, then the target decides which function answers, then the request is
+ * authorized, then the body is collected. */
 #include "admin/admin.h"
 
 #include <assert.h>
@@ -42,6 +43,15 @@
 
 enum { ALLOWED_MAX = 64, WHAT_SIZE = 160, PATH_SHOWN = 100 };
 
+enum { SMALL_BODY_MAX = 64 * 1024, JOIN_BODY_MAX = 16 * 1024 };
+
+enum body_size {
+    BODY_SMALL,     /* a few options, or nothing */
+    BODY_JOIN,      /* comes without a credential */
+    BODY_RESOURCES, /* as the options say */
+    BODY_BACKUP,
+};
+
 /* What is answered at a path; NULL: not that method. */
 struct endpoint {
     admin_request_fn get;
@@ -49,13 +59,15 @@ struct endpoint {
     admin_request_fn delete;
     admin_request_fn patch;
     admin_request_fn post;
-    /* Its functions see to it who may do what. Else readers of all namespaces may read, and their admins do the rest. */
+    /* Authorizes all methods but GET and HEAD, before the body is read. NULL: global admins. */
+    admin_access_fn authorize;
+    /* Its get function sees to it who may read. Else readers of all namespaces may. */
     bool judges;
     bool keeps_all;       /* whatever the method, no resource changes: for a read-only API, too */
     bool needs_no_quorum; /* what it changes is not in the store */
     bool by_namespace;    /* the query can name one: then its readers may read, too */
     bool repeats;         /* takes an Idempotency-Key */
-    size_t body_max;      /* for admins, who may send more than others; 0: as the options say */
+    enum body_size body;
 };
 
 struct fixed {
@@ -79,37 +91,56 @@ static const struct fixed of_server[] = {
     {"/changelog", {.get = admin_info_changelog, .judges = true}},
     {"/api/v1/changelog", {.get = admin_info_changelog_list, .judges = true}},
     {"/api/v1/whoami", {.get = admin_access_whoami, .judges = true}},
-    {"/api/v1/whoami/password", {.put = admin_password_change, .judges = true}},
+    {"/api/v1/whoami/password",
+     {.put = admin_password_change, .authorize = admin_access_any_caller}},
     {"/api/v1/session",
      {.post = admin_sessions_post,
       .delete = admin_sessions_delete,
-      .judges = true,
+      .authorize = admin_access_any_caller,
       .keeps_all = true}},
     {"/api/v1/openapi.json", {.get = admin_openapi_get, .judges = true}},
     {"/api/v1/schema/config.json", {.get = admin_openapi_config, .judges = true}},
-    {"/api/v1/module-check", {.post = admin_workbench_check, .judges = true, .keeps_all = true}},
-    {"/api/v1/module-run", {.post = admin_workbench_run, .judges = true, .keeps_all = true}},
-    {"/api/v1/plan", {.post = admin_apply_plan, .judges = true, .keeps_all = true}},
-    {"/api/v1/apply", {.post = admin_apply_run, .judges = true}},
+    {"/api/v1/module-check",
+     {.post = admin_workbench_check,
+      .authorize = admin_access_modules,
+      .keeps_all = true,
+      .body = BODY_RESOURCES}},
+    {"/api/v1/module-run",
+     {.post = admin_workbench_run,
+      .authorize = admin_access_modules,
+      .keeps_all = true,
+      .body = BODY_RESOURCES}},
+    {"/api/v1/plan",
+     {.post = admin_apply_plan,
+      .authorize = admin_access_any_caller,
+      .keeps_all = true,
+      .body = BODY_RESOURCES}},
+    {"/api/v1/apply",
+     {.post = admin_apply_run, .authorize = admin_access_any_editor, .body = BODY_RESOURCES}},
     {"/api/v1/export", {.get = admin_export_run, .judges = true}},
     {"/api/v1/history", {.get = admin_history_list, .judges = true}},
-    {"/api/v1/rollback", {.post = admin_history_rollback, .judges = true}},
+    {"/api/v1/rollback", {.post = admin_history_rollback, .authorize = admin_access_any_caller}},
     {"/api/v1/logs", {.get = admin_logs_list, .by_namespace = true}},
     {"/api/v1/events", {.get = admin_events_open, .by_namespace = true}},
-    {"/api/v1/credential", {.post = admin_credential_make, .judges = true, .repeats = true}},
+    {"/api/v1/credential",
+     {.post = admin_credential_make, .authorize = admin_access_any_editor, .repeats = true}},
     {"/api/v1/backup", {.get = admin_backup_make, .judges = true}},
     {"/api/v1/cluster/status", {.get = admin_cluster_status}},
-    {"/api/v1/cluster/join", {.post = admin_cluster_join, .judges = true, .keeps_all = true}},
+    {"/api/v1/cluster/join",
+     {.post = admin_cluster_join,
+      .authorize = admin_cluster_may_join,
+      .keeps_all = true,
+      .body = BODY_JOIN}},
     {"/api/v1/cluster/transfer", {.post = admin_cluster_transfer, .needs_no_quorum = true}},
     {"/api/v1/cluster/found-again", {.post = admin_cluster_found_again, .needs_no_quorum = true}},
     {"/api/v1/cluster/enter", {.post = admin_cluster_enter, .needs_no_quorum = true}},
     {"/api/v1/cluster/compare", {.get = admin_cluster_compare}},
-    {"/api/v1/restore", {.post = admin_restore, .body_max = ADMIN_BACKUP_MAX}},
+    {"/api/v1/restore", {.post = admin_restore, .body = BODY_BACKUP}},
 };
 
 #define CHANGES(what, put_fn, patch_fn)                                                            \
     .put = (put_fn), .patch = (patch_fn), .delete = admin_##what##_delete, .judges = true,         \
-    .repeats = true
+    .authorize = admin_access_resource, .repeats = true, .body = BODY_RESOURCES
 #define RESOURCE(get_fn)                                                                           \
     {                                                                                              \
         .get = (get_fn), CHANGES(resource, admin_resource_put, admin_resource_patch)               \
@@ -146,6 +177,7 @@ struct admin *admin_create(const struct admin_options *options)
     a->auth = admin_gate_auth(a->gate);
     if (!options->only_health)
         a->past = admin_past_create(options->loop, options->node);
+    admin_quota_init(&a->quota);
     ilist_init(&a->requests);
     ilist_init(&a->events);
     return a;
@@ -159,6 +191,8 @@ void admin_destroy(struct admin *a)
     ilist_for_each_safe (n, next, &a->requests) {
         admin_request_orphan(container_of(n, struct admin_request, node));
     }
+    admin_quota_finish(&a->quota);
+    admin_console_destroy(a->console);
     admin_gate_destroy(a->gate);
     admin_accounts_destroy(a->accounts);
     admin_past_destroy(a->past);
@@ -242,12 +276,13 @@ static const struct {
     {"/api/v1/cache",
      MODEL_ROUTE,
      {.get = NULL},
-     {.delete = admin_cache_delete, .needs_no_quorum = true, .judges = true}},
+     {.delete = admin_cache_delete, .authorize = admin_access_action, .needs_no_quorum = true}},
     {"/api/v1/switched-off",
      MODEL_ROUTE,
      {.get = admin_switched_off_list, .judges = true},
      {.get = admin_switched_off_get,
       .delete = admin_switched_off_delete,
+      .authorize = admin_access_action,
       .needs_no_quorum = true,
       .judges = true}},
 };
@@ -274,7 +309,8 @@ static const struct endpoint *find_of_this_node(struct admin_request *rq, struct
 /* POST /api/v1/module/NAME/promote, or .../NAMESPACE/NAME/promote. */
 static const struct endpoint *find_promotion(struct admin_request *rq, struct str path)
 {
-    static const struct endpoint promotion = {.post = admin_promote_run, .judges = true};
+    static const struct endpoint promotion = {.post = admin_promote_run,
+                                              .authorize = admin_access_action};
     const struct str prefix = STR("/api/v1/module");
     const struct str suffix = STR("/promote");
     if (!str_eq(rq->x->request->method, STR("POST")) || !str_ends(path, suffix) ||
@@ -383,6 +419,10 @@ static admin_request_fn find_method(const struct endpoint *e, struct str method)
 static bool may_use(struct admin_request *rq, const struct endpoint *e, bool reading)
 {
     const struct model_ref all = {.kind = MODEL_MODULE, .ns = admin_request_scope(rq)};
+    if (reading && e->judges)
+        return true;
+    if (!reading && e->authorize != NULL)
+        return e->authorize(rq);
     if (reading && e->by_namespace)
         return admin_access_check(rq, &all, ROLES_READ);
     char what[WHAT_SIZE];
@@ -404,17 +444,24 @@ static bool refuses_changes(struct admin_request *rq)
     return rq->admin->options.read_only || refusal != NULL;
 }
 
+static void limit_body(struct admin_request *rq, enum body_size size)
+{
+    if (size == BODY_SMALL)
+        admin_request_limit(rq, SMALL_BODY_MAX);
+    else if (size == BODY_JOIN)
+        admin_request_limit(rq, JOIN_BODY_MAX);
+    else if (size == BODY_BACKUP && ADMIN_BACKUP_MAX > rq->body.max)
+        admin_request_allow(rq, ADMIN_BACKUP_MAX);
+}
+
 static void dispatch(struct admin_request *rq, const struct endpoint *e)
 {
     const bool reading = is_reading(rq->x);
     admin_request_fn run = reading ? e->get : find_method(e, rq->x->request->method);
-    if (run != NULL && !reading && !e->keeps_all && refuses_changes(rq))
-        return;
     if (run != NULL) {
-        if (!e->judges && !may_use(rq, e, reading))
+        if (!may_use(rq, e, reading) || (!reading && !e->keeps_all && refuses_changes(rq)))
             return;
-        if (e->body_max > rq->body.max)
-            admin_request_allow(rq, e->body_max);
+        limit_body(rq, e->body);
         if (reading)
             admin_consistency_read(rq, run);
         else if (!admin_consistency_change(rq, e->keeps_all))
@@ -459,7 +506,7 @@ static void answer(struct admin_request *rq)
     struct str query = {0};
     bool has_query = false;
     url_split_target(rq->x->request->target, &raw, &query, &has_query);
-    if (!admin_request_query(rq, query) ||
+    if (!admin_quota_enter(rq) || !admin_request_query(rq, query) ||
         (!is_reading(rq->x) && admin_request_refuse_misspelt(rq)))
         return;
     if (url_path_normalise(raw, URL_PATH_BACKSLASH, &rq->x->arena, &path) != URL_PATH_OK) {
@@ -490,6 +537,12 @@ static void handle(void *user, struct exchange *x, bool local)
     if (rq->admin->options.only_health || !admin_auth_allows(rq->admin->auth, x) ||
         !admin_console_answer(rq, path))
         admin_gate_enter(rq, query, answer);
+}
+
+bool admin_may_evict(void *user, const struct exchange_peer *peer)
+{
+    const struct admin *a = user;
+    return a->options.only_health || !admin_quota_holds(&a->quota, peer);
 }
 
 void admin_handle(void *user, struct exchange *x)

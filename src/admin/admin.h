@@ -14,6 +14,7 @@ struct admin;
 struct buf;
 struct change_sink;
 struct exchange;
+struct exchange_peer;
 struct journal;
 struct loop;
 struct model_strings;
@@ -44,10 +45,12 @@ struct admin_options {
     uint16_t proxy_port;            /* where clients are served; 0: nowhere */
     uint16_t proxy_tls_port;
     json_t *(*module_config)(void *user); /* what holds for modules that are tried: a new one */
-    struct node_segment *node;            /* where the health of upstreams is; borrowed */
-    struct journal *journal;              /* what modules logged; borrowed */
-    uint32_t event_streams;               /* at once */
-    bool (*ready)(void *user);            /* whether the server serves traffic: /readyz */
+    /* The listeners that modules may not reach: a new array of "ADDRESS:PORT". */
+    json_t *(*module_listeners)(void *user);
+    struct node_segment *node; /* where the health of upstreams is; borrowed */
+    struct journal *journal;   /* what modules logged; borrowed */
+    uint32_t event_streams;    /* at once */
+    bool (*ready)(void *user); /* whether the server serves traffic: /readyz */
     /* Writes what /metrics answers (codec/metrics_text.h); false when out is full. NULL: there is no /metrics. */
     bool (*metrics)(void *user, struct buf *out);
     enum admin_metrics_routes metrics_routes; /* behind it; of services and modules all */
@@ -71,5 +74,9 @@ void admin_handle(void *user, struct exchange *x);
 
 /* The same for what comes by a listener that only this machine reaches: without authentication the Host must be the API's. */
 void admin_handle_local(void *user, struct exchange *x);
+
+/* Whether a full listener may close the connection from peer: no authenticated request is in
+ * progress on it. user is the struct admin. */
+bool admin_may_evict(void *user, const struct exchange_peer *peer);
 
 #endif

@@ -34,6 +34,66 @@ bool admin_access_check_everywhere(struct admin_request *rq, enum roles_role nee
     return false;
 }
 
+bool admin_access_body(struct admin_request *rq, const json_t *body)
+{
+    const json_t *name = json_object_get(body, rq->kind == MODEL_DOCUMENT ? "id" : "name");
+    const json_t *ns = json_object_get(body, "namespace");
+    struct model_ref ref = {.kind = rq->kind,
+                            .collection = json_text_str(json_object_get(body, "collection")),
+                            .name = json_text_str(name)};
+    if (!model_kind_has_namespace(rq->kind))
+        return ref.name.len == 0 || admin_access_check(rq, &ref, ROLES_WRITE);
+    if (ns == NULL || json_is_string(ns))
+        ref.ns = json_string_length(ns) > 0 ? json_text_str(ns) : admin_request_ns(rq);
+    return ref.ns.len == 0 || admin_access_check(rq, &ref, ROLES_WRITE);
+}
+
+static bool check_anywhere(struct admin_request *rq, enum roles_role needed, const char *what)
+{
+    struct err e = {0};
+    if (roles_check_anywhere(rq->roles, needed, what, &e) == ERR_OK)
+        return true;
+    admin_reply_err(rq, &e);
+    return false;
+}
+
+bool admin_access_any_caller(struct admin_request *rq)
+{
+    (void)rq;
+    return true;
+}
+
+bool admin_access_any_editor(struct admin_request *rq)
+{
+    return check_anywhere(rq, ROLES_EDITOR, "change resources");
+}
+
+bool admin_access_resource(struct admin_request *rq)
+{
+    const size_t n = rq->part_count;
+    struct model_ref ref = {.kind = rq->kind, .name = n > 0 ? rq->parts[n - 1] : STR("")};
+    if (rq->kind == MODEL_NAMESPACE && n == 0)
+        return check_anywhere(rq, ROLES_ADMIN, "change a namespace");
+    if (!model_kind_has_namespace(rq->kind))
+        return admin_access_check(rq, &ref, ROLES_WRITE);
+    ref.ns = n > 1 ? rq->parts[0] : admin_request_param(rq, ADMIN_REQUEST_NAMESPACE);
+    if (rq->kind == MODEL_DOCUMENT)
+        ref.collection = n > 2 ? rq->parts[1] : admin_request_param(rq, ADMIN_REQUEST_COLLECTION);
+    return ref.ns.len > 0 ? admin_access_check(rq, &ref, ROLES_WRITE) : admin_access_any_editor(rq);
+}
+
+bool admin_access_action(struct admin_request *rq)
+{
+    struct model_ref ref;
+    return admin_access_target(rq, rq->kind, &ref);
+}
+
+bool admin_access_modules(struct admin_request *rq)
+{
+    const struct model_ref ref = {.kind = MODEL_MODULE, .ns = admin_request_ns(rq)};
+    return admin_access_check(rq, &ref, ROLES_WRITE);
+}
+
 bool admin_access_shows(const struct admin_request *rq, struct str key)
 {
     struct model_ref ref = {0};

@@ -19,6 +19,30 @@ bool admin_access_target(struct admin_request *rq, enum model_kind kind, struct 
 bool admin_access_check_everywhere(struct admin_request *rq, enum roles_role needed,
                                    const char *what) __attribute__((warn_unused_result));
 
+/* As admin_access_check() for the write to what body names: its "namespace", else the query's. For
+ * a namespace it is the body's "name". A name that is no string is left to the decoder. */
+bool admin_access_body(struct admin_request *rq, const json_t *body)
+    __attribute__((warn_unused_result));
+
+/* Checks that run before the body of a request is read. They know only the path and the query, so
+ * handlers check again what the body names. False: the request was rejected. */
+typedef bool (*admin_access_fn)(struct admin_request *rq);
+
+/* Any caller that the gate admitted. */
+bool admin_access_any_caller(struct admin_request *rq);
+
+/* An editor of any namespace. */
+bool admin_access_any_editor(struct admin_request *rq);
+
+/* PUT, PATCH and DELETE of a resource or document. */
+bool admin_access_resource(struct admin_request *rq);
+
+/* An action on the resource that the path names, as admin_access_target() has it. */
+bool admin_access_action(struct admin_request *rq);
+
+/* Whoever may store modules in the query's namespace. */
+bool admin_access_modules(struct admin_request *rq);
+
 /* Whether a list shows what is stored under key: somebody who may not read all namespaces sees those that are theirs. */
 bool admin_access_shows(const struct admin_request *rq, struct str key);
 

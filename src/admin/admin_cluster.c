@@ -31,6 +31,11 @@ static bool has_cluster(struct admin_request *rq)
     return false;
 }
 
+bool admin_cluster_may_join(struct admin_request *rq)
+{
+    return has_cluster(rq);
+}
+
 void admin_cluster_status(struct admin_request *rq)
 {
     const struct admin_cluster_host *h = host_of(rq);
@@ -63,8 +68,6 @@ void admin_cluster_join(struct admin_request *rq)
 {
     const struct admin_cluster_host *h = host_of(rq);
     struct err e = {0};
-    if (!has_cluster(rq))
-        return;
     json_t *question = admin_request_object(rq);
     if (question == NULL)
         return;

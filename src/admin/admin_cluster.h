@@ -58,4 +58,7 @@ bool admin_cluster_has_answers(struct admin_request *rq, const struct err *e)
 /* Why nothing can be changed through this node; NULL: it can. */
 const char *admin_cluster_refusal(const struct admin_request *rq);
 
+/* Runs before the body of a join request is read. False: there is no cluster, and 400 was sent. */
+bool admin_cluster_may_join(struct admin_request *rq);
+
 #endif

@@ -36,13 +36,21 @@ static const struct file {
 #undef X
 };
 
+/* Files need no login, so what they cost is computed once. */
+struct admin_console {
+    struct prepared {
+        char etag[ETAG_DIGITS + 5];
+        struct buf unpacked; /* empty until a client does not take gzip */
+    } v[ARRAY_LEN(files)];
+};
+
 /* Scripts and styles are files of ours only, and nothing that users wrote can become one. */
 #define POLICY                                                                                     \
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "                \
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "          \
     "require-trusted-types-for 'script'"
 
-static struct str make_etag(struct str bytes, char ret[ETAG_DIGITS + 5])
+static void make_etag(struct str bytes, char ret[ETAG_DIGITS + 5])
 {
     unsigned char digest[SHA256_DIGEST_LENGTH];
     if (SHA256((const unsigned char *)bytes.p, bytes.len, digest) == NULL)
@@ -51,7 +59,6 @@ static struct str make_etag(struct str bytes, char ret[ETAG_DIGITS + 5])
     char *end = hex_encode(ret + 3, (struct str){(const char *)digest, ETAG_DIGITS / 2});
     end[0] = '"';
     end[1] = '\0';
-    return str_of(ret);
 }
 
 static struct str field_of(const struct exchange *x, const char *name)
@@ -75,13 +82,68 @@ static bool takes_gzip(const struct exchange *x)
     return false;
 }
 
+static struct prepared *prepare(struct admin *a, const struct file *f, struct str packed)
+{
+    if (a->console == NULL)
+        a->console = mem_alloc(sizeof(*a->console));
+    struct prepared *p = &a->console->v[f - files];
+    if (p->etag[0] == '\0') {
+        make_etag(packed, p->etag);
+        buf_init(&p->unpacked, UNPACKED_MAX);
+    }
+    return p;
+}
+
+void admin_console_destroy(struct admin_console *c)
+{
+    for (size_t i = 0; c != NULL && i < ARRAY_LEN(c->v); i++)
+        buf_finish(&c->v[i].unpacked);
+    free(c);
+}
+
+/* A client that does not read holds one send buffer, not a copy of the file. */
+void admin_console_continue(struct admin_request *rq)
+{
+    struct exchange *x = rq->x;
+    if (x->reset_done)
+        return;
+    do { /* at least one byte, so that the exchange reports when it has room again */
+        const size_t room = exchange_room(x) > 0 ? exchange_room(x) : 1;
+        const size_t n = room < rq->unsent.len ? room : rq->unsent.len;
+        exchange_send_data(x, str_slice(rq->unsent, 0, n));
+        rq->unsent = str_skip(rq->unsent, n);
+    } while (rq->unsent.len > 0 && exchange_room(x) > 0);
+    if (rq->unsent.len == 0)
+        exchange_send_end(x, NULL);
+}
+
+/* fields has room for two more. */
+static void send_body(struct admin_request *rq, const struct file *f, struct http_fields fields,
+                      struct str body)
+{
+    fields.v[fields.n++] =
+        (struct http_field){STR("Content-Type"), str_of(f->type), HTTP_FIELD_CONTENT_TYPE};
+    fields.v[fields.n++] = (struct http_field){STR("Date"), exchange_date(), HTTP_FIELD_DATE};
+    const struct http_head head = {.status = 200,
+                                   .reason = http_head_reason(200),
+                                   .content_length = (int64_t)body.len,
+                                   .fields = fields};
+    exchange_send_head(rq->x, &head);
+    if (str_eq(rq->x->request->method, STR("HEAD"))) {
+        exchange_send_end(rq->x, NULL);
+        return;
+    }
+    rq->unsent = body;
+    admin_console_continue(rq);
+}
+
 static void send_file(struct admin_request *rq, const struct file *f)
 {
-    char etag[ETAG_DIGITS + 5];
     const struct str packed = {f->bytes, (size_t)(f->end - f->bytes)};
     const bool as_it_is = takes_gzip(rq->x);
-    struct http_field v[FIELDS] = {
-        {STR("ETag"), make_etag(packed, etag), HTTP_FIELD_OTHER},
+    struct prepared *p = prepare(rq->admin, f, packed);
+    struct http_field v[FIELDS + 2] = {
+        {STR("ETag"), str_of(p->etag), HTTP_FIELD_OTHER},
         {STR("Cache-Control"), STR("no-cache"), HTTP_FIELD_OTHER},
         {STR("Vary"), STR("Accept-Encoding"), HTTP_FIELD_OTHER},
         {STR("Content-Security-Policy"), STR(POLICY), HTTP_FIELD_OTHER},
@@ -89,21 +151,17 @@ static void send_file(struct admin_request *rq, const struct file *f)
         {STR("Referrer-Policy"), STR("no-referrer"), HTTP_FIELD_OTHER},
         {STR("Content-Encoding"), STR("gzip"), HTTP_FIELD_CONTENT_ENCODING},
     };
-    struct http_fields extra = {.v = v, .n = as_it_is ? FIELDS : FIELDS - 1, .cap = FIELDS};
-    if (str_eq(field_of(rq->x, "If-None-Match"), str_of(etag))) {
+    struct http_fields extra = {.v = v, .n = as_it_is ? FIELDS : FIELDS - 1, .cap = ARRAY_LEN(v)};
+    if (str_eq(field_of(rq->x, "If-None-Match"), str_of(p->etag))) {
         exchange_respond(rq->x, 304, &extra, str_of(f->type), STR(""));
         return;
     }
-    if (as_it_is) {
-        exchange_respond(rq->x, 200, &extra, str_of(f->type), packed);
-        return;
+    if (!as_it_is && p->unpacked.len == 0) {
+        const bool ok =
+            content_coding_decode(STR("gzip"), packed, &p->unpacked) == CONTENT_CODING_DONE;
+        assert(ok);
     }
-    struct buf text;
-    buf_init(&text, UNPACKED_MAX);
-    const bool ok = content_coding_decode(STR("gzip"), packed, &text) == CONTENT_CODING_DONE;
-    assert(ok);
-    exchange_respond(rq->x, 200, &extra, str_of(f->type), buf_str(&text));
-    buf_finish(&text);
+    send_body(rq, f, extra, as_it_is ? packed : buf_str(&p->unpacked));
 }
 
 static void lead_to(struct admin_request *rq, const char *where)

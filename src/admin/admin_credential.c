@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "admin/admin_access.h"
 #include "admin/admin_change.h"
 #include "admin/admin_document.h"
 #include "admin/admin_input.h"
@@ -133,6 +134,10 @@ void admin_credential_make(struct admin_request *rq)
     if (body == NULL)
         return;
     rq->kind = MODEL_DOCUMENT;
+    if (!admin_access_body(rq, body)) {
+        json_decref(body);
+        return;
+    }
     rq->is_credential = json_object_get(body, "user") != NULL;
     const struct str ns = admin_input_text(body, "namespace", admin_request_ns(rq), &problems);
     const struct str collection = admin_input_text(body, "collection", (struct str){0}, &problems);

@@ -111,32 +111,34 @@ void admin_document_get(struct admin_request *rq)
     store_read_end(read);
 }
 
-static void set_address(const struct admin_request *rq, json_t *body,
-                        struct model_problems *problems)
+/* Completes the body, which is taken over and may be NULL, and authorizes the write. NULL when it
+ * was answered. */
+static json_t *with_address(struct admin_request *rq, json_t *body, struct model_problems *problems)
 {
     struct address given = given_address(rq);
+    if (body == NULL)
+        return NULL;
     admin_input_set(rq, body, "id", given.id, problems);
     admin_input_set_ns(rq, body, rq->part_count == 3 ? given.ns : (struct str){0}, problems);
     admin_input_set(rq, body, "collection", given.collection, problems);
+    if (admin_access_body(rq, body))
+        return body;
+    json_decref(body);
+    model_problems_finish(problems);
+    return NULL;
 }
 
 /* The document, of which the body is the data; NULL when it was answered. */
 static json_t *take_data(struct admin_request *rq, struct model_problems *problems)
 {
     json_t *data = admin_request_json(rq);
-    json_t *body = data != NULL ? json_pack("{s:o}", "data", data) : NULL;
-    if (body != NULL)
-        set_address(rq, body, problems);
-    return body;
+    return with_address(rq, data != NULL ? json_pack("{s:o}", "data", data) : NULL, problems);
 }
 
 /* The document that the body is, with what path and query say. */
 static json_t *take_document(struct admin_request *rq, struct model_problems *problems)
 {
-    json_t *body = admin_request_object(rq);
-    if (body != NULL)
-        set_address(rq, body, problems);
-    return body;
+    return with_address(rq, admin_request_object(rq), problems);
 }
 
 void admin_document_put_data(struct admin_request *rq)

@@ -7,6 +7,7 @@
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
 #include "admin/admin_stored.h"
+#include "change/change_contents.h"
 #include "change/change_set.h"
 #include "codec/json.h"
 #include "codec/yaml_write.h"
@@ -21,17 +22,17 @@ struct exporting {
     struct str ns;
     bool of_set;
     json_t *list;
-    struct err refusal; /* the reader may not have all of it */
+    struct change_contents contents;
+    bool is_incomplete; /* the set has members that the caller may not read */
 };
 
-/* Viewers get no secrets. All else that may not be read refuses the whole export: a file that lacks it would not say so. That of a
- * set has the secrets, too: applied with prune, it deletes what it lacks. */
+/* Viewers get no secrets. The export of a set is whole or rejected: applied with prune, it deletes
+ * what it lacks. */
 static bool may_have(struct exporting *x, const struct model_ref *ref)
 {
-    if (roles_allow(x->rq->roles, ref, ROLES_READ))
+    if (change_contents_may_see(&x->contents, x->read, x->rq->roles, ref))
         return true;
-    if ((ref->kind != MODEL_SECRET || x->of_set) && x->refusal.code == ERR_OK)
-        (void)roles_check(x->rq->roles, ref, ROLES_READ, &x->refusal);
+    x->is_incomplete = x->of_set;
     return false;
 }
 
@@ -118,27 +119,56 @@ static void reply(struct admin_request *rq, json_t *all)
     json_decref(all);
 }
 
+struct membership {
+    const json_t *roles;
+    bool found;
+};
+
+static bool find_own_member(void *user, struct str key)
+{
+    struct membership *m = user;
+    struct model_ref ref = {0};
+    m->found = model_key_parse(key, &ref) &&
+               roles_in(m->roles, ref.kind == MODEL_NAMESPACE ? ref.name : ref.ns) != ROLES_NONE;
+    return !m->found;
+}
+
+/* A set that has only members of other namespaces does not exist for the caller. */
+static bool knows_set(const struct admin_request *rq, struct store_read *read, struct str set)
+{
+    struct membership m = {.roles = rq->roles};
+    if (roles_everywhere(rq->roles) != ROLES_NONE)
+        return change_set_revision(read, set) != 0;
+    change_set_each(read, set, find_own_member, &m);
+    return m.found;
+}
+
 void admin_export_run(struct admin_request *rq)
 {
-    if (!admin_request_only(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(SET)))
+    const struct str set = admin_request_param(rq, ADMIN_REQUEST_SET);
+    const struct str ns = admin_request_scope(rq);
+    const struct model_ref scope = {.kind = MODEL_NAMESPACE, .name = ns};
+    if (!admin_request_only(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(SET)) ||
+        ((ns.len > 0 || set.len == 0) && !admin_access_check(rq, &scope, ROLES_READ)))
         return;
     struct store_read *read = admin_request_read(rq);
     if (read == NULL)
         return;
-    const struct str set = admin_request_param(rq, ADMIN_REQUEST_SET);
-    const struct str ns = admin_request_scope(rq);
-    if (set.len > 0 && change_set_revision(read, set) == 0) {
+    if (set.len > 0 && !knows_set(rq, read, set)) {
         admin_reply_error(rq, 404, "there is no set %.*s", STR_ARG(set));
     } else if (ns.len > 0 && !admin_stored_has_namespace(rq, read, ns)) {
         admin_reply_error(rq, 404, "namespace %.*s: not found", STR_ARG(ns));
     } else {
         struct exporting x = {.rq = rq, .read = read, .ns = ns, .of_set = set.len > 0};
         json_t *all = collect(&x, set);
-        if (x.refusal.code == ERR_OK) {
+        if (!x.is_incomplete) {
             reply(rq, all);
         } else {
             json_decref(all);
-            admin_reply_err(rq, &x.refusal);
+            admin_reply_error(rq, 403,
+                              "to export the set %.*s needs the role for all its members, which is "
+                              "editor for secrets and private documents: ask an admin for it",
+                              STR_ARG(set));
         }
     }
     store_read_end(read);

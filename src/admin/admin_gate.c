@@ -149,6 +149,7 @@ static bool find_by_session(const struct admin_gate *g, const struct http_head *
     const bool sooner = one.expires_ms != 0 && one.expires_ms < session.expires_ms;
     *ret = (struct somebody){.author = one.author,
                              .roles = one.roles,
+                             .proof = one.proof,
                              .expires_ms = sooner ? one.expires_ms : session.expires_ms};
     return true;
 }
@@ -200,8 +201,29 @@ static void admit(struct admin_request *rq, const struct somebody *who, admin_re
     }
     rq->author = (struct str){mem_dup(who->author.p, who->author.len), who->author.len};
     rq->roles = who->roles != NULL ? json_deep_copy(who->roles) : NULL;
+    rq->proof = who->proof.len > 0 ? mem_dup(who->proof.p, who->proof.len) : NULL;
     rq->expires_ms = who->expires_ms;
     admitted(rq);
+}
+
+static bool is_as_admitted(const struct admin_request *rq)
+{
+    struct admin_accounts *accounts = rq->admin->accounts;
+    const struct str proof = str_of(rq->proof);
+    struct admin_accounts_one one = {0};
+    const bool is_token = str_index(rq->author, ':', 0) < rq->author.len; /* no user has one */
+    const bool found = is_token ? admin_accounts_digest_of(accounts, proof, &one)
+                                : admin_accounts_user(accounts, rq->author, &one);
+    return found && str_eq(one.proof, proof) && json_equal(one.roles, rq->roles) &&
+           (one.expires_ms == 0 || one.expires_ms > now_wall_ms());
+}
+
+bool admin_gate_check_again(struct admin_request *rq)
+{
+    if (rq->proof == NULL || is_as_admitted(rq))
+        return true;
+    refuse(rq, "the account changed or expired while the body was sent: send the request again");
+    return false;
 }
 
 static void visit_free(struct admin_visit *v)
@@ -314,6 +336,8 @@ void admin_gate_enter(struct admin_request *rq, struct str query, admin_request_
         admin_reply_error(rq, 403, "this address is not allowed");
         return;
     }
+    if (admin_cluster_is_join(rq))
+        rq->roles = json_object(); /* none: the body proves who joins */
     if (!admin_auth_is_on(g->auth) || admin_cluster_is_join(rq)) {
         admitted(rq);
         return;

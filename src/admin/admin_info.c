@@ -13,7 +13,7 @@
 #include "model/pem_fields.h"
 #include "store/store.h"
 
-enum { NUMBER_SIZE = 24, METRICS_MAX = 4 * 1024 * 1024 };
+enum { NUMBER_SIZE = 24, ID_TEXT_SIZE = 128, METRICS_MAX = 4 * 1024 * 1024 };
 
 static uint64_t meta_number(struct store_read *read, struct str key)
 {
@@ -58,6 +58,30 @@ static json_t *log_entries(struct store_read *read, size_t offset, size_t limit)
     return page.entries;
 }
 
+/* The id of the last entry of the change log: a new string. */
+static json_t *latest_id(struct store_read *read)
+{
+    json_t *entries = log_entries(read, 0, 1);
+    const json_t *entry = json_array_get(entries, 0);
+    json_t *id = json_text_string(json_text_str(json_object_get(entry, "id")));
+    json_decref(entries);
+    return id;
+}
+
+/* The stored hash covers the values of secrets, so it would confirm a guess. Callers other than
+ * global admins get one of the revision and the last change's id, which nodes agree on too. */
+static uint64_t change_hash(const struct admin_request *rq, struct store_read *read)
+{
+    char text[ID_TEXT_SIZE];
+    if (roles_everywhere(rq->roles) == ROLES_ADMIN)
+        return meta_number(read, STR("hash"));
+    json_t *id = latest_id(read);
+    (void)snprintf(text, sizeof(text), "%" PRIu64 " %s", meta_number(read, STR("revision")),
+                   json_string_value(id));
+    json_decref(id);
+    return str_hash(str_of(text));
+}
+
 /* As DGate 1 has it in fields of answers; empty on a single server. */
 static struct str cluster_state(const json_t *status)
 {
@@ -85,7 +109,7 @@ void admin_info_root(struct admin_request *rq)
     struct store_read *read = admin_request_read(rq);
     if (read == NULL)
         return;
-    (void)snprintf(hash, sizeof(hash), "%" PRIu64, meta_number(read, STR("hash")));
+    (void)snprintf(hash, sizeof(hash), "%" PRIu64, change_hash(rq, read));
     store_read_end(read);
     json_t *status = cluster_status(rq);
     struct http_field v[] = {
@@ -173,15 +197,12 @@ void admin_info_changelog(struct admin_request *rq)
     if (read == NULL)
         return;
     uint64_t revision = meta_number(read, STR("revision"));
-    to_base36(meta_number(read, STR("hash")), hash);
-    json_t *entries = log_entries(read, 0, 1);
+    to_base36(change_hash(rq, read), hash);
+    json_t *latest = latest_id(read);
     store_read_end(read);
-    const json_t *entry = json_array_get(entries, 0);
-    json_t *latest = json_text_string(json_text_str(json_object_get(entry, "id")));
     admin_reply_json(rq, 200, NULL,
                      json_pack("{s:I, s:s, s:o}", "count", (json_int_t)revision, "hash", hash,
                                "latest", latest));
-    json_decref(entries);
 }
 
 void admin_info_changelog_list(struct admin_request *rq)

@@ -1,5 +1,5 @@
-/* The body is collected within two limits: body_max of one request, and ADMIN_REQUEST_BODIES times as much of all of
- * them. A client that goes away before its change was submitted takes the request with it; later the change goes
+/* The body is collected within two limits: body_max of one request, and the quotas of
+ * admin_quota.h. A client that goes away before its change was submitted takes the request with it; later the change goes
  * on and its answer is dropped.
  */
 #include "admin/admin_request.h"
@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "admin/admin_console.h"
 #include "admin/admin_events.h"
 #include "admin/admin_gate.h"
 #include "admin/admin_list.h"
@@ -60,8 +61,7 @@ struct admin_request *admin_request_create(struct admin *a, struct exchange *x)
 
 static void drop_body(struct admin_request *rq)
 {
-    if (rq->admin != NULL && !rq->is_large)
-        rq->admin->body_bytes -= rq->body.len;
+    admin_quota_drop_body(rq);
     buf_finish(&rq->body);
 }
 
@@ -85,12 +85,14 @@ static void release(struct admin_request *rq)
 {
     assert(rq->x == NULL && !rq->changing);
     drop_body(rq);
+    admin_quota_leave(rq);
     buf_finish(&rq->query);
     forget_unknown(rq);
     json_decref(rq->patch);
     json_decref(rq->warnings);
     json_decref(rq->roles);
     free_str(rq->author);
+    free(rq->proof);
     free(rq->secret);
     ilist_remove(&rq->node);
     free(rq);
@@ -100,6 +102,7 @@ void admin_request_orphan(struct admin_request *rq)
 {
     assert(rq->x == NULL && rq->changing);
     drop_body(rq);
+    admin_quota_leave(rq);
     ilist_remove(&rq->node);
     rq->admin = NULL;
 }
@@ -114,6 +117,22 @@ void admin_request_allow(struct admin_request *rq, size_t body_max)
     assert(rq->body.len == 0);
     buf_init(&rq->body, body_max);
     rq->is_large = true;
+}
+
+void admin_request_limit(struct admin_request *rq, size_t body_max)
+{
+    assert(rq->body.len == 0);
+    if (body_max < rq->body.max)
+        buf_init(&rq->body, body_max);
+}
+
+void admin_request_shed(struct admin_request *rq, const char *why)
+{
+    struct err e = {0};
+    (void)err_set(&e, ERR_UNAVAILABLE, "%s", why);
+    rq->run = NULL;
+    drop_body(rq);
+    admin_reply_err(rq, &e);
 }
 
 void admin_request_start(struct admin_request *rq, admin_request_fn run, bool with_body)
@@ -132,17 +151,15 @@ void admin_request_start(struct admin_request *rq, admin_request_fn run, bool wi
 static void on_data(struct exchange *x, struct str data)
 {
     struct admin_request *rq = x->user;
-    struct admin *a = rq->admin;
     if (rq->run == NULL)
         return;
-    if (!rq->is_large && data.len > a->options.body_max * ADMIN_REQUEST_BODIES - a->body_bytes) {
+    if (!buf_add(&rq->body, data)) {
         rq->run = NULL;
-        admin_reply_error(rq, 503, "too many large requests at once");
-    } else if (!buf_add(&rq->body, data)) {
-        rq->run = NULL;
+        drop_body(rq);
         reply_too_large(rq);
+    } else if (!admin_quota_take(rq, data.len)) {
+        admin_request_shed(rq, "too many large requests at once");
     } else {
-        a->body_bytes += rq->is_large ? 0 : data.len;
         exchange_grant(x, data.len);
     }
 }
@@ -153,7 +170,7 @@ static void on_end(struct exchange *x, const struct http_fields *trailers)
     admin_request_fn run = rq->run;
     (void)trailers;
     rq->run = NULL;
-    if (run != NULL)
+    if (run != NULL && admin_gate_check_again(rq))
         run(rq);
 }
 
@@ -175,6 +192,8 @@ static void on_room(struct exchange *x)
         admin_stream_flush(rq->stream);
     if (rq->metrics != NULL)
         admin_metrics_continue(rq->metrics);
+    if (rq->unsent.len > 0)
+        admin_console_continue(rq);
 }
 
 static void on_done(struct exchange *x)
@@ -464,8 +483,7 @@ json_t *admin_request_object(struct admin_request *rq)
 
 void admin_request_take_body(struct admin_request *rq, struct buf *ret)
 {
-    if (!rq->is_large)
-        rq->admin->body_bytes -= rq->body.len;
+    admin_quota_drop_body(rq);
     *ret = rq->body;
     buf_init(&rq->body, 0);
 }

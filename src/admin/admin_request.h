@@ -7,6 +7,7 @@
 #define ADMIN_ADMIN_REQUEST_H
 
 #include "admin/admin.h"
+#include "admin/admin_quota.h"
 #include "base/buf.h"
 #include "base/ilist.h"
 #include "change/change.h"
@@ -32,8 +33,9 @@ struct admin {
     bool is_restoring;               /* a backup is being read */
     char *version;
     struct ilist requests;
-    size_t body_bytes;   /* of all of them */
-    struct ilist events; /* of admin_events.c */
+    struct admin_quota quota;
+    struct admin_console *console; /* NULL until a file of it is requested */
+    struct ilist events;           /* of admin_events.c */
     uint32_t event_count;
     const char *events_over; /* why no stream of them goes on; NULL: they do */
     uint32_t stats_waiting;  /* answers of admin_stats.c that wait */
@@ -83,6 +85,7 @@ struct admin_request {
     struct exchange *x;     /* NULL: it is done */
     admin_request_fn run;   /* to be called once the body is complete; NULL before and after */
     struct buf body;
+    struct admin_quota_use quota;
     bool is_large;    /* the body does not count among those of all requests */
     bool changing;    /* a change is under way */
     bool putting;     /* and it is a PUT */
@@ -94,6 +97,7 @@ struct admin_request {
     size_t part_count;
     struct str author;       /* who asks; owned */
     json_t *roles;           /* and what they may do (model/roles.h); owned. NULL: everything */
+    char *proof;             /* the hash or digest that the account had; owned. NULL: no account */
     int64_t expires_ms;      /* when who asks may not any more; 0: never */
     char *secret;            /* of a token or key that is made, which is shown once; owned */
     const char *secret_name; /* under which it is shown; NULL: "token" */
@@ -113,6 +117,7 @@ struct admin_request {
     struct admin_stats *stats;         /* the answer that waits; NULL: none */
     struct admin_workbench *workbench; /* where its modules are looked at, likewise */
     struct admin_metrics *metrics;     /* the answer that is being written, likewise */
+    struct str unsent;                 /* the rest of a console file that is being sent */
 };
 
 /* Becomes the owner of x. Ends by itself. */
@@ -123,6 +128,12 @@ void admin_request_orphan(struct admin_request *rq);
 
 /* Lets the body be larger than others, whatever else is collected. Before it is. */
 void admin_request_allow(struct admin_request *rq, size_t body_max);
+
+/* Lowers the size limit of the body. Before it is collected. */
+void admin_request_limit(struct admin_request *rq, size_t body_max);
+
+/* Stops collecting the body and responds with 503, unless a response was sent already. */
+void admin_request_shed(struct admin_request *rq, const char *why);
 
 /* Calls run, now or when the body is there. */
 void admin_request_start(struct admin_request *rq, admin_request_fn run, bool with_body);

@@ -93,7 +93,11 @@ static json_t *take_body(struct admin_request *rq, struct model_problems *proble
     admin_input_set(rq, body, "name", path_name(rq), problems);
     if (model_kind_has_namespace(rq->kind))
         admin_input_set_ns(rq, body, rq->part_count > 1 ? rq->parts[0] : (struct str){0}, problems);
-    return body;
+    if (admin_access_body(rq, body))
+        return body;
+    json_decref(body);
+    model_problems_finish(problems);
+    return NULL;
 }
 
 void admin_resource_put(struct admin_request *rq)

@@ -20,20 +20,15 @@ static struct node_switches *switches(const struct admin_request *rq)
     return node_segment_switches(rq->admin->options.node);
 }
 
-/* Takes "namespace/name" apart, of which both may have slashes. False when there is no such route: one that was deleted
- * meanwhile is not there to be switched on. */
-static bool find_route(struct store_read *read, const struct node_switches_info *info,
+/* False when there is no such route: one that was deleted meanwhile is not there to be switched on.
+ * ret points into info, whose text is changed. */
+static bool find_route(struct store_read *read, struct node_switches_info *info,
                        struct model_ref *ret)
 {
     struct str value = {0};
-    const struct str text = str_of(info->route);
-    for (size_t i = str_index(text, '/', 0); i < text.len; i = str_index(text, '/', i + 1)) {
-        *ret = (struct model_ref){
-            .kind = MODEL_ROUTE, .ns = str_slice(text, 0, i), .name = str_skip(text, i + 1)};
-        if (admin_stored_find(read, ret, &value))
-            return true;
-    }
-    return false;
+    *ret = (struct model_ref){.kind = MODEL_ROUTE};
+    node_switches_split_route(info->route, &ret->ns, &ret->name);
+    return admin_stored_find(read, ret, &value);
 }
 
 static json_t *describe(const struct node_switches_info *info, const struct model_ref *ref)

@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/admin_access.h"
 #include "admin/admin_input.h"
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
@@ -324,6 +323,15 @@ static void take_config(struct admin_workbench *w, struct model_problems *proble
     json_decref(config);
 }
 
+/* The gateway's own listeners are as closed to them as to stored modules. */
+static void take_listeners(struct admin_workbench *w)
+{
+    json_t *listeners = w->admin->options.module_listeners(w->admin->options.user);
+    for (size_t i = 0; i < json_array_size(listeners); i++)
+        add_option(w, "--deny", json_text_str(json_array_get(listeners, i)));
+    json_decref(listeners);
+}
+
 static void take(struct admin_workbench *w, const json_t *body, struct model_problems *problems)
 {
     const json_t *modules = json_object_get(body, "modules");
@@ -337,6 +345,8 @@ static void take(struct admin_workbench *w, const json_t *body, struct model_pro
         add_option(w, "--module-api", api);
     if (w->is_run)
         take_request(w, json_object_get(body, "request"), problems);
+    if (w->is_run)
+        take_listeners(w);
     if (w->is_run && upstream.len > 0)
         add_option(w, "--upstream", upstream);
     take_config(w, problems);
@@ -371,12 +381,10 @@ static void begin(struct admin_request *rq, const json_t *body, const char *prog
     model_problems_finish(&problems);
 }
 
-/* Whoever may store modules may try them. */
+/* admin_access_modules() has authorized the request. */
 static void enter(struct admin_request *rq, bool is_run)
 {
-    const struct model_ref ref = {.kind = MODEL_MODULE, .ns = admin_request_ns(rq)};
-    if (!admin_request_only(rq, ADMIN_REQUEST_BIT(NAMESPACE)) ||
-        !admin_access_check(rq, &ref, ROLES_WRITE))
+    if (!admin_request_only(rq, ADMIN_REQUEST_BIT(NAMESPACE)))
         return;
     char program[PATH_SIZE];
     if (!find_program(program)) {

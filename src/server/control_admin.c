@@ -17,6 +17,7 @@
 #include "server/expiries.h"
 #include "server/identities.h"
 #include "server/launch.h"
+#include "server/listener_guard.h"
 #include "server/metrics.h"
 #include "server/pages.h"
 #include "server/sockets.h"
@@ -69,6 +70,12 @@ static json_t *module_config(void *user)
     return script_setup_config(c->launch->config);
 }
 
+static json_t *module_listeners(void *user)
+{
+    const struct control *c = user;
+    return listener_guard_list(c->launch);
+}
+
 static void open_admin_api(struct control *c)
 {
     const struct config *config = c->launch->config;
@@ -102,6 +109,7 @@ static void open_admin_api(struct control *c)
         .proxy_port = (uint16_t)c->launch->proxy_port,
         .proxy_tls_port = (uint16_t)c->launch->tls_port,
         .module_config = module_config,
+        .module_listeners = module_listeners,
         .node = c->node,
         .journal = c->journal,
         .event_streams = (uint32_t)config->limits.event_streams,
@@ -124,6 +132,7 @@ static void open_door(struct control *c, struct admin *a, http_server_fn handle,
     const struct config_limits *limits = &c->launch->config->limits;
     struct http_server_options http = http_setup_server(limits);
     http.connections_max = ADMIN_CONNECTIONS_MAX;
+    http.may_evict = admin_may_evict;
     http.drain_max = ADMIN_DRAIN_MAX;
     http.tls = identities_context(c->identities);
     sockets.burst = (uint32_t)limits->accept_burst;

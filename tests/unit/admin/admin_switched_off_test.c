@@ -57,10 +57,45 @@ static void test_names_with_slashes(void **state)
     }
 }
 
+/* Route "y/r" of namespace "x" is not route "r" of namespace "x/y". */
+static void test_namespaces_do_not_share_a_switch(void **state)
+{
+    (void)state;
+    const struct node_segment_options options = {
+        .workers = 1, .rate_buckets = 8, .counts = 64, .upstreams = 64, .switches = 64};
+    struct node_segment *node = NULL;
+    struct fixture f;
+    struct err e = {0};
+    int fd = -1;
+    char name[NODE_SWITCHES_ROUTE_SIZE];
+    assert_int_equal(node_segment_make(&options, &fd, &node, &e), ERR_OK);
+    (void)close(fd);
+    fixture_init(&f);
+    admin_destroy(f.admin);
+    f.options.node = node;
+    fixture_open(&f);
+    fixture_store(&f, MODEL_ROUTE,
+                  "{'name':'y/r','namespace':'x','paths':['/'],'methods':['GET']}");
+    fixture_store(&f, MODEL_ROUTE,
+                  "{'name':'r','namespace':'x/y','paths':['/'],'methods':['GET']}");
+    const struct node_switches_who who = {
+        .key = 1234, .route = node_switches_route(STR("x/y"), STR("r"), name), .module = STR("m")};
+    assert_true(node_switches_off(node_segment_switches(node), &who, NODE_SWITCHES_STOPS, 5, 1000));
+
+    assert_int_equal(fixture_get(&f, "/api/v1/switched-off"), 200);
+    assert_non_null(strstr(fixture_body(&f), "'namespace':'x/y','route':'r'"));
+    assert_int_equal(fixture_get(&f, "/api/v1/switched-off/x/y%2Fr"), 404);
+    assert_int_equal(fixture_delete(&f, "/api/v1/switched-off/x/y%2Fr", NULL), 404);
+    assert_int_equal(fixture_get(&f, "/api/v1/switched-off/x%2Fy/r"), 200);
+    fixture_finish(&f);
+    node_segment_unmap(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_names_with_slashes),
+        cmocka_unit_test(test_namespaces_do_not_share_a_switch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
