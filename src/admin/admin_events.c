@@ -13,11 +13,11 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "change/change_contents.h"
 #include "codec/json.h"
 #include "io/timeout.h"
 #include "journal/journal.h"
 #include "journal/journal_json.h"
-#include "model/roles.h"
 #include "store/store.h"
 
 enum { ID_SIZE = 48, ITEMS_MAX = 100 };
@@ -117,18 +117,21 @@ static void strip(json_t *item)
 }
 
 /* Whether an item is about that namespace, and the reader may know of it. */
-static bool is_told(const json_t *item, const char *ns, const json_t *roles)
+static bool is_told(struct store_read *read, const json_t *item, const char *ns,
+                    const json_t *roles)
 {
-    struct model_ref ref = {.ns = json_text_str(json_object_get(item, "namespace"))};
+    struct change_contents contents = {0};
+    struct model_ref ref = {.ns = json_text_str(json_object_get(item, "namespace")),
+                            .collection = json_text_str(json_object_get(item, "collection"))};
     if (ns != NULL && !str_eq(ref.ns, str_of(ns)))
         return false;
     ref.name = ref.ns; /* of a namespace, which counts alone */
     return !model_kind_parse_all(json_text_str(json_object_get(item, "resource")), &ref.kind) ||
-           roles_allow(roles, &ref, ROLES_READ);
+           change_contents_may_see(&contents, read, roles, &ref);
 }
 
 /* Whether the entry has something to tell; ns is NULL for any. Other items are taken out. */
-static bool narrow(json_t *entry, const char *ns, const json_t *roles)
+static bool narrow(struct store_read *read, json_t *entry, const char *ns, const json_t *roles)
 {
     json_t *items = json_object_get(entry, "items");
     const size_t all = json_array_size(items);
@@ -136,7 +139,7 @@ static bool narrow(json_t *entry, const char *ns, const json_t *roles)
     for (size_t i = all; i > 0; i--) {
         json_t *item = json_array_get(items, i - 1);
         strip(item);
-        if (!is_told(item, ns, roles))
+        if (!is_told(read, item, ns, roles))
             (void)json_array_remove(items, i - 1);
     }
     const size_t left = json_array_size(items);
@@ -147,12 +150,13 @@ static bool narrow(json_t *entry, const char *ns, const json_t *roles)
     }
     if (items != NULL)
         return left > 0 || (ns == NULL && all == 0);
-    return is_told(entry, ns, roles);
+    return is_told(read, entry, ns, roles);
 }
 
 struct changes {
     struct admin_events *events;
     bool are_old;
+    struct store_read *read;
 };
 
 static bool on_change(void *user, struct str key, struct str value)
@@ -162,7 +166,7 @@ static bool on_change(void *user, struct str key, struct str value)
     struct err why;
     json_t *entry = json_text_parse(value, &why);
     e->revision = store_u64_of(key);
-    if (entry != NULL && narrow(entry, e->filter.ns, e->roles))
+    if (entry != NULL && narrow(c->read, entry, e->filter.ns, e->roles))
         tell(e, c->are_old, "change", json_incref(entry));
     json_decref(entry);
     return true;
@@ -171,13 +175,14 @@ static bool on_change(void *user, struct str key, struct str value)
 /* Those since e->revision. */
 static void tell_changes(struct admin_events *e, bool are_old)
 {
-    struct changes c = {e, are_old};
+    struct changes c = {e, are_old, NULL};
     struct store_read *read = NULL;
     struct err why;
     char next[STORE_U64_SIZE];
     store_u64_key(e->revision + 1, next);
     if (store_read_begin(e->admin->options.store, &read, &why) != ERR_OK)
         return;
+    c.read = read;
     store_each(read, STORE_LOG, STR(""), (struct str){next, sizeof(next)}, on_change, &c);
     store_read_end(read);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/admin_access.h"
 #include "admin/admin_consistency.h"
 #include "admin/admin_reply.h"
 #include "auth/credential.h"
@@ -93,7 +94,9 @@ bool admin_repeat_answer(struct admin_request *rq)
     const bool found = change_once_find(read, str_of(rq->once.name), &a);
     store_read_end(read);
     if (found) {
-        reply(rq, &a);
+        /* The account may have lost its role since. */
+        if (a.stored == NULL || admin_access_body(rq, a.stored))
+            reply(rq, &a);
         change_once_finish(&a);
     }
     return found;

@@ -36,11 +36,13 @@ static bool is_wanted(struct str wanted, struct str given)
     return wanted.len == 0 || str_eq(wanted, given);
 }
 
-static bool fits(const struct change_history_filter *f, const struct model_ref *ref)
+static bool fits(const struct one *o, const struct model_ref *ref)
 {
+    const struct change_history_filter *f = o->filter;
     return is_wanted(f->resource, str_of(model_kind_name(ref->kind))) &&
            is_wanted(f->ns, ref->kind == MODEL_NAMESPACE ? ref->name : ref->ns) &&
-           is_wanted(f->name, ref->name) && roles_allow(f->roles, ref, ROLES_READ);
+           is_wanted(f->name, ref->name) &&
+           change_contents_may_see(o->contents, o->read, f->roles, ref);
 }
 
 /* Counts a change of ref; before and after may be NULL. */
@@ -75,7 +77,7 @@ static bool on_key(void *user, struct str key)
 {
     struct one *o = user;
     struct model_ref ref = {0};
-    if (!model_key_parse_all(key, &ref) || !fits(o->filter, &ref))
+    if (!model_key_parse_all(key, &ref) || !fits(o, &ref))
         return true;
     const bool shown = !o->only_count && o->found < CHANGES_MAX;
     struct model_resource *before = shown ? value_at(o, &ref, key, o->revision - 1) : NULL;
@@ -102,7 +104,7 @@ static void add_logged(struct one *o, const json_t *item, bool has_history)
                             .collection = json_text_str(json_object_get(item, "collection")),
                             .name = json_text_str(json_object_get(item, "name"))};
     if (!model_kind_parse_all(json_text_str(json_object_get(item, "resource")), &ref.kind) ||
-        (has_history && ref.kind != MODEL_DOCUMENT) || !fits(o->filter, &ref))
+        (has_history && ref.kind != MODEL_DOCUMENT) || !fits(o, &ref))
         return;
     struct model_resource *before = decode_logged(ref.kind, json_object_get(item, "before"));
     struct model_resource *after = decode_logged(ref.kind, json_object_get(item, "after"));
