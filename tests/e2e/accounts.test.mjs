@@ -233,7 +233,7 @@ test('plans, applies and rollbacks are judged whole', async () => {
     const done = await ok(editor, 'POST', 'apply', { set: 'shop', services: [service('shop', 'a', 1)] });
     assert.equal(done.data.create, 1);
     await ok(ROOT, 'POST', 'apply', { set: 'both', services: [service('shop', 'b', 1), service('billing', 'b', 1)] });
-    await refused(editor, 'POST', 'apply', { set: 'both', prune: true, services: [service('shop', 'b', 1)] }, /service billing\/b/);
+    await refused(editor, 'POST', 'apply', { set: 'both', prune: true, services: [service('shop', 'b', 1)] }, /^to prune the set both needs the role for all its members/);
 
     // Viewers plan, but learn nothing of secrets by it.
     assert.equal((await ok(viewer, 'POST', 'plan', { services: [service('shop', 'a', 2)] })).data.update, 1);
@@ -242,13 +242,13 @@ test('plans, applies and rollbacks are judged whole', async () => {
 
     // A file without the secrets of a set would delete them.
     await ok(ROOT, 'POST', 'apply', { set: 'both', takeOver: true, secrets: [{ name: 'ours', namespace: 'shop', data: 'x' }] });
-    await refused(viewer, 'GET', 'export?set=both', undefined, /read secret shop\/ours needs the role editor/);
+    await refused(viewer, 'GET', 'export?set=both', undefined, /^to export the set both needs the role for all its members/);
     assert.match((await ask(ROOT, 'GET', 'export?set=both')).text, /"ours"/);
     await ok(ROOT, 'DELETE', 'secret/shop/ours');
     await ok(ROOT, 'POST', 'apply', { set: 'both', services: [service('billing', 'b', 2)] });
 
     const [{ revision }] = (await ok(ROOT, 'GET', 'history?limit=1')).data;
-    await refused(editor, 'POST', 'rollback', { undo: revision }, /service billing\/b/);
+    await refused(editor, 'POST', 'rollback', { undo: revision }, /^to undo change \d+ needs the role for all that it changed/);
     await refused(viewer, 'POST', 'rollback', { undo: revision });
     await ok(ROOT, 'POST', 'rollback', { undo: revision });
     const own = (await ok(editor, 'GET', 'history?namespace=shop&author=ed&limit=1')).data[0].revision;

@@ -9,7 +9,7 @@ import tls from 'node:tls';
 import { Authority } from './lib/certificates.mjs';
 import { withServers } from './lib/cluster.mjs';
 import { request, tlsPortOf, withGateway } from './lib/gateway.mjs';
-import { withTeams } from './lib/teams.mjs';
+import { withTeams } from './lib/team_hosts.mjs';
 
 const ca = new Authority();
 const own = ca.issue(['server']);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { PATIENCE_MS, withServers } from './lib/cluster.mjs';
 import { until, withGateway } from './lib/gateway.mjs';
-import { addTeams, callers, TEAMS_CONFIG, withTeams } from './lib/teams.mjs';
+import { addTeams, callers, TEAMS_CONFIG, withTeams } from './lib/team_hosts.mjs';
 
 const warnings = (response) => JSON.stringify(response.warnings ?? []);
 

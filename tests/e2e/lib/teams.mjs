@@ -1,40 +1,69 @@
-// A gateway that two teams share: namespaces a and b, each with a host, a route and tokens.
+// A gateway that teams share: a key for the operator, and a token for each role that a test names.
 import assert from 'node:assert/strict';
-import { withGateway } from './gateway.mjs';
+import { Gateway } from './gateway.mjs';
+import { Raw } from './raw.mjs';
 
-const ROOT = 'root-key-of-the-operator';
-const ROLES = { a: 'a:editor', b: 'b:editor', adminA: 'a:admin', viewerA: 'a:viewer', both: 'a:editor,b:editor', reader: 'b:editor,a:viewer' };
+const ROOT_KEY = 'key-of-the-operator';
+export const WITH_KEY = { auth_method: 'key', key_auth: { keys: [ROOT_KEY] } };
 
-export const TEAMS_CONFIG = { workers: 1, admin: { auth_method: 'key', key_auth: { keys: [ROOT] } } };
+const pathOf = (path) => (path.startsWith('/') ? path : `/api/v1/${path}`);
 
-// Returns functions that call the admin API as 'root' or as a key of ROLES.
-export function callers(gateway, tokens) {
-    const call = (who, method, path, body) => gateway.admin(method, `/api/v1/${path}`, body,
-        { headers: who === 'root' ? { 'X-DGate-Key': ROOT } : { Authorization: `Bearer ${tokens[who]}` } });
-    const must = async (...args) => {
-        const response = await call(...args);
-        assert.ok(response.status < 300, `${args[1]} ${args[2]}: ${response.text}`);
-        return response.json;
-    };
-    // The namespace that serves host, or the status.
-    const owner = async (host) => {
-        const response = await gateway.proxy('/', { headers: { Host: host } });
-        return response.status === 200 ? response.text : response.status;
-    };
-    const serve = (ns) => must('root', 'PUT', `route/${ns}/all`, { paths: ['/**'], methods: ['*'], policies: { respond: { text: ns } } });
-    return { gateway, tokens, call, must, owner, serve };
-}
+export class Teams {
+    headers = { root: { 'X-DGate-Key': ROOT_KEY }, anonymous: {} };
 
-export async function addTeams(gateway) {
-    const teams = callers(gateway, {});
-    for (const ns of ['a', 'b']) {
-        await teams.must('root', 'PUT', `namespace/${ns}`, {});
-        await teams.must('root', 'PUT', `domain/${ns}/main`, { patterns: [`${ns}.example`] });
-        await teams.serve(ns);
+    // tokens: roles by caller name.
+    static async start(tokens, config = {}) {
+        const teams = new Teams();
+        teams.gateway = await new Gateway({ workers: 1, ...config, admin: { ...WITH_KEY, ...config.admin } }).start();
+        for (const [name, roles] of Object.entries(tokens)) await teams.token(name, roles);
+        return teams;
     }
-    for (const [name, roles] of Object.entries(ROLES))
-        teams.tokens[name] = (await teams.must('root', 'PUT', 'token', { name, roles })).data.token;
-    return teams;
+
+    async token(name, roles) {
+        const { data } = await this.ok('root', 'PUT', 'token', { name, roles });
+        this.headers[name] = { Authorization: `Bearer ${data.token}` };
+    }
+
+    ask(who, method, path, body, headers = {}) {
+        return this.gateway.admin(method, pathOf(path), body, { headers: { ...this.headers[who], ...headers } });
+    }
+
+    async ok(who, method, path, body, headers) {
+        const response = await this.ask(who, method, path, body, headers);
+        assert.ok(response.status < 300, `${who}: ${method} ${path}: ${response.status} ${response.text}`);
+        return response.json;
+    }
+
+    // Returns the error message.
+    async forbidden(who, method, path, body, headers) {
+        const response = await this.ask(who, method, path, body, headers);
+        assert.equal(response.status, 403, `${who}: ${method} ${path}: ${response.text}`);
+        return response.json.error;
+    }
+
+    // Sends the head of a request whose body has that length, and none of the body.
+    async begin(who, method, path, length, headers = {}) {
+        const all = { Host: '127.0.0.1', ...(length > 0 && { 'Content-Length': length }), ...this.headers[who], ...headers };
+        const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
+        return (await Raw.connect(this.gateway.adminPort)).send(`${method} ${pathOf(path)} HTTP/1.1\r\n${lines.join('')}\r\n`);
+    }
+
+    remove() {
+        return this.gateway.remove();
+    }
 }
 
-export const withTeams = (fn, config) => withGateway({ ...TEAMS_CONFIG, ...config }, async (gateway) => fn(await addTeams(gateway)));
+export async function withTeams(tokens, config, fn) {
+    const teams = await Teams.start(tokens, config);
+    try {
+        await fn(teams);
+    } finally {
+        await teams.remove();
+    }
+}
+
+// The status of the first response on a raw connection.
+export async function statusOf(raw) {
+    await raw.see(/^HTTP\/1\.1 \d{3} /);
+    return Number(raw.text.slice(9, 12));
+}
