@@ -1,0 +1,16 @@
+/* Log rate limit, for a warning that every request could repeat. */
+#ifndef BASE_LOG_LIMIT_H
+#define BASE_LOG_LIMIT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Zeroed at first. */
+struct log_limit {
+    uint64_t next_ns;
+};
+
+/* True once a minute at most. */
+bool log_limit_allows(struct log_limit *l);
+
+#endif
