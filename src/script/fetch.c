@@ -238,6 +238,10 @@ static void follow(struct fetch *f, uint16_t status, struct str location)
         fail(f, "the redirect leads nowhere", e.msg);
         return;
     }
+    if (f->request.keeps_tls && f->url.secure && !next.secure) {
+        fail(f, "a redirect from https to http is not allowed", NULL);
+        return;
+    }
     f->redirects++;
     change_request(f, status, fetch_url_same_origin(&f->url, &next));
     f->url = next;

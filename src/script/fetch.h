@@ -38,6 +38,7 @@ struct fetch_request {
     struct http_fields fields; /* those of framing and connection are left out */
     bool has_body;             /* it is in fetch_body() */
     enum fetch_redirect redirect;
+    bool keeps_tls; /* a redirect from https to http fails */
 };
 
 /* The last response's head; valid during the event. */
