@@ -12,6 +12,7 @@
 
 #include "auth/password_hash.h"
 #include "base/container.h"
+#include "base/fair_pool.h"
 #include "base/ilist.h"
 #include "base/mem.h"
 #include "io/loop.h"
@@ -19,32 +20,36 @@
 enum {
     AT_ONCE = 2,
     CODE_SIZE = 32,
-    /* Places for codes: a code can be in any of its row, which its first bytes choose. */
-    ROWS = 1024,
-    ROW_SIZE = 4,
+    REMEMBERED_MAX = 4096,
+    QUEUE_SLOTS = 2 * PASSWORDS_WAITING_MAX, /* one owner gets half */
 };
 
 struct remembered {
+    struct hmap_node node; /* by code, which no client can predict */
+    struct fair_pool_item item;
     unsigned char code[CODE_SIZE];
-    uint64_t until_ms; /* 0: none */
+    uint64_t until_ms;
 };
 
 struct passwords {
     struct loop *loop;
     unsigned char key[CODE_SIZE];
-    struct remembered (*rows)[ROW_SIZE];
+    struct hmap remembered;
+    struct fair_pool remembered_pool;
     struct ilist waiting;
+    struct fair_pool queue; /* the same jobs, by owner */
     struct ilist working;
     struct ilist joined; /* each has the same as one that waits or is worked on */
     struct ilist done;   /* their owners are to be told */
     struct loop_task tell;
-    size_t waiting_count;
     size_t working_count;
     bool closing;
 };
 
 struct job {
     struct ilist_node node;
+    struct fair_pool_item slot; /* while it waits */
+    char *owner;
     struct passwords *service;
     char *password;
     size_t password_len;
@@ -80,37 +85,46 @@ static void make_code(const struct passwords *p, struct str hash, struct str pas
     sign(key, password, ret);
 }
 
-static struct remembered *row_of(const struct passwords *p, const unsigned char code[CODE_SIZE])
+static struct remembered *find(const struct passwords *p, const unsigned char code[CODE_SIZE])
 {
-    return p->rows[(code[0] << 8 | code[1]) % ROWS];
+    struct hmap_node *n = hmap_get(&p->remembered, (struct str){(const char *)code, CODE_SIZE});
+    return n != NULL ? container_of(n, struct remembered, node) : NULL;
+}
+
+static void evict(struct passwords *p, struct remembered *m)
+{
+    hmap_remove(&p->remembered, &m->node);
+    fair_pool_remove(&p->remembered_pool, &m->item);
+    free(m);
 }
 
 bool passwords_know(const struct passwords *p, struct str hash, struct str password)
 {
     unsigned char code[CODE_SIZE];
     make_code(p, hash, password, code);
-    const struct remembered *row = row_of(p, code);
-    const uint64_t now = loop_now_ms(p->loop);
-    bool known = false;
-    for (size_t i = 0; i < ROW_SIZE; i++) {
-        if (row[i].until_ms > now && CRYPTO_memcmp(row[i].code, code, CODE_SIZE) == 0)
-            known = true;
-    }
-    return known;
+    const struct remembered *m = find(p, code);
+    return m != NULL && m->until_ms > loop_now_ms(p->loop);
+}
+
+void passwords_remember_for(struct passwords *p, struct str owner, struct str hash,
+                            struct str password)
+{
+    struct remembered *m = mem_alloc(sizeof(*m));
+    make_code(p, hash, password, m->code);
+    struct remembered *old = find(p, m->code);
+    if (old != NULL)
+        evict(p, old);
+    m->until_ms = loop_now_ms(p->loop) + PASSWORDS_REMEMBERED_MS;
+    hmap_add(&p->remembered, &m->node, (struct str){(const char *)m->code, CODE_SIZE});
+    fair_pool_add(&p->remembered_pool, &m->item, owner, 1);
+    struct fair_pool_item *victim = fair_pool_victim(&p->remembered_pool);
+    if (victim != NULL)
+        evict(p, container_of(victim, struct remembered, item));
 }
 
 void passwords_remember(struct passwords *p, struct str hash, struct str password)
 {
-    unsigned char code[CODE_SIZE];
-    make_code(p, hash, password, code);
-    struct remembered *row = row_of(p, code);
-    struct remembered *place = &row[0];
-    for (size_t i = 1; i < ROW_SIZE; i++) {
-        if (row[i].until_ms < place->until_ms)
-            place = &row[i];
-    }
-    memcpy(place->code, code, CODE_SIZE);
-    place->until_ms = loop_now_ms(p->loop) + PASSWORDS_REMEMBERED_MS;
+    passwords_remember_for(p, STR(""), hash, password);
 }
 
 /* --- jobs --- */
@@ -119,6 +133,7 @@ static void job_free(struct job *j)
 {
     OPENSSL_cleanse(j->password, j->password_len);
     free(j->password);
+    free(j->owner);
     free(j);
 }
 
@@ -197,7 +212,11 @@ static void start(struct passwords *p);
 static void service_free(struct passwords *p)
 {
     OPENSSL_cleanse(p->key, sizeof(p->key));
-    free(p->rows);
+    for (struct hmap_node *n = hmap_any(&p->remembered); n != NULL; n = hmap_any(&p->remembered))
+        evict(p, container_of(n, struct remembered, node));
+    hmap_finish(&p->remembered);
+    fair_pool_finish(&p->remembered_pool);
+    fair_pool_finish(&p->queue);
     free(p);
 }
 
@@ -214,19 +233,27 @@ static void on_worked(void *user)
         return;
     }
     if (j->answer == PASSWORDS_RIGHT)
-        passwords_remember(p, str_of(j->hash), password_of(j));
+        passwords_remember_for(p, str_of(j->owner), str_of(j->hash), password_of(j));
     if (j->checked != NULL)
         finish_joined(j, j->answer);
     finish(j, j->answer);
     start(p);
 }
 
+/* Owners take turns. A job must be waiting. */
+static struct job *dequeue(struct passwords *p)
+{
+    struct job *j = container_of(fair_pool_next(&p->queue), struct job, slot);
+    fair_pool_remove(&p->queue, &j->slot);
+    ilist_remove(&j->node);
+    return j;
+}
+
 /* Gives threads what waits. */
 static void start(struct passwords *p)
 {
     while (p->working_count < AT_ONCE && !ilist_empty(&p->waiting)) {
-        struct job *j = container_of(ilist_pop(&p->waiting), struct job, node);
-        p->waiting_count--;
+        struct job *j = dequeue(p);
         if (j->hash[0] != '\0' && passwords_know(p, str_of(j->hash), password_of(j))) {
             finish_joined(j, PASSWORDS_RIGHT);
             finish(j, PASSWORDS_RIGHT);
@@ -238,11 +265,13 @@ static void start(struct passwords *p)
     }
 }
 
-static struct job *submit(struct passwords *p, struct str hash, struct str password, void *user)
+static struct job *submit(struct passwords *p, struct str owner, struct str hash,
+                          struct str password, void *user)
 {
     struct job *j = mem_alloc(sizeof(*j));
     assert(!p->closing && hash.len < sizeof(j->hash));
     j->service = p;
+    j->owner = mem_dup(owner.p, owner.len);
     j->password = mem_dup(password.p, password.len);
     j->password_len = password.len;
     j->user = user;
@@ -250,27 +279,33 @@ static struct job *submit(struct passwords *p, struct str hash, struct str passw
         memcpy(j->hash, hash.p, hash.len);
     if (hash.len > 0 && passwords_are_asked(p, hash, password)) {
         ilist_push(&p->joined, &j->node);
-    } else if (p->waiting_count == PASSWORDS_WAITING_MAX) {
+    } else if (!fair_pool_admits(&p->queue, owner)) {
         finish(j, PASSWORDS_BUSY);
     } else {
         ilist_push(&p->waiting, &j->node);
-        p->waiting_count++;
+        fair_pool_add(&p->queue, &j->slot, owner, 1);
         start(p);
     }
     return j;
 }
 
+void passwords_check_for(struct passwords *p, struct str owner, struct str hash,
+                         struct str password, passwords_answer_fn done, void *user)
+{
+    assert(password_hash_is(hash));
+    submit(p, owner, hash, password, user)->checked = done;
+}
+
 void passwords_check(struct passwords *p, struct str hash, struct str password,
                      passwords_answer_fn done, void *user)
 {
-    assert(password_hash_is(hash));
-    submit(p, hash, password, user)->checked = done;
+    passwords_check_for(p, STR(""), hash, password, done, user);
 }
 
 void passwords_hash(struct passwords *p, struct str password, passwords_hash_fn done, void *user)
 {
     assert(password_hash_check(password, NULL) == ERR_OK);
-    submit(p, STR(""), password, user)->hashed = done;
+    submit(p, STR(""), STR(""), password, user)->hashed = done;
 }
 
 /* --- the service --- */
@@ -279,7 +314,8 @@ struct passwords *passwords_create(struct loop *loop)
 {
     struct passwords *p = mem_alloc(sizeof(*p));
     p->loop = loop;
-    p->rows = mem_calloc(ROWS, sizeof(p->rows[0]));
+    fair_pool_init(&p->remembered_pool, REMEMBERED_MAX);
+    fair_pool_init(&p->queue, QUEUE_SLOTS);
     p->tell.run = on_tell;
     if (getrandom(p->key, sizeof(p->key), 0) != (ssize_t)sizeof(p->key))
         abort();
@@ -310,7 +346,7 @@ void passwords_destroy(struct passwords *p)
         return;
     p->closing = true;
     while (!ilist_empty(&p->waiting))
-        finish(container_of(ilist_pop(&p->waiting), struct job, node), PASSWORDS_BUSY);
+        finish(dequeue(p), PASSWORDS_BUSY);
     while (!ilist_empty(&p->joined))
         finish(container_of(ilist_pop(&p->joined), struct job, node), PASSWORDS_BUSY);
     on_tell(&p->tell);

@@ -36,6 +36,13 @@ void passwords_remember(struct passwords *p, struct str hash, struct str passwor
 void passwords_check(struct passwords *p, struct str hash, struct str password,
                      passwords_answer_fn done, void *user);
 
+/* The same two on behalf of an owner, such as a namespace. Owners share the queue and the cache by
+ * base/fair_pool.h. The functions above use the owner "". */
+void passwords_remember_for(struct passwords *p, struct str owner, struct str hash,
+                            struct str password);
+void passwords_check_for(struct passwords *p, struct str owner, struct str hash,
+                         struct str password, passwords_answer_fn done, void *user);
+
 /* Makes the hash of a password that can be one (password_hash_check()); done gets it, or NULL when too many wait. Likewise. */
 typedef void (*passwords_hash_fn)(void *user, const char *hash);
 void passwords_hash(struct passwords *p, struct str password, passwords_hash_fn done, void *user);

@@ -157,12 +157,42 @@ static void test_remember(void **state)
     loop_destroy(loop);
 }
 
+/* One owner's flood neither fills the queue for another nor evicts its password. */
+static void test_owners(void **state)
+{
+    (void)state;
+    enum { FLOOD = 4 * PASSWORDS_WAITING_MAX };
+    struct answers a = {0};
+    struct answers b = {0};
+    char text[16];
+    struct loop *loop = loop_create();
+    struct passwords *p = passwords_create(loop);
+    for (int i = 0; i < FLOOD; i++) {
+        (void)snprintf(text, sizeof(text), "%d", i);
+        passwords_check_for(p, STR("a"), HASH, str_of(text), on_answer, &a);
+    }
+    passwords_check_for(p, STR("b"), HASH, STR("U*U"), on_answer, &b);
+    wait_for(loop, &b, 1);
+    wait_for(loop, &a, FLOOD);
+    assert_int_equal(b.right, 1);
+    for (int i = 0; i < 5000; i++) {
+        (void)snprintf(text, sizeof(text), "%d", i);
+        passwords_remember_for(p, STR("a"), HASH, str_of(text));
+    }
+    assert_true(passwords_know(p, HASH, STR("U*U")));
+    assert_true(passwords_know(p, HASH, str_of(text)));
+    assert_false(passwords_know(p, HASH, STR("0")));
+    passwords_destroy(p);
+    loop_destroy(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_check),   cmocka_unit_test(test_hash),
         cmocka_unit_test(test_many),    cmocka_unit_test(test_joined),
         cmocka_unit_test(test_destroy), cmocka_unit_test(test_remember),
+        cmocka_unit_test(test_owners),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
