@@ -19,7 +19,7 @@
 #include "script/jsbytes.h"
 #include "script/jsvalue.h"
 
-enum { RSA_BITS_MAX = 16384, POINT_MAX = 133 };
+enum { RSA_BITS_MAX = 8192, RSA_EXPONENT_BITS_MAX = 64, POINT_MAX = 133 };
 
 /* js/runtime/host.ts has the same list. */
 enum key_part { PART_SPKI, PART_MODULUS, PART_EXPONENT, PART_POINT, PART_PKCS8 };
@@ -64,8 +64,34 @@ static JSClassRef key_class(void)
     return class;
 }
 
+/* No CPU limit can interrupt one RSA operation, so the size of every number in a key is bounded. In
+ * a real key none is longer than the modulus, and all together are about 4.5 times as long. */
+static bool is_bounded_rsa(EVP_PKEY *key)
+{
+    enum { SUM_FACTOR = 5 };
+    const int bits = EVP_PKEY_get_bits(key);
+    OSSL_PARAM *params = NULL;
+    int left = SUM_FACTOR * bits + RSA_EXPONENT_BITS_MAX;
+    bool ok = bits <= RSA_BITS_MAX && EVP_PKEY_todata(key, EVP_PKEY_KEYPAIR, &params) == 1;
+    for (const OSSL_PARAM *p = params; ok && p->key != NULL; p++) {
+        BIGNUM *n = NULL;
+        if (p->data_type != OSSL_PARAM_UNSIGNED_INTEGER)
+            continue;
+        const int max = strcmp(p->key, OSSL_PKEY_PARAM_RSA_E) == 0 ? RSA_EXPONENT_BITS_MAX : bits;
+        ok = OSSL_PARAM_get_BN(p, &n) == 1 && BN_num_bits(n) <= max && BN_num_bits(n) <= left;
+        left -= ok ? BN_num_bits(n) : 0;
+        BN_clear_free(n);
+    }
+    OSSL_PARAM_free(params);
+    return ok;
+}
+
 JSValueRef host_subtle_key(JSContextRef ctx, EVP_PKEY *key)
 {
+    if (key != NULL && EVP_PKEY_is_a(key, "RSA") && !is_bounded_rsa(key)) {
+        EVP_PKEY_free(key);
+        key = NULL;
+    }
     if (key != NULL && EVP_PKEY_is_a(key, "EC")) /* however its point came, it goes uncompressed */
         (void)EVP_PKEY_set_utf8_string_param(key, OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT,
                                              OSSL_PKEY_EC_POINT_CONVERSION_FORMAT_UNCOMPRESSED);
@@ -97,7 +123,7 @@ static EVP_PKEY *from_params(const char *type, OSSL_PARAM_BLD *builder)
 
 static EVP_PKEY *make_rsa(struct str modulus, struct str exponent)
 {
-    if (modulus.len > RSA_BITS_MAX / 8 || exponent.len > RSA_BITS_MAX / 8)
+    if (modulus.len > RSA_BITS_MAX / 8 + 1 || exponent.len > RSA_BITS_MAX / 8)
         return NULL;
     BIGNUM *n = BN_bin2bn((const unsigned char *)modulus.p, (int)modulus.len, NULL);
     BIGNUM *e = BN_bin2bn((const unsigned char *)exponent.p, (int)exponent.len, NULL);
