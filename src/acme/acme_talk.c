@@ -113,13 +113,16 @@ static void on_head(struct exchange *x, const struct http_head *head)
         put(&t->location, location->value);
     if (later != NULL && !str_to_u64(later->value, RETRY_AFTER_MAX_S, &t->retry_after_s))
         t->retry_after_s = 0;
-    exchange_grant(x, TEXT_MAX);
+    exchange_grant(x, TEXT_MAX + 1); /* the extra byte shows that a body is over the limit */
 }
 
 static void on_data(struct exchange *x, struct str data)
 {
     struct acme_talk *t = x->user;
-    (void)!buf_add(&t->body, data); /* no more than TEXT_MAX was granted */
+    if (buf_add(&t->body, data))
+        return;
+    (void)err_set(&t->failure, ERR_TOO_LARGE, "the response is too large: the limit is 1 MiB");
+    exchange_reset(x, EXCHANGE_CANCELED);
 }
 
 static void on_reset(struct exchange *x, const struct exchange_reset *why)

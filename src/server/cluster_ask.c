@@ -55,13 +55,16 @@ static void on_head(struct exchange *x, const struct http_head *head)
     struct cluster_ask *a = x->user;
     a->status = head->status;
     buf_clear(&a->body);
-    exchange_grant(x, TEXT_MAX);
+    exchange_grant(x, TEXT_MAX + 1); /* the extra byte shows that a body is over the limit */
 }
 
 static void on_data(struct exchange *x, struct str data)
 {
     struct cluster_ask *a = x->user;
-    (void)!buf_add(&a->body, data); /* no more than TEXT_MAX was granted */
+    if (buf_add(&a->body, data))
+        return;
+    (void)err_set(&a->error, ERR_TOO_LARGE, "%s: the response is too large", a->address);
+    exchange_reset(x, EXCHANGE_CANCELED);
 }
 
 static void on_reset(struct exchange *x, const struct exchange_reset *why)

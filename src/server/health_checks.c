@@ -42,8 +42,9 @@ struct target {
     enum node_health_probe probe; /* the last word */
     uint32_t streak;              /* checks in a row that speak against it */
     struct exchange *x;           /* while CHECKING */
-    bool judged;                  /* and the verdict is known, only the body is missing */
-    struct timeout timer;         /* until the next check, or of this one */
+    size_t body_bytes;
+    bool judged;          /* and the verdict is known, only the body is missing */
+    struct timeout timer; /* until the next check, or of this one */
 };
 
 /* A service that is known here. */
@@ -140,10 +141,20 @@ static void on_head(struct exchange *x, const struct http_head *head)
     char why[32];
     (void)snprintf(why, sizeof(why), "status %u", (unsigned)head->status);
     judge(t, is_success(t->service->model, head->status), why);
+    t->body_bytes = 0;
     if (head->status == 101)
         end_check(t);
     else
-        exchange_grant(x, BODY_MAX);
+        exchange_grant(x, BODY_MAX + 1);
+}
+
+/* The status has decided. A long body must not hold the check until its timeout. */
+static void on_data(struct exchange *x, struct str data)
+{
+    struct target *t = x->user;
+    t->body_bytes += data.len;
+    if (t->body_bytes > BODY_MAX)
+        end_check(t);
 }
 
 static void on_reset(struct exchange *x, const struct exchange_reset *why)
@@ -165,6 +176,7 @@ static void on_done(struct exchange *x)
 
 static const struct exchange_events events = {
     .on_head = on_head,
+    .on_data = on_data,
     .on_reset = on_reset,
     .on_done = on_done,
 };

@@ -35,6 +35,7 @@ struct otlp_sender {
     struct buf body;     /* that is being sent; empty: none */
     struct exchange *up; /* NULL: it waits for the next try */
     unsigned tries;
+    size_t response_bytes;
     uint16_t status;   /* of the answer; 0: none yet */
     uint64_t pause_ms; /* that it asked for; 0: it did not */
     bool hurries;
@@ -75,7 +76,17 @@ static void on_head(struct exchange *x, const struct http_head *head)
     s->status = head->status;
     if (f != NULL && str_to_u64(f->value, RETRY_AFTER_MAX_S, &seconds))
         s->pause_ms = seconds * MS_PER_S;
-    exchange_grant(x, ANSWER_MAX);
+    s->response_bytes = 0;
+    exchange_grant(x, ANSWER_MAX + 1);
+}
+
+/* The status has decided. A long body must not hold up the next batch until the timeout. */
+static void on_data(struct exchange *x, struct str data)
+{
+    struct otlp_sender *s = x->user;
+    s->response_bytes += data.len;
+    if (s->response_bytes > ANSWER_MAX)
+        exchange_reset(x, EXCHANGE_CANCELED);
 }
 
 static void on_done(struct exchange *x)
@@ -85,7 +96,8 @@ static void on_done(struct exchange *x)
     judge(s);
 }
 
-static const struct exchange_events events = {.on_head = on_head, .on_done = on_done};
+static const struct exchange_events events = {
+    .on_head = on_head, .on_data = on_data, .on_done = on_done};
 
 static void add_field(struct http_fields *fs, const char *name, const char *value)
 {
