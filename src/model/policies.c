@@ -65,3 +65,17 @@ void policies_refer(const json_t *policies, policies_refer_fn fn, void *user)
             fn(user, f->kind, name, f->path);
     }
 }
+
+int policies_format(const struct model_resource *r)
+{
+    if (r->kind != MODEL_ROUTE && r->kind != MODEL_NAMESPACE)
+        return 0;
+    const json_t *policies = r->kind == MODEL_ROUTE ? r->route.policies : r->namespace.policies;
+    const struct policies_table table = policies_fields();
+    int format = 0;
+    for (size_t i = 0; i < table.n; i++) {
+        if (table.v[i].since > format && value_at(policies, table.v[i].path) != NULL)
+            format = table.v[i].since;
+    }
+    return format;
+}

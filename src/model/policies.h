@@ -33,6 +33,7 @@ struct policies_field {
     enum model_kind kind;
     const char *preset; /* what is used without it; NULL: nothing */
     const char *doc;
+    int since; /* the store format that introduced it; 0: as old as policies */
 };
 
 struct policies_table {
@@ -58,6 +59,9 @@ json_t *policies_read(json_t *value, const struct policies_input *in)
 typedef void (*policies_refer_fn)(void *user, enum model_kind kind, const char *name,
                                   const char *path);
 void policies_refer(const json_t *policies, policies_refer_fn fn, void *user);
+
+/* The store format that r's policy fields need; 0 if none of them is newer than policies. */
+int policies_format(const struct model_resource *r);
 
 /* Its JSON Schema, for input. */
 json_t *policies_schema(void) __attribute__((warn_unused_result));

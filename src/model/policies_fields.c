@@ -93,6 +93,11 @@ static const struct policies_field fields[] = {
      .preset = "false",
      .doc = "whether requests without a credential are served, too; a wrong one is refused all the "
             "same"},
+    {.path = "auth.allowUnverifiedEmail",
+     .type = POLICIES_BOOL,
+     .preset = "false",
+     .since = 5,
+     .doc = "whether the email claim of jwt and login is passed on when email_verified is false"},
     {.path = "auth.failures",
      .type = POLICIES_INT,
      .min = 1,

@@ -122,6 +122,9 @@ static void check_auth(struct rules *r, const json_t *auth)
         complain(r, "auth.credentials", "is required: the collection that has the credentials");
     if ((basic != NULL || jwt != NULL) && str_eq_nocase(header, STR("Authorization")))
         complain(r, "auth.key.header", "cannot be Authorization beside basic or jwt");
+    if (json_is_true(json_object_get(auth, "allowUnverifiedEmail")) && jwt == NULL &&
+        json_object_get(auth, "login") == NULL)
+        complain(r, "auth.allowUnverifiedEmail", "has no effect without jwt or login");
     check_jwt(r, jwt);
     check_forward(r, auth);
     check_login(r, auth);

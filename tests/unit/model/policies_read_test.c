@@ -118,6 +118,9 @@ static void test_not_said_is_not_none(void **state)
     assert_int_equal(model_encode_format(stored), 1);
     (void)json_object_set_new(stored->namespace.policies, "cors", json_object());
     assert_int_equal(model_encode_format(stored), 3);
+    (void)json_object_set_new(stored->namespace.policies, "auth",
+                              json_pack("{s:b}", "allowUnverifiedEmail", false));
+    assert_int_equal(model_encode_format(stored), 5);
     policies_keep(put, stored);
     assert_true(json_equal(put->namespace.policies, stored->namespace.policies));
     model_destroy(put);
