@@ -5,6 +5,7 @@
 #include "codec/url.h"
 #include "model/fields.h"
 #include "model/model.h"
+#include "model/policies.h"
 
 static json_t *encode_strings(const struct model_strings *list)
 {
@@ -182,5 +183,7 @@ uint64_t model_encode_format(const struct model_resource *r)
         if (f->since > format && f->output != FIELDS_INPUT_ONLY && !is_empty(f, slot))
             format = f->since;
     }
+    if (policies_format(r) > format)
+        format = policies_format(r);
     return (uint64_t)format;
 }
