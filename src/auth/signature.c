@@ -13,7 +13,9 @@
 #include "base/container.h"
 #include "base/mem.h"
 
-enum { RSA_BITS_MIN = 2048, PART_MAX = 2048, POINT_MAX = 1 + 2 * 66, DER_MAX = 256 };
+/* Verification time grows with the square of the modulus size, times the exponent size. */
+enum { RSA_BITS_MIN = 2048, RSA_BITS_MAX = 8192, RSA_EXPONENT_BITS_MAX = 64 };
+enum { PART_MAX = 2048, POINT_MAX = 1 + 2 * 66, DER_MAX = 256 };
 
 enum kind { KIND_RSA, KIND_EC, KIND_ED25519 };
 
@@ -113,7 +115,8 @@ struct signature_key *signature_key_rsa(struct str modulus, struct str exponent)
     OSSL_PARAM_BLD *builder = OSSL_PARAM_BLD_new();
     EVP_PKEY *key = NULL;
     if (n != NULL && e != NULL && builder != NULL && BN_num_bits(n) >= RSA_BITS_MIN &&
-        BN_is_odd(n) && BN_is_odd(e) && !BN_is_one(e) &&
+        BN_num_bits(n) <= RSA_BITS_MAX && BN_num_bits(e) <= RSA_EXPONENT_BITS_MAX && BN_is_odd(n) &&
+        BN_is_odd(e) && !BN_is_one(e) &&
         OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_N, n) == 1 &&
         OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_E, e) == 1)
         key = from_builder("RSA", builder);
@@ -189,6 +192,13 @@ static bool set_pss(EVP_PKEY_CTX *c)
            EVP_PKEY_CTX_set_rsa_pss_saltlen(c, RSA_PSS_SALTLEN_DIGEST) == 1;
 }
 
+bool signature_key_supports(const struct signature_key *k, struct str algorithm)
+{
+    const struct algorithm *a = find(algorithm);
+    return a != NULL && a->kind == k->kind &&
+           (a->curve == NULL || str_eq(str_of(a->curve), str_of(k->curve->name)));
+}
+
 bool signature_fits(const struct signature_key *k, struct str algorithm, struct str text,
                     struct str signature)
 {
@@ -196,8 +206,7 @@ bool signature_fits(const struct signature_key *k, struct str algorithm, struct 
     unsigned char der[DER_MAX];
     const unsigned char *bytes = (const unsigned char *)signature.p;
     size_t len = signature.len;
-    if (a == NULL || a->kind != k->kind || len == 0 ||
-        (a->curve != NULL && !str_eq(str_of(a->curve), str_of(k->curve->name))))
+    if (a == NULL || len == 0 || !signature_key_supports(k, algorithm))
         return false;
     if (k->kind == KIND_EC) {
         len = (size_t)write_der(signature, k->curve->bytes, der);

@@ -6,7 +6,8 @@
 
 struct signature_key;
 
-/* NULL when the parts, bytes all of them, make no key that is fit for signatures. RSA has at least 2048 bits. */
+/* NULL when the parts, bytes all of them, make no key that is fit for signatures. RSA has 2048 to 8192 bits,
+ * and an exponent of at most 64 bits. */
 struct signature_key *signature_key_rsa(struct str modulus, struct str exponent);
 struct signature_key *signature_key_ec(struct str curve, struct str x, struct str y);
 struct signature_key *signature_key_ed25519(struct str x);
@@ -15,6 +16,9 @@ void signature_key_destroy(struct signature_key *k);
 /* Whether there is such an algorithm: "RS256", "ES384", "EdDSA", ...; of a secret: "HS256" and its like. */
 bool signature_is_known(struct str algorithm);
 bool signature_is_known_secret(struct str algorithm);
+
+/* Whether the key has the type and curve that the algorithm needs. */
+bool signature_key_supports(const struct signature_key *k, struct str algorithm);
 
 /* Whether signature is one of text, by the algorithm, with the key; false also when the key is not for that algorithm. */
 bool signature_fits(const struct signature_key *k, struct str algorithm, struct str text,

@@ -116,6 +116,7 @@ struct policy_auth *policy_auth_create(const json_t *section, struct str ns)
     const json_t *forward = json_object_get(section, "forward");
     const json_t *login = json_object_get(section, "login");
     a->serial = ++serials;
+    a->ns = mem_dup(ns.p, ns.len);
     a->collection = json_text_str(json_object_get(section, "credentials"));
     if (key != NULL) {
         a->key_header = text_or(key, "header", STR("X-Api-Key"));
@@ -127,6 +128,7 @@ struct policy_auth *policy_auth_create(const json_t *section, struct str ns)
         a->jwt = create_jwt(json_object_get(section, "jwt"));
     a->groups = json_object_get(section, "groups");
     a->is_optional = json_is_true(json_object_get(section, "optional"));
+    a->allows_unverified_email = json_is_true(json_object_get(section, "allowUnverifiedEmail"));
     a->failures = failures != NULL ? json_integer_value(failures) : FAILURES;
     if (forward != NULL)
         a->forward = policy_forward_create(forward);
@@ -147,6 +149,7 @@ void policy_auth_destroy(struct policy_auth *a)
     policy_forward_destroy(a->forward);
     policy_login_destroy(a->login);
     free(a->fields);
+    free(a->ns);
     free(a->challenge);
     free(a);
 }

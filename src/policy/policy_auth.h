@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "base/log_limit.h"
 #include "codec/http_head.h"
 #include "policy/policy_token.h"
 
@@ -35,6 +36,7 @@ struct policy_auth_jwt {
 /* Read by anyone. All points into the section, which must live longer. */
 struct policy_auth {
     uint64_t serial;             /* that no other has in this process */
+    char *ns;                    /* the namespace of the policy */
     struct str collection;       /* of credentials */
     struct str key_header;       /* "": no keys */
     struct str key_query;        /* "": none there */
@@ -45,7 +47,9 @@ struct policy_auth {
     struct policy_login *login; /* where people log in who show nothing of that; NULL: nowhere */
     const json_t *groups;       /* of which a caller needs one; NULL: none */
     bool is_optional;
-    int64_t failures; /* a minute */
+    bool allows_unverified_email;
+    struct log_limit email_log; /* written by the proxy */
+    int64_t failures;           /* a minute */
     struct policy_auth_field *fields;
     size_t field_count;
     char *challenge; /* the value of WWW-Authenticate; "": nothing helps */

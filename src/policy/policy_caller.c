@@ -100,11 +100,14 @@ static json_t *split(struct str rest, char separator)
     return list;
 }
 
-/* A list, or words with spaces between them as "scope" has them. */
+/* A string is one group: AD FS and WSO2 send a list of one that way. Only scopes are words. */
 static json_t *groups_of(const json_t *claims, const char *name)
 {
     json_t *value = name != NULL ? claim_at(claims, str_of(name)) : NULL;
-    return json_is_string(value) ? split(json_text_str(value), ' ') : json_incref(value);
+    if (json_string_length(value) == 0)
+        return json_incref(value);
+    const bool is_scope = str_eq(str_of(name), STR("scope")) || str_eq(str_of(name), STR("scp"));
+    return is_scope ? split(json_text_str(value), ' ') : json_pack("[O]", value);
 }
 
 struct policy_caller *policy_caller_of_claims(struct str by, json_t *claims,
@@ -185,7 +188,7 @@ struct str policy_caller_groups(const struct policy_caller *c, struct arena *a)
     buf_init(&b, TEXT_MAX);
     for (size_t i = 0; i < json_array_size(c->groups); i++) {
         const struct str group = json_text_str(json_array_get(c->groups, i));
-        if (group.len > 0 && str_index(group, ',', 0) == group.len &&
+        if (group.len > 0 && str_index(group, ',', 0) == group.len && http_head_is_value(group) &&
             (b.len == 0 || buf_add(&b, STR(","))))
             (void)!buf_add(&b, group);
     }

@@ -42,7 +42,8 @@ bool policy_caller_is_in(const struct policy_caller *c, const json_t *groups);
 /* The text of a claim, which may be "realm_access.roles"; "name" and "id" are of the caller itself if no claim is. Borrowed or in a; empty when there is none. */
 struct str policy_caller_claim(const struct policy_caller *c, struct str name, struct arena *a);
 
-/* "gold,silver", in a; a name with a comma is left out, as it would be two. */
+/* "gold,silver", in a; a name with a comma is left out, as it would be two. So is one that an
+ * upstream would read as another name, such as " admin". */
 struct str policy_caller_groups(const struct policy_caller *c, struct arena *a);
 
 /* All of it as JSON, in a. */

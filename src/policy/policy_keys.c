@@ -1,12 +1,20 @@
 #include "policy/policy_keys.h"
 
 #include "auth/signature.h"
+#include "base/container.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "codec/base64.h"
 #include "codec/json.h"
+#include "codec/json_size.h"
 
-enum { KEYS_MAX = 256, PART_MAX = 4096, QUESTION_MAX = 256 * 1024 };
+enum {
+    KEYS_MAX = 256,
+    TRIES_MAX = 8, /* signature verifications per token */
+    PART_MAX = 4096,
+    PARSED_KEY_BYTES = 4096, /* in OpenSSL, about */
+    QUESTION_MAX = 256 * 1024,
+};
 
 struct key {
     struct str id;        /* in the set */
@@ -48,6 +56,47 @@ static struct signature_key *read_key(const json_t *jwk)
     return key;
 }
 
+static bool is_for_signatures(const json_t *jwk)
+{
+    const struct str use = json_text_str(json_object_get(jwk, "use"));
+    return use.len == 0 || str_eq(use, STR("sig"));
+}
+
+/* The members that are read here. NULL if the key is not usable. */
+static json_t *trim_key(const json_t *jwk)
+{
+    static const char *const names[] = {"kty", "kid", "alg", "crv", "n", "e", "x", "y"};
+    struct signature_key *key = read_key(jwk);
+    json_t *trimmed = key != NULL ? json_object() : NULL;
+    signature_key_destroy(key);
+    for (size_t i = 0; trimmed != NULL && i < ARRAY_LEN(names); i++) {
+        json_t *value = json_object_get(jwk, names[i]);
+        if (json_is_string(value))
+            (void)json_object_set(trimmed, names[i], value);
+    }
+    return trimmed;
+}
+
+json_t *policy_keys_trim(const json_t *set, size_t *ignored)
+{
+    const json_t *list = json_object_get(set, "keys");
+    *ignored = 0;
+    if (!json_is_array(list))
+        return NULL;
+    json_t *keys = json_array();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *jwk = json_array_get(list, i);
+        if (!is_for_signatures(jwk))
+            continue;
+        json_t *key = i < KEYS_MAX ? trim_key(jwk) : NULL;
+        if (key != NULL)
+            (void)json_array_append_new(keys, key);
+        else
+            (*ignored)++;
+    }
+    return keys;
+}
+
 struct policy_keys *policy_keys_create(const json_t *set)
 {
     const json_t *list = json_object_get(set, "keys");
@@ -58,10 +107,9 @@ struct policy_keys *policy_keys_create(const json_t *set)
     list = json_object_get(k->set, "keys");
     for (size_t i = 0; i < json_array_size(list) && i < KEYS_MAX; i++) {
         const json_t *jwk = json_array_get(list, i);
-        const struct str use = json_text_str(json_object_get(jwk, "use"));
         struct key key = {.id = json_text_str(json_object_get(jwk, "kid")),
                           .algorithm = json_text_str(json_object_get(jwk, "alg"))};
-        if (use.len == 0 || str_eq(use, STR("sig")))
+        if (is_for_signatures(jwk))
             key.key = read_key(jwk);
         if (key.key != NULL)
             vec_push(k, key);
@@ -80,26 +128,36 @@ void policy_keys_destroy(struct policy_keys *k)
     free(k);
 }
 
+size_t policy_keys_size(const struct policy_keys *k)
+{
+    return json_size_estimate(k->set) + k->n * PARSED_KEY_BYTES;
+}
+
 enum policy_keys_answer policy_keys_check(const struct policy_keys *k, const struct policy_token *t)
 {
     bool known = false;
-    for (size_t i = 0; i < k->n; i++) {
+    size_t tries = 0;
+    for (size_t i = 0; i < k->n && tries < TRIES_MAX; i++) {
         const struct key *key = &k->v[i];
         if (t->key_id.len > 0 && !str_eq(key->id, t->key_id))
             continue;
         known = true;
-        if ((key->algorithm.len == 0 || str_eq(key->algorithm, t->algorithm)) &&
-            signature_fits(key->key, t->algorithm, t->signed_part, buf_str(&t->signature)))
+        if ((key->algorithm.len > 0 && !str_eq(key->algorithm, t->algorithm)) ||
+            !signature_key_supports(key->key, t->algorithm))
+            continue;
+        tries++;
+        if (signature_fits(key->key, t->algorithm, t->signed_part, buf_str(&t->signature)))
             return POLICY_KEYS_RIGHT;
     }
     /* A token that names no key may be of a new one. */
     return known && t->key_id.len > 0 ? POLICY_KEYS_WRONG : POLICY_KEYS_UNKNOWN;
 }
 
-void policy_keys_write_question(struct buf *out, struct str source, struct str key_id)
+void policy_keys_write_question(struct buf *out, struct str ns, struct str source,
+                                struct str key_id)
 {
-    json_t *question = json_pack("{s:o, s:o}", "source", json_text_string(source), "kid",
-                                 json_text_string(key_id));
+    json_t *question = json_pack("{s:o, s:o, s:o}", "namespace", json_text_string(ns), "source",
+                                 json_text_string(source), "kid", json_text_string(key_id));
     buf_init(out, QUESTION_MAX);
     (void)!json_text_write(out, question);
     json_decref(question);

@@ -8,6 +8,7 @@
 
 #include "auth/credential.h"
 #include "base/buf.h"
+#include "base/log_limit.h"
 #include "codec/http_head.h"
 #include "policy/policy_token.h"
 
@@ -24,6 +25,10 @@ struct policy_login {
     uint64_t refresh_ms;         /* the provider is asked again so often; 0: never */
     char *source;                /* of keys and of what the provider says of itself */
     char id[CREDENTIAL_ID_SIZE]; /* of the provider, us there, and the namespace */
+    /* Written by the proxy. */
+    struct log_limit failure_log;
+    struct log_limit mix_up_log;
+    struct log_limit refresh_log;
 };
 
 struct policy_login *policy_login_create(const json_t *section, struct str ns);

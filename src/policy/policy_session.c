@@ -3,6 +3,7 @@
 #include "auth/credential.h"
 #include "codec/json.h"
 #include "policy/policy_login.h"
+#include "policy/policy_refresh.h"
 
 enum { QUESTION_MAX = 1024 * 1024, ID_TOKEN_MAX = 4096 /* it goes into a URL */ };
 
@@ -11,22 +12,22 @@ static void point(struct policy_session *s, const struct policy_login *l)
     s->claims = json_object_get(s->json, "claims");
     s->id_token = json_text_str(json_object_get(s->json, "idToken"));
     s->ends_ms = json_integer_value(json_object_get(s->json, "endsAt"));
-    s->asks_ms =
-        json_object_get(s->json, "refreshToken") != NULL && l->refresh_ms > 0
-            ? json_integer_value(json_object_get(s->json, "checkedAt")) + (int64_t)l->refresh_ms
-            : INT64_MAX;
+    s->asks_ms = json_object_get(s->json, "refreshToken") != NULL && l->refresh_ms > 0
+                     ? policy_refresh_due_ms(s->json, (int64_t)l->refresh_ms)
+                     : INT64_MAX;
 }
 
 void policy_session_init(struct policy_session *s, const struct policy_login *l, json_t *claims,
-                         const json_t *tokens, int64_t now_ms)
+                         const struct policy_session_tokens *t, int64_t now_ms)
 {
-    const struct str id_token = json_text_str(json_object_get(tokens, "id_token"));
-    json_t *refresh_token = json_object_get(tokens, "refresh_token");
+    const struct str id_token = json_text_str(json_object_get(t->response, "id_token"));
+    json_t *refresh_token = json_object_get(t->response, "refresh_token");
     const struct str kept = id_token.len <= ID_TOKEN_MAX ? id_token : (struct str){0};
     const json_int_t ends_ms = now_ms + (int64_t)l->session_ms;
-    s->json = json_pack("{s:s, s:o, s:o, s:I}", "login", l->id, "claims", claims, "idToken",
-                        json_text_string(kept), "endsAt", ends_ms);
-    if (l->refresh_ms > 0 && json_is_string(refresh_token)) {
+    /* policy_session_owner() relies on this order. */
+    s->json = json_pack("{s:s, s:s, s:o, s:o, s:I}", "namespace", l->ns, "login", l->id, "claims",
+                        claims, "idToken", json_text_string(kept), "endsAt", ends_ms);
+    if (t->keeps_refresh_token && json_is_string(refresh_token)) {
         (void)json_object_set(s->json, "refreshToken", refresh_token);
         (void)json_object_set_new(s->json, "checkedAt", json_integer(now_ms));
     }
@@ -44,6 +45,16 @@ bool policy_session_read(struct policy_session *s, const struct policy_login *l,
         return true;
     policy_session_finish(s);
     return false;
+}
+
+json_t *policy_session_owner(struct str text)
+{
+    const size_t colon = str_index(text, ':', 0);
+    if (colon == text.len)
+        return NULL;
+    json_error_t error;
+    return json_loadb(text.p + colon + 1, text.len - colon - 1,
+                      JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &error);
 }
 
 void policy_session_finish(struct policy_session *s)
@@ -70,11 +81,12 @@ void policy_session_write_renewal(struct buf *out, const struct policy_session_r
 {
     char id[CREDENTIAL_ID_SIZE];
     const json_t *userinfo = json_object_get(q->provider, "userinfo_endpoint");
-    json_t *question = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o}", "name", json_text_string(credential_id(q->secret, id)), "url",
-        json_text_string(json_text_str(json_object_get(q->provider, "token_endpoint"))),
-        "authorization", json_text_string(q->authorization), "form", json_text_string(q->form),
-        "userinfo", json_text_string(json_text_str(userinfo)));
+    json_t *question =
+        json_pack("{s:o, s:s, s:o, s:o, s:o, s:o}", "name",
+                  json_text_string(credential_id(q->secret, id)), "namespace", q->ns, "url",
+                  json_text_string(json_text_str(json_object_get(q->provider, "token_endpoint"))),
+                  "authorization", json_text_string(q->authorization), "form",
+                  json_text_string(q->form), "userinfo", json_text_string(json_text_str(userinfo)));
     buf_init(out, QUESTION_MAX);
     (void)!json_text_write(out, question);
     json_decref(question);

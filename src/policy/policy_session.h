@@ -17,13 +17,22 @@ struct policy_session {
     int64_t asks_ms; /* the provider is to be asked then whether it still holds; INT64_MAX: never */
 };
 
-/* Takes over claims; tokens is the provider's answer that they are from. */
+struct policy_session_tokens {
+    const json_t *response; /* of the token endpoint */
+    bool keeps_refresh_token;
+};
+
+/* Takes over claims. */
 void policy_session_init(struct policy_session *s, const struct policy_login *l, json_t *claims,
-                         const json_t *tokens, int64_t now_ms);
+                         const struct policy_session_tokens *t, int64_t now_ms);
 
 /* Reads what is kept. False when it is none of that login, or over; there is nothing to finish then. */
 bool policy_session_read(struct policy_session *s, const struct policy_login *l, struct str text,
                          int64_t now_ms) __attribute__((warn_unused_result));
+
+/* The namespace of a stored session, as a new JSON string. It is the first member, and the rest is
+ * not parsed. Sessions of store format 4 begin with their login's id, which stands in for it. */
+json_t *policy_session_owner(struct str text);
 
 void policy_session_finish(struct policy_session *s);
 
@@ -34,6 +43,7 @@ void policy_session_write_question(struct buf *out, struct str secret,
 /* What it is asked to have the provider say whether a session still holds (server/session_renewals.h), in a new buffer. */
 struct policy_session_renewal {
     struct str secret;
+    const char *ns;
     struct str authorization; /* what goes with form; "": nothing */
     struct str form;          /* without the token */
     const json_t *provider;

@@ -22,6 +22,7 @@
 #include "proxy/proxy_client.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_forward.h"
+#include "proxy/proxy_identity.h"
 #include "proxy/proxy_keys.h"
 #include "proxy/proxy_limits.h"
 #include "proxy/proxy_login.h"
@@ -199,7 +200,8 @@ static enum proxy_turn compare(struct proxy_request *r, struct str hash, struct 
     r->auth->comparison = mem_alloc(sizeof(*r->auth->comparison));
     r->auth->comparison->request = r;
     r->auth->comparison->guesses = guesses;
-    passwords_check(passwords, hash, password, on_compared, r->auth->comparison);
+    passwords_check_for(passwords, str_of(r->policy->auth->ns), hash, password, on_compared,
+                        r->auth->comparison);
     return PROXY_PARKED;
 }
 
@@ -240,7 +242,8 @@ static enum proxy_keys_answer check_signature(struct proxy_request *r, const str
         const enum proxy_keys_answer answer =
             proxy_keys_check(r, j->source, t, r->auth->has_waited, &r->auth->waiter);
         if (answer == PROXY_KEYS_RIGHT)
-            passwords_remember(remembered(r), str_of(j->source), t->text);
+            passwords_remember_for(remembered(r), str_of(r->policy->auth->ns), str_of(j->source),
+                                   t->text);
         return answer;
     }
     const bool found = read_stored(r, MODEL_SECRET, (struct str){0}, j->secret, &stored);
@@ -282,8 +285,7 @@ static enum proxy_turn judge_token(struct proxy_request *r, const struct policy_
     }
     if (!policy_token_has_scopes(t, j->scopes))
         return refuse_as(r, 403, "the token lacks a scope", "insufficient_scope");
-    struct policy_caller *caller =
-        policy_caller_of_claims(STR("jwt"), json_incref(t->claims), j->groups);
+    struct policy_caller *caller = proxy_identity_of_claims(r, STR("jwt"), t->claims, j->groups);
     proxy_callers_put(r, t->text, caller, remember_until(t, &j->rules));
     return admit(r, caller);
 }

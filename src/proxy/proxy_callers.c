@@ -4,17 +4,24 @@
 #include <string.h>
 
 #include "auth/credential.h"
+#include "base/fair_pool.h"
 #include "base/hmap.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "codec/json_size.h"
 #include "policy/policy.h"
 #include "policy/policy_auth.h"
 #include "policy/policy_caller.h"
 
-enum { CALLERS_MAX = 4096, KEY_SIZE = CREDENTIAL_ID_SIZE + sizeof(uint64_t) };
+enum {
+    CACHE_BYTES = 32 * 1024 * 1024,
+    ENTRY_BYTES = 4096, /* added to the size of each caller */
+    KEY_SIZE = CREDENTIAL_ID_SIZE + sizeof(uint64_t),
+};
 
 struct remembered {
     struct hmap_node node;
+    struct fair_pool_item item;
     struct policy_caller *caller;
     int64_t until_ms;
     char key[KEY_SIZE];
@@ -22,12 +29,14 @@ struct remembered {
 
 struct proxy_callers {
     struct hmap all;
+    struct fair_pool pool;
     uint64_t revision; /* of the state that they are from */
 };
 
 static void forget(struct proxy_callers *c, struct remembered *m)
 {
     hmap_remove(&c->all, &m->node);
+    fair_pool_remove(&c->pool, &m->item);
     policy_caller_unref(m->caller);
     free(m);
 }
@@ -44,6 +53,7 @@ void proxy_callers_destroy(struct proxy_callers *c)
         return;
     forget_all(c);
     hmap_finish(&c->all);
+    fair_pool_finish(&c->pool);
     free(c);
 }
 
@@ -72,8 +82,10 @@ struct policy_caller *proxy_callers_get(const struct proxy_request *r, struct st
     if (n == NULL)
         return NULL;
     struct remembered *m = container_of(n, struct remembered, node);
-    if (m->until_ms > now_wall_ms())
+    if (m->until_ms > now_wall_ms()) {
+        fair_pool_touch(&m->item);
         return policy_caller_ref(m->caller);
+    }
     forget(c, m);
     return NULL;
 }
@@ -83,10 +95,12 @@ void proxy_callers_put(struct proxy_request *r, struct str shown, struct policy_
 {
     struct proxy *p = r->proxy;
     const uint64_t revision = revision_of(r);
-    if (p->callers == NULL)
+    if (p->callers == NULL) {
         p->callers = mem_alloc(sizeof(*p->callers));
+        fair_pool_init(&p->callers->pool, CACHE_BYTES);
+    }
     struct proxy_callers *c = p->callers;
-    if (c->revision != revision || c->all.count >= CALLERS_MAX)
+    if (c->revision != revision)
         forget_all(c);
     c->revision = revision;
     struct remembered *m = mem_alloc(sizeof(*m));
@@ -97,4 +111,9 @@ void proxy_callers_put(struct proxy_request *r, struct str shown, struct policy_
     m->caller = policy_caller_ref(caller);
     m->until_ms = until_ms;
     hmap_add(&c->all, &m->node, key);
+    fair_pool_add(&c->pool, &m->item, str_of(r->policy->auth->ns),
+                  ENTRY_BYTES + json_size_estimate(caller->json));
+    struct fair_pool_item *victim = NULL;
+    while ((victim = fair_pool_victim(&c->pool)) != NULL)
+        forget(c, container_of(victim, struct remembered, item));
 }

@@ -1,5 +1,6 @@
 /* Callers that were found out lately, by what they showed. One is forgotten when it is over, and all are with the next change of the
- * state: so a credential that is deleted has no second life here.
+ * state: so a credential that is deleted has no second life here. Namespaces share the cache by
+ * base/fair_pool.h.
  */
 #ifndef PROXY_PROXY_CALLERS_H
 #define PROXY_PROXY_CALLERS_H

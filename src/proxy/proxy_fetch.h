@@ -2,17 +2,18 @@
 #ifndef PROXY_PROXY_FETCH_H
 #define PROXY_PROXY_FETCH_H
 
+#include "codec/json.h"
 #include "proxy/proxy_request.h"
 
-struct fetch;
+struct fetch_json;
 
 /* Zeroed at first. */
 struct proxy_fetch {
     struct proxy_request *request;
-    struct fetch *fetch; /* NULL: it is over, or did not begin */
-    uint16_t status;     /* 0: it failed */
-    struct buf body;
-    struct str why; /* it failed */
+    struct fetch_json *fetch; /* NULL: it is over, or did not begin */
+    uint16_t status;          /* 0: it failed */
+    json_t *json;             /* the body; NULL: it is not JSON */
+    struct str why;           /* it failed */
 };
 
 struct proxy_fetch_question {

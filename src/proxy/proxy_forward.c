@@ -121,7 +121,7 @@ static void on_head(struct exchange *up, const struct http_head *head)
         f->answer.status = 0;
     }
     if (f->why == NULL && !lets_in(f)) {
-        exchange_grant(up, BODY_MAX);
+        exchange_grant(up, BODY_MAX + 1); /* the extra byte shows that it is over the limit */
         return;
     }
     /* What else it says matters to nobody; its connection goes on when that is short. */
@@ -135,8 +135,7 @@ static void on_head(struct exchange *up, const struct http_head *head)
 static void on_data(struct exchange *up, struct str data)
 {
     struct proxy_forward *f = up->user;
-    (void)!buf_add(&f->body, data); /* no more comes than was granted */
-    if (f->body.len == BODY_MAX) {
+    if (!buf_add(&f->body, data)) {
         f->why = "its answer is too large";
         wake(f);
     }

@@ -2,20 +2,33 @@
 
 #include <stdlib.h>
 
+#include "base/fair_pool.h"
 #include "base/hmap.h"
+#include "base/log.h"
+#include "base/log_limit.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "policy/policy.h"
 #include "policy/policy_auth.h"
 #include "policy/policy_keys.h"
 
-enum { REFRESH_MS = 5 * 60 * 1000, FAILED_MS = 1000 };
+enum {
+    REFRESH_MS = 5 * 60 * 1000,
+    FAILED_MS = 1000,
+    CACHE_BYTES = 32 * 1024 * 1024,
+    ENTRY_BYTES = 4096, /* added to the size of each JWKS */
+    CALL_SLOTS = 256,   /* of the worker's calls to control */
+    KEY_MAX = 8192,
+};
 
 struct question;
 
+/* Each namespace has its own copy of a JWKS, so none can evict another's. */
 struct source {
-    struct hmap_node node;
-    char *name;
+    struct hmap_node node; /* by key */
+    struct fair_pool_item item;
+    char *key;                 /* the namespace, NUL, the name */
+    const char *name;          /* in key */
     struct policy_keys *keys;  /* NULL: none yet */
     json_t *provider;          /* what came with them */
     int64_t fetched_ms;        /* by the wall clock, as the next */
@@ -26,44 +39,88 @@ struct source {
 
 /* The answer may come when nobody wants it any more. */
 struct question {
-    struct source *source; /* NULL: it is gone */
+    struct proxy_keys *owner; /* NULL: it is gone */
+    struct source *source;    /* likewise */
+    struct fair_pool_item slot;
 };
 
 struct proxy_keys {
     struct hmap sources;
+    struct fair_pool cache;
+    struct fair_pool calls;
+    struct log_limit full_log;
 };
+
+static void wake_all(struct source *s);
+
+static void drop(struct proxy_keys *k, struct source *s)
+{
+    wake_all(s);
+    hmap_remove(&k->sources, &s->node);
+    fair_pool_remove(&k->cache, &s->item);
+    if (s->question != NULL)
+        s->question->source = NULL;
+    policy_keys_destroy(s->keys);
+    json_decref(s->provider);
+    free(s->key);
+    free(s);
+}
 
 void proxy_keys_destroy(struct proxy_keys *k)
 {
     struct hmap_node *n = NULL;
+    struct fair_pool_item *slot = NULL;
     if (k == NULL)
         return;
-    while ((n = hmap_any(&k->sources)) != NULL) {
-        struct source *s = container_of(n, struct source, node);
-        assert(ilist_empty(&s->waiting));
-        hmap_remove(&k->sources, n);
-        if (s->question != NULL)
-            s->question->source = NULL;
-        policy_keys_destroy(s->keys);
-        json_decref(s->provider);
-        free(s->name);
-        free(s);
+    while ((n = hmap_any(&k->sources)) != NULL)
+        drop(k, container_of(n, struct source, node));
+    while ((slot = fair_pool_next(&k->calls)) != NULL) {
+        fair_pool_remove(&k->calls, slot);
+        container_of(slot, struct question, slot)->owner = NULL;
     }
     hmap_finish(&k->sources);
+    fair_pool_finish(&k->cache);
+    fair_pool_finish(&k->calls);
     free(k);
 }
 
-static struct source *source_of(struct proxy *p, struct str name)
+static void evict(struct proxy_keys *k, const struct source *in_use)
 {
-    if (p->keys == NULL)
-        p->keys = mem_alloc(sizeof(*p->keys));
-    struct hmap_node *n = hmap_get(&p->keys->sources, name);
-    if (n != NULL)
-        return container_of(n, struct source, node);
+    struct fair_pool_item *victim = NULL;
+    while ((victim = fair_pool_victim(&k->cache)) != NULL && victim != &in_use->item)
+        drop(k, container_of(victim, struct source, item));
+}
+
+static struct source *add_source(struct proxy_keys *k, struct str ns, struct str key)
+{
     struct source *s = mem_alloc(sizeof(*s));
-    s->name = mem_dup(name.p, name.len);
+    s->key = mem_dup(key.p, key.len);
+    s->name = s->key + ns.len + 1;
     ilist_init(&s->waiting);
-    hmap_add(&p->keys->sources, &s->node, (struct str){s->name, name.len});
+    hmap_add(&k->sources, &s->node, (struct str){s->key, key.len});
+    fair_pool_add(&k->cache, &s->item, ns, ENTRY_BYTES);
+    evict(k, s);
+    return s;
+}
+
+static struct source *source_of(const struct proxy_request *r, struct str name)
+{
+    struct proxy *p = r->proxy;
+    const struct str ns = str_of(r->policy->auth->ns);
+    struct buf key;
+    if (p->keys == NULL) {
+        p->keys = mem_alloc(sizeof(*p->keys));
+        fair_pool_init(&p->keys->cache, CACHE_BYTES);
+        fair_pool_init(&p->keys->calls, CALL_SLOTS);
+    }
+    buf_init(&key, KEY_MAX);
+    const bool fits = buf_add(&key, ns) && buf_add(&key, STR("\0")) && buf_add(&key, name);
+    assert(fits);
+    struct hmap_node *n = hmap_get(&p->keys->sources, buf_str(&key));
+    struct source *s =
+        n != NULL ? container_of(n, struct source, node) : add_source(p->keys, ns, buf_str(&key));
+    buf_finish(&key);
+    fair_pool_touch(&s->item);
     return s;
 }
 
@@ -79,8 +136,11 @@ static void on_answer(void *user, struct str result, const struct err *error)
 {
     struct question *q = user;
     struct source *s = q->source;
+    struct proxy_keys *k = q->owner;
+    if (k != NULL)
+        fair_pool_remove(&k->calls, &q->slot);
     free(q);
-    if (s == NULL)
+    if (k == NULL || s == NULL)
         return;
     struct policy_keys_set set;
     s->question = NULL;
@@ -92,6 +152,8 @@ static void on_answer(void *user, struct str result, const struct err *error)
         s->provider = set.provider;
         s->fetched_ms = set.fetched_ms;
         s->next_ms = set.next_ms;
+        fair_pool_resize(&k->cache, &s->item, ENTRY_BYTES + policy_keys_size(s->keys));
+        evict(k, s);
     }
     wake_all(s);
 }
@@ -100,9 +162,12 @@ static void ask(struct proxy *p, struct source *s, struct str key_id)
 {
     struct buf args;
     struct question *q = mem_alloc(sizeof(*q));
+    const struct str ns = fair_pool_owner_name(&s->item);
+    q->owner = p->keys;
     q->source = s;
+    fair_pool_add(&p->keys->calls, &q->slot, ns, 1);
     s->question = q;
-    policy_keys_write_question(&args, str_of(s->name), key_id);
+    policy_keys_write_question(&args, ns, str_of(s->name), key_id);
     p->options.keys(p->options.keys_user, buf_str(&args), on_answer, q);
     buf_finish(&args);
 }
@@ -110,7 +175,14 @@ static void ask(struct proxy *p, struct source *s, struct str key_id)
 /* Whether asking now may change something; a request that waits is told of the answer. */
 static bool may_ask(const struct proxy *p, const struct source *s)
 {
-    return p->options.keys != NULL && s->question == NULL && now_wall_ms() >= s->next_ms;
+    const struct str ns = fair_pool_owner_name(&s->item);
+    if (p->options.keys == NULL || s->question != NULL || now_wall_ms() < s->next_ms)
+        return false;
+    const bool has_slot = fair_pool_admits(&p->keys->calls, ns);
+    if (!has_slot && log_limit_allows(&p->keys->full_log))
+        log_warn("proxy", "keys of %s: namespace %.*s has too many JWKS requests running", s->name,
+                 STR_ARG(ns));
+    return has_slot;
 }
 
 static enum proxy_keys_answer wait_for(struct proxy_request *r, struct source *s, struct str key_id,
@@ -127,7 +199,7 @@ static enum proxy_keys_answer wait_for(struct proxy_request *r, struct source *s
 /* Good ones are asked for again now and then, which nobody waits for. */
 static void refresh(struct proxy *p, struct source *s)
 {
-    if (may_ask(p, s) && now_wall_ms() - s->fetched_ms > REFRESH_MS)
+    if (now_wall_ms() - s->fetched_ms > REFRESH_MS && may_ask(p, s))
         ask(p, s, STR(""));
 }
 
@@ -140,7 +212,7 @@ enum proxy_keys_answer proxy_keys_check(struct proxy_request *r, const char *sou
                                         const struct policy_token *t, bool has_waited,
                                         struct proxy_keys_waiter *waiter)
 {
-    struct source *s = source_of(r->proxy, str_of(source));
+    struct source *s = source_of(r, str_of(source));
     const bool known = are_known(s);
     const enum policy_keys_answer answer =
         known ? policy_keys_check(s->keys, t) : POLICY_KEYS_UNKNOWN;
@@ -157,7 +229,7 @@ enum proxy_keys_answer proxy_keys_describe(struct proxy_request *r, const char *
                                            bool has_waited, struct proxy_keys_waiter *waiter,
                                            json_t **ret)
 {
-    struct source *s = source_of(r->proxy, str_of(source));
+    struct source *s = source_of(r, str_of(source));
     if (are_known(s) && s->provider != NULL) {
         refresh(r->proxy, s);
         *ret = json_incref(s->provider);

@@ -9,6 +9,7 @@
 #include "proxy/proxy_login.h"
 
 #include "auth/credential.h"
+#include "base/log.h"
 #include "base/now.h"
 #include "codec/base64.h"
 #include "codec/cookie.h"
@@ -18,6 +19,7 @@
 #include "policy/policy_auth.h"
 #include "policy/policy_caller.h"
 #include "policy/policy_login.h"
+#include "policy/policy_provider.h"
 #include "policy/policy_session.h"
 #include "proxy/catalog.h"
 #include "proxy/proxy_client.h"
@@ -52,7 +54,10 @@ struct proxy_login {
     bool has_waited;
     struct proxy_login_claims claims;
     struct proxy_session_change *change;
-    struct str id_token; /* of the session that ends */
+    struct str id_token;        /* of the session that ends */
+    struct fair_pool_item slot; /* while the code is exchanged */
+    bool keeps_refresh_token;   /* a policy that accepts this session has refresh */
+    bool shares_callback;       /* with a login at another issuer */
 };
 
 /* --- answers --- */
@@ -118,7 +123,7 @@ static enum proxy_turn find_provider(struct proxy_request *r)
 {
     if (awaits_provider(r))
         return PROXY_PARKED;
-    return r->login->provider != NULL
+    return policy_provider_has_login(r->login->provider)
                ? PROXY_NEXT
                : proxy_error_refuse(r, 503, "the identity provider cannot be reached", no_detail);
 }
@@ -228,26 +233,44 @@ enum proxy_turn proxy_login_lead(struct proxy_request *r)
 
 /* --- the way back --- */
 
+/* Takes the next value of that name off *rest. False: there is none. */
+static bool next_value(struct str *rest, struct str name, struct str *value)
+{
+    while (rest->len > 0) {
+        const size_t end = str_index(*rest, '&', 0);
+        const struct str pair = str_slice(*rest, 0, end);
+        const size_t equals = str_index(pair, '=', 0);
+        *rest = str_skip(*rest, end < rest->len ? end + 1 : end);
+        if (equals < pair.len && str_eq(str_slice(pair, 0, equals), name)) {
+            *value = str_skip(pair, equals + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t count_parameter(const struct proxy_request *r, struct str name)
+{
+    struct str rest = r->query;
+    struct str value;
+    size_t count = 0;
+    while (next_value(&rest, name, &value))
+        count++;
+    return count;
+}
+
 /* Of the query; empty when there is none. */
 static struct str parameter(const struct proxy_request *r, struct str name)
 {
     struct str rest = r->query;
+    struct str value;
     struct str found = {0};
-    while (rest.len > 0) {
-        const size_t end = str_index(rest, '&', 0);
-        const struct str pair = str_slice(rest, 0, end);
-        const size_t equals = str_index(pair, '=', 0);
-        rest = str_skip(rest, end < rest.len ? end + 1 : end);
-        if (equals == pair.len || !str_eq(str_slice(pair, 0, equals), name))
-            continue;
-        struct buf b;
-        buf_init(&b, PARAMETER_MAX);
-        if (!url_decode(&b, str_skip(pair, equals + 1), true) ||
-            !arena_copy(&r->down->arena, buf_str(&b), &found))
-            found = no_detail;
-        buf_finish(&b);
-        return found;
-    }
+    struct buf b;
+    buf_init(&b, PARAMETER_MAX);
+    if (!next_value(&rest, name, &value) || !url_decode(&b, value, true) ||
+        !arena_copy(&r->down->arena, buf_str(&b), &found))
+        found = no_detail;
+    buf_finish(&b);
     return found;
 }
 
@@ -275,8 +298,14 @@ static enum proxy_turn keep_session(struct proxy_request *r)
     credential_make(secret);
     if (!arena_copy(&r->down->arena, str_of(secret), &l->secret))
         return proxy_error_memory(r);
-    policy_session_init(&s, l->policy, json_incref(l->claims.claims), l->claims.tokens,
-                        now_wall_ms());
+    const struct policy_session_tokens tokens = {l->claims.tokens, l->keeps_refresh_token};
+    if (l->keeps_refresh_token && json_object_get(tokens.response, "refresh_token") == NULL &&
+        log_limit_allows(&r->policy->auth->login->refresh_log))
+        log_warn("proxy",
+                 "login at %.*s in namespace %s: login.refresh has no effect without a refresh "
+                 "token; the provider may need the scope offline_access",
+                 STR_ARG(l->policy->rules.issuer), l->policy->ns);
+    policy_session_init(&s, l->policy, json_incref(l->claims.claims), &tokens, now_wall_ms());
     l->change = proxy_session_write(r, l->secret, &s);
     policy_session_finish(&s);
     return PROXY_PARKED;
@@ -285,7 +314,6 @@ static enum proxy_turn keep_session(struct proxy_request *r)
 static enum proxy_turn take_code(struct proxy_request *r)
 {
     struct proxy_login *l = r->login;
-    enum proxy_turn turn = PROXY_NEXT;
     if (l->change != NULL && !l->change->over)
         return PROXY_PARKED;
     if (l->change != NULL) {
@@ -293,10 +321,7 @@ static enum proxy_turn take_code(struct proxy_request *r)
                    ? proxy_error_refuse(r, 503, "the session cannot be kept", no_detail)
                    : greet(r);
     }
-    turn = find_provider(r);
-    l->claims.provider = l->provider;
-    if (turn == PROXY_NEXT)
-        turn = proxy_login_claims_find(r, &l->claims);
+    const enum proxy_turn turn = proxy_login_claims_find(r, &l->claims);
     return turn == PROXY_NEXT ? keep_session(r) : turn;
 }
 
@@ -348,13 +373,61 @@ static bool read_attempt(struct proxy_request *r, struct str state, struct str *
     return read;
 }
 
+/* Why the authorization response is rejected; NULL if it is not. RFC 9207 section 2.4, and RFC 6749
+ * section 3.1 for repeated parameters. */
+static const char *check_response(const struct proxy_request *r)
+{
+    const struct proxy_login *l = r->login;
+    const size_t issuers = count_parameter(r, STR("iss"));
+    if (issuers > 1 || count_parameter(r, STR("code")) > 1 || count_parameter(r, STR("state")) > 1)
+        return "the authorization response repeats a parameter";
+    if (issuers == 1 && !str_eq(parameter(r, STR("iss")), l->policy->rules.issuer))
+        return "the authorization response is from another issuer";
+    return NULL;
+}
+
+/* RFC 9700 section 4.4.2: without iss, only distinct redirect URIs prevent a mix-up attack. */
+static void warn_of_mix_up(const struct proxy_request *r)
+{
+    struct policy_login *l = r->policy->auth->login;
+    if (r->login->shares_callback && !policy_provider_sends_iss(r->login->provider) &&
+        log_limit_allows(&l->mix_up_log))
+        log_warn("proxy",
+                 "login at %.*s in namespace %s is open to mix-up attacks: the provider does not "
+                 "support RFC 9207 and shares %.*s with another issuer; set login.callback",
+                 STR_ARG(l->rules.issuer), l->ns, STR_ARG(l->callback));
+}
+
+/* The state is valid. An error response ends the login with or without iss. */
+static enum proxy_turn take_response(struct proxy_request *r)
+{
+    struct proxy_login *l = r->login;
+    const enum proxy_turn turn = find_provider(r);
+    if (turn != PROXY_NEXT)
+        return turn;
+    const char *why = check_response(r);
+    const struct str error = parameter(r, STR("error"));
+    if (why != NULL)
+        return proxy_error_refuse(r, 400, why, no_detail);
+    if (error.len > 0)
+        return refuse(r, error);
+    if (policy_provider_sends_iss(l->provider) && count_parameter(r, STR("iss")) == 0)
+        return proxy_error_refuse(r, 400, "the authorization response has no iss parameter",
+                                  no_detail);
+    if (!proxy_session_take_slot(r, l->policy, &l->slot))
+        return proxy_error_refuse(r, 503, "too many logins are in progress", no_detail);
+    warn_of_mix_up(r);
+    l->claims.provider = l->provider;
+    l->run = take_code;
+    return take_code(r);
+}
+
 static enum proxy_turn begin_callback(struct proxy_request *r)
 {
     struct proxy_login *l = r->login;
     const struct str code = parameter(r, STR("code"));
     const struct str error = parameter(r, STR("error"));
     const struct str state = parameter(r, STR("state"));
-    const struct str issuer = parameter(r, STR("iss")); /* RFC 9207 */
     struct str target = {0};
     if (!str_eq(r->down->request->method, STR("GET")))
         return proxy_error_refuse(r, 405, "only the identity provider leads here", no_detail);
@@ -366,19 +439,16 @@ static enum proxy_turn begin_callback(struct proxy_request *r)
     if (!read_attempt(r, state, &l->secret, &target))
         return turn_away(r);
     policy_login_derive(l->policy, l->secret, &l->attempt);
-    if (!str_eq(state, str_of(l->attempt.state)) ||
-        (issuer.len > 0 && !str_eq(issuer, l->policy->rules.issuer)))
+    if (!str_eq(state, str_of(l->attempt.state)))
         return turn_away(r);
-    if (error.len > 0)
-        return refuse(r, error);
     set_target(r, target);
     l->claims.login = l->policy;
     l->claims.attempt = &l->attempt;
     l->claims.code = code;
     if (!write_callback(r, &l->claims.callback_url))
         return proxy_error_memory(r);
-    l->run = take_code;
-    return take_code(r);
+    l->run = take_response;
+    return take_response(r);
 }
 
 /* --- the logout --- */
@@ -475,6 +545,21 @@ static struct policy *find_policy(struct proxy_request *r)
     return p != NULL ? p : catalog_find_policy(r->space, is_sought, &s);
 }
 
+/* Notes what another policy of the namespace means for this login. Never ends the search. */
+static bool note_neighbour(void *user, const struct policy *p)
+{
+    struct proxy_login *l = user;
+    const struct policy_login *other = p->auth != NULL ? p->auth->login : NULL;
+    if (other == NULL)
+        return false;
+    if (other->refresh_ms > 0 && str_eq(str_of(other->id), str_of(l->policy->id)))
+        l->keeps_refresh_token = true;
+    if (str_eq(other->callback, l->policy->callback) &&
+        !str_eq(other->rules.issuer, l->policy->rules.issuer))
+        l->shares_callback = true;
+    return false;
+}
+
 enum proxy_turn proxy_login_serve(struct proxy_request *r)
 {
     if (r->login != NULL)
@@ -485,13 +570,18 @@ enum proxy_turn proxy_login_serve(struct proxy_request *r)
         return PROXY_NEXT;
     r->policy = policy_ref(p);
     proxy_series_enter(r);
+    struct catalog_space *space = r->space;
     r->space = NULL;
     if (!policy_admits(p, proxy_client_address(r)))
         return proxy_error_refuse(r, 403, "this client is not allowed", no_detail);
     const bool is_logout = str_eq(r->path, p->auth->login->logout);
     const enum proxy_turn turn =
         begin(r, p->auth->login, is_logout ? begin_logout : begin_callback);
-    return turn == PROXY_NEXT ? r->login->run(r) : turn;
+    if (turn != PROXY_NEXT)
+        return turn;
+    if (!is_logout)
+        (void)catalog_find_policy(space, note_neighbour, r->login);
+    return r->login->run(r);
 }
 
 bool proxy_login_hide(const struct proxy_request *r, struct http_fields *fields)
@@ -507,6 +597,7 @@ void proxy_login_finish(struct proxy_request *r)
     if (l == NULL)
         return;
     ilist_remove(&l->waiter.node);
+    proxy_session_release_slot(r, &l->slot);
     proxy_login_claims_finish(&l->claims);
     proxy_session_done(l->change);
     json_decref(l->provider);

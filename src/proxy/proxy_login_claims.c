@@ -1,9 +1,12 @@
 #include "proxy/proxy_login_claims.h"
 
+#include "base/log.h"
 #include "base/now.h"
 #include "codec/json.h"
 #include "codec/url.h"
+#include "policy/policy.h"
 #include "policy/policy_auth.h"
+#include "policy/policy_claims.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_login_client.h"
 
@@ -14,10 +17,20 @@ static struct str text_of(const json_t *object, const char *name)
     return json_text_str(json_object_get(object, name));
 }
 
+static void warn(const struct proxy_request *r, const char *text, struct str why)
+{
+    struct policy_login *l = r->policy->auth->login;
+    if (log_limit_allows(&l->failure_log))
+        log_warn("proxy", "login at %.*s in namespace %s: %s: %.*s", STR_ARG(l->rules.issuer),
+                 l->ns, text, STR_ARG(why));
+}
+
 static enum proxy_turn fail(struct proxy_request *r, uint16_t status, const char *text,
                             struct str why)
 {
     struct str detail = {0};
+    if (status >= 500)
+        warn(r, text, why);
     if (!arena_printf(&r->down->arena, &detail, "%s: %.*s", text, STR_ARG(why)))
         detail.len = 0;
     return proxy_error_refuse(r, status, text, detail);
@@ -60,11 +73,10 @@ static enum proxy_turn change_code(struct proxy_request *r, struct proxy_login_c
 static enum proxy_turn take_tokens(struct proxy_request *r, struct proxy_login_claims *c)
 {
     const struct proxy_fetch *f = &c->fetch;
-    struct err e = {0};
     const char *text = "the identity provider cannot be asked who logged in";
     if (f->status == 0)
         return fail(r, 503, text, f->why);
-    c->tokens = json_text_parse(buf_str(&f->body), &e);
+    c->tokens = json_incref(f->json);
     c->id_token = text_of(c->tokens, "id_token");
     if (c->id_token.len > 0)
         return PROXY_NEXT;
@@ -129,13 +141,15 @@ static bool ask_for_profile(struct proxy_request *r, struct proxy_login_claims *
 }
 
 /* What the token says counts. Core section 5.3.2: an answer about somebody else is none. */
-static void take_profile(struct proxy_login_claims *c)
+static void take_profile(const struct proxy_request *r, struct proxy_login_claims *c)
 {
-    struct err e;
-    json_t *profile = c->fetch.status == 200 ? json_text_parse(buf_str(&c->fetch.body), &e) : NULL;
+    json_t *profile = c->fetch.status == 200 ? c->fetch.json : NULL;
     if (str_eq(text_of(profile, "sub"), text_of(c->claims, "sub")))
-        (void)json_object_update_missing(c->claims, profile);
-    json_decref(profile);
+        policy_claims_add_userinfo(c->claims, profile);
+    else
+        warn(r, "the userinfo request failed",
+             c->fetch.status == 0 ? c->fetch.why
+                                  : STR("the response is not 200 with JSON about this subject"));
 }
 
 enum proxy_turn proxy_login_claims_find(struct proxy_request *r, struct proxy_login_claims *c)
@@ -158,7 +172,7 @@ enum proxy_turn proxy_login_claims_find(struct proxy_request *r, struct proxy_lo
         if (ask_for_profile(r, c))
             return PROXY_PARKED;
     } else if (c->stage == PROXY_LOGIN_PROFILE) {
-        take_profile(c);
+        take_profile(r, c);
     }
     c->stage = PROXY_LOGIN_KNOWN;
     return PROXY_NEXT;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "auth/credential.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "codec/cookie.h"
@@ -10,12 +11,76 @@
 #include "policy/policy_auth.h"
 #include "policy/policy_caller.h"
 #include "policy/policy_login.h"
+#include "policy/policy_refresh.h"
 #include "policy/policy_session.h"
 #include "proxy/proxy_callers.h"
 #include "proxy/proxy_client.h"
+#include "proxy/proxy_identity.h"
 #include "proxy/proxy_login_client.h"
 
-enum { SESSION_MAX = 1024 * 1024, RETRY_MS = 30 * 1000 };
+/* The slots keep slow providers from taking all of the worker's calls to control. */
+enum { SESSION_MAX = 1024 * 1024, LOGIN_SLOTS = 256, REFRESH_SLOTS = 256 };
+
+struct proxy_sessions {
+    struct fair_pool logins;
+    struct fair_pool refresh_slots;
+    struct hmap refreshes;
+};
+
+/* One call to control, for all requests of a session. */
+struct refresh {
+    struct hmap_node node; /* by id */
+    struct fair_pool_item slot;
+    struct proxy_sessions *owner; /* NULL: the proxy is gone */
+    struct ilist waiting;         /* struct proxy_session_change */
+    char id[CREDENTIAL_ID_SIZE];
+};
+
+static struct proxy_sessions *sessions_of(struct proxy *p)
+{
+    if (p->sessions == NULL) {
+        p->sessions = mem_alloc(sizeof(*p->sessions));
+        fair_pool_init(&p->sessions->logins, LOGIN_SLOTS);
+        fair_pool_init(&p->sessions->refresh_slots, REFRESH_SLOTS);
+    }
+    return p->sessions;
+}
+
+static void detach(struct refresh *f)
+{
+    hmap_remove(&f->owner->refreshes, &f->node);
+    fair_pool_remove(&f->owner->refresh_slots, &f->slot);
+    f->owner = NULL;
+}
+
+void proxy_session_destroy_all(struct proxy_sessions *s)
+{
+    struct hmap_node *n = NULL;
+    if (s == NULL)
+        return;
+    while ((n = hmap_any(&s->refreshes)) != NULL)
+        detach(container_of(n, struct refresh, node));
+    hmap_finish(&s->refreshes);
+    fair_pool_finish(&s->refresh_slots);
+    fair_pool_finish(&s->logins);
+    free(s);
+}
+
+bool proxy_session_take_slot(struct proxy_request *r, const struct policy_login *l,
+                             struct fair_pool_item *slot)
+{
+    struct fair_pool *logins = &sessions_of(r->proxy)->logins;
+    if (!fair_pool_admits(logins, str_of(l->ns)))
+        return false;
+    fair_pool_add(logins, slot, str_of(l->ns), 1);
+    return true;
+}
+
+void proxy_session_release_slot(struct proxy_request *r, struct fair_pool_item *slot)
+{
+    if (slot->owner != NULL)
+        fair_pool_remove(&r->proxy->sessions->logins, slot);
+}
 
 static bool find_secret(const struct proxy_request *r, const struct policy_login *l,
                         struct str *secret)
@@ -51,6 +116,14 @@ static int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
+/* When to try again after a refresh that left the session due. */
+static int64_t retry_time(const struct policy_session *s, int64_t now_ms)
+{
+    const int64_t lease_end_ms = policy_refresh_lease_end_ms(s->json);
+    const int64_t retry_ms = now_ms + POLICY_REFRESH_RETRY_MS;
+    return lease_end_ms > now_ms ? earlier(lease_end_ms, retry_ms) : retry_ms;
+}
+
 struct policy_caller *proxy_session_caller(struct proxy_request *r, bool *is_due)
 {
     const struct policy_login *l = r->policy->auth->login;
@@ -67,9 +140,9 @@ struct policy_caller *proxy_session_caller(struct proxy_request *r, bool *is_due
         *is_due = true;
     } else {
         /* A provider that could not be asked is asked again before long. */
-        caller = policy_caller_of_claims(STR("login"), json_incref(s.claims), l->groups);
+        caller = proxy_identity_of_claims(r, STR("login"), s.claims, l->groups);
         proxy_callers_put(r, secret, caller,
-                          earlier(s.ends_ms, waits ? now_ms + RETRY_MS : s.asks_ms));
+                          earlier(s.ends_ms, waits ? retry_time(&s, now_ms) : s.asks_ms));
     }
     policy_session_finish(&s);
     return caller;
@@ -88,56 +161,101 @@ static void on_written(void *user, struct str result, const struct err *error)
     loop_schedule(c->request->proxy->loop, &c->request->wake);
 }
 
-typedef void (*ask_fn)(void *user, struct str question, script_state_done done, void *done_user);
-
-static struct proxy_session_change *ask(struct proxy_request *r, ask_fn fn, struct str question)
-{
-    struct proxy_session_change *c = mem_alloc(sizeof(*c));
-    c->request = r;
-    if (fn != NULL)
-        fn(r->proxy->options.keys_user, question, on_written, c);
-    else
-        on_written(c, (struct str){0}, &(struct err){.code = ERR_UNAVAILABLE});
-    return c;
-}
-
 struct proxy_session_change *proxy_session_write(struct proxy_request *r, struct str secret,
                                                  const struct policy_session *s)
 {
+    const struct proxy_options *o = &r->proxy->options;
+    struct proxy_session_change *c = mem_alloc(sizeof(*c));
     struct buf question;
+    c->request = r;
     policy_session_write_question(&question, secret, s, now_wall_ms());
-    struct proxy_session_change *c = ask(r, r->proxy->options.keep_session, buf_str(&question));
+    if (o->keep_session != NULL)
+        o->keep_session(o->keys_user, buf_str(&question), on_written, c);
+    else
+        on_written(c, (struct str){0}, &(struct err){.code = ERR_UNAVAILABLE});
     buf_finish(&question);
     return c;
+}
+
+static void on_refreshed(void *user, struct str result, const struct err *error)
+{
+    struct refresh *f = user;
+    if (f->owner != NULL)
+        detach(f);
+    for (struct ilist_node *n = ilist_pop(&f->waiting); n != NULL; n = ilist_pop(&f->waiting))
+        on_written(container_of(n, struct proxy_session_change, node), result, error);
+    free(f);
+}
+
+/* False if it cannot be started. */
+static bool start_refresh(struct proxy_request *r, struct str secret, const json_t *provider,
+                          struct proxy_session_change *first)
+{
+    const struct proxy_options *o = &r->proxy->options;
+    const struct policy_login *l = r->policy->auth->login;
+    struct proxy_sessions *s = sessions_of(r->proxy);
+    struct buf form;
+    struct buf authorization;
+    buf_init(&form, PROXY_LOGIN_FORM_MAX);
+    buf_init(&authorization, PROXY_LOGIN_HEADER_MAX);
+    const bool starts = o->renew_session != NULL &&
+                        fair_pool_admits(&s->refresh_slots, str_of(l->ns)) &&
+                        buf_add(&form, STR("grant_type=refresh_token")) &&
+                        proxy_login_client_show(r, l, provider, &form, &authorization);
+    if (starts) {
+        const struct policy_session_renewal q = {.secret = secret,
+                                                 .ns = l->ns,
+                                                 .authorization = buf_str(&authorization),
+                                                 .form = buf_str(&form),
+                                                 .provider = provider};
+        struct refresh *f = mem_alloc(sizeof(*f));
+        struct buf question;
+        f->owner = s;
+        ilist_init(&f->waiting);
+        ilist_push(&f->waiting, &first->node);
+        hmap_add(&s->refreshes, &f->node, credential_id(secret, f->id));
+        fair_pool_add(&s->refresh_slots, &f->slot, str_of(l->ns), 1);
+        policy_session_write_renewal(&question, &q);
+        o->renew_session(o->keys_user, buf_str(&question), on_refreshed, f);
+        buf_finish(&question);
+    }
+    buf_finish(&authorization);
+    buf_finish(&form);
+    return starts;
 }
 
 struct proxy_session_change *proxy_session_renew(struct proxy_request *r, const json_t *provider)
 {
-    const struct policy_login *l = r->policy->auth->login;
-    struct policy_session_renewal q = {.provider = provider};
-    struct buf form;
-    struct buf authorization;
-    struct buf question;
-    buf_init(&form, PROXY_LOGIN_FORM_MAX);
-    buf_init(&authorization, PROXY_LOGIN_HEADER_MAX);
-    const bool fits = find_secret(r, l, &q.secret) &&
-                      buf_add(&form, STR("grant_type=refresh_token")) &&
-                      proxy_login_client_show(r, l, provider, &form, &authorization);
-    q.form = buf_str(&form);
-    q.authorization = buf_str(&authorization);
-    policy_session_write_renewal(&question, &q);
-    struct proxy_session_change *c =
-        ask(r, fits ? r->proxy->options.renew_session : NULL, buf_str(&question));
-    buf_finish(&question);
-    buf_finish(&authorization);
-    buf_finish(&form);
+    struct policy_login *l = r->policy->auth->login;
+    struct proxy_session_change *c = mem_alloc(sizeof(*c));
+    char id[CREDENTIAL_ID_SIZE];
+    struct str secret = {0};
+    const bool found = find_secret(r, l, &secret);
+    assert(found); /* the session is due */
+    struct hmap_node *running =
+        hmap_get(&sessions_of(r->proxy)->refreshes, credential_id(secret, id));
+    c->request = r;
+    if (running != NULL) {
+        ilist_push(&container_of(running, struct refresh, node)->waiting, &c->node);
+    } else if (!start_refresh(r, secret, provider, c)) {
+        if (log_limit_allows(&l->refresh_log))
+            log_warn("proxy",
+                     "a session is not renewed: namespace %s has too many refreshes running, or "
+                     "the client secret cannot be read",
+                     l->ns);
+        on_written(c, (struct str){0}, &(struct err){.code = ERR_UNAVAILABLE});
+    }
     return c;
 }
 
 void proxy_session_done(struct proxy_session_change *c)
 {
-    if (c != NULL && c->over)
+    if (c == NULL)
+        return;
+    if (c->over || ilist_linked(&c->node)) {
+        ilist_remove(&c->node);
         free(c);
-    else if (c != NULL)
+    } else {
         c->request = NULL;
+    }
 }

@@ -4,12 +4,24 @@
 #ifndef PROXY_PROXY_SESSION_H
 #define PROXY_PROXY_SESSION_H
 
+#include "base/fair_pool.h"
 #include "codec/json.h"
 #include "proxy/proxy_request.h"
 
 struct policy_caller;
 struct policy_login;
 struct policy_session;
+struct proxy_sessions;
+
+/* When no request is left. s may be NULL. */
+void proxy_session_destroy_all(struct proxy_sessions *s);
+
+/* Takes a slot for a login that is exchanging its code. False: the namespace has its share. */
+bool proxy_session_take_slot(struct proxy_request *r, const struct policy_login *l,
+                             struct fair_pool_item *slot);
+
+/* No effect if it was not taken. */
+void proxy_session_release_slot(struct proxy_request *r, struct fair_pool_item *slot);
 
 /* The session of that login that a cookie of the request has, and the secret. False: none, or none any more. */
 bool proxy_session_find(const struct proxy_request *r, const struct policy_login *l,
@@ -23,6 +35,7 @@ struct policy_caller *proxy_session_caller(struct proxy_request *r, bool *is_due
 /* A change of one that is under way. Its request may be over before it is. */
 struct proxy_session_change {
     struct proxy_request *request; /* NULL: it is */
+    struct ilist_node node;        /* among the requests that wait for one refresh */
     bool over;
     bool failed;
 };

@@ -5,23 +5,31 @@
 
 #include "auth/credential.h"
 #include "base/container.h"
+#include "base/fair_pool.h"
 #include "base/hmap.h"
 #include "base/log.h"
+#include "base/log_limit.h"
 #include "base/mem.h"
 #include "base/now.h"
-#include "base/vec.h"
 #include "change/own_entries.h"
 #include "codec/json.h"
+#include "codec/json_size.h"
 #include "io/loop.h"
 #include "policy/policy_auth.h"
+#include "policy/policy_keys.h"
+#include "policy/policy_provider.h"
 #include "script/fetch.h"
+#include "script/fetch_json.h"
 #include "server/links.h"
 
 enum {
-    BODY_MAX = 1024 * 1024,
+    REPLY_MAX = 2 * FETCH_JSON_BODY_MAX,
     REFRESH_MS = 5 * 60 * 1000,
     RETRY_MS = 30 * 1000,
-    SETS_MAX = 1000,
+    CACHE_BYTES = 32 * 1024 * 1024,
+    ENTRY_BYTES = 4096, /* added to the size of each set */
+    FETCH_SLOTS = 256,
+    CALL_SLOTS = 2048, /* calls of workers that wait for a fetch */
     STATUS_OK = 200,
 };
 
@@ -30,56 +38,94 @@ struct key_set {
     struct hmap_node node; /* by source */
     char *source;
     struct key_sets *owner;
-    json_t *keys;     /* {"keys": [...]}; NULL: none yet */
+    struct hmap users;
+    json_t *keys;     /* an array; NULL: none yet */
     json_t *provider; /* of what the issuer says of itself: what logins need; NULL: not heard */
+    size_t bytes;     /* of both */
     int64_t fetched_ms;
     int64_t tried_ms;
-    struct fetch *fetch; /* NULL: none is under way */
-    bool is_stored;      /* the keys are those of the store: the issuer has not been heard yet */
-    bool is_description; /* what it fetches: it names the set */
-    struct buf body;
-    struct {
-        VEC_OF(struct links_call *);
-    } waiting;
+    struct fetch_json *fetch;   /* NULL: none is under way */
+    struct fair_pool_item slot; /* of the fetch */
+    bool is_stored;       /* the keys are those of the store: the issuer has not been heard yet */
+    bool is_saved;        /* this process wrote the stored copy */
+    struct ilist waiting; /* struct waiter */
+};
+
+/* A namespace that uses a set. Each is charged the whole size, and the set is dropped with the last
+ * of them: no namespace can evict a set that another one uses. */
+struct set_user {
+    struct hmap_node node; /* by namespace */
+    struct fair_pool_item item;
+    struct key_set *set;
+};
+
+struct waiter {
+    struct ilist_node node;
+    struct fair_pool_item slot;
+    struct links_call *call;
 };
 
 struct key_sets {
+    struct loop *loop;
     struct store *store;
     struct engine *engine;
     struct fetch_pool *pool;
+    uint64_t timeout_ms;
     struct hmap sets;
+    struct fair_pool cache;
+    struct fair_pool fetches;
+    struct fair_pool calls;
+    struct log_limit eviction_log;
+    struct log_limit full_log;
 };
 
 struct key_sets *key_sets_create(struct loop *loop, struct store *store, struct engine *engine,
                                  const struct fetch_options *options)
 {
     struct key_sets *k = mem_alloc(sizeof(*k));
+    k->loop = loop;
     k->store = store;
     k->engine = engine;
     k->pool = fetch_pool_create(loop, options);
+    k->timeout_ms = fetch_json_timeout_ms(options);
+    fair_pool_init(&k->cache, CACHE_BYTES);
+    fair_pool_init(&k->fetches, FETCH_SLOTS);
+    fair_pool_init(&k->calls, CALL_SLOTS);
     return k;
 }
 
 static void reply_all(struct key_set *s);
 
+static void drop_user(struct key_sets *k, struct set_user *u)
+{
+    struct key_set *s = u->set;
+    hmap_remove(&s->users, &u->node);
+    fair_pool_remove(&k->cache, &u->item);
+    free(u);
+    if (s->users.count > 0)
+        return;
+    hmap_remove(&k->sets, &s->node);
+    hmap_finish(&s->users);
+    fetch_json_cancel(s->fetch);
+    fair_pool_remove(&k->fetches, &s->slot);
+    reply_all(s);
+    json_decref(s->keys);
+    json_decref(s->provider);
+    free(s->source);
+    free(s);
+}
+
 void key_sets_destroy(struct key_sets *k)
 {
-    struct hmap_node *n = NULL;
+    struct fair_pool_item *item = NULL;
     if (k == NULL)
         return;
-    while ((n = hmap_any(&k->sets)) != NULL) {
-        struct key_set *s = container_of(n, struct key_set, node);
-        hmap_remove(&k->sets, n);
-        if (s->fetch != NULL)
-            fetch_cancel(s->fetch);
-        reply_all(s);
-        buf_finish(&s->body);
-        json_decref(s->keys);
-        json_decref(s->provider);
-        free(s->source);
-        free(s);
-    }
+    while ((item = fair_pool_next(&k->cache)) != NULL)
+        drop_user(k, container_of(item, struct set_user, item));
     hmap_finish(&k->sets);
+    fair_pool_finish(&k->cache);
+    fair_pool_finish(&k->fetches);
+    fair_pool_finish(&k->calls);
     fetch_pool_destroy(k->pool);
     free(k);
 }
@@ -97,11 +143,11 @@ static void reply(const struct key_set *s, struct links_call *call)
         return;
     }
     const json_int_t next_ms = s->tried_ms + RETRY_MS;
-    json_t *answer = json_pack("{s:O, s:I, s:I}", "keys", json_object_get(s->keys, "keys"),
-                               "fetchedAt", (json_int_t)s->fetched_ms, "nextAt", next_ms);
+    json_t *answer = json_pack("{s:O, s:I, s:I}", "keys", s->keys, "fetchedAt",
+                               (json_int_t)s->fetched_ms, "nextAt", next_ms);
     if (s->provider != NULL)
         (void)json_object_set(answer, "provider", s->provider);
-    buf_init(&text, 2 * (size_t)BODY_MAX);
+    buf_init(&text, REPLY_MAX);
     const bool fits = json_text_write(&text, answer);
     links_reply(call, fits ? ERR_OK : ERR_TOO_LARGE, buf_str(&text));
     buf_finish(&text);
@@ -110,18 +156,29 @@ static void reply(const struct key_set *s, struct links_call *call)
 
 static void reply_all(struct key_set *s)
 {
-    for (size_t i = 0; i < s->waiting.n; i++)
-        reply(s, s->waiting.v[i]);
-    vec_finish(&s->waiting);
+    for (struct ilist_node *n = ilist_pop(&s->waiting); n != NULL; n = ilist_pop(&s->waiting)) {
+        struct waiter *w = container_of(n, struct waiter, node);
+        fair_pool_remove(&s->owner->calls, &w->slot);
+        reply(s, w->call);
+        free(w);
+    }
 }
 
 /* --- the store --- */
 
-static void save(const struct key_set *s)
+/* Empty if the source is the URL of a JWKS. */
+static struct str issuer_of(const struct key_set *s)
+{
+    const struct str source = str_of(s->source);
+    const struct str prefix = STR(POLICY_AUTH_ISSUER);
+    return str_starts(source, prefix) ? str_skip(source, prefix.len) : (struct str){0};
+}
+
+static void save(struct key_set *s)
 {
     char name[CREDENTIAL_ID_SIZE];
-    json_t *value = json_pack("{s:O, s:I}", "keys", json_object_get(s->keys, "keys"), "fetchedAt",
-                              (json_int_t)s->fetched_ms);
+    json_t *value =
+        json_pack("{s:O, s:I}", "keys", s->keys, "fetchedAt", (json_int_t)s->fetched_ms);
     if (s->provider != NULL)
         (void)json_object_set(value, "provider", s->provider);
     const struct own_entries_write w = {.kind = OWN_ENTRIES_KEYS,
@@ -130,6 +187,25 @@ static void save(const struct key_set *s)
                                         .ttl_ms = POLICY_AUTH_KEYS_MS};
     own_entries_write(s->owner->engine, s->owner->store, &w, NULL, NULL);
     json_decref(value);
+    s->is_saved = true;
+}
+
+static void delete_saved(const struct key_set *s)
+{
+    char name[CREDENTIAL_ID_SIZE];
+    const struct own_entries_write w = {.kind = OWN_ENTRIES_KEYS,
+                                        .name = credential_id(str_of(s->source), name)};
+    own_entries_write(s->owner->engine, s->owner->store, &w, NULL, NULL);
+}
+
+/* A failure concerns logins only, so it does not fail the fetch. */
+static void take_provider(struct key_set *s, const json_t *metadata)
+{
+    struct err e = {0};
+    json_decref(s->provider);
+    s->provider = policy_provider_trim(issuer_of(s), metadata, &e);
+    if (e.code != ERR_OK)
+        log_warn("server", "discovery document of %s: %s", s->source, e.msg);
 }
 
 static void load(struct key_set *s)
@@ -139,163 +215,185 @@ static void load(struct key_set *s)
     struct err e;
     if (store_read_begin(s->owner->store, &read, &e) != ERR_OK)
         return;
-    s->keys = own_entries_get(read, OWN_ENTRIES_KEYS, credential_id(str_of(s->source), name), NULL);
-    s->fetched_ms = json_integer_value(json_object_get(s->keys, "fetchedAt"));
-    s->provider = json_incref(json_object_get(s->keys, "provider"));
-    s->is_stored = true;
+    json_t *stored =
+        own_entries_get(read, OWN_ENTRIES_KEYS, credential_id(str_of(s->source), name), NULL);
     store_read_end(read);
+    size_t ignored = 0;
+    s->keys = policy_keys_trim(stored, &ignored);
+    s->fetched_ms = json_integer_value(json_object_get(stored, "fetchedAt"));
+    if (json_object_get(stored, "provider") != NULL)
+        take_provider(s, json_object_get(stored, "provider"));
+    s->is_stored = true;
+    json_decref(stored);
 }
 
-/* --- the issuer --- */
+/* --- the cache --- */
 
-static bool start(struct key_set *s, struct str url, struct str rest);
-
-static void end(struct key_set *s, const char *why)
+static void charge(struct key_set *s)
 {
-    if (why != NULL)
-        log_warn("server", "keys of %s: %s", s->source, why);
-    buf_clear(&s->body);
-    s->is_stored = false;
-    reply_all(s);
+    s->bytes = ENTRY_BYTES + json_size_estimate(s->keys) + json_size_estimate(s->provider);
+    hmap_for_each (n, &s->users)
+        fair_pool_resize(&s->owner->cache, &container_of(n, struct set_user, node)->item, s->bytes);
 }
 
-static void take_provider(struct key_set *s, const json_t *description)
+/* Any set may be gone afterwards. Its stored copy goes with it, which bounds the store too. */
+static void evict(struct key_sets *k)
 {
-    static const char *const names[] = {"authorization_endpoint", "token_endpoint",
-                                        "userinfo_endpoint", "end_session_endpoint",
-                                        "token_endpoint_auth_methods_supported"};
-    json_decref(s->provider);
-    s->provider = json_object();
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        json_t *value = json_object_get(description, names[i]);
-        if (value != NULL)
-            (void)json_object_set(s->provider, names[i], value);
+    struct fair_pool_item *victim = NULL;
+    while ((victim = fair_pool_victim(&k->cache)) != NULL) {
+        struct set_user *u = container_of(victim, struct set_user, item);
+        if (log_limit_allows(&k->eviction_log))
+            log_warn("server", "the JWKS cache is full: evicting the oldest of namespace %.*s",
+                     STR_ARG(u->node.key));
+        if (u->set->users.count == 1 && u->set->is_saved)
+            delete_saved(u->set);
+        drop_user(k, u);
     }
 }
-
-/* OpenID Connect Discovery section 4.3: who describes another issuer is not believed. */
-static const char *follow_description(struct key_set *s, const json_t *description)
-{
-    const struct str issuer = str_skip(str_of(s->source), sizeof(POLICY_AUTH_ISSUER) - 1);
-    const struct str url = json_text_str(json_object_get(description, "jwks_uri"));
-    if (!str_eq(json_text_str(json_object_get(description, "issuer")), issuer))
-        return "its description is of another issuer";
-    take_provider(s, description);
-    s->is_description = false;
-    buf_clear(&s->body);
-    return url.len > 0 && start(s, url, STR("")) ? NULL : "its description names no key set";
-}
-
-static const char *take_keys(struct key_set *s, json_t *set)
-{
-    if (!json_is_array(json_object_get(set, "keys")))
-        return "the answer is no key set";
-    json_decref(s->keys);
-    s->keys = json_incref(set);
-    s->fetched_ms = now_wall_ms();
-    save(s);
-    return NULL;
-}
-
-static void on_end(void *user)
-{
-    struct key_set *s = user;
-    struct err e = {0};
-    s->fetch = NULL;
-    json_t *json = json_text_parse(buf_str(&s->body), &e);
-    const char *why = "the answer is no JSON";
-    if (json != NULL)
-        why = s->is_description ? follow_description(s, json) : take_keys(s, json);
-    json_decref(json);
-    if (s->fetch == NULL)
-        end(s, why);
-}
-
-static void on_failed(void *user, const char *text)
-{
-    struct key_set *s = user;
-    s->fetch = NULL;
-    end(s, text);
-}
-
-static void on_head(void *user, const struct fetch_response *r)
-{
-    struct key_set *s = user;
-    if (r->status == STATUS_OK) {
-        fetch_read(s->fetch, BODY_MAX);
-        return;
-    }
-    fetch_cancel(s->fetch);
-    s->fetch = NULL;
-    end(s, "the answer is none of status 200");
-}
-
-static void on_data(void *user, struct str data)
-{
-    struct key_set *s = user;
-    if (buf_add(&s->body, data))
-        return;
-    fetch_cancel(s->fetch);
-    s->fetch = NULL;
-    end(s, "the answer is too large");
-}
-
-static const struct fetch_events events = {on_head, on_data, on_end, on_failed};
-
-/* url and rest are one. */
-static bool start(struct key_set *s, struct str url, struct str rest)
-{
-    struct err e = {0};
-    struct fetch_request request = {.method = STR("GET"), .redirect = FETCH_FOLLOW};
-    s->fetch = fetch_create(s->owner->pool, 1, &events, s);
-    if (arena_printf(fetch_arena(s->fetch), &request.url, "%.*s%.*s", STR_ARG(url),
-                     STR_ARG(rest)) &&
-        fetch_start(s->fetch, &request, &e) == ERR_OK)
-        return true;
-    log_warn("server", "keys of %s: %s", s->source, e.msg);
-    fetch_cancel(s->fetch);
-    s->fetch = NULL;
-    return false;
-}
-
-static bool fetch(struct key_set *s)
-{
-    const struct str source = str_of(s->source);
-    const struct str prefix = STR(POLICY_AUTH_ISSUER);
-    s->tried_ms = now_wall_ms();
-    s->is_description = str_starts(source, prefix);
-    if (!s->is_description)
-        return start(s, source, STR(""));
-    struct str issuer = str_skip(source, prefix.len);
-    if (str_ends(issuer, STR("/")))
-        issuer = str_slice(issuer, 0, issuer.len - 1);
-    return start(s, issuer, STR("/.well-known/openid-configuration"));
-}
-
-/* --- questions --- */
 
 static struct key_set *set_of(struct key_sets *k, struct str source)
 {
     struct hmap_node *n = hmap_get(&k->sets, source);
     if (n != NULL)
         return container_of(n, struct key_set, node);
-    if (k->sets.count >= SETS_MAX)
-        return NULL;
     struct key_set *s = mem_alloc(sizeof(*s));
     s->owner = k;
     s->source = mem_dup(source.p, source.len);
-    buf_init(&s->body, BODY_MAX);
+    ilist_init(&s->waiting);
     hmap_add(&k->sets, &s->node, (struct str){s->source, source.len});
     load(s);
+    charge(s);
     return s;
 }
 
+static void use(struct key_set *s, struct str ns)
+{
+    struct hmap_node *n = hmap_get(&s->users, ns);
+    if (n != NULL) {
+        fair_pool_touch(&container_of(n, struct set_user, node)->item);
+        return;
+    }
+    struct set_user *u = mem_alloc(sizeof(*u));
+    u->set = s;
+    fair_pool_add(&s->owner->cache, &u->item, ns, s->bytes);
+    hmap_add(&s->users, &u->node, fair_pool_owner_name(&u->item));
+}
+
+/* --- the issuer --- */
+
+static void end(struct key_set *s, const char *why)
+{
+    if (why != NULL)
+        log_warn("server", "keys of %s: %s", s->source, why);
+    fair_pool_remove(&s->owner->fetches, &s->slot);
+    s->fetch = NULL;
+    s->is_stored = false;
+    reply_all(s);
+    charge(s);
+    evict(s->owner);
+}
+
+static void start(struct key_set *s, struct str url, fetch_json_fn done)
+{
+    const struct key_sets *k = s->owner;
+    const struct fetch_json_request request = {
+        .url = url, .accept = STR("*/*"), .follows_redirects = true, .timeout_ms = k->timeout_ms};
+    s->fetch = fetch_json_start(k->loop, k->pool, &request, done, s);
+}
+
+/* NULL if the response is a JSON document. */
+static const char *failure_of(const struct fetch_json_response *response)
+{
+    if (response->error != NULL)
+        return response->error;
+    if (response->status != STATUS_OK)
+        return "the answer is none of status 200";
+    return response->json == NULL ? "the answer is no JSON" : NULL;
+}
+
+static const char *take_keys(struct key_set *s, const json_t *set)
+{
+    size_t ignored = 0;
+    json_t *keys = policy_keys_trim(set, &ignored);
+    if (keys == NULL)
+        return "the answer is no key set";
+    if (ignored > 0 && !json_equal(keys, s->keys))
+        log_warn("server",
+                 "keys of %s: %zu ignored; usable are the first 256 keys, of RSA (2048 to 8192 "
+                 "bits, exponent up to 64 bits), P-256, P-384, P-521 or Ed25519",
+                 s->source, ignored);
+    json_decref(s->keys);
+    s->keys = keys;
+    s->fetched_ms = now_wall_ms();
+    save(s);
+    return NULL;
+}
+
+static void on_keys(void *user, const struct fetch_json_response *response)
+{
+    const char *why = failure_of(response);
+    end(user, why != NULL ? why : take_keys(user, response->json));
+}
+
+/* OpenID Connect Discovery section 4.3: who describes another issuer is not believed. */
+static const char *follow_description(struct key_set *s, const json_t *description)
+{
+    const struct str url = json_text_str(json_object_get(description, "jwks_uri"));
+    if (!str_eq(json_text_str(json_object_get(description, "issuer")), issuer_of(s)))
+        return "its description is of another issuer";
+    if (url.len == 0)
+        return "its description names no key set";
+    if (!policy_provider_is_endpoint(issuer_of(s), url))
+        return "jwks_uri must be a URL, and https if the issuer is";
+    take_provider(s, description);
+    start(s, url, on_keys);
+    return NULL;
+}
+
+static void on_description(void *user, const struct fetch_json_response *response)
+{
+    const char *why = failure_of(response);
+    if (why == NULL)
+        why = follow_description(user, response->json);
+    if (why != NULL)
+        end(user, why);
+}
+
+static bool has_slot(struct key_set *s, const struct fair_pool *slots, struct str ns)
+{
+    const bool admits = fair_pool_admits(slots, ns);
+    if (!admits && log_limit_allows(&s->owner->full_log))
+        log_warn("server", "keys of %s: namespace %.*s has too many JWKS requests running",
+                 s->source, STR_ARG(ns));
+    return admits;
+}
+
+/* Starts a fetch unless one is running, the last one is too recent, or ns has no slot. */
+static void fetch(struct key_set *s, struct str ns, int64_t now)
+{
+    struct str issuer = issuer_of(s);
+    if (s->fetch != NULL || now - s->tried_ms < RETRY_MS || !has_slot(s, &s->owner->fetches, ns))
+        return;
+    fair_pool_add(&s->owner->fetches, &s->slot, ns, 1);
+    s->tried_ms = now;
+    if (issuer.len == 0) {
+        start(s, str_of(s->source), on_keys);
+        return;
+    }
+    if (str_ends(issuer, STR("/")))
+        issuer = str_slice(issuer, 0, issuer.len - 1);
+    json_t *url = json_sprintf("%.*s/.well-known/openid-configuration", STR_ARG(issuer));
+    start(s, json_text_str(url), on_description);
+    json_decref(url);
+}
+
+/* --- questions --- */
+
 static bool has_key(const struct key_set *s, struct str id)
 {
-    const json_t *list = json_object_get(s->keys, "keys");
     bool found = id.len == 0;
-    for (size_t i = 0; !found && i < json_array_size(list); i++)
-        found = str_eq(json_text_str(json_object_get(json_array_get(list, i), "kid")), id);
+    for (size_t i = 0; !found && i < json_array_size(s->keys); i++)
+        found = str_eq(json_text_str(json_object_get(json_array_get(s->keys, i), "kid")), id);
     return found;
 }
 
@@ -306,27 +404,31 @@ static bool serves(const struct key_set *s, struct str id, int64_t now)
            (id.len > 0 || s->is_stored || now - s->fetched_ms < REFRESH_MS);
 }
 
+static void wait_for_fetch(struct key_set *s, struct str ns, struct links_call *call)
+{
+    struct waiter *w = mem_alloc(sizeof(*w));
+    w->call = call;
+    fair_pool_add(&s->owner->calls, &w->slot, ns, 1);
+    ilist_push(&s->waiting, &w->node);
+}
+
 void key_sets_answer(struct key_sets *k, struct links_call *call, struct str args)
 {
     struct err e;
     json_t *question = json_text_parse(args, &e);
-    const struct str source = json_text_str(json_object_get(question, "source"));
+    const struct str ns = json_text_str(json_object_get(question, "namespace"));
     const struct str id = json_text_str(json_object_get(question, "kid"));
-    struct key_set *s = source.len > 0 ? set_of(k, source) : NULL;
+    struct key_set *s = set_of(k, json_text_str(json_object_get(question, "source")));
     const int64_t now = now_wall_ms();
-    if (s == NULL) {
-        links_reply(call, ERR_INVALID, STR("there are too many issuers"));
-    } else if (serves(s, id, now)) {
-        if (s->fetch == NULL && now - s->fetched_ms >= REFRESH_MS && now - s->tried_ms >= RETRY_MS)
-            (void)fetch(s); /* beside: a silent issuer holds up nobody */
+    const bool is_served = serves(s, id, now);
+    use(s, ns);
+    if (!is_served || now - s->fetched_ms >= REFRESH_MS)
+        fetch(s, ns, now);
+    /* A silent issuer delays no token whose key is known. */
+    if (!is_served && s->fetch != NULL && has_slot(s, &k->calls, ns))
+        wait_for_fetch(s, ns, call);
+    else
         reply(s, call);
-    } else if (s->fetch == NULL && now - s->tried_ms < RETRY_MS) {
-        reply(s, call);
-    } else {
-        const bool under_way = s->fetch != NULL || fetch(s);
-        vec_push(&s->waiting, call);
-        if (!under_way)
-            reply_all(s);
-    }
+    evict(k);
     json_decref(question);
 }

@@ -1,68 +1,114 @@
+/* A refresh: take the lease -> token endpoint -> save a rotated token -> userinfo endpoint -> save
+ * the claims and release the lease.
+ *
+ * Every write is guarded by the session's revision, so a logout in between wins. A node that finds
+ * another node's lease waits briefly for the result and then serves the session as it is.
+ */
 #include "server/session_renewals.h"
 
 #include <stdlib.h>
 
-#include "base/hmap.h"
+#include "base/fair_pool.h"
 #include "base/log.h"
+#include "base/log_limit.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/vec.h"
+#include "change/change_log.h"
 #include "change/own_entries.h"
 #include "codec/json.h"
 #include "codec/url.h"
+#include "io/loop.h"
+#include "io/timeout.h"
+#include "policy/policy_claims.h"
+#include "policy/policy_refresh.h"
 #include "policy/policy_token.h"
 #include "script/fetch.h"
+#include "script/fetch_json.h"
 #include "server/links.h"
 
 enum {
-    ANSWER_MAX = 1024 * 1024,
     FORM_MAX = 64 * 1024,
     STATUS_OK = 200,
-    STATUS_BAD_REQUEST = 400,
+    SLOTS = 512,                 /* refreshes and the calls that wait for them */
+    REQUEST_MAX_MS = 30 * 1000,  /* one request to the provider */
+    LEASE_MARGIN_MS = 10 * 1000, /* for the writes before and after it, and clock skew */
+    LEASE_WAIT_MS = 2000,        /* for the result of another node */
+    LEASE_POLL_MS = 50,
+    LEASE_FORMAT = 5, /* nodes of older store formats refresh without a lease */
+    OLD_NODE_WAIT_MS = 1500,
+    SAVE_RETRY_MS = 1000,
+    SAVE_TRIES_MAX = 30,
 };
+
+struct renewal;
+typedef void (*step_fn)(struct renewal *n);
 
 struct renewal {
     struct hmap_node node; /* by name */
+    struct fair_pool_item slot;
     struct session_renewals *owner;
     char *name;
+    char id[CHANGE_LOG_ID_SIZE]; /* as the holder of the lease */
     json_t *question;
-    json_t *session; /* as it is kept, and then as it is to be */
+    json_t *session; /* as it is to be stored */
     uint64_t revision;
-    struct fetch *fetch; /* NULL: none is under way */
-    uint16_t status;
-    struct buf body;
-    bool asks_for_profile; /* the second question */
-    json_t *claims;        /* of a new ID token; NULL: there is none */
+    uint64_t began_ms;
+    struct timeout timer;
+    step_fn after_timer;
+    step_fn after_save;
+    uint32_t save_tries;
+    bool is_rejected;
+    struct fetch_json *fetch; /* NULL: none is running */
+    json_t *spent;            /* the refresh token that the provider has responded to */
+    json_t *access_token;
+    json_t *claims; /* of a new ID token; NULL: there is none */
     struct {
         VEC_OF(struct links_call *);
     } waiting;
 };
 
 struct session_renewals {
+    struct loop *loop;
     const struct session_calls *calls;
     struct fetch_pool *pool;
+    uint64_t request_ms;
     struct hmap all;
+    struct fair_pool slots;
+    struct log_limit full_log;
 };
 
 struct session_renewals *session_renewals_create(struct loop *loop, const struct session_calls *s,
                                                  const struct fetch_options *options)
 {
     struct session_renewals *r = mem_alloc(sizeof(*r));
+    const uint64_t request_ms = fetch_json_timeout_ms(options);
+    r->loop = loop;
     r->calls = s;
     r->pool = fetch_pool_create(loop, options);
+    r->request_ms = request_ms < REQUEST_MAX_MS ? request_ms : REQUEST_MAX_MS;
+    fair_pool_init(&r->slots, SLOTS);
     return r;
+}
+
+static void reply_all(struct renewal *n)
+{
+    for (size_t i = 0; i < n->waiting.n; i++)
+        links_reply(n->waiting.v[i], ERR_OK, STR("null"));
+    vec_finish(&n->waiting);
+    fair_pool_resize(&n->owner->slots, &n->slot, 1);
 }
 
 static void end(struct renewal *n)
 {
+    reply_all(n);
     hmap_remove(&n->owner->all, &n->node);
-    if (n->fetch != NULL)
-        fetch_cancel(n->fetch);
-    for (size_t i = 0; i < n->waiting.n; i++)
-        links_reply(n->waiting.v[i], ERR_OK, STR("null"));
-    vec_finish(&n->waiting);
-    buf_finish(&n->body);
+    fair_pool_remove(&n->owner->slots, &n->slot);
+    fetch_json_cancel(n->fetch);
+    timeout_finish(&n->timer);
     json_decref(n->claims);
+    json_decref(n->access_token);
+    json_decref(n->spent);
     json_decref(n->session);
     json_decref(n->question);
     free(n->name);
@@ -77,29 +123,48 @@ void session_renewals_destroy(struct session_renewals *r)
     while ((n = hmap_any(&r->all)) != NULL)
         end(container_of(n, struct renewal, node));
     hmap_finish(&r->all);
+    fair_pool_finish(&r->slots);
     fetch_pool_destroy(r->pool);
     free(r);
 }
 
-/* --- what came of it --- */
-
-static void on_served(void *user)
+static struct str text_of(const json_t *object, const char *name)
 {
-    end(user);
+    return json_text_str(json_object_get(object, name));
 }
 
-/* A conflict: somebody has logged out meanwhile, or in again. */
-static void on_written(void *user, const struct engine_result *result)
+static void on_timer(struct timeout *t)
 {
-    struct renewal *n = user;
-    if (result->outcome == ENGINE_COMMITTED)
-        links_when_served(n->owner->calls->links, result->revision, on_served, n);
-    else
-        end(n);
+    struct renewal *n = container_of(t, struct renewal, timer);
+    n->after_timer(n);
 }
 
-/* value is NULL: the session is over. */
-static void write_session(struct renewal *n, const json_t *value)
+static void later(struct renewal *n, uint64_t delay_ms, step_fn step)
+{
+    n->after_timer = step;
+    timeout_set(&n->timer, delay_ms);
+}
+
+static void warn(const struct renewal *n, const char *what, const char *endpoint, const char *why)
+{
+    log_warn("server", "%s: %.*s: %s (namespace %.*s)", what,
+             STR_ARG(text_of(n->question, endpoint)), why,
+             STR_ARG(text_of(n->question, "namespace")));
+}
+
+/* --- the store --- */
+
+static json_t *read_session(const struct renewal *n, uint64_t *revision)
+{
+    struct store_read *read = NULL;
+    if (store_read_begin(n->owner->calls->store, &read, NULL) != ERR_OK)
+        return NULL;
+    json_t *session = own_entries_get(read, OWN_ENTRIES_SESSION, str_of(n->name), revision);
+    store_read_end(read);
+    return session;
+}
+
+static void write_session(struct renewal *n, engine_done_fn done)
 {
     const struct session_calls *c = n->owner->calls;
     const int64_t left_ms =
@@ -107,30 +172,87 @@ static void write_session(struct renewal *n, const json_t *value)
     const struct own_entries_write w = {
         .kind = OWN_ENTRIES_SESSION,
         .name = str_of(n->name),
-        .value = value,
+        .value = n->is_rejected ? NULL : n->session,
         .ttl_ms = left_ms > 0 ? (uint64_t)left_ms : 1,
         .guarded = true,
         .revision = n->revision,
     };
-    own_entries_write(c->engine, c->store, &w, on_written, n);
+    own_entries_write(c->engine, c->store, &w, done, n);
 }
 
-static void keep(struct renewal *n)
+static void on_served(void *user)
 {
-    (void)json_object_set_new(n->session, "checkedAt", json_integer(now_wall_ms()));
-    write_session(n, n->session);
+    end(user);
 }
 
-static void give_up(struct renewal *n, const char *why)
+/* Replies once every worker has the current state. */
+static void finish(struct renewal *n)
 {
-    log_warn("server", "a session is not renewed: %s: %s",
-             json_string_value(json_object_get(n->question, "url")), why);
-    end(n);
+    struct engine_status status;
+    engine_status_get(n->owner->calls->engine, &status);
+    links_when_served(n->owner->calls->links, status.revision, on_served, n);
 }
 
-/* --- what the provider says --- */
+static void on_saved(void *user, const struct engine_result *result);
 
-static bool start(struct renewal *n, const char *url, struct str authorization, struct str form);
+/* The result still applies if the lease is ours, or if the stored token is the one that was spent:
+ * then nothing else can refresh the session. */
+static void save_again(struct renewal *n)
+{
+    json_t *stored = read_session(n, &n->revision);
+    const bool applies = str_eq(policy_refresh_holder(stored), str_of(n->id)) ||
+                         json_equal(json_object_get(stored, "refreshToken"), n->spent);
+    json_decref(stored);
+    if (applies)
+        write_session(n, on_saved);
+    else
+        finish(n);
+}
+
+/* A rotated token exists only here until it is saved, so the write outlasts a leader election. */
+static void on_saved(void *user, const struct engine_result *result)
+{
+    struct renewal *n = user;
+    const bool is_transient =
+        result->outcome != ENGINE_REFUSED || result->error.code == ERR_UNAVAILABLE;
+    if (result->outcome == ENGINE_COMMITTED) {
+        n->revision = result->revision;
+        n->after_save(n);
+    } else if (!is_transient || ++n->save_tries == SAVE_TRIES_MAX) {
+        warn(n, "cannot save a refreshed session", "url", result->error.msg);
+        end(n);
+    } else if (result->outcome == ENGINE_CONFLICT) {
+        later(n, 0, save_again);
+    } else {
+        reply_all(n);
+        later(n, SAVE_RETRY_MS, save_again);
+    }
+}
+
+static void save(struct renewal *n, step_fn next)
+{
+    n->after_save = next;
+    write_session(n, on_saved);
+}
+
+static int64_t lease_ms(const struct renewal *n)
+{
+    return (int64_t)n->owner->request_ms + LEASE_MARGIN_MS;
+}
+
+static void set_lease(struct renewal *n)
+{
+    policy_refresh_take_lease(n->session, n->id, now_wall_ms() + lease_ms(n));
+}
+
+/* --- the provider --- */
+
+static void postpone(struct renewal *n, const char *why)
+{
+    warn(n, "a session is not renewed", "url", why);
+    policy_refresh_postpone(n->session, now_wall_ms());
+    save(n, finish);
+}
 
 static bool is_same(const json_t *a, const json_t *b, const char *claim)
 {
@@ -155,159 +277,200 @@ static void take_profile(struct renewal *n, json_t *profile)
 {
     json_t *old = json_object_get(n->session, "claims");
     const bool is_known = is_same(profile, old, "sub");
-    if (n->claims != NULL) {
-        (void)json_object_update_missing(n->claims, is_known ? profile : old);
-        (void)json_object_set(n->session, "claims", n->claims);
-    } else if (is_known) {
-        (void)json_object_update(old, profile);
-    }
-    keep(n);
+    json_t *claims = json_copy(n->claims != NULL ? n->claims : is_known ? profile : old);
+    if (n->claims != NULL && is_known)
+        policy_claims_add_userinfo(claims, profile);
+    else
+        policy_claims_inherit(claims, old);
+    (void)json_object_set_new(n->session, "claims", claims);
+    policy_refresh_succeed(n->session, now_wall_ms());
+    save(n, finish);
+}
+
+static void on_userinfo(void *user, const struct fetch_json_response *response)
+{
+    struct renewal *n = user;
+    const bool is_read = response->status == STATUS_OK && response->json != NULL;
+    n->fetch = NULL;
+    if (!is_read)
+        warn(n, "the userinfo request failed", "userinfo",
+             response->error != NULL ? response->error : "the response is not 200 with JSON");
+    take_profile(n, is_read ? response->json : NULL);
+}
+
+static void request_userinfo(struct renewal *n)
+{
+    json_t *authorization = json_sprintf("Bearer %s", json_string_value(n->access_token));
+    const struct fetch_json_request request = {.url = text_of(n->question, "userinfo"),
+                                               .authorization = json_text_str(authorization),
+                                               .timeout_ms = n->owner->request_ms};
+    n->fetch = fetch_json_start(n->owner->loop, n->owner->pool, &request, on_userinfo, n);
+    json_decref(authorization);
 }
 
 static void take_tokens(struct renewal *n, const json_t *tokens)
 {
     json_t *next = json_object_get(tokens, "refresh_token");
-    const struct str token = json_text_str(json_object_get(tokens, "access_token"));
-    const char *url = json_string_value(json_object_get(n->question, "userinfo"));
-    struct buf authorization;
-    if (json_is_string(next))
+    if (json_string_length(next) > 0)
         (void)json_object_set(n->session, "refreshToken", next);
-    take_id_token(n, json_text_str(json_object_get(tokens, "id_token")));
-    buf_init(&authorization, FORM_MAX);
-    n->asks_for_profile = true;
-    if (token.len == 0 || url == NULL || url[0] == '\0')
+    take_id_token(n, text_of(tokens, "id_token"));
+    n->access_token = json_incref(json_object_get(tokens, "access_token"));
+    if (json_string_length(n->access_token) == 0 || text_of(n->question, "userinfo").len == 0) {
         take_profile(n, n->claims); /* which are all there is */
-    else if (!buf_add(&authorization, STR("Bearer ")) || !buf_add(&authorization, token) ||
-             !start(n, url, buf_str(&authorization), STR("")))
-        take_profile(n, NULL);
-    buf_finish(&authorization);
+    } else if (json_equal(json_object_get(n->session, "refreshToken"), n->spent)) {
+        request_userinfo(n);
+    } else { /* the new token must survive this node's death during the next request */
+        set_lease(n);
+        save(n, request_userinfo);
+    }
 }
 
-static void take_answer(struct renewal *n)
-{
-    struct err e;
-    json_t *json = json_text_parse(buf_str(&n->body), &e);
-    const struct str error = json_text_str(json_object_get(json, "error"));
-    if (n->asks_for_profile)
-        take_profile(n, n->status == STATUS_OK ? json : NULL);
-    else if (n->status == STATUS_OK && json_is_object(json))
-        take_tokens(n, json);
-    else if (n->status == STATUS_BAD_REQUEST && str_eq(error, STR("invalid_grant")))
-        write_session(n, NULL);
-    else
-        give_up(n, error.len > 0 ? "the provider refuses the gateway" : "the answer is none");
-    json_decref(json);
-}
-
-static void on_head(void *user, const struct fetch_response *r)
+static void on_tokens(void *user, const struct fetch_json_response *response)
 {
     struct renewal *n = user;
-    n->status = r->status;
-    fetch_read(n->fetch, ANSWER_MAX);
-}
-
-/* The token may have been used up: then the next renewal ends the session. */
-static void on_failed(void *user, const char *text)
-{
-    struct renewal *n = user;
+    struct err why;
+    const enum policy_refresh_outcome outcome =
+        policy_refresh_classify(response->status, response->json);
+    (void)err_set(&why, ERR_UNAVAILABLE, "status %u, error \"%.*s\"", (unsigned)response->status,
+                  STR_ARG(text_of(response->json, "error")));
     n->fetch = NULL;
-    if (n->asks_for_profile)
-        take_profile(n, NULL);
-    else
-        give_up(n, text);
-}
-
-static void on_data(void *user, struct str data)
-{
-    struct renewal *n = user;
-    if (buf_add(&n->body, data) && n->body.len < ANSWER_MAX)
+    if (outcome == POLICY_REFRESH_OUTAGE) {
+        postpone(n, response->error != NULL ? response->error : why.msg);
         return;
-    fetch_cancel(n->fetch);
-    on_failed(n, "the answer is too large");
+    }
+    n->spent = json_incref(json_object_get(n->session, "refreshToken"));
+    if (outcome == POLICY_REFRESH_GRANTED) {
+        take_tokens(n, response->json);
+        return;
+    }
+    log_info("server", "a session ends: %.*s rejected its refresh token: %s (namespace %.*s)",
+             STR_ARG(text_of(n->question, "url")), why.msg,
+             STR_ARG(text_of(n->question, "namespace")));
+    n->is_rejected = true;
+    save(n, finish);
 }
 
-static void on_end(void *user)
+static void request_tokens(struct renewal *n)
 {
-    struct renewal *n = user;
-    n->fetch = NULL;
-    take_answer(n);
-}
-
-static const struct fetch_events events = {on_head, on_data, on_end, on_failed};
-
-static bool describe(struct fetch *f, const char *url, struct str authorization, struct str form,
-                     struct fetch_request *request)
-{
-    struct arena *a = fetch_arena(f);
-    struct str header;
-    request->method = form.len > 0 ? STR("POST") : STR("GET");
-    request->redirect = FETCH_ERROR;
-    request->has_body = form.len > 0;
-    return arena_copy(a, str_of(url), &request->url) && arena_copy(a, authorization, &header) &&
-           buf_add(fetch_body(f), form) &&
-           http_head_add(&request->fields, a, STR("Accept"), STR("application/json")) &&
-           (header.len == 0 || http_head_add(&request->fields, a, STR("Authorization"), header)) &&
-           (form.len == 0 || http_head_add(&request->fields, a, STR("Content-Type"),
-                                           STR("application/x-www-form-urlencoded")));
-}
-
-static bool start(struct renewal *n, const char *url, struct str authorization, struct str form)
-{
-    struct fetch_request request = {0};
-    struct err e = {0};
-    buf_clear(&n->body);
-    n->fetch = fetch_create(n->owner->pool, FORM_MAX, &events, n);
-    if (describe(n->fetch, url, authorization, form, &request) &&
-        fetch_start(n->fetch, &request, &e) == ERR_OK)
-        return true;
-    fetch_cancel(n->fetch);
-    n->fetch = NULL;
-    return false;
-}
-
-/* --- questions --- */
-
-static bool refresh(struct renewal *n)
-{
-    const struct str token = json_text_str(json_object_get(n->session, "refreshToken"));
-    const char *url = json_string_value(json_object_get(n->question, "url"));
     struct buf form;
     buf_init(&form, FORM_MAX);
-    const bool began =
-        token.len > 0 && url != NULL &&
-        buf_add(&form, json_text_str(json_object_get(n->question, "form"))) &&
-        buf_add(&form, STR("&refresh_token=")) && url_encode(&form, token) &&
-        start(n, url, json_text_str(json_object_get(n->question, "authorization")), buf_str(&form));
+    if (buf_add(&form, text_of(n->question, "form")) && buf_add(&form, STR("&refresh_token=")) &&
+        url_encode(&form, text_of(n->session, "refreshToken"))) {
+        const struct fetch_json_request request = {
+            .url = text_of(n->question, "url"),
+            .authorization = text_of(n->question, "authorization"),
+            .form = buf_str(&form),
+            .timeout_ms = n->owner->request_ms,
+        };
+        n->fetch = fetch_json_start(n->owner->loop, n->owner->pool, &request, on_tokens, n);
+    } else {
+        postpone(n, "the refresh token is too large");
+    }
     buf_finish(&form);
-    return began;
 }
+
+/* --- the lease --- */
+
+static void acquire(struct renewal *n);
+
+static uint64_t waited_ms(const struct renewal *n)
+{
+    return loop_now_ms(n->owner->loop) - n->began_ms;
+}
+
+static void wait_for_other_node(struct renewal *n)
+{
+    if (waited_ms(n) < LEASE_WAIT_MS)
+        later(n, LEASE_POLL_MS, acquire);
+    else
+        finish(n);
+}
+
+/* Without the lease the token is not sent: its successor could not be saved either. */
+static void on_leased(void *user, const struct engine_result *result)
+{
+    struct renewal *n = user;
+    if (result->outcome == ENGINE_CONFLICT) {
+        wait_for_other_node(n);
+    } else if (result->outcome != ENGINE_COMMITTED) {
+        warn(n, "a session is not renewed", "url", result->error.msg);
+        end(n);
+    } else if (now_wall_ms() + (int64_t)n->owner->request_ms >
+               policy_refresh_lease_end_ms(n->session)) {
+        end(n); /* this process was paused, and the lease could expire during the request */
+    } else {
+        n->revision = result->revision;
+        request_tokens(n);
+    }
+}
+
+/* An older node may be refreshing the session now, and a lease would make its write fail. */
+static bool yields_to_old_node(const struct renewal *n)
+{
+    struct engine_status status;
+    engine_status_get(n->owner->calls->engine, &status);
+    return status.oldest_format != 0 && status.oldest_format < LEASE_FORMAT &&
+           waited_ms(n) < OLD_NODE_WAIT_MS;
+}
+
+static void acquire(struct renewal *n)
+{
+    const int64_t now = now_wall_ms();
+    json_decref(n->session);
+    n->session = read_session(n, &n->revision);
+    const int64_t lease_left_ms = policy_refresh_lease_end_ms(n->session) - now;
+    const bool is_due = text_of(n->session, "refreshToken").len > 0 &&
+                        policy_refresh_due_ms(n->session, POLICY_REFRESH_MIN_MS) <= now;
+    const bool holder_is_slow = lease_left_ms > 0 && lease_ms(n) - lease_left_ms > LEASE_WAIT_MS;
+    if (!is_due || holder_is_slow) {
+        finish(n);
+    } else if (lease_left_ms > 0 || yields_to_old_node(n)) {
+        wait_for_other_node(n);
+    } else {
+        set_lease(n);
+        write_session(n, on_leased);
+    }
+}
+
+/* --- calls of workers --- */
 
 static struct renewal *create(struct session_renewals *r, struct str name, json_t *question)
 {
     struct renewal *n = mem_alloc(sizeof(*n));
-    struct store_read *read = NULL;
     n->owner = r;
     n->name = mem_dup(name.p, name.len);
     n->question = json_incref(question);
-    buf_init(&n->body, ANSWER_MAX);
+    n->began_ms = loop_now_ms(r->loop);
+    change_log_new_id(n->id);
+    timeout_init(&n->timer, r->loop, on_timer);
     hmap_add(&r->all, &n->node, (struct str){n->name, name.len});
-    if (store_read_begin(r->calls->store, &read, NULL) == ERR_OK) {
-        n->session = own_entries_get(read, OWN_ENTRIES_SESSION, name, &n->revision);
-        store_read_end(read);
-    }
+    fair_pool_add(&r->slots, &n->slot, text_of(question, "namespace"), 1);
     return n;
+}
+
+static void join(struct session_renewals *r, struct links_call *call, json_t *question)
+{
+    const struct str name = text_of(question, "name");
+    struct hmap_node *running = hmap_get(&r->all, name);
+    struct renewal *n =
+        running != NULL ? container_of(running, struct renewal, node) : create(r, name, question);
+    vec_push(&n->waiting, call);
+    fair_pool_resize(&r->slots, &n->slot, n->waiting.n);
+    if (running == NULL)
+        acquire(n);
 }
 
 void session_renewals_run(struct session_renewals *r, struct links_call *call, struct str args)
 {
-    struct err e = {0};
-    json_t *question = json_text_parse(args, &e);
-    const struct str name = json_text_str(json_object_get(question, "name"));
-    struct hmap_node *under_way = hmap_get(&r->all, name);
-    struct renewal *n = under_way != NULL ? container_of(under_way, struct renewal, node)
-                                          : create(r, name, question);
-    vec_push(&n->waiting, call);
-    if (under_way == NULL && !refresh(n))
-        end(n);
+    json_t *question = json_text_parse(args, NULL);
+    const struct str ns = text_of(question, "namespace");
+    if (fair_pool_admits(&r->slots, ns)) {
+        join(r, call, question);
+    } else {
+        if (log_limit_allows(&r->full_log))
+            log_warn("server", "a session is not renewed: too many refreshes in namespace %.*s",
+                     STR_ARG(ns));
+        links_reply(call, ERR_UNAVAILABLE, STR("too many refreshes"));
+    }
     json_decref(question);
 }
