@@ -14,6 +14,7 @@
 #include "proxy/proxy_keys.h"
 #include "proxy/proxy_mirror.h"
 #include "proxy/proxy_refresh.h"
+#include "proxy/proxy_session.h"
 #include "proxy/proxy_stream.h"
 #include "script/fetch.h"
 #include "script/script.h"
@@ -70,6 +71,7 @@ void proxy_destroy(struct proxy *p)
     passwords_destroy(p->passwords);
     proxy_callers_destroy(p->callers);
     proxy_keys_destroy(p->keys);
+    proxy_session_destroy_all(p->sessions);
     fetch_pool_destroy(p->fetches);
     proxy_timer_finish(&p->timers);
     proxy_access_finish(&p->access);

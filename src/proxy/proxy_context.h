@@ -21,6 +21,7 @@ struct node_series;
 struct passwords;
 struct proxy_callers;
 struct proxy_keys;
+struct proxy_sessions;
 struct script_flow;
 
 struct proxy_access_hosts {
@@ -51,6 +52,8 @@ struct proxy {
     struct proxy_timers timers;
     struct proxy_id ids;
     struct proxy_stats stats;
+    /* OIDC logins and refreshes in progress; NULL: there were none. */
+    struct proxy_sessions *sessions;
     struct proxy_callers *callers; /* found out lately; NULL: none */
     struct proxy_keys *keys;       /* of who signs tokens; NULL: none was asked for */
     struct fetch_pool *fetches;    /* to identity providers; NULL: none was asked */

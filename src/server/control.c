@@ -55,6 +55,7 @@
 #include "server/recompile.h"
 #include "server/series_sweep.h"
 #include "server/session_calls.h"
+#include "server/session_quota.h"
 #include "server/session_renewals.h"
 #include "server/storage_calls.h"
 #include "server/test_server.h"
@@ -113,6 +114,7 @@ static void on_applied(void *user, const struct engine_applied *applied)
 {
     struct control *c = user;
     entries_on_applied(c->entries, applied);
+    session_quota_applied(c->session_quota, applied);
     change_on_applied(c->changes, applied);
     if (c->everywhere != NULL)
         everywhere_applied(c->everywhere, applied);
@@ -172,6 +174,7 @@ static void end_work(struct control *c)
     key_sets_destroy(c->key_sets);
     links_close(c->links);
     session_renewals_destroy(c->renewals);
+    session_quota_destroy(c->session_quota);
     health_checks_destroy(c->upstreams);
     series_sweep_destroy(c->series);
     expiries_destroy(c->expiries);
@@ -436,6 +439,8 @@ static void open_changes(struct control *c)
     c->changes = change_create(c->loop, c->store, c->engine, &host, &options);
     struct entries_options entries = change_setup_entries(config);
     c->entries = entries_create(c->loop, c->store, c->engine, &entries);
+    c->session_quota = session_quota_create(c->loop, c->store, c->engine,
+                                            (size_t)config->limits.store_map_mb * 1024 * 1024);
     const struct fetch_options fetch = http_setup_fetch(config, c->resolver);
     c->key_sets = key_sets_create(c->loop, c->store, c->engine, &fetch);
     struct links_options links = {

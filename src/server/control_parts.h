@@ -32,6 +32,7 @@ struct control {
     struct links *links;
     struct session_calls session_calls; /* of who logged in */
     struct session_renewals *renewals;
+    struct session_quota *session_quota;
     struct compile_pool *compilers;
     struct compile_pool *validators; /* of JSON Schema */
     struct journal *journal;         /* what modules logged */
