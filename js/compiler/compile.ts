@@ -23,7 +23,14 @@ export interface CompileRequest {
     builtins?: string[]; // modules that can be imported beside those of the runtime library
 }
 
+// Raised when stored modules need what a new compiler emits. src/script/compiler.h has the same list.
+const enum Generation {
+    Unversioned,
+    AsyncContext,
+}
+
 export interface Compiled extends Handlers {
+    generation: Generation;
     js: string;
     map: string;
     exports: string[];
@@ -132,7 +139,7 @@ class Compilation {
     #emit(functions: string[], imports: string[]): Emitted {
         if (this.#survey.types !== undefined || this.#survey.isLowered) {
             const emitted = this.#survey.isLowered ? undefined : this.#withoutTypes(functions);
-            return emitted ?? emitLowered(this.#file, this.#dialect, functions, imports);
+            return emitted ?? emitLowered(this.#file, this.#dialect, functions, imports, this.#survey.waits);
         }
         const emitted = emitJavaScript(this.#file, this.#problems, functions, this.request.type === "javascript");
         return { ...emitted, map: emitted.map + this.#files };
@@ -165,6 +172,7 @@ class Compilation {
         return {
             ok: true,
             compiled: {
+                generation: Generation.AsyncContext,
                 js: emitted.js,
                 map: emitted.map,
                 exports: facts.exports,

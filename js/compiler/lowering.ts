@@ -2,8 +2,11 @@
 
 import ts from "typescript";
 
+import { instrumentAwaits, mayBeAsync } from "./awaits";
+import { Edits } from "./edits";
 import type { Emitted } from "./modules";
 import { exportTail } from "./names";
+import { shiftMappings } from "./shifted_mappings";
 
 export interface Dialect {
     isJavaScript: boolean;
@@ -65,11 +68,27 @@ function requiredNames(js: string): Set<string> {
     return names;
 }
 
+// After the emitter, which makes "await" of "await using".
+function instrumented(js: string, map: string, waits: boolean): { js: string; map: string } {
+    if (!mayBeAsync(js)) return { js, map };
+    // Outside of ES modules the parser takes a top-level "await (x)" for a call.
+    const marker = waits ? "\nexport {};" : "";
+    const options = { languageVersion: ts.ScriptTarget.ESNext, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
+    const file = ts.createSourceFile("/emitted.js", js + marker, options, false, ts.ScriptKind.JS);
+    const edits = new Edits(file);
+    const hooks = instrumentAwaits(file, edits);
+    if (hooks === "") return { js, map };
+    const { text, shifts } = edits.apply(`"use strict";${hooks}`);
+    return { js: text.slice(0, text.length - marker.length), map: shiftMappings(map, shifts) };
+}
+
+// waits: it has "await" outside of functions.
 export function emitLowered(
     file: ts.SourceFile,
     dialect: Dialect,
     functions: readonly string[],
     imports: readonly string[],
+    waits: boolean,
 ): Emitted {
     let js = "";
     let map = "";
@@ -82,5 +101,5 @@ export function emitLowered(
     js += exportTail(functions);
     const required = requiredNames(js);
     const dropped = new Set(imports.filter((name) => !required.has(name)));
-    return { js, map: (JSON.parse(map) as { mappings: string }).mappings, dropped };
+    return { ...instrumented(js, (JSON.parse(map) as { mappings: string }).mappings, waits), dropped };
 }

@@ -3,6 +3,7 @@
 
 import ts from "typescript";
 
+import { instrumentAwaits } from "./awaits";
 import { Edits } from "./edits";
 import { exportTail } from "./names";
 import type { Problems } from "./problems";
@@ -72,8 +73,9 @@ class Rewriting {
         private readonly file: ts.SourceFile,
         private readonly problems: Problems,
         private readonly keepsUnused: boolean,
+        edits: Edits,
     ) {
-        this.#edits = new Edits(file);
+        this.#edits = edits;
         let prefix = "$m";
         while (file.text.includes(prefix)) prefix += "$";
         this.#prefix = prefix;
@@ -264,7 +266,7 @@ class Rewriting {
     }
 
     // functions: names that are exported though no export names them.
-    run(functions: readonly string[]): { head: string; edits: Edits; tail: string; dropped: Set<string> } {
+    run(functions: readonly string[]): { head: string; tail: string; dropped: Set<string> } {
         const { statements } = this.file;
         for (const s of statements) if (ts.isImportDeclaration(s)) this.#import(s);
         for (const s of statements) {
@@ -279,11 +281,11 @@ class Rewriting {
         const dropped = new Set(this.#requires.filter((r) => !this.#isKept(r.from)).map((r) => r.specifier.text));
         for (const r of this.#requires) if (this.#isKept(r.from)) dropped.delete(r.specifier.text);
         if (!statements.some((s) => declaredNames(s).some((n) => OUTER.has(n))))
-            return { head: this.#head("exports", "require", "Object"), edits: this.#edits, tail: "", dropped };
+            return { head: this.#head("exports", "require", "Object"), tail: "", dropped };
         // In a block its names are its own.
         const [exports, require, object] = [this.#name(), this.#name(), this.#name()];
         const head = `const ${exports}=exports,${require}=require,${object}=globalThis.Object;{${this.#head(exports, require, object)}`;
-        return { head, edits: this.#edits, tail: "}\n", dropped };
+        return { head, tail: "}\n", dropped };
     }
 }
 
@@ -295,10 +297,12 @@ export function emitJavaScript(
     functions: readonly string[],
     keepsUnused: boolean,
 ): Emitted {
-    const { head, edits, tail, dropped } = ts.isExternalModule(file)
-        ? new Rewriting(file, problems, keepsUnused).run(functions)
-        : { head: "", edits: new Edits(file), tail: exportTail(functions), dropped: new Set<string>() };
+    const edits = new Edits(file);
+    const hooks = instrumentAwaits(file, edits);
+    const { head, tail, dropped } = ts.isExternalModule(file)
+        ? new Rewriting(file, problems, keepsUnused, edits).run(functions)
+        : { head: "", tail: exportTail(functions), dropped: new Set<string>() };
     if (file.text.startsWith("#!")) edits.replace(0, 2, "//");
-    const { text, shifts } = edits.apply(`"use strict";${head}`);
+    const { text, shifts } = edits.apply(`"use strict";${hooks}${head}`);
     return { js: `${text}\n${tail}`, map: `=${shifts}`, dropped };
 }

@@ -2,7 +2,7 @@
 // that was kept as it was (../compiler/edits.ts). After those may follow, each on a line, the files that such a source was
 // bundled from, as JSON, and the mappings into them.
 
-const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+export const VLQ_DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 export interface Position {
     line: number;
@@ -11,12 +11,12 @@ export interface Position {
 }
 
 // The numbers of one segment.
-function decode(segment: string): number[] {
+export function decodeSegment(segment: string): number[] {
     const numbers: number[] = [];
     let value = 0;
     let shift = 0;
     for (let i = 0; i < segment.length; i++) {
-        const digit = DIGITS.indexOf(segment.charAt(i));
+        const digit = VLQ_DIGITS.indexOf(segment.charAt(i));
         value += (digit & 31) << shift;
         if ((digit & 32) !== 0) {
             shift += 5;
@@ -45,7 +45,7 @@ function mappedPosition(mappings: string, line: number, column: number | undefin
         const last = i === line - 1;
         const segments = (lines[i] as string).split(",");
         for (let j = 0; j < segments.length; j++) {
-            const n = decode(segments[j] as string);
+            const n = decodeSegment(segments[j] as string);
             generated += n[0] ?? 0;
             if (n.length < 4) continue;
             source += n[1] as number;

@@ -36,6 +36,13 @@ struct compiler_options {
 /* Names the compiler of this program: what another one has compiled is compiled again. */
 const char *compiler_version(void);
 
+/* The member "generation" of a compiled form. js/compiler/compile.ts has the same list. */
+enum compiler_generation {
+    COMPILER_UNVERSIONED,
+    COMPILER_ASYNC_CONTEXT, /* "await" restores the request's context */
+};
+enum { COMPILER_GENERATION = COMPILER_ASYNC_CONTEXT }; /* of this compiler */
+
 /* Serves fd until its end. Returns the process's exit status. */
 int compiler_serve(int fd, const struct compiler_options *options);
 
