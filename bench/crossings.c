@@ -200,7 +200,7 @@ static void one_request(void *user)
         .route = &b->route,
         .upstream_length = -1,
     };
-    struct script_run *run = script_run_create(b->program, &x, &arena);
+    struct script_run *run = script_run_create(b->program, &x);
     b->done = false;
     script_run_call(run, b->function, (struct str){0}, on_done, b);
     if (!b->done)

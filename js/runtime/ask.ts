@@ -1,10 +1,11 @@
 // Questions to the state, with their arguments and answers as JSON. what is named in the error where there is no request.
 
 import { jsonText } from "./body";
-import { hostPromise, requireCurrent } from "./current";
+import { addWaiting, removeWaiting, requireCurrent } from "./current";
 import { parseJson } from "./digits";
 import { GatewayError } from "./errors";
-import { host, Text, type StateOp } from "./host";
+import { host, type StateOp } from "./host";
+import { isLate, lateResult } from "./request_end";
 
 // Where the arguments are no JSON to the host: a place in a text that the module has not written.
 const PLACE = /^line 1 column \d+: /;
@@ -18,14 +19,29 @@ export function askState(
 ): Promise<unknown> {
     const text = jsonText(args);
     const asking = requireCurrent(what);
-    const answered = hostPromise(
-        what,
-        (handle, ticket) => host.state(handle, ticket, op, module, text),
-        (answer) => parseJson(answer as string),
-    );
+    if (isLate()) return lateResult();
+    const answered = new Promise<unknown>((resolve, reject) => {
+        const ticket = addWaiting(asking, {
+            settle: (answer) => {
+                try {
+                    resolve(parseJson(answer as string));
+                } catch (error) {
+                    reject(error as Error);
+                }
+            },
+            fail: (reason) => reject(new GatewayError(reason)),
+            abort: reject,
+        });
+        try {
+            host.state(asking, ticket, op, module, text);
+        } catch (error) {
+            removeWaiting(asking, ticket);
+            throw error;
+        }
+    });
     if (subject === undefined) return answered;
     return answered.catch((error: unknown) => {
-        const about = subject(host.text(asking, Text.NamespaceName));
+        const about = subject(host.namespaceName());
         if (!(error instanceof GatewayError) || error.message.startsWith(about)) throw error;
         throw new GatewayError(`${about}: ${error.message.replace(PLACE, "")}`);
     });

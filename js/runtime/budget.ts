@@ -1,6 +1,8 @@
 // The CPU limit where the engine's own watchdog cannot see: it measures one entry into JavaScript, and every
 // microtask is one. So jobs are counted here, and the host is asked now and then.
 
+import { bindCallback } from "./async_context";
+import { currentContext, switchContext } from "./current";
 import { host } from "./host";
 
 const JOBS_PER_TICK = 128;
@@ -19,7 +21,7 @@ let used = false; // promises, in this entry
 function then(this: Promise<unknown>, fulfilled: never, rejected: never): Promise<unknown> {
     if (--jobs <= 0) tick();
     used = true;
-    return nativeThen.call(this, fulfilled, rejected);
+    return nativeThen.call(this, bindCallback(fulfilled), bindCallback(rejected));
 }
 
 function seal(target: object, name: PropertyKey, value: unknown): void {
@@ -51,14 +53,16 @@ export function watchSource(wrapper: unknown): void {
 // At the end of an entry: what promises put off runs now, as a part of it, and so within its limit.
 export function drain(): void {
     if (!used && !named) return;
+    const context = currentContext();
     host.drain();
+    switchContext(context);
     used = false;
 }
 
 // Without the counting: for the runtime's own continuations.
 export function settled(p: Promise<unknown>, fulfilled: (v: unknown) => void, rejected: (e: unknown) => void): void {
     used = true;
-    nativeThen.call(p, fulfilled as never, rejected as never);
+    nativeThen.call(p, bindCallback(fulfilled) as never, bindCallback(rejected) as never);
 }
 
 export function isThenable(value: unknown): value is PromiseLike<unknown> {

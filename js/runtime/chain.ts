@@ -3,7 +3,7 @@
 import { endingWithoutBody } from "./bodiless";
 import { drain, isThenable, settled } from "./budget";
 import { Context } from "./context";
-import { visitNumber, setCurrent } from "./current";
+import { beginCall, currentRequest, visitNumber } from "./current";
 import { FETCH_URL, FUNCTIONS, Kind, type AnyFunction, type Handler } from "./exports";
 import { logLine } from "./console";
 import { describe, GatewayError, typeOf } from "./errors";
@@ -122,7 +122,7 @@ class Call {
 
     wait(promise: PromiseLike<unknown>): void {
         settled(
-            Promise.resolve(promise),
+            (currentRequest().call = Promise.resolve(promise)),
             (value) => this.resume(value),
             (error) => this.fail(error),
         );
@@ -131,7 +131,7 @@ class Call {
     // The functions have ended with that value; only what they wrote is waited for.
     waitCommitted(written: Promise<unknown>, value: unknown): void {
         settled(
-            written,
+            (currentRequest().call = written),
             () => this.finish(value),
             (error) => this.fail(error),
         );
@@ -247,7 +247,7 @@ export function run(
     kind: Kind,
     errorText: string | undefined,
 ): Outcome | string {
-    setCurrent(handle);
+    beginCall(handle, program.isTracked);
     const ctx = contextOf(handle, slot);
     if (kind !== Kind.ResponseModifier) Context.discardUpstream(ctx);
     const chain = program.chains[kind] as Link[];

@@ -1,6 +1,6 @@
 // ctx: what a module's functions get. Nothing in it is converted before it is read.
 
-import { requireAlive } from "./current";
+import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
 import { fetchUrl } from "./fetch_url";
 import { Fields } from "./fields";
@@ -12,7 +12,7 @@ import { Request } from "./request";
 import { Response } from "./response";
 import { ScriptContext } from "./script_context";
 import { Upstream } from "./upstream";
-import { hasBody, moveBody, sourceOf, takeContent } from "./web/body";
+import { hasBody, moveBody, ownerOf, sourceOf, takeContent } from "./web/body";
 import { pump } from "./web/pump";
 import { ReceivedBody } from "./web/received_body";
 import type { Request as WebRequest } from "./web/request";
@@ -88,6 +88,7 @@ export class Context {
         const handle = ctx.#handle;
         if (Context.hasResponded(ctx)) throw new GatewayError("a response was sent already");
         if (response.status < 200) throw new TypeError("the Response that was returned is an error");
+        requireOwner(ownerOf(response), "the Response");
         const content = takeContent(response);
         ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
         const body = sourceOf(content) ?? (content as string | Uint8Array | null);
@@ -103,6 +104,7 @@ export class Context {
     // The request goes on as a Request says that a requestModifier returned.
     static forward(ctx: Context, request: WebRequest): Promise<void> | undefined {
         const handle = ctx.#handle;
+        requireOwner(ownerOf(request), "the Request");
         const own = originOf(fetchUrl(host.text(handle, Text.Url)));
         if (originOf(request.url) !== own)
             throw new GatewayError(`the Request that was returned is for ${originOf(request.url)}, not for ${own}: fetchUpstream chooses upstreams`);
@@ -115,6 +117,7 @@ export class Context {
         const upstream = ctx.upstream();
         if (upstream === null) return;
         if (response.status < 200) throw new TypeError("the Response that was returned is an error");
+        requireOwner(ownerOf(response), "the Response");
         const isBare = response.status === upstream.statusCode && Context.bareUpstream(ctx) !== undefined;
         const isNone = isBare && !hasBody(response) && (isOfProgram || response.status === 204 || response.status === 304);
         const isPassed = isNone || Upstream.isPassedBy(upstream, response);

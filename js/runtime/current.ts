@@ -1,23 +1,93 @@
-// Which request and module JavaScript runs for. Every visit from the host sets it, and the microtasks that follow
-// belong to it, so what a function starts after an await is still its request's.
+// The async context: the request that the running code belongs to. Each VM entry sets it, and
+// async_context.ts carries it across promises and timers.
 
 import { GatewayError } from "./errors";
 import { host, Num } from "./host";
+import type { Passage } from "./passage";
+import type { Request } from "./web/request";
 
 export interface Waiting {
     settle(value: unknown): void;
     fail(text: string): void;
+    abort?: ((reason: Error) => void) | undefined; // the request has ended first
 }
 
-let current = 0;
+// The state of one request, or of the top-level code of a route's modules.
+export class RequestState {
+    isTopLevel = false;
+    isEnded = false; // set once JavaScript learns of it, which may be never
+    waiting: Map<number, Waiting> | undefined; // by ticket
+    call: Promise<unknown> | undefined; // the promise that the running call waits for
+    received: Request | undefined; // given to a program on a route without a service
+    passages: Passage[] | undefined; // one for each program on a route with a service
+    waitUntils = 0; // unsettled promises of ctx.waitUntil()
+    abortReason: Error | undefined; // set when the client disconnects
+    abortListeners: Map<() => void, { readonly aborted: boolean }> | undefined;
+    lateCalls = 0; // fetches, store calls and timers attempted after the end
+
+    // isTracked is false if the route has a module whose "await" is not instrumented. Such code
+    // may continue in the context of another request.
+    constructor(
+        readonly handle: number,
+        readonly isTracked: boolean,
+    ) {}
+}
+
+// Immutable, so that saving it is copying a reference. Values that are scoped more narrowly than
+// a request, as the stores of AsyncLocalStorage are, belong here, in a derived context.
+export interface AsyncContext {
+    readonly request: RequestState;
+}
+
+const SLOT_MASK = 0xffff; // the slot in a handle: src/script/script_vm.c
+
+const NO_REQUEST: AsyncContext = { request: Object.assign(new RequestState(0, false), { isTopLevel: true, isEnded: true }) };
+
+let context = NO_REQUEST;
+let current = 0; // the handle that host functions are called with
+let entered = 0; // the handle of the VM entry
 let visits = 0;
 let tickets = 0;
-// What a request waits for, by ticket.
-const waiting = new Map<number, Map<number, Waiting>>();
+// The initial context of each request, by slot.
+const roots: (AsyncContext | undefined)[] = [];
 
+function rootOf(handle: number): AsyncContext | undefined {
+    const root = roots[handle & SLOT_MASK];
+    return root !== undefined && root.request.handle === handle ? root : undefined;
+}
+
+// Begins a VM entry for a request that has been called before; 0: for none.
 export function setCurrent(handle: number): void {
-    current = handle;
+    context = rootOf(handle) ?? NO_REQUEST;
+    current = entered = handle;
     visits++;
+}
+
+// Begins a VM entry that calls a function, which may be the first one of the request.
+export function beginCall(handle: number, isTracked: boolean): void {
+    context = rootOf(handle) ?? (roots[handle & SLOT_MASK] = { request: new RequestState(handle, isTracked) });
+    current = entered = handle;
+    visits++;
+}
+
+export function currentContext(): AsyncContext {
+    return context;
+}
+
+export function currentRequest(): RequestState {
+    return context.request;
+}
+
+export function switchContext(next: AsyncContext): void {
+    if (next === context) return;
+    context = next;
+    const { request } = next;
+    // Top-level code that outlives the load, such as a queue's loop, has no request of its own.
+    // Its timers and fetches count for the request that woke it.
+    const handle = request.isTopLevel && request.isEnded ? entered : request.handle;
+    if (handle === current) return;
+    current = handle;
+    if (!host.resume(handle)) request.isEnded = true;
 }
 
 // Each visit has a number of its own.
@@ -40,14 +110,18 @@ export function requireAlive(handle: number): void {
     if (handle !== current) host.number(handle, Num.ContentLength);
 }
 
+// Throws unless the running code belongs to owner. An owner of 0 means any request.
+export function requireOwner(owner: number, what: string): void {
+    if (owner !== current && owner !== 0) throw new TypeError(`${what} is of another request`);
+}
+
 export function nextTicket(): number {
     return ++tickets;
 }
 
 export function putWaiting(handle: number, ticket: number, w: Waiting): void {
-    let own = waiting.get(handle);
-    if (own === undefined) waiting.set(handle, (own = new Map()));
-    own.set(ticket, w);
+    const request = rootOf(handle)?.request;
+    if (request !== undefined) (request.waiting ??= new Map()).set(ticket, w);
 }
 
 export function addWaiting(handle: number, w: Waiting): number {
@@ -57,46 +131,24 @@ export function addWaiting(handle: number, w: Waiting): number {
 }
 
 export function removeWaiting(handle: number, ticket: number): boolean {
-    const own = waiting.get(handle);
-    if (own === undefined || !own.delete(ticket)) return false;
-    if (own.size === 0) waiting.delete(handle);
-    return true;
+    return rootOf(handle)?.request.waiting?.delete(ticket) === true;
 }
 
 export function takeWaiting(handle: number, ticket: number, keep: boolean): Waiting | undefined {
-    const w = waiting.get(handle)?.get(ticket);
-    if (w !== undefined && !keep) removeWaiting(handle, ticket);
+    const waiting = rootOf(handle)?.request.waiting;
+    const w = waiting?.get(ticket);
+    if (!keep) waiting?.delete(ticket);
     return w;
 }
 
-// Forgets what requests that have ended waited for.
-export function sweepWaiting(isAlive: (handle: number) => boolean): void {
-    for (const handle of waiting.keys()) if (!isAlive(handle)) waiting.delete(handle);
-}
-
-// A promise that the host settles. start gets the request's handle and a ticket.
-export function hostPromise<T>(
-    what: string,
-    start: (handle: number, ticket: number) => void,
-    convert: (value: unknown) => T,
-): Promise<T> {
-    const handle = requireCurrent(what);
-    return new Promise<T>((resolve, reject) => {
-        const ticket = addWaiting(handle, {
-            settle: (value) => {
-                try {
-                    resolve(convert(value));
-                } catch (error) {
-                    reject(error as Error);
-                }
-            },
-            fail: (text) => reject(new GatewayError(text)),
-        });
-        try {
-            start(handle, ticket);
-        } catch (error) {
-            removeWaiting(handle, ticket);
-            throw error;
-        }
-    });
+// Releases the state of requests that have ended.
+export function sweepRequests(isAlive: (handle: number) => boolean): void {
+    for (let i = 0; i < roots.length; i++) {
+        const request = roots[i]?.request;
+        if (request === undefined || isAlive(request.handle)) continue;
+        request.isEnded = true;
+        request.waiting = request.call = request.abortListeners = undefined;
+        roots[i] = undefined;
+    }
+    while (roots.length > 0 && roots[roots.length - 1] === undefined) roots.pop();
 }

@@ -171,6 +171,8 @@ export interface Host {
     done(handle: number, call: number, outcome: Outcome, text?: string): void;
     // So many more (or fewer) promises keep what belongs to the request after its end.
     keep(handle: number, change: number): void;
+    resume(handle: number): boolean; // code of that request runs from here on; false: it has ended
+    watchClient(handle: number): void; // a module listens to request.signal
     recall(handle: number): void; // the upstream's response is not waited for any more
     enter(handle: number, module: number): void; // a function of that module of the route comes next
     load(module: number): void; // that module's top-level code comes, or goes on
@@ -200,7 +202,8 @@ export interface Host {
     bodyWrite(handle: number, side: Side, data: Bytes): void;
     send(handle: number, status: number, data: Bytes | undefined): void;
 
-    timerStart(handle: number, ticket: number, ms: number, repeat: boolean): void;
+    // isAwaited: the runtime is told when the request ends before the timer fires.
+    timerStart(handle: number, ticket: number, ms: number, repeat: boolean, isAwaited: boolean): void;
     timerStop(handle: number, ticket: number): void;
     // Time stands still at that wall-clock time, for tools: timers wait for the tool to move it.
     clockStop(wallMs: number): void;
@@ -221,6 +224,7 @@ export interface Host {
     // No effect once its response has come: then the stream of its body is cancelled.
     fetchCancel(handle: number, ticket: number): void;
 
+    namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables
 
     // A chunk, null at the end, or undefined: then the ticket is settled with a chunk, or undefined at the end.

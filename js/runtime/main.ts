@@ -1,18 +1,19 @@
 // The runtime library: evaluated once in the JavaScript context of each namespace, before any module.
 
 import { host, Level } from "./host";
+import { installAsyncContext } from "./async_context";
 import { installAwaiter } from "./awaiter";
 import { drain, installBudget, watchSource } from "./budget";
 import { fetch } from "./builtins/http";
 import { run, sweepContexts } from "./chain";
 import { logLine, makeConsole } from "./console";
-import { setCurrent, sweepWaiting, takeWaiting } from "./current";
+import { beginCall, setCurrent, sweepRequests, takeWaiting } from "./current";
 import { TextDecoder, TextEncoder } from "./encoding";
 import { installDigits } from "./digits";
 import { describe, describeAll, moduleOf } from "./errors";
 import { Headers } from "./fields";
-import { Passage } from "./passage";
 import { Program } from "./program";
+import { disconnect, end, isAbortError } from "./request_end";
 import { Request } from "./web/request";
 import { Response } from "./web/response";
 import { defineStreams } from "./web/streams";
@@ -23,6 +24,7 @@ import { defineLazyGlobals, webGlobals } from "./web/globals";
 import { exposed } from "./web/interface";
 
 installBudget();
+installAsyncContext();
 installAwaiter();
 installDigits();
 
@@ -78,9 +80,9 @@ host.install([
         drain();
     },
 
-    function createProgram(): Program {
+    function createProgram(isTracked: boolean): Program {
         setCurrent(0);
-        return new Program();
+        return new Program(isTracked);
     },
 
     function addModule(p: Program, ...module: Parameters<Program["add"]>): void {
@@ -96,7 +98,7 @@ host.install([
     },
 
     function startProgram(p: Program, handle: number, call: number): void {
-        setCurrent(handle);
+        beginCall(handle, p.isTracked);
         p.start(handle, call);
         drain();
     },
@@ -108,15 +110,27 @@ host.install([
     function sweep(): void {
         const isAlive = (handle: number) => host.alive(handle);
         sweepContexts(isAlive);
-        sweepWaiting(isAlive);
+        sweepRequests(isAlive);
         sweepTimers(isAlive);
         sweepBlobs(isAlive);
-        Passage.sweep(isAlive);
+    },
+
+    function clientDisconnected(handle: number): void {
+        setCurrent(handle);
+        disconnect();
+        drain();
+    },
+
+    function requestEnded(handle: number): void {
+        setCurrent(handle);
+        end();
+        drain();
     },
 
     describe,
 
     function rejected(_promise: unknown, reason: unknown): void {
+        if (isAbortError(reason)) return;
         logLine(Level.Error, moduleOf(reason), `unhandled rejection: ${describeAll(reason)}`, reason);
         toolHook.lost?.(reason);
     },

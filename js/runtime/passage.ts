@@ -2,11 +2,12 @@
 
 import { isThenable, settled } from "./budget";
 import { send, type Call } from "./builtins/http";
-import { requireCurrent } from "./current";
+import { currentRequest } from "./current";
 import { fetchHook } from "./fetch_hook";
 import { forward, originOf, servicePath, strippedOf } from "./forward";
 import { host, Resource } from "./host";
 import { responseOf } from "./received";
+import { ClientSignal, endedError, keepUntilSettled, snapshotRequest } from "./request_end";
 import { hasReadHeaders, type Request } from "./web/request";
 import type { Response } from "./web/response";
 import { partOf } from "./web/url_parts";
@@ -18,14 +19,14 @@ interface Waiting {
 
 type Outcome = { value: unknown } | { error: unknown };
 
-// Of requests that a program has not answered yet, by handle: several when the route has several programs.
-const passages = new Map<number, Passage[]>();
-
 export class Passage {
     readonly #handle: number;
+    readonly #state = currentRequest();
     readonly #method: string;
     readonly #stripped: string; // of the path, what the service is not asked with
     #isAsked = false; // the request has gone on, or is about to
+    #isBegun = false; // the program's fetch() has returned
+    #running: Promise<unknown> | undefined; // the promise that it returned
     #waiting: Waiting | undefined; // for the service's response
     #outcome: Outcome | undefined; // of the program
     #wake: (() => void) | undefined; // of the call that waits for the program
@@ -39,14 +40,13 @@ export class Passage {
         this.#handle = handle;
         this.#method = request.method;
         this.#stripped = strippedOf(handle);
-        const others = passages.get(handle);
-        if (others === undefined) passages.set(handle, [this]);
-        else others.push(this);
+        (this.#state.passages ??= []).push(this);
         fetchHook.service = { asIs, ask };
     }
 
-    static of(handle: number): Passage | undefined {
-        const all = passages.get(handle);
+    // Of the request that the running code belongs to.
+    static current(): Passage | undefined {
+        const all = currentRequest().passages;
         return all?.findLast((p) => !p.#isAsked) ?? all?.[0];
     }
 
@@ -54,16 +54,13 @@ export class Passage {
         return this.#isAsked;
     }
 
-    static sweep(isAlive: (handle: number) => boolean): void {
-        for (const handle of passages.keys()) if (!isAlive(handle)) passages.delete(handle);
-    }
-
     // What the program has returned, or a promise of it. Gives what the call at hand comes to: that, or undefined when the
     // request goes on.
     begin(value: unknown): unknown {
+        this.#isBegun = true;
         if (isThenable(value))
             settled(
-                Promise.resolve(value),
+                (this.#running = Promise.resolve(value)),
                 (v) => this.#end({ value: v }),
                 (error) => this.#end({ error }),
             );
@@ -90,6 +87,19 @@ export class Passage {
         return { next: this.#next() };
     }
 
+    // The service will not respond.
+    abort(reason: Error): void {
+        this.#waiting?.reject(reason);
+        this.#waiting = undefined;
+    }
+
+    // The client has disconnected, and the proxy has cancelled the request to the service.
+    disconnect(reason: Error): void {
+        this.keep();
+        if (this.#running !== undefined) keepUntilSettled(this.#handle, this.#running);
+        this.abort(reason);
+    }
+
     #end(outcome: Outcome): void {
         this.#outcome = outcome;
         if (this.#wake !== undefined) this.#wake();
@@ -113,20 +123,32 @@ export class Passage {
     #take(): unknown {
         const outcome = this.#outcome;
         if (outcome === undefined) return undefined;
-        if (this.#urls === undefined) passages.delete(this.#handle);
         if ("error" in outcome) throw outcome.error;
+        if (this.#waiting !== undefined && outcome.value !== undefined) this.abort(endedError());
         return outcome.value;
+    }
+
+    // Whether the client's request can still go to the service.
+    get #isFree(): boolean {
+        return !this.#isAsked && this.#outcome === undefined;
+    }
+
+    // Code without instrumented "await" may be that of another request, which must not take the
+    // place of this one. Only a fetch made from this request's own Request proves otherwise.
+    #isOwn(call: Call): boolean {
+        return this.#state.isTracked || !this.#isBegun || call.owner === this.#handle;
     }
 
     // fetch() with the request as it came.
     asIs(): Promise<Response> | undefined {
-        return this.#isAsked || this.request.bodyUsed || hasReadHeaders(this.request) ? undefined : this.#go(null);
+        return !this.#isFree || this.request.bodyUsed || hasReadHeaders(this.request) ? undefined : this.#go(null);
     }
 
     ask(call: Call): Promise<Response> | undefined {
         if (originOf(call.url) !== originOf(this.request.url)) return undefined;
         const isHead = call.method === "HEAD";
-        if (this.#isAsked || isHead !== (this.#method === "HEAD")) return this.#askAgain(call);
+        if (!this.#isFree || isHead !== (this.#method === "HEAD") || !this.#isOwn(call)) return this.#askAgain(call);
+        if (this.#state.abortReason !== undefined) throw this.#state.abortReason;
         this.#isAsked = true;
         void this.request.url; // as they came, before they change
         void this.request.headers;
@@ -136,8 +158,10 @@ export class Passage {
     #go(signal: Call["signal"]): Promise<Response> {
         this.#isAsked = true;
         return new Promise((resolve, reject) => {
+            if (this.#state.abortReason !== undefined) throw this.#state.abortReason;
+            if (this.#state.isEnded) throw endedError();
             this.#waiting = { resolve, reject };
-            signal?.addEventListener("abort", () => reject(signal.reason as Error));
+            if (!(signal instanceof ClientSignal)) signal?.addEventListener("abort", () => reject(signal.reason as Error));
             this.#wake?.();
         });
     }
@@ -148,6 +172,7 @@ export class Passage {
 
     // The program goes on after the answer.
     keep(): void {
+        snapshotRequest(this.request);
         this.#serviceUrls();
     }
 
@@ -161,11 +186,11 @@ export class Passage {
 }
 
 function asIs(input: unknown, options: unknown): Promise<Response> | undefined {
-    if (passages.size === 0 || (options !== undefined && options !== null)) return undefined;
-    const passage = Passage.of(requireCurrent("fetch()"));
+    if (options !== undefined && options !== null) return undefined;
+    const passage = Passage.current();
     return passage !== undefined && input === passage.request ? passage.asIs() : undefined;
 }
 
 function ask(call: Call): Promise<Response> | undefined {
-    return passages.size === 0 ? undefined : Passage.of(requireCurrent("fetch()"))?.ask(call);
+    return Passage.current()?.ask(call);
 }

@@ -1,10 +1,12 @@
 // A route's modules: instantiated once, linked by name, CommonJS inside.
 
+import { resume } from "./async_context";
 import { drain, settled } from "./budget";
 import { builtins, type MakeBuiltin } from "./builtins";
 import { makeChains, type Called, type Link } from "./chain";
 import { logLine, makeConsole, type Console } from "./console";
 import { calledOf } from "./called";
+import { currentContext, currentRequest } from "./current";
 import { addSource, describeLine, GatewayError, removeSource } from "./errors";
 import { functionsOf } from "./exports";
 import { host, Level, Outcome } from "./host";
@@ -73,6 +75,9 @@ export class Program {
     #loading: Unit | undefined; // whose top-level code runs, while linking
     #isLinking = false;
     #wanted: Wanted[] = []; // while linking
+
+    // isTracked: every "await" in its modules is instrumented.
+    constructor(readonly isTracked: boolean) {}
 
     add(
         name: string,
@@ -200,10 +205,11 @@ export class Program {
     }
 
     async #startAll(handle: number): Promise<void> {
+        const saved = currentContext();
         for (const unit of this.#waiting()) {
             host.enter(handle, this.#units.indexOf(unit));
             unit.module = { exports: {} };
-            await this.#evaluate(unit, unit.module);
+            resume(await this.#evaluate(unit, unit.module), saved);
         }
     }
 
@@ -214,10 +220,16 @@ export class Program {
             host.done(handle, call, Outcome.Threw, missing);
             return;
         }
+        const request = currentRequest();
+        const done = (outcome: Outcome, text?: string): void => {
+            request.isEnded = true;
+            host.done(handle, call, outcome, text);
+        };
+        request.isTopLevel = true;
         settled(
             this.#startAll(handle),
-            () => host.done(handle, call, Outcome.Done, undefined),
-            (error) => host.done(handle, call, Outcome.Threw, describeLine(error)),
+            () => done(Outcome.Done),
+            (error) => done(Outcome.Threw, describeLine(error)),
         );
     }
 

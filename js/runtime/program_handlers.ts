@@ -7,15 +7,16 @@
 import { isThenable, settled } from "./budget";
 import { logLine } from "./console";
 import { Context } from "./context";
+import { currentRequest, requireOwner } from "./current";
 import { makeEnvironment } from "./environment";
 import { describeAll, GatewayError, typeOf } from "./errors";
 import { Kind, type AnyFunction, type Handler } from "./exports";
 import { host, Level, Text } from "./host";
 import { Passage } from "./passage";
 import { requestOf } from "./received";
+import { snapshotRequest } from "./request_end";
 import { hasBody } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
-import type { Request } from "./web/request";
 import { hasReadHeaders, isResponse, type Response } from "./web/response";
 
 function requireResponse(value: unknown): Response {
@@ -31,6 +32,7 @@ function followed(value: unknown, after: (value: unknown) => unknown): unknown {
 class ExecutionContext {
     readonly props = {};
     readonly #handle: number;
+    readonly #request = currentRequest();
     readonly #module: string;
     readonly #beforeEnd: () => void; // reads what is gone when the request is
     #passes = false;
@@ -48,16 +50,18 @@ class ExecutionContext {
     // The promise, and what it waits for, goes on after the answer.
     waitUntil(promise: unknown): void {
         const handle = this.#handle;
+        const release = (): void => {
+            this.#request.waitUntils--;
+            host.keep(handle, -1);
+        };
+        if (this.#request.isTracked) requireOwner(handle, "the ctx");
         this.#beforeEnd();
+        this.#request.waitUntils++;
         host.keep(handle, 1);
-        settled(
-            Promise.resolve(promise),
-            () => host.keep(handle, -1),
-            (error) => {
-                logLine(Level.Error, this.#module, `ctx.waitUntil(): ${describeAll(error)}`, error);
-                host.keep(handle, -1);
-            },
-        );
+        settled(Promise.resolve(promise), release, (error) => {
+            logLine(Level.Error, this.#module, `ctx.waitUntil(): ${describeAll(error)}`, error);
+            release();
+        });
     }
 
     // On a route with a service: the request goes there if fetch() fails before it has asked for that.
@@ -66,16 +70,11 @@ class ExecutionContext {
     }
 }
 
-function read(request: Request): void {
-    void request.url;
-    void request.headers;
-}
-
 function answer(module: string, fetch: AnyFunction): Handler {
     return (context) => {
         const handle = Context.handleOf(context);
-        const request = requestOf(handle);
-        const ctx = new ExecutionContext(handle, module, () => read(request));
+        const request = (currentRequest().received = requestOf(handle));
+        const ctx = new ExecutionContext(handle, module, () => snapshotRequest(request));
         return followed(fetch(request, makeEnvironment(), ctx), requireResponse);
     };
 }
@@ -98,13 +97,10 @@ function withService(module: string, fetch: AnyFunction): [kind: Kind, handler: 
         const request = requestOf(handle);
         const passage = new Passage(handle, request);
         passages.set(context, passage);
-        const ctx = new ExecutionContext(handle, module, () => {
-            read(request);
-            passage.keep();
-        });
+        const ctx = new ExecutionContext(handle, module, () => passage.keep());
         const onValue = (value: unknown) => (passage.isAsked && value === undefined ? undefined : requireResponse(value));
         const onError = (error: unknown) => {
-            if (!ExecutionContext.passes(ctx) || passage.isAsked) throw error;
+            if (!ExecutionContext.passes(ctx) || passage.isAsked || currentRequest().abortReason !== undefined) throw error;
             logLine(Level.Error, module, `fetch() failed, and the request passes: ${describeAll(error)}`, error);
         };
         try {

@@ -1,8 +1,10 @@
 // A request, and an upstream's response, as the web's classes. Their parts are asked for when somebody reads them.
 
+import { currentRequest } from "./current";
 import { addUnlisted, Headers, pairs } from "./fields";
 import { fetchUrl } from "./fetch_url";
 import { host, Num, Side, Text } from "./host";
+import { ClientSignal } from "./request_end";
 import { ReceivedBody } from "./web/received_body";
 import { receivedRequest, type Request } from "./web/request";
 import { receivedResponse, type Response } from "./web/response";
@@ -18,6 +20,8 @@ function headersOf(handle: number, side: Side): Headers {
 
 export function requestOf(handle: number): Request {
     return receivedRequest({
+        owner: handle,
+        signal: new ClientSignal(currentRequest()),
         url: () => fetchUrl(host.text(handle, Text.Url)),
         method: host.text(handle, Text.Method),
         headers: () => headersOf(handle, Side.Request),
@@ -33,5 +37,6 @@ export function responseOf(handle: number, url: string): Response {
         url,
         () => headersOf(handle, Side.Upstream),
         host.number(handle, Num.UpstreamBare) !== 0 ? null : new ReceivedBody(handle, Side.Upstream),
+        handle,
     );
 }

@@ -1,9 +1,10 @@
 // setTimeout and its kin. A timer belongs to the request that set it and ends with it.
 
-import { addWaiting, removeWaiting, requireCurrent } from "./current";
+import { addWaiting, currentContext, removeWaiting, requireCurrent, switchContext } from "./current";
 import { logLine } from "./console";
 import { describeAll, moduleOf } from "./errors";
 import { host, Level } from "./host";
+import { isLate, isParked, lateResult } from "./request_end";
 import { toolHook } from "./tool_hook";
 
 type Callback = (...args: unknown[]) => void;
@@ -12,13 +13,17 @@ type Callback = (...args: unknown[]) => void;
 const owners = new Map<number, number>();
 const LONGEST_MS = 2 ** 31 - 1;
 
-function start(name: string, callback: unknown, ms: unknown, repeat: boolean, args: unknown[]): number {
+// abort is called if the request ends before the timer fires.
+function start(name: string, callback: unknown, ms: unknown, repeat: boolean, args: unknown[], abort?: (reason: Error) => void): number {
     if (typeof callback !== "function") throw new TypeError(`${name}() takes a function`);
     const handle = requireCurrent(`${name}()`);
+    if (isLate() && isParked()) return 0;
+    const saved = currentContext();
     const delay = Math.min(Math.max(Number(ms) || 0, repeat ? 1 : 0), LONGEST_MS);
     const ticket = addWaiting(handle, {
         settle: () => {
             if (!repeat) owners.delete(ticket);
+            switchContext(saved);
             try {
                 (callback as Callback)(...args);
             } catch (error) {
@@ -27,9 +32,10 @@ function start(name: string, callback: unknown, ms: unknown, repeat: boolean, ar
             }
         },
         fail: () => undefined,
+        abort,
     });
     try {
-        host.timerStart(handle, ticket, delay, repeat);
+        host.timerStart(handle, ticket, delay, repeat, abort !== undefined);
     } catch (error) {
         removeWaiting(handle, ticket);
         throw error;
@@ -44,6 +50,12 @@ function stop(timer: unknown): void {
     if (handle === undefined) return;
     owners.delete(ticket);
     if (removeWaiting(handle, ticket)) host.timerStop(handle, ticket);
+}
+
+// Resolves after ms. Rejects with an AbortError if the request ends first.
+export function sleep(ms: number): Promise<void> {
+    if (isLate()) return lateResult();
+    return new Promise((resolve, reject) => void start("setTimeout", resolve, ms, false, [], reject));
 }
 
 // Forgets the timers of requests that have ended.

@@ -1,6 +1,8 @@
 // ctx.upstream(): the response of the upstream, while a responseModifier runs.
 
+import { resume } from "./async_context";
 import { jsonText, requireBytes } from "./body";
+import { currentContext } from "./current";
 import { GatewayError } from "./errors";
 import { parseSetCookie, type Cookie } from "./cookies";
 import { Fields } from "./fields";
@@ -124,7 +126,8 @@ export class Upstream {
     }
 
     async #collect(out: Stream): Promise<void> {
-        const bytes = await readAll(out.getReader() as Source);
+        const saved = currentContext();
+        const bytes = resume(await readAll(out.getReader() as Source), saved);
         if (this.#out === out) this.writeBody(bytes);
     }
 

@@ -17,7 +17,7 @@ export class UpstreamBody {
         this.#handle = handle;
         if (host.number(handle, Num.UpstreamBare) !== 0) this.stream = null;
         else if (host.number(handle, Num.UpstreamWhole) !== 0)
-            this.stream = wholeBody(host.bodyBytes(handle, Side.Upstream) as ArrayBuffer);
+            this.stream = wholeBody(handle, host.bodyBytes(handle, Side.Upstream) as ArrayBuffer);
         else this.stream = this.#open();
     }
 

@@ -96,9 +96,9 @@ static bool begin_run(struct proxy_request *r)
     x->request_body.coding = proxy_bodies_coding(&r->fields);
     if (!set_params(r, x))
         return false;
-    r->run = script_run_create(r->program, x, &r->down->arena);
+    r->run = script_run_create(r->program, x);
     r->script = x;
-    return r->run != NULL;
+    return true;
 }
 
 enum proxy_turn proxy_modules_begin(struct proxy_request *r)
@@ -196,7 +196,10 @@ void proxy_modules_end(struct proxy_request *r)
     r->run = NULL;
     r->times.processor_ns += script_run_processor_ns(run);
     r->modules->pending = false;
-    script_run_leave(run);
+    if (r->cut_short != NULL && !r->down->end_sent)
+        script_run_cancel(run);
+    else
+        script_run_leave(run);
     buf_finish(&r->modules->x.response_body);
 }
 

@@ -141,7 +141,7 @@ enum proxy_turn proxy_revision_take(struct proxy_request *r)
     }
     if (r->reply.from_memory || (r->reply.streams && !r->flow.feeds_upstream))
         proxy_attempt_drop(r);
-    else if (!r->upload.replaced && !r->reply.streams)
+    else if (!r->upload.replaced && !r->reply.streams && !m->x.watches_client)
         proxy_modules_end(r); /* a stream may last long; nothing of the run is needed for it */
     return PROXY_NEXT;
 }

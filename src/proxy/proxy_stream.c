@@ -65,6 +65,8 @@ static void cancel(void *user, enum script_side side)
 static void recall(void *user)
 {
     struct proxy_request *r = user;
+    if (r->step == PROXY_CLOSED)
+        return;
     r->flow.recalled = true;
     loop_schedule(r->proxy->loop, &r->wake);
 }

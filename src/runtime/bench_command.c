@@ -121,8 +121,7 @@ static void call(struct bench *b, struct script_program *p, enum script_function
     fill_exchange(b, &x, &a);
     if (f == SCRIPT_RESPONSE_MODIFIER)
         set_upstream(&x);
-    struct script_run *r = script_run_create(p, &x, &a);
-    assert(r != NULL);
+    struct script_run *r = script_run_create(p, &x);
     *c = (struct call){0};
     script_run_call(r, f, f == SCRIPT_ERROR_HANDLER ? STR("it failed") : (struct str){0}, on_done,
                     c);

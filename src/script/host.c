@@ -4,6 +4,7 @@
 #include "script/host_groups.h"
 #include "script/jsvalue.h"
 #include "script/outbox.h"
+#include "script/script_program.h"
 #include "script/script_vm.h"
 #include "script/visit.h"
 
@@ -60,8 +61,13 @@ struct script_run *host_run(JSContextRef ctx, size_t argc, const JSValueRef argv
                             JSValueRef *exception)
 {
     struct script_run *r = host_kept_run(ctx, argc, argv, exception);
-    if (r == NULL || r->x != NULL)
+    if (r == NULL)
+        return NULL;
+    if (r->x == NULL)
+        (void)jsvalue_throw(ctx, exception, "the request is over");
+    else if (r != r->vm->visit->run && r->program->is_tracked)
+        (void)jsvalue_throw(ctx, exception, "the ctx, Request or Response is of another request");
+    else
         return r;
-    (void)jsvalue_throw(ctx, exception, "the request is over");
     return NULL;
 }

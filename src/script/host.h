@@ -14,7 +14,8 @@ struct host_function {
 /* A new object with all of them. */
 JSObjectRef host_object(JSContextRef ctx);
 
-/* The run whose handle is the first argument. NULL, with *exception set, when that request is over. */
+/* The run whose handle is the first argument. NULL, with *exception set, when that request is over,
+ * or when the running code belongs to another request. */
 struct script_run *host_run(JSContextRef ctx, size_t argc, const JSValueRef argv[],
                             JSValueRef *exception);
 

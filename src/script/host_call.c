@@ -105,6 +105,45 @@ static JSValueRef keep(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     return JSValueMakeUndefined(ctx);
 }
 
+/* resume(handle): code of that request runs from here on; false when the request has ended */
+static JSValueRef resume(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                         const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    struct script_vm *vm = visit_vm();
+    outbox_drain(vm); /* it holds the commands of one request */
+    struct script_run *r = script_vm_find(vm, host_number(ctx, argc, argv, 0));
+    visit_switch(vm->visit, r);
+    return JSValueMakeBoolean(ctx, r != NULL);
+}
+
+/* watchClient(handle): a module listens to request.signal */
+static JSValueRef watch_client(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    const struct script_run *r = script_vm_find(visit_vm(), host_number(ctx, argc, argv, 0));
+    if (r != NULL && r->x != NULL)
+        r->x->watches_client = true;
+    return JSValueMakeUndefined(ctx);
+}
+
+/* namespaceName() */
+static JSValueRef namespace_name(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                 size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)argc;
+    (void)argv;
+    (void)exception;
+    return jsvalue_text(ctx, str_of(visit_vm()->visit->realm->ns));
+}
+
 /* recall(handle): the upstream's response is not waited for any more */
 static JSValueRef recall(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                          const JSValueRef argv[], JSValueRef *exception)
@@ -237,5 +276,5 @@ const struct host_function host_call_functions[] = {
     {"install", install}, {"outbox", outbox},   {"tick", tick},   {"drain", drain},
     {"alive", alive},     {"calling", calling}, {"enter", enter}, {"load", load},
     {"done", done},       {"log", log_line},    {"logs", logs},   {"keep", keep},
-    {"recall", recall},   {NULL, NULL},
+    {"recall", recall}, {"resume", resume}, {"watchClient", watch_client}, {"namespaceName", namespace_name}, {NULL, NULL},
 };

@@ -87,16 +87,15 @@ void host_flow_drop(struct script_run *r)
     script_run_settle(r, ticket, SCRIPT_RUN_REJECT, text);
 }
 
-void host_flow_leave(struct script_run *r)
+void host_flow_leave(struct script_run *r, const struct script_exchange *x)
 {
-    host_flow_drop(r);
+    struct host_flow *f = &r->flow;
     for (int side = 0; side < SCRIPT_SIDE_COUNT; side++) {
-        struct host_stream *s = r->flow.in[side];
-        if (s == NULL)
+        if (f->in[side] == NULL)
             continue;
-        r->flow.in[side] = NULL;
-        r->x->flow->cancel(r->x->flow_user, (enum script_side)side);
-        host_stream_end(s, "the request is over");
+        x->flow->cancel(x->flow_user, (enum script_side)side);
+        host_stream_end_later(f->in[side], "the request is over");
+        f->in[side] = NULL;
     }
 }
 

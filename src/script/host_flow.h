@@ -33,7 +33,8 @@ void host_flow_fail(struct script_run *r, const char *error);
 /* Tells JavaScript, if it gives a body, that nobody wants it. */
 void host_flow_drop(struct script_run *r);
 
-/* The request is over, the run is not: as host_flow_drop(), and reading bodies of its messages fails. */
-void host_flow_leave(struct script_run *r);
+/* The request is over, the run is not: reading the bodies of its exchange x fails. Does not enter
+ * JavaScript. */
+void host_flow_leave(struct script_run *r, const struct script_exchange *x);
 
 #endif

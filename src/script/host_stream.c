@@ -85,18 +85,22 @@ static void settle(struct host_stream *s)
     }
 }
 
+static void defer(struct host_stream *s)
+{
+    struct script_vm *vm = s->run->vm;
+    if (!(s->ticket > 0) || ilist_linked(&s->pending.ready))
+        return;
+    ilist_push(&vm->streams_ready, &s->pending.ready);
+    loop_schedule(vm->loop, &vm->later);
+}
+
 /* Something came: a read that waits gets it, now or when JavaScript has returned. */
 static void answer(struct host_stream *s)
 {
-    struct script_vm *vm = s->run->vm;
-    if (!(s->ticket > 0))
-        return;
-    if (vm->visit == NULL) {
+    if (s->ticket > 0 && s->run->vm->visit == NULL)
         settle(s);
-    } else if (!ilist_linked(&s->pending.ready)) {
-        ilist_push(&vm->streams_ready, &s->pending.ready);
-        loop_schedule(vm->loop, &vm->later);
-    }
+    else
+        defer(s);
 }
 
 static void answer_later(struct script_pending *p)
@@ -135,7 +139,7 @@ void host_stream_push(struct host_stream *s, struct str data)
     answer(s);
 }
 
-void host_stream_end(struct host_stream *s, const char *error)
+static void end(struct host_stream *s, const char *error)
 {
     assert(s->source != NULL);
     s->source = NULL;
@@ -143,7 +147,18 @@ void host_stream_end(struct host_stream *s, const char *error)
         s->error = mem_strdup(error);
         buf_finish(&s->held);
     }
+}
+
+void host_stream_end(struct host_stream *s, const char *error)
+{
+    end(s, error);
     answer(s);
+}
+
+void host_stream_end_later(struct host_stream *s, const char *error)
+{
+    end(s, error);
+    defer(s);
 }
 
 static struct host_stream *find(const struct script_run *r, double id)

@@ -43,4 +43,7 @@ void host_stream_push(struct host_stream *s, struct str data);
  * before a failure. The source must not use the stream any more; the run may be gone afterwards. */
 void host_stream_end(struct host_stream *s, const char *error);
 
+/* The same, but a read that waits is settled from the loop. */
+void host_stream_end_later(struct host_stream *s, const char *error);
+
 #endif

@@ -60,7 +60,7 @@ static void drop(struct script_pending *p)
 
 static const struct script_pending_kind kind = {.drop = drop};
 
-/* timerStart(handle, ticket, ms, repeat) */
+/* timerStart(handle, ticket, ms, repeat, isAwaited) */
 static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                         const JSValueRef argv[], JSValueRef *exception)
 {
@@ -78,6 +78,7 @@ static JSValueRef start(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     const uint64_t ms = (uint64_t)host_number(ctx, argc, argv, 2);
     struct host_timer *t = mem_alloc(sizeof(*t));
     t->pending.kind = &kind;
+    t->pending.is_silent = !host_flag(ctx, argc, argv, 4);
     t->run = r;
     t->ticket = host_number(ctx, argc, argv, 1);
     t->interval_ms = host_flag(ctx, argc, argv, 3) ? ms : 0;

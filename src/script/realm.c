@@ -79,6 +79,7 @@ static struct realm *create(struct script_engine *engine, struct str ns)
     struct realm *r = mem_alloc(sizeof(*r));
     r->vm = engine->vm;
     r->engine = engine;
+    ilist_init(&r->kept);
     r->ns = mem_dup(ns.p, ns.len);
     r->ctx = JSGlobalContextCreateInGroup(engine->group, NULL);
     disable_eval(r->ctx);

@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/hmap.h"
+#include "base/ilist.h"
 #include "base/str.h"
 
 struct script_engine;
@@ -21,6 +22,8 @@ enum realm_function {
     REALM_START_PROGRAM,
     REALM_DROP_PROGRAM,
     REALM_SWEEP,
+    REALM_CLIENT_DISCONNECTED,
+    REALM_REQUEST_ENDED,
     REALM_DESCRIBE,
     REALM_REJECTED,
     REALM_FUNCTION_COUNT,
@@ -35,6 +38,9 @@ struct realm {
     JSObjectRef functions[REALM_FUNCTION_COUNT]; /* protected */
     uint32_t programs;                           /* that are made in it */
     bool idle; /* had none at the last housekeeping: it goes at the next */
+    /* Its share of limits.kept_max (script_kept.h), in the order of eviction. */
+    struct ilist kept;
+    uint32_t kept_count;
 };
 
 /* The realm of a namespace, made when there is none. NULL with e filled when the VM cannot make one. */

@@ -274,6 +274,7 @@ struct script_exchange {
     bool
         flows; /* a module gives the body piece by piece: of the response that it made if response_sent, else
                  * in the place of the upstream's. script_run_pull() makes it come. */
+    bool watches_client; /* a module listens to request.signal: the run lasts as long as the response */
 };
 
 /* "fetchUpstream", ... */
@@ -379,10 +380,8 @@ struct script_outcome {
 /* Called exactly once per call unless the run is destroyed before; maybe before script_run_call() returns. */
 typedef void (*script_done_fn)(void *user, const struct script_outcome *outcome);
 
-/* Begins a request's use of a program (takes a reference). x is borrowed, and memory, which the run is in (if it cannot
- * outlive the request): NULL when that is full. */
-struct script_run *script_run_create(struct script_program *p, struct script_exchange *x,
-                                     struct arena *memory);
+/* Begins a request's use of a program (takes a reference). x is borrowed. */
+struct script_run *script_run_create(struct script_program *p, struct script_exchange *x);
 
 /* Runs the chain's functions of that kind: requestModifiers in order until one responds, the first fetchUpstream,
  * responseModifiers in reverse order, requestHandlers in order until one responds, errorHandlers in reverse until one responds.
@@ -400,13 +399,17 @@ void script_run_pull(struct script_run *r, size_t room);
 void script_run_feed(struct script_run *r, enum script_side side, struct str data);
 void script_run_feed_end(struct script_run *r, enum script_side side, const char *error);
 
-/* Ends it: what is pending (promises, fetches, timers) is dropped and done is not called any more. A body that flows is
+/* Ends it: timers are dropped, fetches and store calls reject with an AbortError, and done is not called any more. A body that flows is
  * cancelled, which runs what modules have to say to it. Safe inside done. */
 void script_run_destroy(struct script_run *r);
 
 /* The request is over. As script_run_destroy(), but what ctx.waitUntil() was given goes on without it, up to limits.wall_ms
  * of its module: the run is the VM's then. */
 void script_run_leave(struct script_run *r);
+
+/* The client will not get the whole response. Aborts request.signal, then as script_run_leave();
+ * the running call goes on until its promise settles, within the same limits. */
+void script_run_cancel(struct script_run *r);
 
 /* How long JavaScript has run for it. */
 uint64_t script_run_processor_ns(const struct script_run *r);

@@ -1,8 +1,14 @@
-/* Runs whose request is over, and which go on for the promises that ctx.waitUntil() was given. */
+/* Runs whose request is over, and which go on for the promises that ctx.waitUntil() was given, or for
+ * the call that was running when the client disconnected. Each holds one of limits.kept_max slots. */
 #ifndef SCRIPT_SCRIPT_KEPT_H
 #define SCRIPT_SCRIPT_KEPT_H
 
 #include "script/script_run.h"
+
+/* Whether there is a slot for r. When all are taken, another run is evicted: one of the namespace
+ * that holds the most, if that is more than r's would, else a cancelled one in favour of one that
+ * was answered. */
+bool script_kept_make_room(const struct script_run *r) __attribute__((warn_unused_result));
 
 /* Takes over a run that has left its exchange: it is destroyed once nothing is waited for. */
 void script_kept_add(struct script_run *r);

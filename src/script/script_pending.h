@@ -17,6 +17,7 @@ struct script_pending {
     const struct script_pending_kind *kind;
     struct ilist_node node;  /* in the run's, the newest first */
     struct ilist_node ready; /* in the VM's answered or streams_ready: it is to be settled */
+    bool is_silent;          /* no promise of the runtime library waits for it */
 };
 
 #endif

@@ -2,10 +2,12 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/hash.h"
 #include "base/mem.h"
 #include "codec/json.h"
+#include "script/compiler.h"
 #include "script/jsvalue.h"
 #include "script/realm.h"
 #include "script/script_run.h"
@@ -196,7 +198,8 @@ static bool make(struct script_program *p, const struct model_module *const *mod
     struct visit e;
     const uint64_t number = ++p->vm->programs_made;
     visit_begin(&e, p->realm, p, NULL, script_function_name(SCRIPT_TOP_LEVEL));
-    const JSValueRef object = visit_call(&e, REALM_CREATE_PROGRAM, 0, NULL);
+    const JSValueRef is_tracked = JSValueMakeBoolean(p->realm->ctx, p->is_tracked);
+    const JSValueRef object = visit_call(&e, REALM_CREATE_PROGRAM, 1, &is_tracked);
     bool ok = object != NULL;
     if (ok) {
         JSValueProtect(p->realm->ctx, object);
@@ -217,16 +220,27 @@ static enum err_code check_compiled(const struct model_module *const *modules, s
     return ERR_OK;
 }
 
+/* False for a module that an earlier release compiled and that may suspend in "await" or "yield". */
+static bool is_tracked(const struct model_module *m)
+{
+    if (json_integer_value(json_object_get(m->compiled, "generation")) >= COMPILER_ASYNC_CONTEXT)
+        return true;
+    const char *js = json_string_value(json_object_get(m->compiled, "js"));
+    return strstr(js, "async") == NULL && !has(m, "waits");
+}
+
 static void add_units(struct script_program *p, const struct model_module *const *modules,
                       size_t count)
 {
     const uint64_t now = loop_now_ms(p->vm->loop);
     p->units = mem_calloc(count, sizeof(*p->units));
+    p->is_tracked = true;
     for (size_t i = 0; i < count; i++) {
         struct unit *u = &p->units[p->unit_count++];
         unit_init(u, modules[i], &p->vm->limits, now);
         if (u->limits.cpu_ms > p->cpu_ms)
             p->cpu_ms = u->limits.cpu_ms;
+        p->is_tracked &= is_tracked(modules[i]);
         p->reads_request |= has(modules[i], "readsRequestBody");
         p->reads_response |= has(modules[i], "readsResponseBody");
     }

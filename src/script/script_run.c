@@ -120,7 +120,8 @@ static void stop_kept(struct script_run *r, enum script_status status)
     char text[LIMIT_TEXT_MAX];
     if (status == SCRIPT_WALL) {
         (void)snprintf(text, sizeof(text),
-                       "what ctx.waitUntil() was given did not settle within %llu ms (limit wall)",
+                       "%s did not settle within %llu ms (limit wall)",
+                       r->is_cancelled ? "the work of a cancelled request" : "what ctx.waitUntil() was given",
                        (unsigned long long)r->unit->limits.wall_ms);
         script_kept_end(r, text);
         return;
@@ -191,14 +192,9 @@ static void on_wall(struct timeout *t)
     script_run_report(vm);
 }
 
-struct script_run *script_run_create(struct script_program *p, struct script_exchange *x,
-                                     struct arena *memory)
+struct script_run *script_run_create(struct script_program *p, struct script_exchange *x)
 {
-    struct script_run *r =
-        p->has_programs ? mem_alloc(sizeof(*r)) : arena_alloc(memory, sizeof(*r));
-    if (r == NULL)
-        return NULL;
-    r->is_own = p->has_programs;
+    struct script_run *r = mem_alloc(sizeof(*r));
     r->vm = p->vm;
     r->program = script_program_ref(p);
     r->x = x;
@@ -248,11 +244,19 @@ static void take_result(struct script_run *r, struct visit *e, JSValueRef v)
         timeout_set_from_now(&r->wall, r->unit->limits.wall_ms);
 }
 
-static void begin_visit(struct visit *e, const struct script_run *r)
+/* Ends a visit that began for r. A limit stops the request whose code was running. It stops r too
+ * unless r's call has ended, because the engine drops the jobs that were still queued. */
+static void end_visit(struct visit *e, struct script_run *r)
 {
-    visit_begin(e, r->program->realm, r->program, r->unit, script_function_name(r->function));
-    e->place.request = script_run_request(r);
-    e->place.trace = script_run_trace(r);
+    const enum script_status stopped = visit_end(e);
+    if (e->run != NULL)
+        script_meter_pause(e->run);
+    if (stopped == SCRIPT_OK)
+        return;
+    if (e->blamed != NULL && e->blamed != r)
+        stop(e->blamed, stopped);
+    if (e->blamed == r || !r->ended)
+        stop(r, stopped);
 }
 
 void script_run_call(struct script_run *r, enum script_function f, struct str error_text,
@@ -282,7 +286,7 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
         discard_response(r);
     JSContextRef ctx = script_run_context(r);
     struct visit e;
-    begin_visit(&e, r);
+    visit_begin_run(&e, r);
     const JSValueRef argv[] = {
         r->program->object,
         JSValueMakeNumber(ctx, r->handle),
@@ -294,10 +298,7 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
     const JSValueRef result = visit_call(&e, REALM_RUN, ARRAY_LEN(argv), argv);
     outbox_drain(vm);
     take_result(r, &e, result);
-    const enum script_status stopped = visit_end(&e);
-    script_meter_pause(r);
-    if (stopped != SCRIPT_OK)
-        stop(r, stopped);
+    end_visit(&e, r);
     script_run_report(vm);
 }
 
@@ -318,7 +319,7 @@ void script_run_start(struct script_run *r, struct unit *unit, script_done_fn do
     }
     JSContextRef ctx = script_run_context(r);
     struct visit e;
-    begin_visit(&e, r);
+    visit_begin_run(&e, r);
     const JSValueRef argv[] = {
         r->program->object,
         JSValueMakeNumber(ctx, r->handle),
@@ -327,12 +328,9 @@ void script_run_start(struct script_run *r, struct unit *unit, script_done_fn do
     if (visit_call(&e, REALM_START_PROGRAM, ARRAY_LEN(argv), argv) == NULL)
         take_result(r, &e, NULL);
     outbox_drain(vm);
-    const enum script_status stopped = visit_end(&e);
-    script_meter_pause(r);
+    end_visit(&e, r);
     if (!r->ended)
         timeout_set_from_now(&r->wall, r->unit->limits.wall_ms);
-    if (stopped != SCRIPT_OK)
-        stop(r, stopped);
     script_run_report(vm);
 }
 
@@ -343,7 +341,7 @@ void script_run_settle(struct script_run *r, double ticket, enum script_run_sett
     struct realm *realm = r->program->realm;
     struct visit e;
     script_meter_resume(r);
-    begin_visit(&e, r);
+    visit_begin_run(&e, r);
     const JSValueRef argv[] = {
         JSValueMakeNumber(realm->ctx, r->handle),
         JSValueMakeNumber(realm->ctx, ticket),
@@ -352,10 +350,7 @@ void script_run_settle(struct script_run *r, double ticket, enum script_run_sett
     };
     (void)visit_call(&e, REALM_SETTLE, ARRAY_LEN(argv), argv);
     outbox_drain(vm);
-    const enum script_status stopped = visit_end(&e);
-    script_meter_pause(r);
-    if (stopped != SCRIPT_OK)
-        stop(r, stopped);
+    end_visit(&e, r);
     script_run_report(vm);
 }
 
@@ -374,67 +369,97 @@ void script_run_feed_end(struct script_run *r, enum script_side side, const char
     host_flow_feed_end(r, side, error);
 }
 
-static void drop_pending(struct script_run *r)
+/* Calls REALM_CLIENT_DISCONNECTED or REALM_REQUEST_ENDED. */
+static void notify(struct script_run *r, enum realm_function f)
 {
+    struct script_vm *vm = r->vm;
+    if (r->program->realm == NULL || r->handle < 0)
+        return;
+    struct visit e;
+    script_meter_resume(r);
+    visit_begin_run(&e, r);
+    const JSValueRef handle = JSValueMakeNumber(script_run_context(r), r->handle);
+    (void)visit_call(&e, f, 1, &handle);
+    outbox_drain(vm);
+    end_visit(&e, r);
+    script_run_report(vm);
+}
+
+/* Returns whether a promise waits for any of it. */
+static bool drop_pending(struct script_run *r)
+{
+    bool is_awaited = false;
     host_flow_drop(r);
     while (!ilist_empty(&r->pending)) {
         struct script_pending *p = container_of(r->pending.head.next, struct script_pending, node);
+        is_awaited = is_awaited || !p->is_silent;
         p->kind->drop(p);
     }
+    return is_awaited;
 }
 
 void script_run_abandon(struct script_run *r)
 {
     stop(r, SCRIPT_HEAP);
-    drop_pending(r);
+    (void)drop_pending(r);
+}
+
+static void forget_call(struct script_run *r)
+{
+    assert(r->vm->visit == NULL);
+    r->calling = false;
+    ilist_remove(&r->finished_node);
 }
 
 void script_run_destroy(struct script_run *r)
 {
     if (r == NULL)
         return;
-    assert(r->vm->visit == NULL);
-    r->calling = false;
-    ilist_remove(&r->finished_node);
-    drop_pending(r);
+    forget_call(r);
+    const bool is_awaited = drop_pending(r) || r->awaits_service;
+    /* Before JavaScript is told, so that it cannot begin anything new. */
+    script_vm_remove(r->vm, r->handle);
+    if (is_awaited)
+        notify(r, REALM_REQUEST_ENDED);
     host_flow_finish(r);
     timeout_finish(&r->wall);
     ilist_remove(&r->node);
-    script_vm_remove(r->vm, r->handle);
     script_program_unref(r->program);
     free(r->text);
     free(r->kept_request);
     free(r->kept_trace);
-    if (r->is_own)
-        free(r);
+    free(r);
 }
 
 void script_run_leave(struct script_run *r)
 {
     if (r == NULL)
         return;
-    struct script_vm *vm = r->vm;
-    assert(vm->visit == NULL);
-    const bool is_full = vm->kept_count >= vm->limits.kept_max;
-    if (r->kept <= 0 || is_full || r->program->realm == NULL) {
-        if (r->kept > 0 && is_full) {
-            char text[LIMIT_TEXT_MAX];
-            (void)snprintf(text, sizeof(text),
-                           "ctx.waitUntil() has no effect: %u requests go on after their answer "
-                           "(limits.module_wait_until)",
-                           (unsigned)vm->kept_count);
-            script_kept_tell(r, text);
-        }
+    const struct script_program *p = r->program;
+    forget_call(r);
+    r->awaits_service = p->has_programs && p->has_service && !r->x->response_sent &&
+                        r->function != SCRIPT_RESPONSE_MODIFIER;
+    host_flow_drop(r); /* cancel() of the body may call ctx.waitUntil() */
+    if (r->kept <= 0 || p->realm == NULL || !script_kept_make_room(r)) {
         script_run_destroy(r);
         return;
     }
-    r->calling = false;
-    ilist_remove(&r->finished_node);
-    host_flow_leave(r);
     r->kept_request = mem_dup(r->x->id.p, r->x->id.len);
     r->kept_trace = mem_dup(r->x->trace.p, r->x->trace.len);
+    struct script_exchange *x = r->x;
     r->x = NULL;
     script_kept_add(r);
+    host_flow_leave(r, x);
+}
+
+void script_run_cancel(struct script_run *r)
+{
+    const bool is_told = r->program->has_programs || (r->calling && !r->ended);
+    r->is_cancelled = true;
+    forget_call(r);
+    if (is_told)
+        notify(r, REALM_CLIENT_DISCONNECTED);
+    script_run_leave(r);
 }
 
 uint64_t script_run_processor_ns(const struct script_run *r)

@@ -29,9 +29,12 @@ struct script_run {
 
     char *kept_request; /* its id, once x is NULL */
     char *kept_trace;   /* likewise */
-    int kept;           /* promises of ctx.waitUntil() that have not settled */
-    bool is_own;        /* it is in no arena */
-    struct ilist_node kept_node;
+    int kept; /* unsettled promises: of ctx.waitUntil(), and of the call that was cancelled */
+    bool is_cancelled; /* script_run_cancel() */
+    bool is_dropped;   /* it does not go on, whatever kept says */
+    bool awaits_service; /* a program's fetch() may still have waited when the request ended */
+    struct ilist_node kept_node;  /* in the VM's */
+    struct ilist_node share_node; /* in its realm's; unlinked: it holds no slot */
 
     uint32_t call; /* its calls, counted: the number of the one at hand */
     bool calling;  /* a call has begun and was not reported */

@@ -95,7 +95,7 @@ void script_start_begin(struct script_program *p, struct unit *unit)
     arena_init(&s->arena, MEMORY_MAX);
     s->x.arena = &s->arena;
     s->x.content_length = -1;
-    s->run = script_run_create(p, &s->x, &s->arena);
+    s->run = script_run_create(p, &s->x);
     p->start = s;
     script_run_start(s->run, unit, on_done, s);
 }

@@ -18,6 +18,7 @@
 #include "script/script_pending.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
+#include "script/visit.h"
 
 enum {
     HOUSEKEEPING_MS = 1000,
@@ -210,7 +211,8 @@ struct script_run *script_vm_find(const struct script_vm *vm, double handle)
     const uint64_t slot = h % SLOT_MAX;
     if (slot >= vm->slot_count || vm->slots[slot].generation != h / SLOT_MAX)
         return NULL;
-    return vm->slots[slot].run;
+    struct script_run *r = vm->slots[slot].run;
+    return r != NULL && vm->visit != NULL && r->program->realm != vm->visit->realm ? NULL : r;
 }
 
 static void grow_slots(struct script_vm *vm)

@@ -81,7 +81,8 @@ struct script_vm {
 /* Makes the engine's part if there is none yet. */
 void script_vm_start(struct script_vm *vm);
 
-/* The run behind a handle, or NULL when it is over. */
+/* The run behind a handle, or NULL when it is over. JavaScript finds only the runs of its own
+ * namespace, because a module can guess handles. */
 struct script_run *script_vm_find(const struct script_vm *vm, double handle);
 
 /* Gives r a slot and returns its handle, or a negative number when there is none left. */

@@ -13,6 +13,7 @@
 #include "script/mmap.h"
 #include "script/outbox.h"
 #include "script/script_program.h"
+#include "script/script_run.h"
 
 /* The end of a slice makes the engine throw away what it compiled of the code that runs: they are not short. */
 enum { SLICE_MS = 100, LAST_SLICE_US = 500, RECOVER_TRIES = 4 };
@@ -138,6 +139,40 @@ void visit_begin(struct visit *e, struct realm *realm, struct script_program *p,
     current = vm;
     if (realm->engine->slice_us != usual_slice(e->cpu_ms))
         set_slice(realm->engine, usual_slice(e->cpu_ms));
+    tell_running(e);
+}
+
+void visit_begin_run(struct visit *e, struct script_run *r)
+{
+    visit_begin(e, r->program->realm, r->program, r->unit, script_function_name(r->function));
+    e->place.request = script_run_request(r);
+    e->place.trace = script_run_trace(r);
+    e->run = r;
+    e->blamed = r;
+    e->is_for_request = true;
+}
+
+void visit_switch(struct visit *e, struct script_run *r)
+{
+    if (e->run != NULL)
+        script_meter_pause(e->run);
+    if (r != NULL)
+        script_meter_resume(r);
+    e->run = r;
+    if (!e->is_for_request || e->stopped != SCRIPT_OK)
+        return;
+    e->blamed = r;
+    if (r == NULL) {
+        e->place.request = e->place.trace = (struct str){0};
+        return;
+    }
+    e->program = r->program;
+    e->place = r->program->place;
+    e->place.module = unit_name(r->unit);
+    e->place.function = script_function_name(r->function);
+    e->place.request = script_run_request(r);
+    e->place.trace = script_run_trace(r);
+    outbox_set_body_max(e->vm->outbox, r->unit->limits.body_max);
     tell_running(e);
 }
 

@@ -7,6 +7,7 @@
 #include "script/realm.h"
 #include "script/script_vm.h"
 
+struct script_run;
 struct unit;
 
 struct visit {
@@ -21,12 +22,24 @@ struct visit {
     JSValueRef exception;       /* of the last visit_call() */
     uint64_t refusals;          /* mmap_refusals() when it began */
     bool failed;                /* a function of a module has failed */
+    /* The request whose code runs now; NULL: none, or it has ended. */
+    struct script_run *run;
+    /* The same, but it stays when a limit stops the visit. */
+    struct script_run *blamed;
+    bool is_for_request; /* place follows run */
 };
 
 /* p is whose code runs; NULL: only the runtime library's. unit is whose function it is: it has that module's limit; NULL:
  * the highest of the program's. */
 void visit_begin(struct visit *e, struct realm *realm, struct script_program *p,
                  const struct unit *unit, struct str function);
+
+/* The same for the code of a request. */
+void visit_begin_run(struct visit *e, struct script_run *r);
+
+/* From here on the code of another request runs, woken by a shared promise. r is NULL when that
+ * request has ended. Logs and processor time follow it; the CPU limit stays that of the visit. */
+void visit_switch(struct visit *e, struct script_run *r);
 
 /* From here on it is a function of that module that runs: it has a limit of its own. */
 void visit_enter(struct visit *e, const struct unit *unit);

@@ -1,7 +1,7 @@
 // import … from "dgate"
 
 import { GatewayError } from "../errors";
-import { timers } from "../timers";
+import { sleep } from "../timers";
 
 const UNITS_MS: Record<string, number> = { h: 3600e3, m: 60e3, s: 1e3, ms: 1, us: 1e-3, µs: 1e-3, μs: 1e-3, ns: 1e-6 };
 
@@ -27,10 +27,7 @@ function durationMs(d: unknown, name: string): number {
 
 function pause(d: unknown, name: string): Promise<void> {
     const ms = durationMs(d, name);
-    if (!(ms > 0)) return Promise.resolve();
-    return new Promise((resolve) => {
-        timers.setTimeout(() => resolve(), ms);
-    });
+    return ms > 0 ? sleep(ms) : Promise.resolve();
 }
 
 export const dgateFunctions = {

@@ -1,14 +1,16 @@
 // import { fetch } from "dgate/http"
 
+import { resume } from "../async_context";
 import { jsonText, requireBytes } from "../body";
-import { addWaiting, removeWaiting, requireCurrent } from "../current";
+import { addWaiting, currentContext, currentRequest, removeWaiting, requireCurrent, requireOwner } from "../current";
 import { fetchHook } from "../fetch_hook";
 import { fetchUrl, isLocalUrl } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
 import { host, Redirect, type Bytes } from "../host";
 import { once } from "../once";
-import { extract, readAll, sourceOf, takeContent, type Content } from "../web/body";
-import { givenSignal, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Signal } from "../web/request";
+import { ClientSignal, isLate, lateResult } from "../request_end";
+import { extract, ownerOf, readAll, sourceOf, takeContent, type Content } from "../web/body";
+import { givenSignal, isRequest, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
 import { ofAnswer, type Answer, type Response } from "../web/response";
 import type { Stream } from "../web/streams";
 import type { Source } from "../web/pump";
@@ -41,6 +43,7 @@ export interface Call {
     redirect: Redirect;
     body: Bytes | Content | Stream;
     signal: Signal | null;
+    owner: number; // the request whose Request it was made from; 0: none
 }
 
 // The body of an option; a plain object goes as JSON.
@@ -53,19 +56,28 @@ function bodyOf(body: unknown, headers: Headers): Bytes | Content | Stream {
     return content;
 }
 
+function signalOf(from: Request | undefined, options: FetchOptions): Signal | null {
+    const source = isRequest(options) ? options : options.signal === undefined ? from : undefined;
+    if (source === undefined) return requireSignal(options.signal);
+    const signal = givenSignal(source);
+    return signal instanceof ClientSignal ? signal.inherited() : signal;
+}
+
 function describeCall(input: unknown, options: FetchOptions): Call {
     const from = requestIn(input);
+    const owner = (from === undefined ? 0 : ownerOf(from)) || (isRequest(options) ? ownerOf(options) : 0);
+    requireOwner(owner, "the Request");
     const url = fetchUrl(from?.url ?? String(input), true);
     const method = options.method === undefined ? (from?.method ?? "GET") : requireMethod(options.method);
     requireDuplex(options.duplex);
     const mode = options.redirect ?? options.redirects ?? from?.redirect ?? "follow";
     const redirect = REDIRECTS[requireRedirect(mode)] as Redirect;
     const headers = new Headers(options.headers ?? from?.headers);
-    const signal = options.signal === undefined ? (from === undefined ? null : givenSignal(from)) : requireSignal(options.signal);
+    const signal = signalOf(from, options);
     const body = bodyOf(options.body, headers) ?? (from === undefined ? null : takeContent(from));
     if (body !== null && (method === "GET" || method === "HEAD"))
         throw new TypeError(`a ${method} request has no body`);
-    return { url, method, headers, redirect, body, signal };
+    return { url, method, headers, redirect, body, signal, owner };
 }
 
 function unlessAborted<T>(answered: Promise<T>, signal: Signal): Promise<T> {
@@ -78,11 +90,15 @@ function unlessAborted<T>(answered: Promise<T>, signal: Signal): Promise<T> {
 // Begins it; the promise fails when the signal is aborted first, and the body that comes later with it.
 function start(call: Call, body: Bytes | undefined): Promise<Response> {
     const handle = requireCurrent("fetch()");
+    if (isLate()) return lateResult();
     const { signal } = call;
+    // Any request may use what top-level code has fetched. Untracked code cannot tell its request.
+    const { isTopLevel, isTracked } = currentRequest();
+    const owner = isTracked && !isTopLevel ? handle : 0;
     const faked = fetchHook.fake?.(call.url, call.method, [...call.headers].flat(), body);
     if (faked !== undefined) {
         const answered = faked.then(
-            (a) => ofAnswer(handle, call.method, [`${a.status} 0 0 ${call.url}\n\n${a.headers.flat().join("\n")}`, a.body]).response,
+            (a) => ofAnswer(handle, owner, call.method, [`${a.status} 0 0 ${call.url}\n\n${a.headers.flat().join("\n")}`, a.body]).response,
         );
         return signal === null ? answered : unlessAborted(answered, signal);
     }
@@ -98,7 +114,7 @@ function start(call: Call, body: Bytes | undefined): Promise<Response> {
         };
         const ticket = addWaiting(handle, {
             settle: (answer) => {
-                const { response, native } = ofAnswer(handle, call.method, answer as Answer);
+                const { response, native } = ofAnswer(handle, owner, call.method, answer as Answer);
                 if (native === undefined) signal?.removeEventListener("abort", onAbort);
                 else abortBody = (reason) => native.fail(reason);
                 resolve(response);
@@ -106,6 +122,10 @@ function start(call: Call, body: Bytes | undefined): Promise<Response> {
             fail: (text) => {
                 signal?.removeEventListener("abort", onAbort);
                 reject(new TypeError(text));
+            },
+            abort: (reason) => {
+                signal?.removeEventListener("abort", onAbort);
+                reject(reason);
             },
         });
         try {
@@ -124,7 +144,8 @@ export function throwIfAborted(signal: Signal | null): void {
 
 // A request's body goes as a whole.
 async function startWithAll(call: Call, source: Source): Promise<Response> {
-    const body = await readAll(source);
+    const saved = currentContext();
+    const body = resume(await readAll(source), saved);
     throwIfAborted(call.signal);
     return start(call, body);
 }

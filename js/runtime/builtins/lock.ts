@@ -1,7 +1,9 @@
 // Locks of "dgate/storage": an entry that holds a random name of its holder, and expires.
 
+import { resume } from "../async_context";
+import { currentContext } from "../current";
 import { host } from "../host";
-import { timers } from "../timers";
+import { sleep } from "../timers";
 
 // compareAndSet() on the lock's key; with fences, success is the number of the change.
 type Compare = (args: { expected: string | null; value: string | null; ttl?: number; fences?: true }) => Promise<unknown>;
@@ -30,8 +32,9 @@ export async function lock(compare: Compare, options: unknown): Promise<Lock | n
     if (other !== undefined) throw new TypeError(`a lock has the options ttl and wait, not ${other}`);
     const end = Date.now() + 1000 * seconds(options, "wait", 0, 0);
     const holder = host.randomUUID();
+    const saved = currentContext();
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
-        const token = await compare({ expected: null, value: holder, ttl, fences: true });
+        const token = resume(await compare({ expected: null, value: holder, ttl, fences: true }), saved);
         if (typeof token === "number") {
             return {
                 token,
@@ -41,6 +44,6 @@ export async function lock(compare: Compare, options: unknown): Promise<Lock | n
         }
         const left = end - Date.now();
         if (left <= 0) return null;
-        await new Promise((done) => timers.setTimeout(done, Math.min(left, pause * (0.5 + Math.random()))));
+        resume(await sleep(Math.min(left, pause * (0.5 + Math.random()))), saved);
     }
 }

@@ -1,8 +1,9 @@
 // The body of a Request or Response: text or bytes that are there, a stream of the host, or a ReadableStream. It is only
 // made a ReadableStream when somebody asks for one.
 
+import { resume } from "../async_context";
 import { joinBytes, utf8, viewOf } from "../bytes";
-import { requireCurrent } from "../current";
+import { currentContext, requireCurrent, requireOwner } from "../current";
 import type { Headers } from "../fields";
 import { host, Num, type Side } from "../host";
 import { once } from "../once";
@@ -68,9 +69,10 @@ export function extract(body: unknown): Extracted {
 export async function readAll(source: Source): Promise<Uint8Array> {
     const max = host.number(requireCurrent("a body"), Num.BodyMax);
     const pieces: Uint8Array[] = [];
+    const saved = currentContext();
     let length = 0;
     for (;;) {
-        const { done, value } = await source.read();
+        const { done, value } = resume(await source.read(), saved);
         if (done) return joinBytes(pieces); // not what may still be the producer's
         if (!(value instanceof Uint8Array)) throw new TypeError("a chunk of the body is no Uint8Array");
         length += value.length;
@@ -103,10 +105,11 @@ function textOf(content: string | Uint8Array): string {
     return content.startsWith("\ufeff") ? content.slice(1) : content;
 }
 
-function wholeStream(make: () => Uint8Array): Stream {
+function wholeStream(owner: number, make: () => Uint8Array): Stream {
     let isGiven = false;
     return byteStream(() => {
         if (isGiven) return undefined;
+        requireOwner(owner, "the body");
         isGiven = true;
         return make();
     });
@@ -116,12 +119,12 @@ function wholeStream(make: () => Uint8Array): Stream {
 export function bodyStream(handle: number, side: Side): Stream | null {
     const id = host.bodyStream(handle, side);
     if (id !== undefined) return new NativeStream(handle, id).toStream();
-    return wholeBody(host.bodyBytes(handle, side) as ArrayBuffer);
+    return wholeBody(handle, host.bodyBytes(handle, side) as ArrayBuffer);
 }
 
-export function wholeBody(buffer: ArrayBuffer): Stream | null {
+export function wholeBody(owner: number, buffer: ArrayBuffer): Stream | null {
     const bytes = new Uint8Array(buffer);
-    return bytes.length === 0 ? null : wholeStream(() => bytes);
+    return bytes.length === 0 ? null : wholeStream(owner, () => bytes);
 }
 
 // What reads a content piece by piece; undefined: it is there as a whole.
@@ -132,7 +135,7 @@ export function sourceOf(content: Content | Stream | undefined): Source | undefi
 
 const USED = "body already used";
 
-// The insides of bodies, for the runtime only. All throw when the body was used.
+// The insides of bodies, for the runtime only. All throw when the body was used, or is of another request.
 // Takes the body out, which is used then.
 export let takeContent: (b: Body) => Content | Stream;
 // The body of another message, which it goes on with: it is used then.
@@ -143,12 +146,17 @@ export let hasBody: (b: Body) => boolean;
 // Whether it is that stream, and nobody has read of it.
 export let isUntouched: (b: Body, stream: Stream | null | undefined) => boolean;
 
+// The request that received the message, or the one that it is a copy of. 0: any request may use it.
+export let ownerOf: (b: Body) => number;
+
 export abstract class Body {
+    readonly #owner: number;
     #content: Content;
     #stream: Stream | undefined;
     #used = false;
 
-    protected constructor(content: Content | Stream) {
+    protected constructor(content: Content | Stream, owner: number) {
+        this.#owner = owner;
         if (isStream(content)) {
             this.#stream = content;
             this.#content = null;
@@ -156,14 +164,15 @@ export abstract class Body {
     }
 
     get body(): Stream | null {
+        if (hasBody(this)) requireOwner(this.#owner, "the body");
         if (this.#stream !== undefined || this.#content === null) return this.#stream ?? null;
         const content = this.#content;
         if (this.#used) {
-            this.#stream = wholeStream(() => new Uint8Array(0));
+            this.#stream = wholeStream(0, () => new Uint8Array(0));
             void this.#stream.cancel();
             this.#stream.getReader(); // as the one that reads it has
         } else if (content instanceof NativeStream) this.#stream = content.toStream();
-        else this.#stream = wholeStream(() => bytesOf(content));
+        else this.#stream = wholeStream(this.#owner, () => bytesOf(content));
         return this.#stream;
     }
 
@@ -173,8 +182,10 @@ export abstract class Body {
 
     static {
         const requireUsable = (b: Body): void => {
+            requireOwner(b.#owner, hasBody(b) ? "the body" : "the Request or Response");
             if (b.bodyUsed || b.#stream?.locked === true) throw new TypeError(USED);
         };
+        ownerOf = (b) => b.#owner;
         hasBody = (b) => b.#stream !== undefined || b.#content !== null;
         isUntouched = (b, stream) => b.#stream !== undefined && b.#stream === stream && !b.bodyUsed && !stream.locked;
         takeContent = (b) => {

@@ -1,5 +1,7 @@
 // A coded body (gzip, …) that comes piece by piece, freed of its coding.
 
+import { resume } from "../async_context";
+import { currentContext } from "../current";
 import { host } from "../host";
 
 export class Decoding {
@@ -12,8 +14,9 @@ export class Decoding {
 
     // The next piece; undefined at the end.
     async next(): Promise<ArrayBuffer | undefined> {
+        const saved = currentContext();
         for (;;) {
-            const piece = this.#needsPiece ? await this.read() : undefined;
+            const piece = this.#needsPiece ? resume(await this.read(), saved) : undefined;
             if (this.#needsPiece && piece === undefined) {
                 host.decodeEnd(this.decoder);
                 return undefined;

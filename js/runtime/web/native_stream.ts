@@ -1,6 +1,6 @@
 // A body that the host has, and gives piece by piece.
 
-import { nextTicket, putWaiting, requireCurrent } from "../current";
+import { nextTicket, putWaiting, requireOwner } from "../current";
 import { host } from "../host";
 import { byteStream, type Stream } from "./streams";
 
@@ -18,7 +18,7 @@ export class NativeStream {
     read(): Promise<ArrayBuffer | undefined> {
         return new Promise((resolve, reject) => {
             if (this.#hasFailed) throw this.#failed;
-            if (requireCurrent("a body") !== this.handle) throw new TypeError("the body is of another request");
+            requireOwner(this.handle, "the body");
             const ticket = nextTicket();
             const now = host.streamRead(this.handle, this.id, ticket);
             if (now !== undefined) {
@@ -33,10 +33,15 @@ export class NativeStream {
                 },
                 fail: (text) => {
                     this.#abort = undefined;
-                    reject(new TypeError(text));
+                    reject(this.failure(text));
                 },
+                abort: (reason) => this.fail(reason),
             });
         });
+    }
+
+    protected failure(text: string): Error {
+        return new TypeError(text);
     }
 
     cancel(): void {

@@ -1,10 +1,11 @@
 // Request of the Fetch standard.
 
+import { currentRequest, isCurrent, requireOwner } from "../current";
 import { parseUrl } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
 import { once } from "../once";
 import type { AbortSignal } from "./abort";
-import { Body, extract, hasBody, mixInBody, moveBody, shareBody, type Content } from "./body";
+import { Body, extract, hasBody, mixInBody, moveBody, ownerOf, shareBody, type Content } from "./body";
 import type { Stream } from "./streams";
 
 export interface Signal {
@@ -79,6 +80,8 @@ let received: Received | undefined; // the same
 
 // A request that a client sent. Its parts are asked for when they are read.
 export interface Received {
+    owner: number;
+    signal: Signal;
     url(): string;
     method: string;
     headers(): Headers;
@@ -93,6 +96,12 @@ export function receivedRequest(parts: Received): Request {
 // Whether somebody has looked at the headers of a received request, and may have changed them.
 export let hasReadHeaders: (request: Request) => boolean;
 
+// Untracked code may read its own Request in the context of another request.
+function requireReadable(request: Request): void {
+    const owner = ownerOf(request);
+    if (!isCurrent(owner) && currentRequest().isTracked) requireOwner(owner, "the Request");
+}
+
 export class Request extends Body {
     #url: string | (() => string);
     readonly #method: string;
@@ -105,12 +114,12 @@ export class Request extends Body {
         if (received !== undefined) {
             const parts = received;
             received = undefined;
-            super(parts.content);
+            super(parts.content, parts.owner);
             this.#url = parts.url;
             this.#method = parts.method;
             this.#headers = parts.headers;
             this.#redirect = "manual"; // a redirect is the client's to follow
-            this.#given = null;
+            this.#given = parts.signal;
             return;
         }
         const copy = copied;
@@ -122,8 +131,10 @@ export class Request extends Body {
         const url = from?.url ?? parseUrl(String(input));
         requireDuplex(own.duplex);
         const redirect = requireRedirect(own.redirect ?? from?.redirect ?? "follow");
-        const signal = own.signal === undefined ? (from === undefined ? null : from.#given) : requireSignal(own.signal);
-        super(copy !== undefined ? copy.content : contentOf(from, own, method, headers));
+        const like = isRequest(own) ? own : own.signal === undefined ? from : undefined;
+        const signal = like === undefined ? requireSignal(own.signal) : like.#given;
+        const owner = (from === undefined ? 0 : ownerOf(from)) || (isRequest(own) ? ownerOf(own) : 0);
+        super(copy !== undefined ? copy.content : contentOf(from, own, method, headers), owner);
         this.#url = url;
         this.#method = method;
         this.#headers = headers;
@@ -138,6 +149,7 @@ export class Request extends Body {
     }
 
     get url(): string {
+        requireReadable(this);
         if (typeof this.#url === "function") this.#url = this.#url();
         return this.#url;
     }
@@ -147,6 +159,7 @@ export class Request extends Body {
     }
 
     get headers(): Headers {
+        requireReadable(this);
         if (typeof this.#headers === "function") this.#headers = this.#headers();
         return this.#headers;
     }

@@ -22,9 +22,10 @@ interface Origin {
     url: string;
     redirected: boolean;
     type: string;
+    owner: number; // the request that received it; 0: any request may use it
 }
 
-const OWN: Origin = { url: "", redirected: false, type: "default" };
+const OWN: Origin = { url: "", redirected: false, type: "default", owner: 0 };
 
 // What only the runtime may make.
 interface Inside {
@@ -92,8 +93,8 @@ let isReceived: (value: unknown) => boolean;
 export let hasReadHeaders: (response: Response) => boolean;
 
 // What an upstream answered, for who asked it with fetch().
-export function receivedResponse(status: number, statusText: string, url: string, headers: () => Headers, content: Content): Response {
-    const origin = { url, redirected: false, type: "basic" };
+export function receivedResponse(status: number, statusText: string, url: string, headers: () => Headers, content: Content, owner = 0): Response {
+    const origin = { url, redirected: false, type: "basic", owner };
     return construct({ status, statusText, headers, content: hasNoBody(status) ? null : content, origin });
 }
 
@@ -112,7 +113,7 @@ export class Response extends Body {
         const given = inside;
         inside = undefined;
         const own = given ?? make(body, init ?? {});
-        super(own.content);
+        super(own.content, own.origin.owner);
         this.#status = own.status;
         this.#statusText = own.statusText;
         this.#headers = own.headers;
@@ -189,7 +190,7 @@ export class Response extends Body {
 
 mixInBody(Response);
 
-function parseHead(head: string, isAll: boolean): { own: Omit<Inside, "content">; end: number } {
+function parseHead(head: string, isAll: boolean, owner: number): { own: Omit<Inside, "content">; end: number } {
     const lengthEnd = head.indexOf(" ", 6);
     const urlEnd = head.indexOf("\n", lengthEnd);
     const reasonEnd = head.indexOf("\n", urlEnd + 1);
@@ -198,15 +199,15 @@ function parseHead(head: string, isAll: boolean): { own: Omit<Inside, "content">
         status: Number(head.slice(0, 3)),
         statusText: head.slice(urlEnd + 1, reasonEnd),
         headers: head.slice(reasonEnd + 1, end),
-        origin: { url: head.slice(lengthEnd + 1, urlEnd), redirected: head[4] === "1", type: "basic" },
+        origin: { url: head.slice(lengthEnd + 1, urlEnd), redirected: head[4] === "1", type: "basic", owner },
     };
     return { own, end };
 }
 
 // The response of a fetch with that method, and the stream of its body if that comes piece by piece.
-export function ofAnswer(handle: number, method: string, answer: Answer): { response: Response; native: NativeStream | undefined } {
+export function ofAnswer(handle: number, owner: number, method: string, answer: Answer): { response: Response; native: NativeStream | undefined } {
     const isWhole = typeof answer === "string";
-    const { own, end } = isWhole ? parseHead(answer, false) : parseHead(answer[0], true);
+    const { own, end } = isWhole ? parseHead(answer, false, owner) : parseHead(answer[0], true, owner);
     const body = isWhole ? answer.slice(end) : answer[1];
     const native = typeof body === "number" ? new NativeStream(handle, body) : undefined;
     const whole = typeof body === "string" ? body : new Uint8Array(body as ArrayBuffer);

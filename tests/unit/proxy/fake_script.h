@@ -167,12 +167,9 @@ bool script_program_reads_response_body(const struct script_program *p)
     return p->made_of.reads_response_body;
 }
 
-struct script_run *script_run_create(struct script_program *p, struct script_exchange *x,
-                                     struct arena *memory)
+struct script_run *script_run_create(struct script_program *p, struct script_exchange *x)
 {
-    struct script_run *r = arena_alloc(memory, sizeof(*r));
-    if (r == NULL)
-        return NULL;
+    struct script_run *r = mem_alloc(sizeof(*r));
     r->program = script_program_ref(p);
     r->x = x;
     buf_init(&x->response_body, 4096);
@@ -257,6 +254,12 @@ void script_run_leave(struct script_run *r)
     buf_finish(&r->x->response_body);
     script_program_unref(r->program);
     fake_script.runs--;
+    free(r);
+}
+
+void script_run_cancel(struct script_run *r)
+{
+    script_run_leave(r);
 }
 
 /* The pending call ends. */

@@ -152,7 +152,6 @@ struct fixture {
     struct script_program *program;
 
     struct arena arena;
-    struct arena run_memory;
     struct script_exchange x;
     struct script_run *run;
 
@@ -279,7 +278,6 @@ FIXTURE_USED static void fixture_end_run(struct fixture *f)
         buf_finish(&f->x.request_body.written);
         buf_finish(&f->x.upstream_body.written);
         arena_finish(&f->arena);
-        arena_finish(&f->run_memory);
     }
     f->run = NULL;
 }
@@ -356,7 +354,6 @@ FIXTURE_USED static void fixture_begin(struct fixture *f)
     fixture_end_run(f);
     static const struct script_param params[] = {{{"id", 2}, {"42", 2}}};
     arena_init(&f->arena, (size_t)16 << 20);
-    arena_init(&f->run_memory, 4096);
     f->x = (struct script_exchange){
         .arena = &f->arena,
         .id = STR("req-1"),
@@ -374,7 +371,7 @@ FIXTURE_USED static void fixture_begin(struct fixture *f)
         .upstream_length = -1,
     };
     loop_turn(f->loop, false); /* its clock stood still while the compiler was waited for */
-    f->run = script_run_create(f->program, &f->x, &f->run_memory);
+    f->run = script_run_create(f->program, &f->x);
 }
 
 static void fixture_on_done(void *user, const struct script_outcome *outcome)

@@ -17,7 +17,6 @@ static void serve(struct fixture *f, const char *source)
     f->run = NULL;
     buf_finish(&f->x.response_body);
     arena_finish(&f->arena);
-    arena_finish(&f->run_memory);
     f->x = (struct script_exchange){0};
 }
 

@@ -89,7 +89,7 @@ static void many_at_once(void **state)
         all[i].left = &left;
         all[i].x = f->x;
         all[i].x.arena = &all[i].arena;
-        all[i].run = script_run_create(f->program, &all[i].x, &all[i].arena);
+        all[i].run = script_run_create(f->program, &all[i].x);
         script_run_call(all[i].run, SCRIPT_REQUEST_HANDLER, STR(""), on_done, &all[i]);
     }
     while (left > 0)

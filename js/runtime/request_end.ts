@@ -1,0 +1,109 @@
+// Client disconnects and the end of a request. Both settle what the request waits for: other
+// requests may wait for the same promises.
+
+import { settled } from "./budget";
+import { currentRequest, type RequestState } from "./current";
+import { host } from "./host";
+import { domException } from "./web/dom_exception";
+import type { Request, Signal } from "./web/request";
+
+// A retry loop without a pause would spin until the CPU limit. After so many calls it is parked.
+const LATE_CALLS_MAX = 100;
+
+const abortErrors = new WeakSet<object>();
+
+function abortError(message: string): Error {
+    const error = domException("AbortError", message);
+    abortErrors.add(error);
+    return error;
+}
+
+export const endedError = (): Error => abortError("the request is over");
+
+// Whether the runtime rejected a promise with it. That is no failure of the module.
+export function isAbortError(reason: unknown): boolean {
+    return abortErrors.has(reason as object);
+}
+
+// The abort signal of a client's request, without the cost of an AbortSignal.
+export class ClientSignal implements Signal {
+    // isInherited: a fetch has it from its Request, not from the module. That fetch may be what
+    // ctx.waitUntil() waits for, so it is aborted only if there is no such promise.
+    constructor(
+        private readonly request: RequestState,
+        private readonly isInherited = false,
+    ) {}
+
+    inherited(): ClientSignal {
+        return new ClientSignal(this.request, true);
+    }
+
+    get aborted(): boolean {
+        return this.request.abortReason !== undefined && !(this.isInherited && this.request.waitUntils > 0);
+    }
+
+    get reason(): unknown {
+        return this.request.abortReason;
+    }
+
+    addEventListener(_type: "abort", listener: () => void): void {
+        if (!this.isInherited) host.watchClient(this.request.handle);
+        (this.request.abortListeners ??= new Map()).set(listener, this);
+    }
+
+    removeEventListener(_type: "abort", listener: () => void): void {
+        this.request.abortListeners?.delete(listener);
+    }
+}
+
+// Copies the parts of a client's Request that the host releases with the exchange.
+export function snapshotRequest(request: Request): void {
+    void request.url;
+    void request.headers;
+}
+
+// Keeps the timers, fetches and store calls of a request going until the promise has settled.
+export function keepUntilSettled(handle: number, promise: Promise<unknown>): void {
+    const release = () => host.keep(handle, -1);
+    host.keep(handle, 1);
+    settled(promise, release, release);
+}
+
+// The client of the current request has disconnected. The host still has the exchange.
+export function disconnect(): void {
+    const request = currentRequest();
+    if (request.isTopLevel) return; // no function was called
+    const reason = (request.abortReason = abortError("the client disconnected"));
+    if (request.received !== undefined) snapshotRequest(request.received);
+    if (request.call !== undefined) keepUntilSettled(request.handle, request.call);
+    for (const passage of request.passages ?? []) passage.disconnect(reason);
+    for (const [listener, signal] of request.abortListeners ?? []) if (signal.aborted) listener();
+    request.abortListeners = undefined;
+}
+
+// The current request has ended, and the host has dropped what it had under way.
+export function end(): void {
+    const request = currentRequest();
+    const { waiting } = request;
+    const reason = endedError();
+    request.isEnded = true;
+    request.waiting = undefined;
+    for (const w of waiting?.values() ?? []) w.abort?.(reason);
+    for (const passage of request.passages ?? []) passage.abort(reason);
+}
+
+// Whether the running code belongs to a request that has ended.
+export function isLate(): boolean {
+    const request = currentRequest();
+    return request.isEnded && !request.isTopLevel;
+}
+
+// Counts a call of such code. True: it must get no result at all.
+export function isParked(): boolean {
+    return ++currentRequest().lateCalls > LATE_CALLS_MAX;
+}
+
+// The result of a fetch, store call or sleep of such code.
+export function lateResult(): Promise<never> {
+    return isParked() ? new Promise(() => {}) : Promise.reject(endedError());
+}
