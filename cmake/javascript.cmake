@@ -87,8 +87,10 @@ set(DGATE_JS_MORE_SOURCES ${guard})
 dgate_js_bundle(DGATE_JS_OBJECTS validator validator/main.ts ${script} --alias:dgate-guard=${guard})
 set(DGATE_JS_MORE_SOURCES "")
 set(DGATE_JS_PACKED OFF)
-# A module as the compiler would make it: CommonJS. Names stay, for stacks.
-dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_test tool/test/index.ts --format=cjs --target=safari16.4 --external:dgate/* --keep-names)
+# A module as the compiler would make it: CommonJS. Names stay, for stacks. Its async functions become
+# calls of then(), which carries the async context.
+dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_test tool/test/index.ts --format=cjs --target=safari16.4 --external:dgate/* --keep-names
+    --supported:async-await=false)
 set(libs ${DGATE_JS_DIR}/libs.json)
 set(DGATE_JS_MORE_SOURCES ${libs})
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_check tool/check/main.ts ${script} --alias:dgate-libs=${libs})

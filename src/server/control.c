@@ -121,6 +121,7 @@ static void on_applied(void *user, const struct engine_applied *applied)
     health_checks_applied(c->upstreams, applied);
     expiries_applied(c->expiries, applied);
     acme_applied(c->acme, applied);
+    recompile_applied(c->recompile, applied);
     if (c->admin != NULL && is_in_change_log(applied))
         admin_events_applied(c->admin);
 }
@@ -184,6 +185,7 @@ static void end_work(struct control *c)
     entries_destroy(c->entries);
     change_destroy(c->changes);
     recompile_destroy(c->recompile);
+    c->recompile = NULL;
 }
 
 static void on_cluster_closed(void *user)
@@ -376,7 +378,7 @@ static void on_initialised(void *user, const struct err *e)
     atomic_store(&c->pages->control_ready, 1);
     c->ready = true;
     leave_cluster(c->launch->config);
-    c->recompile = recompile_start(c->changes, c->store);
+    c->recompile = recompile_start(c->loop, c->changes, c->store);
     open_acme(c);
 }
 
