@@ -46,11 +46,13 @@ struct candidate {
     bool is_new;
     bool is_new_regex; /* to its namespace; the caller is restricted, so it gets the lowest tier */
     bool starts_acme;  /* the domain starts to order certificates */
+    bool starts_mtls;  /* clientCa starts to apply to the pattern */
     /* Stored claims; NULL: none. */
     const struct host_index_claim *cover;    /* the caller's best one that covers the pattern */
     const struct host_index_claim *conflict; /* a foreign one that rejects it */
     const struct host_index_claim *loser;    /* of another namespace of the caller: loses hosts */
     bool is_claimed;                         /* some claim covers the pattern */
+    bool is_shadowed;                        /* another namespace serves all of its hosts */
     bool is_doubtful;                        /* it may take foreign hosts */
 };
 
@@ -154,6 +156,10 @@ static void compare_permitted(struct candidate *c, const struct host_index_claim
 static bool compare(void *user, const struct host_index_claim *claim)
 {
     struct candidate *c = user;
+    if (c->starts_mtls && !c->is_shadowed && !str_eq(claim->rank.ns, c->rank.ns) &&
+        precedes(&claim->rank, &c->rank) &&
+        (c->cover == NULL || !precedes(&c->cover->rank, &claim->rank)))
+        c->is_shadowed = host_pattern_covers(claim->pattern, c->pattern, &c->hosts->steps);
     if (is_foreign(c->hosts, claim))
         compare_foreign(c, claim);
     else if (!str_eq(claim->rank.ns, c->rank.ns))
@@ -216,6 +222,12 @@ static void warn(const struct candidate *c, bool is_lowered)
             label, c->text, STR_ARG(c->loser->rank.ns), STR_ARG(c->loser->rank.name),
             c->loser->text);
     }
+    if (c->is_shadowed && may_warn(h)) {
+        change_check_problem(warnings, c->part->path, c->field,
+                             "%s: clientCa does not apply to %.80s: a domain of another namespace "
+                             "ranks first and serves these hosts",
+                             label, c->text);
+    }
     if (h->has_fallback && c->is_new && !c->is_claimed && may_warn(h)) {
         change_check_problem(warnings, c->part->path, c->field,
                              "%s: %.80s claims hosts that namespace default served by fallback; a "
@@ -266,7 +278,9 @@ static int64_t check_pattern(struct hosts *h, const struct change_part *part, si
         .is_new = before == NULL || at == before->patterns.n,
         .starts_acme = d->acme && (before == NULL || !before->acme),
     };
-    const bool gains = before == NULL || c.is_new || c.starts_acme ||
+    c.starts_mtls =
+        d->client_ca[0] != '\0' && (before == NULL || c.is_new || before->client_ca[0] == '\0');
+    const bool gains = before == NULL || c.is_new || c.starts_acme || c.starts_mtls ||
                        d->priority > before->priority ||
                        c.rank.tier < model_domain_tier(before, at);
     (void)snprintf(c.field, sizeof(c.field), "patterns[%zu]", i);

@@ -89,11 +89,16 @@ static bool overrides(void *user, const struct host_table_entry *e)
     uint64_t steps = 0;
     if (chosen == NULL)
         return true;
-    if (e->data == chosen->data || strictness(e) < strictness(chosen) ||
-        host_pattern_covers(e->pattern, chosen->pattern, &steps))
+    if (e->data == chosen->data || strictness(e) < strictness(chosen))
         return false;
-    return strictness(e) > strictness(chosen) ||
-           host_pattern_covers(chosen->pattern, e->pattern, &steps);
+    const bool is_stricter = strictness(e) > strictness(chosen);
+    const bool is_within = host_pattern_covers(chosen->pattern, e->pattern, &steps);
+    if (!host_pattern_covers(e->pattern, chosen->pattern, &steps))
+        return is_stricter || is_within;
+    /* For the same hosts, only a higher priority is an exemption, and never that of "*". */
+    return is_stricter && is_within &&
+           (chosen->rank.priority <= e->rank.priority ||
+            host_pattern_is_catch_all(chosen->pattern));
 }
 
 struct tls_trust *domain_tls_trust(const struct host_table *hosts, struct str ns, struct str host)

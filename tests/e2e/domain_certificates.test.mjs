@@ -184,6 +184,10 @@ test('a wider domain does not disable mTLS; a narrower one can exempt hosts', ()
     }
     // The clientCa of another namespace does not apply.
     await gateway.put('namespace', { name: 'other' });
-    await put('other/guard', { patterns: ['www.partners.test'], clientCa: others.cert });
+    assert.match((await put('other/guard', { patterns: ['www.partners.test'], clientCa: others.cert })).text, /clientCa does not apply to www.partners.test/);
     assert.equal(await status('www.partners.test'), 200);
+    // Neither an earlier name nor a second catch-all is an exemption.
+    await put('a-twin', { patterns: ['*.partners.test'] });
+    await put('all-open', { patterns: ['*'], priority: 1 });
+    assert.deepEqual([await status('a.partners.test'), await status('else.test')], ['rejected', 'rejected']);
 }));
