@@ -19,18 +19,20 @@ bool proxy_verdict_is_failure(const struct proxy_request *r)
     const struct proxy_attempt *a = &r->attempt;
     const struct exchange_reset *why = &a->why;
     /* A request that an upstream cannot handle fails on every retry: it counts once per URL. */
-    if (why->blameless || (!why->unsent && balance_set_has(&a->choice.blamed, a->choice.index)))
+    const bool is_retry = !why->unsent && balance_set_has(&a->choice.blamed, a->choice.index);
+    if (why->blameless)
         return false;
     switch (why->code) {
     case EXCHANGE_PEER_CLOSED:
     case EXCHANGE_PEER_RESET:
         /* Servers close the connection of an upload that is too slow or too large. */
-        return !why->stale && (why->unsent || (!is_uploading(r) && !is_near_client_deadline(r)));
+        return !why->stale && !is_retry &&
+               (why->unsent || (!is_uploading(r) && !is_near_client_deadline(r)));
     case EXCHANGE_PROTOCOL:
-        return !why->unsent; /* a request that cannot be put to it */
+        return !why->unsent && !is_retry; /* a request that cannot be put to it */
     case EXCHANGE_TIMEOUT:
     case EXCHANGE_CONNECT_TIMEOUT:
-        return !a->delayed;
+        return !a->delayed && !is_retry;
     case EXCHANGE_RESOLVE:
     case EXCHANGE_CONNECT:
     case EXCHANGE_TLS:

@@ -701,7 +701,7 @@ static void test_waiting_ends(void **state)
     (void)open_to(2, "127.0.0.1", &get, 5000);
     exchange_reset(owners[2].x, EXCHANGE_CANCELED);
     until(owners[1].x == NULL && owners[2].x == NULL);
-    assert_str(buf_str(&owners[1].log), "reset CONNECT_TIMEOUT\ndone\n");
+    assert_str(buf_str(&owners[1].log), "reset OVERLOADED\ndone\n");
     assert_str(buf_str(&owners[2].log), "done\n");
     assert_int_equal(stats().waiting, 0);
     peer_text(&up, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
