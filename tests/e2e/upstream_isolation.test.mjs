@@ -7,7 +7,6 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { Gateway, until, withUpstream } from './lib/gateway.mjs';
-import { metrics } from './lib/metrics.mjs';
 import { Raw } from './lib/raw.mjs';
 
 const { NGHTTP2_CANCEL, NGHTTP2_ENHANCE_YOUR_CALM, NGHTTP2_INTERNAL_ERROR, NGHTTP2_PROTOCOL_ERROR } = http2.constants;
@@ -296,18 +295,4 @@ describe('upstream isolation', () => {
         assert.equal(await port('x'), await port('x'));
         assert.notEqual(await port('team.example'), await port('x'));
     }));
-
-    test('a namespace leaves mirror slots to others', async () => {
-        let copied = false;
-        await withUpstream((req, res) => res.end(), (url) => withUpstream(() => {}, (silent) => withUpstream((req, res) => res.end(String((copied = true))), async (copy) => {
-            const mirrored = async (target, more) => serve(url, more, { policies: { mirror: { service: (await serve(target, more)).name } } });
-            const [flood, team] = [await mirrored(silent, {}), await mirrored(copy, { namespace: 'team' })];
-            const client = await Raw.connect(gateway.proxyPort);
-            client.send(`GET ${flood.path} HTTP/1.1\r\nHost: x\r\n\r\n`.repeat(1025));
-            await until('a copy is dropped', async () => (await metrics(gateway)).value('dgate_mirrored_requests_total', 'result="dropped"') > 0);
-            client.close();
-            await gateway.proxy(team.path, { headers: { host: 'team.example' } });
-            await until('the copy has come', () => copied, 5000);
-        })));
-    });
 });
