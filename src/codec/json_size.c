@@ -5,6 +5,7 @@
 /* jansson's allocations on a 64-bit machine, with malloc's overhead. */
 enum { SCALAR_BYTES = 80, ARRAY_BYTES = 144, OBJECT_BYTES = 240, MEMBER_BYTES = 96 };
 
+/* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
 size_t json_size_estimate(json_t *value)
 {
     if (value == NULL)

@@ -42,12 +42,13 @@ json_t *policy_provider_trim(struct str issuer, const json_t *metadata, struct e
     json_t *provider = json_object();
     for (size_t i = 0; i < ARRAY_LEN(endpoints); i++) {
         json_t *url = json_object_get(metadata, endpoints[i]);
-        if (policy_provider_is_endpoint(issuer, json_text_str(url)))
+        if (policy_provider_is_endpoint(issuer, json_text_str(url))) {
             (void)json_object_set(provider, endpoints[i], url);
-        else if (json_string_length(url) > 0)
+        } else if (json_string_length(url) > 0) {
             (void)err_set(e, ERR_INVALID,
                           "%s is ignored: it must be a URL, and https if the issuer is",
                           endpoints[i]);
+        }
     }
     const json_t *methods = json_object_get(metadata, AUTH_METHODS);
     if (json_is_array(methods))

@@ -12,11 +12,12 @@ struct policy_caller *proxy_identity_of_claims(const struct proxy_request *r, st
     struct policy_auth *a = r->policy->auth;
     if (a->allows_unverified_email || !policy_claims_has_unverified_email(claims))
         return policy_caller_of_claims(by, json_incref(claims), group_claim);
-    if (log_limit_allows(&a->email_log))
+    if (log_limit_allows(&a->email_log)) {
         log_warn("proxy",
                  "the email claim is withheld because email_verified is false: namespace %s, "
                  "subject %.*s; auth.allowUnverifiedEmail passes it on",
                  a->ns, STR_ARG(json_text_str(json_object_get(claims, "sub"))));
+    }
     json_t *rest = json_copy(claims);
     (void)json_object_del(rest, "email");
     return policy_caller_of_claims(by, rest, group_claim);

@@ -300,11 +300,12 @@ static enum proxy_turn keep_session(struct proxy_request *r)
         return proxy_error_memory(r);
     const struct policy_session_tokens tokens = {l->claims.tokens, l->keeps_refresh_token};
     if (l->keeps_refresh_token && json_object_get(tokens.response, "refresh_token") == NULL &&
-        log_limit_allows(&r->policy->auth->login->refresh_log))
+        log_limit_allows(&r->policy->auth->login->refresh_log)) {
         log_warn("proxy",
                  "login at %.*s in namespace %s: login.refresh has no effect without a refresh "
                  "token; the provider may need the scope offline_access",
                  STR_ARG(l->policy->rules.issuer), l->policy->ns);
+    }
     policy_session_init(&s, l->policy, json_incref(l->claims.claims), &tokens, now_wall_ms());
     l->change = proxy_session_write(r, l->secret, &s);
     policy_session_finish(&s);
@@ -391,11 +392,12 @@ static void warn_of_mix_up(const struct proxy_request *r)
 {
     struct policy_login *l = r->policy->auth->login;
     if (r->login->shares_callback && !policy_provider_sends_iss(r->login->provider) &&
-        log_limit_allows(&l->mix_up_log))
+        log_limit_allows(&l->mix_up_log)) {
         log_warn("proxy",
                  "login at %.*s in namespace %s is open to mix-up attacks: the provider does not "
                  "support RFC 9207 and shares %.*s with another issuer; set login.callback",
                  STR_ARG(l->rules.issuer), l->ns, STR_ARG(l->callback));
+    }
 }
 
 /* The state is valid. An error response ends the login with or without iss. */

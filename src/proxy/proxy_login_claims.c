@@ -144,12 +144,13 @@ static bool ask_for_profile(struct proxy_request *r, struct proxy_login_claims *
 static void take_profile(const struct proxy_request *r, struct proxy_login_claims *c)
 {
     json_t *profile = c->fetch.status == 200 ? c->fetch.json : NULL;
-    if (str_eq(text_of(profile, "sub"), text_of(c->claims, "sub")))
+    if (str_eq(text_of(profile, "sub"), text_of(c->claims, "sub"))) {
         policy_claims_add_userinfo(c->claims, profile);
-    else
+    } else {
         warn(r, "the userinfo request failed",
              c->fetch.status == 0 ? c->fetch.why
                                   : STR("the response is not 200 with JSON about this subject"));
+    }
 }
 
 enum proxy_turn proxy_login_claims_find(struct proxy_request *r, struct proxy_login_claims *c)

@@ -238,11 +238,12 @@ struct proxy_session_change *proxy_session_renew(struct proxy_request *r, const 
     if (running != NULL) {
         ilist_push(&container_of(running, struct refresh, node)->waiting, &c->node);
     } else if (!start_refresh(r, secret, provider, c)) {
-        if (log_limit_allows(&l->refresh_log))
+        if (log_limit_allows(&l->refresh_log)) {
             log_warn("proxy",
                      "a session is not renewed: namespace %s has too many refreshes running, or "
                      "the client secret cannot be read",
                      l->ns);
+        }
         on_written(c, (struct str){0}, &(struct err){.code = ERR_UNAVAILABLE});
     }
     return c;

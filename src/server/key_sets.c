@@ -317,11 +317,12 @@ static const char *take_keys(struct key_set *s, const json_t *set)
     json_t *keys = policy_keys_trim(set, &ignored);
     if (keys == NULL)
         return "the answer is no key set";
-    if (ignored > 0 && !json_equal(keys, s->keys))
+    if (ignored > 0 && !json_equal(keys, s->keys)) {
         log_warn("server",
                  "keys of %s: %zu ignored; usable are the first 256 keys, of RSA (2048 to 8192 "
                  "bits, exponent up to 64 bits), P-256, P-384, P-521 or Ed25519",
                  s->source, ignored);
+    }
     json_decref(s->keys);
     s->keys = keys;
     s->fetched_ms = now_wall_ms();

@@ -130,11 +130,12 @@ static void on_evict(struct loop_task *t)
     while (q->deletes < DELETES_MAX && (victim = fair_pool_victim(&q->pool)) != NULL) {
         struct indexed *s = container_of(victim, struct indexed, item);
         const struct own_entries_write w = {.kind = OWN_ENTRIES_SESSION, .name = s->node.key};
-        if (log_limit_allows(&q->log))
+        if (log_limit_allows(&q->log)) {
             log_warn("server",
                      "login sessions fill their part of the store (limits.store_map_mb): evicting "
                      "the oldest of namespace %.*s",
                      STR_ARG(fair_pool_owner_name(victim)));
+        }
         q->deletes++;
         own_entries_write(q->engine, q->store, &w, on_deleted, q);
         drop(q, &s->node);
