@@ -93,6 +93,31 @@ function installResolve(): void {
     replace(NativePromise, resolve, "resolve");
 }
 
+// An iterable whose iterator is called in a saved context.
+function boundIterable(items: Record<symbol, unknown>, saved: AsyncContext): object {
+    const key = items[Symbol.asyncIterator] == null ? Symbol.iterator : Symbol.asyncIterator;
+    if (items[key] == null) return items;
+    const open = (): object => {
+        const iterator = (items[key] as () => Record<string, Callback | undefined>)();
+        const bound = (method: Callback | undefined) => method && (() => callIn(saved, () => apply(method, iterator, []), undefined));
+        return { next: bound(iterator.next), return: bound(iterator.return) };
+    };
+    return { [key]: open };
+}
+
+// Array.fromAsync() is an async function of the engine, which calls the module's code.
+function installFromAsync(): void {
+    const native = (Array as { fromAsync?: (...args: unknown[]) => unknown }).fromAsync;
+    if (native === undefined) return;
+    const fromAsync = function (this: unknown, items: unknown, ...[map, self]: unknown[]): unknown {
+        const saved = currentContext();
+        const source = typeof items === "object" && items !== null ? boundIterable(items as Record<symbol, unknown>, saved) : items;
+        const mapper = typeof map === "function" ? (...args: unknown[]) => callIn(saved, () => apply(map, self, args), undefined) : map;
+        return native.call(this, source, mapper);
+    };
+    replace(Array, fromAsync, "fromAsync");
+}
+
 export function installAsyncContext(): void {
     const hooks: AsyncHooks<AsyncContext> = {
         save: currentContext,
@@ -103,4 +128,5 @@ export function installAsyncContext(): void {
     Object.defineProperty(globalThis, ASYNC_HOOKS, { value: Object.freeze(hooks) });
     installGenerators();
     installResolve();
+    installFromAsync();
 }

@@ -245,7 +245,7 @@ static void take_result(struct script_run *r, struct visit *e, JSValueRef v)
 }
 
 /* Ends a visit that began for r. A limit stops the request whose code was running. It stops r too
- * unless r's call has ended, because the engine drops the jobs that were still queued. */
+ * unless r's call has succeeded, because the engine drops the jobs that were still queued. */
 static void end_visit(struct visit *e, struct script_run *r)
 {
     const enum script_status stopped = visit_end(e);
@@ -255,7 +255,7 @@ static void end_visit(struct visit *e, struct script_run *r)
         return;
     if (e->blamed != NULL && e->blamed != r)
         stop(e->blamed, stopped);
-    if (e->blamed == r || !r->ended)
+    if (e->blamed == r || !r->ended || r->status != SCRIPT_OK)
         stop(r, stopped);
 }
 

@@ -50,6 +50,8 @@ struct script_run {
     struct ilist_node finished_node;
     struct timeout wall;
     struct script_meter meter;
+    uint64_t shared_visit;   /* shared_ns of the last visit that it shared with others */
+    uint64_t shared_used_ns; /* its CPU time in that visit */
 
     struct ilist pending; /* of struct script_pending */
     uint32_t timer_count;

@@ -40,7 +40,12 @@ static uint32_t usual_slice(uint64_t cpu_ms)
 static uint64_t left_ns(const struct visit *e)
 {
     const uint64_t limit = e->cpu_ms * NS_PER_MS;
-    const uint64_t used = clock_gettime_thread_ns() - e->started_ns;
+    const uint64_t now = clock_gettime_thread_ns();
+    const uint64_t used = now - e->started_ns;
+    const uint64_t ceiling_ms = e->vm->limits.cpu_ceiling_ms;
+    if (e->shared_ns > 0 && ceiling_ms > 0 && now - e->shared_ns > ceiling_ms * NS_PER_MS &&
+        now - e->shared_ns > limit)
+        return 0;
     return used < limit ? limit - used : 0;
 }
 
@@ -152,6 +157,27 @@ void visit_begin_run(struct visit *e, struct script_run *r)
     e->is_for_request = true;
 }
 
+/* The CPU time that the code of r has used in this visit. */
+static uint64_t *used_by(struct visit *e, struct script_run *r)
+{
+    if (r == NULL)
+        return &e->ended_used_ns;
+    if (r->shared_visit != e->shared_ns)
+        r->shared_used_ns = 0;
+    r->shared_visit = e->shared_ns;
+    return &r->shared_used_ns;
+}
+
+static void switch_budget(struct visit *e, struct script_run *r)
+{
+    const uint64_t now = clock_gettime_thread_ns();
+    if (e->shared_ns == 0)
+        e->shared_ns = now;
+    *used_by(e, e->blamed) = e->started_ns > 0 ? now - e->started_ns : 0;
+    e->started_ns = now - *used_by(e, r);
+    e->blamed = r;
+}
+
 void visit_switch(struct visit *e, struct script_run *r)
 {
     if (e->run != NULL)
@@ -161,25 +187,24 @@ void visit_switch(struct visit *e, struct script_run *r)
     e->run = r;
     if (!e->is_for_request || e->stopped != SCRIPT_OK)
         return;
-    e->blamed = r;
+    switch_budget(e, r);
     if (r == NULL) {
         e->place.request = e->place.trace = (struct str){0};
         return;
     }
     e->program = r->program;
     e->place = r->program->place;
-    e->place.module = unit_name(r->unit);
     e->place.function = script_function_name(r->function);
     e->place.request = script_run_request(r);
     e->place.trace = script_run_trace(r);
-    outbox_set_body_max(e->vm->outbox, r->unit->limits.body_max);
+    take_unit(e, r->unit);
     tell_running(e);
 }
 
 void visit_enter(struct visit *e, const struct unit *unit)
 {
     take_unit(e, unit);
-    e->started_ns = 0;
+    e->started_ns = e->shared_ns > 0 ? clock_gettime_thread_ns() : 0;
     tell_running(e);
 }
 

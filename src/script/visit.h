@@ -27,6 +27,8 @@ struct visit {
     /* The same, but it stays when a limit stops the visit. */
     struct script_run *blamed;
     bool is_for_request; /* place follows run */
+    uint64_t shared_ns;  /* the thread's CPU clock at the first visit_switch(); 0: there was none */
+    uint64_t ended_used_ns; /* CPU time of the code of requests that have ended */
 };
 
 /* p is whose code runs; NULL: only the runtime library's. unit is whose function it is: it has that module's limit; NULL:
@@ -38,7 +40,8 @@ void visit_begin(struct visit *e, struct realm *realm, struct script_program *p,
 void visit_begin_run(struct visit *e, struct script_run *r);
 
 /* From here on the code of another request runs, woken by a shared promise. r is NULL when that
- * request has ended. Logs and processor time follow it; the CPU limit stays that of the visit. */
+ * request has ended. Logs and processor time follow it. Each request has its own CPU limit within
+ * the visit, and all together have limits.cpu_ceiling_ms. */
 void visit_switch(struct visit *e, struct script_run *r);
 
 /* From here on it is a function of that module that runs: it has a limit of its own. */

@@ -53,6 +53,7 @@ const FORMS = {
     'returned thenable': 'async (gate) => { await gate; return lazy(); }',
     'thenable from then()': '(gate) => gate.then(lazy)',
     'thenable in Promise.all()': 'async (gate) => { await gate; await Promise.all([lazy()]); }',
+    'Array.fromAsync()': 'async (gate) => { await Array.fromAsync((async function* () { yield gate; here(); yield; })(), here); await Array.fromAsync([1, 2], here); }',
     'Promise subclass': 'async (gate) => { await gate; await new (class extends Promise { then(f) { here(); f(); } })(() => {}); }',
     stream: `(gate) => new ReadableStream({ start: () => gate, pull(c) { here(); c.enqueue(1); c.close(); } })
         .pipeThrough(new TransformStream({ transform(x, c) { here(); c.enqueue(x); } })).pipeTo(new WritableStream({ write() { here(); } }))`,
@@ -147,8 +148,13 @@ test('the CPU limit stops the request whose code ran, not the one that woke it',
     await gateway.module('spin', `
         let open, isWaiting = false;
         const gate = new Promise((done) => (open = done));
-        export function requestHandler(ctx) {
-            if (ctx.request().path === "/spin/wait") { isWaiting = true; return gate.then(() => { for (;;); }); }
+        export async function requestHandler(ctx) {
+            if (ctx.request().path === "/spin/wait") {
+                isWaiting = true;
+                await gate;
+                for (;;) await null;
+            }
+            await new Promise((done) => setTimeout(done, 1));
             if (isWaiting) open();
             return new Response(String(isWaiting));
         }`, { limits: { cpu: '50ms' } });
@@ -157,6 +163,33 @@ test('the CPU limit stops the request whose code ran, not the one that woke it',
     const waker = await until('it was woken', () => gateway.proxy('/spin/open').then((r) => r.text !== 'false' && r));
     assert.equal(waker.text, 'true');
     assert.equal((await spinning).json.limit, 'cpu');
+});
+
+test('requests that continue together each have their own CPU limit', async () => {
+    const count = 12;
+    await gateway.module('budget', `
+        let waiting = 0, open;
+        const gate = new Promise((done) => (open = done));
+        export async function requestHandler() {
+            if (++waiting === ${count}) open();
+            await gate;
+            for (let i = 0; i < 3; i++, await null) for (const end = Date.now() + 10; Date.now() < end; );
+            return new Response("done");
+        }`, { limits: { cpu: '100ms', wall: '10s' } });
+    await gateway.put('route', { name: 'budget', paths: ['/budget'], methods: ['*'], modules: ['budget'] });
+    const all = await Promise.all(Array.from({ length: count }, () => gateway.proxy('/budget')));
+    assert.deepEqual(all.map((r) => r.text), Array(count).fill('done'));
+});
+
+test('requests that wake each other without end are stopped', async () => {
+    await gateway.module('pingpong', `
+        let wake;
+        export async function requestHandler() {
+            for (;;) await new Promise((done) => { wake?.(); wake = done; });
+        }`, { limits: { cpu: '20ms', wall: '2s' } });
+    await gateway.put('route', { name: 'pingpong', paths: ['/pingpong'], methods: ['*'], modules: ['pingpong'] });
+    const all = await Promise.all([1, 2].map(() => gateway.proxy('/pingpong')));
+    assert.ok(all.some((r) => r.json.limit === 'cpu'), all.map((r) => r.text).join());
 });
 
 // The first request leaves something in a variable and waits; the second one uses it.
@@ -242,8 +275,8 @@ test('a module cannot reach the requests of another namespace by their handles',
         export function requestHandler(ctx) {
             const found = [];
             const own = __dgateAsync.save();
-            for (let generation = 1; generation < 1000; generation++)
-                for (let slot = 0; slot < 8; slot++) {
+            for (let generation = 1; generation < 500; generation++)
+                for (let slot = 0; slot < 16; slot++) {
                     const handle = generation * 65536 + slot;
                     __dgateAsync.resume(0, { request: { handle } });
                     try { found.push(new ctx.constructor(handle).request().path); } catch {}
