@@ -11,7 +11,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
 .PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
-.PHONY: install uninstall types deb image test-packages
+.PHONY: test-mixed install uninstall types deb image test-packages
 .PHONY: deps-run deps-test deps-lint deps-bench deps-package
 
 all: release ## build the release into build/bin
@@ -57,10 +57,14 @@ soak: deps-test release ## run for long under load and watch memory and descript
 	node tests/soak/tunnels.mjs
 	node tests/soak/websockets.mjs
 	node tests/soak/bodies.mjs
+	node tests/soak/shared_promises.mjs
 	node tests/soak/soak.mjs
 
 test-cluster: deps-test release ## a cluster under faults for 20 s, judged by a checker of histories (root, Go)
 	FAULT_SECONDS=20 node tests/cluster/run.mjs
+
+test-mixed: deps-test release ## upgrades from an earlier release and clusters with it; builds that release from git history
+	tools/test-e2e tests/mixed/*.test.mjs
 
 soak-cluster: deps-test release ## the same with 200 faults: three and five nodes, etcd 3.4 to 3.6
 	for version in 3.5 3.6; do DGATE_ETCD=$$(tools/etcd $$version) node --test tests/e2e/cluster_quota.test.mjs; done
