@@ -22,6 +22,13 @@ enum {
     DEPTH_MAX = 64,
     PATH_BYTES_MAX = 4096,
     COPIED_MAX = 16 << 20, /* bytes of keys and scalars that aliases may add to those of the text */
+    /* libyaml compares each %TAG directive with all others, and copies its prefix for each use. */
+    DIRECTIVES_MAX = 32,
+    DIRECTIVE_BYTES_MAX = 256,
+    /* Nested merge keys copy a member once per level. A copy costs 1, plus 1 per 64 key bytes. */
+    MERGE_COST_MAX = 1000000,
+    MERGE_KEY_BYTES = 64,
+    NODE_MEMORY = 320, /* an empty map under a short key */
 };
 
 /* An open map or list. */
@@ -65,6 +72,7 @@ struct parse {
     json_t *root;
     size_t nodes;
     size_t bytes; /* of keys and scalars so far */
+    size_t merge_cost;
     unsigned documents;
     bool over;
     size_t path_len;
@@ -89,7 +97,8 @@ static bool fail(struct parse *p, const yaml_event_t *event, const char *text)
 
 static void note_line(struct parse *p, int line)
 {
-    value_lines_add(p->lines, (struct str){p->path, p->path_len}, line);
+    if (p->lines != NULL)
+        value_lines_add(p->lines, (struct str){p->path, p->path_len}, line);
 }
 
 static bool extend_path(struct parse *p, const yaml_event_t *event, struct str part)
@@ -351,11 +360,18 @@ static bool on_list_start(struct parse *p, const yaml_event_t *event)
 }
 
 /* Merged maps give what the map does not have, the first one first (yaml.org/type/merge.html). */
-static void apply_merges(struct frame *f)
+static bool apply_merges(struct parse *p, struct frame *f)
 {
-    for (size_t i = 0; i < json_array_size(f->merges); i++)
-        if (json_object_update_missing(f->value, json_array_get(f->merges, i)) != 0)
+    for (size_t i = 0; i < json_array_size(f->merges); i++) {
+        json_t *map = json_array_get(f->merges, i);
+        for (void *it = json_object_iter(map); it != NULL; it = json_object_iter_next(map, it))
+            p->merge_cost += 1 + json_object_iter_key_len(it) / MERGE_KEY_BYTES;
+        if (p->merge_cost > MERGE_COST_MAX)
+            return false;
+        if (json_object_update_missing(f->value, map) != 0)
             abort();
+    }
+    return true;
 }
 
 static void close_frame(struct frame *f)
@@ -369,7 +385,10 @@ static void close_frame(struct frame *f)
 static bool on_end(struct parse *p, const yaml_event_t *event)
 {
     struct frame f = p->stack.v[--p->stack.n];
-    apply_merges(&f);
+    if (!apply_merges(p, &f)) {
+        close_frame(&f);
+        return fail(p, event, "merge keys (<<) copy too many values: nest fewer of them");
+    }
     if (f.anchor != NULL)
         set_anchor(p, f.anchor,
                    (struct anchor){f.value, p->nodes - f.nodes, p->bytes - f.bytes, f.height});
@@ -390,6 +409,47 @@ static bool on_stream_end(struct parse *p, const yaml_event_t *event)
 {
     (void)event;
     p->over = true;
+    return true;
+}
+
+/* Whether a line starts at that index. NEL, LS and PS are line breaks in YAML 1.1. */
+static bool starts_line(struct str text, size_t at)
+{
+    const struct str before = str_slice(text, 0, at);
+    return at == 0 || text.p[at - 1] == '\n' || text.p[at - 1] == '\r' ||
+           str_ends(before, STR("\xc2\x85")) || str_ends(before, STR("\xe2\x80\xa8")) ||
+           str_ends(before, STR("\xe2\x80\xa9")) || str_eq(before, STR("\xef\xbb\xbf"));
+}
+
+/* Whether the handle and the prefix at the start of rest end within the limit. */
+static bool is_short_directive(struct str rest)
+{
+    unsigned words = 0;
+    for (size_t i = 1; i < rest.len && words < 3; i++) {
+        if (i > DIRECTIVE_BYTES_MAX)
+            return false;
+        words += (unsigned char)rest.p[i] <= ' ' && (unsigned char)rest.p[i - 1] > ' ' ? 1 : 0;
+    }
+    return true;
+}
+
+/* libyaml reads all directives of a document in one call, so they are counted beforehand. */
+static bool check_directives(struct parse *p)
+{
+    const struct str text = p->text;
+    unsigned count = 0;
+    for (size_t at = str_index(text, '%', 0); at < text.len; at = str_index(text, '%', at + 1)) {
+        if (!str_starts(str_skip(text, at), STR("%TAG")) || !starts_line(text, at) ||
+            (++count <= DIRECTIVES_MAX && is_short_directive(str_skip(text, at))))
+            continue;
+        unsigned line = 1;
+        for (size_t i = 0; i < at; i++)
+            line += text.p[i] == '\n' ? 1 : 0;
+        (void)err_set(&p->err, ERR_INVALID,
+                      "line %u: YAML may have %d %%TAG directives of up to %d bytes each", line,
+                      DIRECTIVES_MAX, DIRECTIVE_BYTES_MAX);
+        return false;
+    }
     return true;
 }
 
@@ -440,10 +500,10 @@ json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
     yaml_parser_set_encoding(&p.parser, YAML_UTF8_ENCODING);
     yaml_parser_set_input_string(&p.parser, (const unsigned char *)(p.text.len > 0 ? p.text.p : ""),
                                  p.text.len);
-    p.lines = value_lines_create();
+    p.lines = lines != NULL ? value_lines_create() : NULL;
     p.anchor_ids = json_object();
 
-    bool ok = run(&p);
+    bool ok = check_directives(&p) && run(&p);
     finish(&p);
     if (!ok) {
         json_decref(p.root);
@@ -452,10 +512,16 @@ json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
             *e = p.err;
         return NULL;
     }
-    value_lines_sort(p.lines);
-    if (lines != NULL)
+    if (lines != NULL) {
+        value_lines_sort(p.lines);
         *lines = p.lines;
-    else
-        value_lines_destroy(p.lines);
+    }
     return p.root != NULL ? p.root : json_null();
+}
+
+size_t yaml_memory_bound(struct str text)
+{
+    const bool may_have_aliases = str_index(text, '&', 0) < text.len;
+    const size_t nodes = may_have_aliases || text.len > NODES_MAX ? NODES_MAX : text.len;
+    return nodes * NODE_MEMORY + text.len + (may_have_aliases ? COPIED_MAX : 0);
 }

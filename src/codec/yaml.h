@@ -21,10 +21,13 @@ typedef bool (*yaml_scalar_fn)(void *user, const char *path, int line, struct st
  * or not. on_scalar may be NULL.
  * Anchors, aliases and merge keys (a map or a list of maps) work, within a budget of nodes
  * (100,000) and depth (64). Keys are taken as text; keys that are no scalars, duplicate keys,
- * several documents, NUL characters and unknown tags are errors.
+ * several documents, NUL characters, unknown tags and more than 32 %TAG directives are errors.
  * Returns a new reference (a JSON null for an empty document) and, if lines is not NULL, *lines for
  * value_lines_destroy(); or NULL with e filled ("line 3: ..."). */
 json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e) __attribute__((warn_unused_result));
+
+/* An upper estimate of the memory that the result of yaml_parse() takes without on_scalar. */
+size_t yaml_memory_bound(struct str text);
 
 #endif
