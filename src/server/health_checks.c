@@ -9,12 +9,12 @@
 
 #include "base/hash.h"
 #include "base/hmap.h"
-#include "base/ilist.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/engine.h"
 #include "http/http_client.h"
 #include "http/tls_terms.h"
+#include "io/loop.h"
 #include "io/timeout.h"
 #include "model/model.h"
 #include "node/node_health.h"
@@ -22,10 +22,13 @@
 #include "node/node_upstream.h"
 #include "proxy/upstream_url.h"
 #include "proxy/upstream_way.h"
+#include "server/health_slots.h"
 
 enum {
-    FIRST_MS = 1000,  /* first checks are spread over so long, or the interval */
-    JITTER_PART = 10, /* an interval is up to this part longer or shorter */
+    FIRST_MS = 1000,   /* first checks are spread over so long, or the interval */
+    JITTER_PART = 10,  /* an interval is up to this part longer or shorter */
+    DELAYED_MS = 1000, /* a check that waits this long for a slot is logged */
+    DELAYED_AGAIN_MS = 60 * 1000,
     BODY_MAX = 64 * 1024,
     URLS_MEMORY_MAX = 1 << 20,
 };
@@ -33,7 +36,8 @@ enum {
 enum state { IDLE, WAITING, QUEUED, CHECKING };
 
 struct target {
-    struct ilist_node node; /* in health_checks.queue while QUEUED */
+    struct hmap_node node; /* in its service's by_url */
+    struct health_slots_check slot;
     struct checked *service;
     char *url;
     struct upstream_url parts; /* of url */
@@ -57,6 +61,8 @@ struct checked {
     struct tls_terms *terms; /* may be NULL */
     struct target *targets;
     size_t target_count;
+    struct hmap by_url;
+    struct health_slots_service slots;
     bool seen; /* while everything is read again */
     char key[];
 };
@@ -66,13 +72,11 @@ struct health_checks {
     struct health_checks_options options;
     struct node_health *health;
     struct hmap services;
-    struct ilist queue;
-    uint32_t active;
+    struct health_slots slots;
     uint64_t random;
     bool full_logged;
 };
 
-static void start_check(struct target *t);
 static void end_check(struct target *t);
 
 static uint64_t random_below(struct health_checks *h, uint64_t n)
@@ -191,22 +195,11 @@ static void let_go(struct target *t)
     exchange_reset(x, EXCHANGE_CANCELED);
 }
 
-/* Lets the next one that waits begin. */
-static void leave(struct health_checks *h)
-{
-    assert(h->active > 0);
-    h->active--;
-    struct ilist_node *n = ilist_pop(&h->queue);
-    if (n != NULL)
-        start_check(container_of(n, struct target, node));
-}
-
 static void end_check(struct target *t)
 {
-    struct health_checks *h = t->service->all;
     let_go(t);
     wait_for_next(t);
-    leave(h);
+    health_slots_release(&t->service->all->slots, &t->slot);
 }
 
 static void open_check(struct target *t)
@@ -235,15 +228,40 @@ static void open_check(struct target *t)
     t->x = http_client_open(t->service->all->options.client, &request);
 }
 
-static void start_check(struct target *t)
+static void wait_for_slot(struct target *t)
 {
-    struct health_checks *h = t->service->all;
-    if (h->active == h->options.active_max) {
-        t->state = QUEUED;
-        ilist_push(&h->queue, &t->node);
-        return;
+    t->state = QUEUED;
+    timeout_set(&t->timer, DELAYED_MS);
+}
+
+/* A preempted check is neither a success nor a failure: it is sent again. */
+static bool on_preempt(struct health_slots_check *slot)
+{
+    struct target *t = container_of(slot, struct target, slot);
+    let_go(t);
+    if (t->judged)
+        wait_for_next(t);
+    else
+        wait_for_slot(t);
+    return !t->judged;
+}
+
+static void warn_delayed(struct target *t)
+{
+    const struct health_checks *h = t->service->all;
+    const struct model_service *s = t->service->model;
+    if (health_slots_may_warn(&t->service->slots, loop_now_ms(h->loop))) {
+        log_warn("health",
+                 "service %s/%s: health checks are delayed: all %u slots are in use; lower "
+                 "healthTimeout or raise limits.health_checks",
+                 s->ns, s->name, (unsigned)h->options.active_max);
     }
-    h->active++;
+    timeout_set(&t->timer, DELAYED_AGAIN_MS);
+}
+
+static void on_start(struct health_slots_check *slot)
+{
+    struct target *t = container_of(slot, struct target, slot);
     t->state = CHECKING;
     t->judged = false;
     timeout_set(&t->timer, model_ms(t->service->model->health_timeout_ns));
@@ -254,7 +272,12 @@ static void on_timer(struct timeout *timer)
 {
     struct target *t = container_of(timer, struct target, timer);
     if (t->state == WAITING) {
-        start_check(t);
+        wait_for_slot(t);
+        health_slots_request(&t->service->all->slots, &t->service->slots, &t->slot);
+        return;
+    }
+    if (t->state == QUEUED) {
+        warn_delayed(t);
         return;
     }
     assert(t->state == CHECKING);
@@ -267,13 +290,10 @@ static void on_timer(struct timeout *timer)
 
 static void stop(struct target *t)
 {
-    enum state state = t->state;
     t->state = IDLE;
     timeout_clear(&t->timer);
-    ilist_remove(&t->node);
     let_go(t);
-    if (state == CHECKING)
-        leave(t->service->all);
+    health_slots_release(&t->service->all->slots, &t->slot);
 }
 
 static void target_finish(struct target *t)
@@ -290,6 +310,7 @@ static void target_init(struct target *t, struct checked *c, const char *url)
     struct node_health_info info;
     t->service = c;
     t->url = mem_strdup(url);
+    hmap_add(&c->by_url, &t->node, str_of(t->url));
     t->key = node_upstream_key(h->options.node, str_of(c->model->ns), str_of(c->model->name),
                                str_of(url));
     timeout_init(&t->timer, h->loop, on_timer);
@@ -313,19 +334,28 @@ static void target_begin(struct target *t)
     timeout_set(&t->timer, random_below(t->service->all, ms < FIRST_MS ? ms : FIRST_MS));
 }
 
-static size_t find_target(const struct checked *c, const char *url)
+static const struct target *find_target(const struct checked *c, const char *url)
 {
-    size_t i = 0;
-    while (i < c->target_count && strcmp(c->targets[i].url, url) != 0)
-        i++;
-    return i;
+    struct hmap_node *n = hmap_get(&c->by_url, str_of(url));
+    return n != NULL ? container_of(n, struct target, node) : NULL;
 }
 
-static void free_targets(struct target *targets, size_t n)
+/* Call it before running checks end: their slots must not go to checks that end too. */
+static void stop_queued(const struct checked *c)
 {
-    for (size_t i = 0; i < n; i++)
-        target_finish(&targets[i]);
-    free(targets);
+    for (size_t i = 0; i < c->target_count; i++) {
+        if (c->targets[i].state == QUEUED)
+            stop(&c->targets[i]);
+    }
+}
+
+static void free_targets(struct checked *c)
+{
+    stop_queued(c);
+    hmap_finish(&c->by_url);
+    for (size_t i = 0; i < c->target_count; i++)
+        target_finish(&c->targets[i]);
+    free(c->targets);
 }
 
 /* The service is like that now (resource is taken over). One target for a URL that is given twice. */
@@ -339,21 +369,24 @@ static void service_set(struct checked *c, struct model_resource *resource)
     arena_init(&c->arena, URLS_MEMORY_MAX);
     c->targets = mem_calloc(urls->n + 1, sizeof(*c->targets));
     c->target_count = 0;
+    hmap_init(&c->by_url);
+    if (old.resource == NULL)
+        health_slots_join(&c->all->slots, &c->slots, str_of(c->model->ns));
     for (size_t i = 0; i < urls->n; i++) {
-        if (find_target(c, urls->v[i]) < c->target_count)
+        if (find_target(c, urls->v[i]) != NULL)
             continue;
         struct target *t = &c->targets[c->target_count++];
         target_init(t, c, urls->v[i]);
-        size_t before = find_target(&old, urls->v[i]);
-        if (before < old.target_count)
-            t->streak = old.targets[before].streak;
+        const struct target *before = find_target(&old, urls->v[i]);
+        if (before != NULL)
+            t->streak = before->streak;
     }
     for (size_t i = 0; i < old.target_count; i++) {
         old.targets[i].service = c;
-        if (find_target(c, old.targets[i].url) == c->target_count)
+        if (find_target(c, old.targets[i].url) == NULL)
             node_health_remove(c->all->health, old.targets[i].key);
     }
-    free_targets(old.targets, old.target_count);
+    free_targets(&old);
     model_destroy(old.resource);
     tls_terms_release(old.terms);
     arena_finish(&old.arena);
@@ -364,7 +397,8 @@ static void service_set(struct checked *c, struct model_resource *resource)
 static void service_free(struct checked *c)
 {
     hmap_remove(&c->all->services, &c->node);
-    free_targets(c->targets, c->target_count);
+    free_targets(c);
+    health_slots_leave(&c->all->slots, &c->slots);
     tls_terms_release(c->terms);
     arena_finish(&c->arena);
     model_destroy(c->resource);
@@ -481,12 +515,12 @@ struct health_checks *health_checks_create(struct loop *loop,
                                            const struct health_checks_options *options)
 {
     struct health_checks *h = mem_alloc(sizeof(*h));
-    assert(options->active_max > 0);
     h->loop = loop;
     h->options = *options;
     h->health = node_segment_health(options->node);
     h->random = hash_make_seed();
-    ilist_init(&h->queue);
+    health_slots_init(&h->slots, options->active_max,
+                      (struct health_slots_events){on_start, on_preempt});
     health_checks_applied(h, &(struct engine_applied){.reset = true});
     return h;
 }
@@ -495,11 +529,12 @@ void health_checks_destroy(struct health_checks *h)
 {
     if (h == NULL)
         return;
-    while (ilist_pop(&h->queue) != NULL) /* nobody begins a check any more */
-        ;
+    hmap_for_each (each, &h->services) /* nobody begins a check any more */
+        stop_queued(container_of(each, struct checked, node));
     struct hmap_node *n = NULL;
     while ((n = hmap_any(&h->services)) != NULL)
         service_free(container_of(n, struct checked, node));
     hmap_finish(&h->services);
+    health_slots_finish(&h->slots);
     free(h);
 }
