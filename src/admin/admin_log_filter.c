@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "codec/url.h"
 
+enum { MODULES_MAX = 100 }; /* each one is compared with each line of the journal */
+
 /* NULL when it is absent. */
 static char *copy_param(const struct admin_request *rq, enum admin_request_param id)
 {
@@ -40,7 +42,9 @@ bool admin_log_filter_read(struct admin_request *rq, struct journal_filter *ret)
                                    .route = copy_param(rq, ADMIN_REQUEST_ROUTE),
                                    .request = copy_param(rq, ADMIN_REQUEST_REQUEST)};
     read_modules(rq, &ret->modules);
-    if (level.len > 0 && !log_level_parse(level, &ret->level))
+    if (ret->modules.n > MODULES_MAX)
+        admin_reply_error(rq, 400, "the query may name up to %d modules", MODULES_MAX);
+    else if (level.len > 0 && !log_level_parse(level, &ret->level))
         admin_reply_error(rq, 400, "level must be debug, info, warn or error");
     else if (since.len > 0 && journal_filter_since(ret, since, &e) != ERR_OK)
         admin_reply_error(rq, 400, "since %s", e.msg);

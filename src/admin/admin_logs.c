@@ -4,13 +4,27 @@
 #include "admin/admin_log_filter.h"
 #include "admin/admin_reply.h"
 #include "codec/json.h"
+#include "codec/json_scan.h"
 #include "journal/journal.h"
 #include "journal/journal_json.h"
 #include "store/store.h"
 
+enum { VALUES_MEMORY_MAX = 64 * 1024 * 1024 };
+
+struct listing {
+    json_t *lines;
+    size_t memory; /* of their parsed values */
+};
+
+/* Past the limit a line has its text only. */
 static void add_line(void *user, const struct node_logs_line *line)
 {
-    (void)json_array_append_new(user, journal_json(line));
+    struct listing *l = user;
+    struct node_logs_line shown = *line;
+    l->memory += json_scan_measure(line->values).memory;
+    if (l->memory > VALUES_MEMORY_MAX)
+        shown.values = STR("");
+    (void)json_array_append_new(l->lines, journal_json(&shown));
 }
 
 /* What is looked for among the modules that there are. */
@@ -68,7 +82,7 @@ static void reply(struct admin_request *rq, struct journal_filter *f, size_t lim
     struct journal *j = rq->admin->options.journal;
     json_t *lines = json_array();
     journal_read(j);
-    if (!journal_find(j, f, limit, add_line, lines)) {
+    if (!journal_find(j, f, limit, add_line, &(struct listing){.lines = lines})) {
         json_decref(lines);
         admin_reply_error(rq, 400,
                           "grep takes too long: write it simpler, or name a module or since when");

@@ -10,6 +10,7 @@
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
 #include "base/container.h"
+#include "base/fair_queue.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/vec.h"
@@ -17,7 +18,7 @@
 #include "codec/json.h"
 
 enum {
-    SESSIONS_MAX = 1000, /* the oldest one goes first */
+    SESSIONS_MAX = 1000, /* then the account that has most loses its oldest one */
     LIFE_S = 12 * 60 * 60,
     MS_PER_S = 1000,
     SECRET_BYTES = 32,
@@ -150,6 +151,20 @@ static struct str make_secret(char ret[SECRET_DIGITS + 1])
     return str_of(ret);
 }
 
+/* The session to evict for a new one of that account. */
+static size_t find_victim(const struct admin_sessions *s, struct str author)
+{
+    struct fair_queue by_account;
+    struct fair_queue_item *items = mem_calloc(s->n, sizeof(*items));
+    fair_queue_init(&by_account);
+    for (size_t i = 0; i < s->n; i++)
+        fair_queue_push(&by_account, &items[i], str_of(s->v[i].author), 1);
+    const size_t victim = (size_t)(fair_queue_victim(&by_account, author) - items);
+    fair_queue_finish(&by_account);
+    free(items);
+    return victim;
+}
+
 static void add(struct admin_sessions *s, const struct admin_sessions_one *one, struct str cookie,
                 struct str key)
 {
@@ -164,7 +179,7 @@ static void add(struct admin_sessions *s, const struct admin_sessions_one *one, 
             forget(s, i - 1);
     }
     if (s->n == SESSIONS_MAX)
-        forget(s, 0);
+        forget(s, find_victim(s, one->author));
     vec_push(s, new);
 }
 

@@ -77,10 +77,26 @@ static bool finds(struct journal_filter *f, struct str text)
     return result == REX_MATCH;
 }
 
-bool journal_filter_matches(struct journal_filter *f, const struct node_logs_line *line)
+static bool matches_fields(const struct journal_filter *f, const struct node_logs_line *line)
 {
     return line->number > f->after && line->level >= f->level && line->time_ms >= f->since_ms &&
            is_wanted(f->ns, line->ns) && is_wanted(f->route, line->route) &&
-           is_wanted(f->request, line->request) && is_of_module(f, line->module) &&
-           (f->grep == NULL || finds(f, line->text));
+           is_wanted(f->request, line->request) && is_of_module(f, line->module);
+}
+
+bool journal_filter_matches(struct journal_filter *f, const struct node_logs_line *line)
+{
+    return matches_fields(f, line) && (f->grep == NULL || finds(f, line->text));
+}
+
+bool journal_filter_matches_timed(struct journal_filter *f, const struct node_logs_line *line)
+{
+    if (!matches_fields(f, line))
+        return false;
+    if (f->grep == NULL)
+        return true;
+    const uint64_t begin = now_thread_ns();
+    const bool found = finds(f, line->text);
+    f->grep_ns += now_thread_ns() - begin;
+    return found;
 }

@@ -18,7 +18,8 @@ struct journal_filter {
     int64_t since_ms;
     uint64_t after; /* numbers above it */
     struct rex *grep;
-    uint32_t stuck; /* lines for which grep gave up */
+    uint32_t stuck;   /* lines for which grep gave up */
+    uint64_t grep_ns; /* CPU time that grep took in journal_filter_matches_timed() */
 };
 
 /* After so many it is a waste of time. */
@@ -36,5 +37,8 @@ enum err_code journal_filter_grep(struct journal_filter *f, struct str text, str
 
 /* A line for which grep gives up does not match. */
 bool journal_filter_matches(struct journal_filter *f, const struct node_logs_line *line);
+
+/* The same, and adds the CPU time of grep to grep_ns. */
+bool journal_filter_matches_timed(struct journal_filter *f, const struct node_logs_line *line);
 
 #endif

@@ -90,6 +90,24 @@ static void test_lines_of_a_module(void **state)
     assert_true(strncmp(f->seen, "0:quiet:here 0:loud:40 ", 23) == 0);
 }
 
+/* Many small modules of one namespace do not push out the one module of another. */
+static void test_bytes_of_a_namespace(void **state)
+{
+    struct fixture *f = *state;
+    char name[8];
+    for (unsigned i = 0; i < 3; i++)
+        node_logs_write(
+            &f->logs, 0,
+            &(struct node_logs_line){.ns = STR("b"), .module = STR("m"), .text = STR("b")});
+    for (unsigned i = 0; i < 200; i++) {
+        (void)snprintf(name, sizeof(name), "m%u", i);
+        say(f, 0, name, "a");
+        journal_read(f->journal);
+    }
+    char ns[] = "b";
+    assert_string_equal(find(f, &(struct journal_filter){.ns = ns}, 10), "0:m:b 0:m:b 0:m:b ");
+}
+
 /* The largest module makes room. */
 static void test_bytes(void **state)
 {
@@ -169,6 +187,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_order, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lines_of_a_module, setup, teardown),
         cmocka_unit_test_setup_teardown(test_bytes, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_bytes_of_a_namespace, setup, teardown),
         cmocka_unit_test_setup_teardown(test_following, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
