@@ -11,16 +11,30 @@
 #include "admin/admin_reply.h"
 #include "admin/admin_stream.h"
 #include "base/container.h"
+#include "base/fair_queue.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "change/change_contents.h"
+#include "change/change_index.h"
 #include "codec/json.h"
+#include "io/loop.h"
 #include "io/timeout.h"
 #include "journal/journal.h"
 #include "journal/journal_json.h"
+#include "model/roles.h"
 #include "store/store.h"
 
-enum { ID_SIZE = 48, ITEMS_MAX = 100 };
+enum {
+    ID_SIZE = 48,
+    ITEMS_MAX = 100,
+    /* A stream reads this much of the change log in one turn of the loop, then pauses. */
+    SLICE_BYTES = 4 * 1024 * 1024,
+    SLICE_PAUSE_MS = 20,
+    /* CPU time that grep may take on all streams of an account in each second. */
+    GREP_NS_MAX = 200 * 1000 * 1000,
+    GREP_WINDOW_MS = 1000,
+};
 
 /* A row for each topic. */
 #define TOPICS(X)                                                                                  \
@@ -44,13 +58,20 @@ struct admin_events {
     struct ilist_node node; /* of admin->events */
     struct admin *admin;
     struct admin_stream *stream;
-    unsigned topics; /* a bit for each */
+    struct str author;           /* borrowed from the request */
+    struct fair_queue_item slot; /* only within make_room() */
+    bool is_evicted;             /* it is ending, and no longer counts */
+    struct timeout next_slice;   /* set while it is behind the change log */
+    unsigned topics;             /* a bit for each */
     struct journal_filter filter;
     json_t *roles;      /* of the reader; owned. NULL: all */
     uint64_t accounts;  /* the last change of any, when the reader was let in */
     int64_t expires_ms; /* when the reader's token does; 0: never */
     struct timeout expiry;
     struct journal_follower follower;
+    uint64_t grep_window;    /* the second that filter.grep_ns is counted for */
+    bool is_in_batch;        /* of lines from the journal */
+    uint64_t others_grep_ns; /* of the account's other streams, when the batch began */
     uint64_t line;
     uint64_t revision;
 };
@@ -78,11 +99,29 @@ static void tell(struct admin_events *e, bool is_old, const char *name, json_t *
     json_decref(data);
 }
 
+static void begin_batch(struct admin_events *e)
+{
+    const uint64_t window = loop_now_ms(e->admin->options.loop) / GREP_WINDOW_MS;
+    if (e->grep_window != window)
+        e->filter.grep_ns = 0;
+    e->grep_window = window;
+    e->is_in_batch = true;
+    e->others_grep_ns = 0;
+    ilist_for_each (n, &e->admin->events) {
+        const struct admin_events *other = container_of(n, struct admin_events, node);
+        if (other != e && other->grep_window == window && str_eq(other->author, e->author))
+            e->others_grep_ns += other->filter.grep_ns;
+    }
+}
+
 static void on_line(struct journal_follower *f, const struct node_logs_line *line)
 {
     struct admin_events *e = container_of(f, struct admin_events, follower);
-    const bool matches = journal_filter_matches(&e->filter, line);
-    if (e->filter.stuck > JOURNAL_FILTER_STUCK_MAX) {
+    if (e->filter.grep != NULL && !e->is_in_batch)
+        begin_batch(e);
+    const bool matches = journal_filter_matches_timed(&e->filter, line);
+    if (e->filter.stuck > JOURNAL_FILTER_STUCK_MAX ||
+        (e->filter.grep_ns > 0 && e->filter.grep_ns + e->others_grep_ns > GREP_NS_MAX)) {
         ilist_remove(&f->node);
         admin_stream_end(e->stream, "grep takes too long: write it simpler");
     }
@@ -99,7 +138,9 @@ static void on_lost(struct journal_follower *f, uint64_t lines)
 
 static void on_end(struct journal_follower *f)
 {
-    admin_stream_flush(container_of(f, struct admin_events, follower)->stream);
+    struct admin_events *e = container_of(f, struct admin_events, follower);
+    e->is_in_batch = false;
+    admin_stream_flush(e->stream);
 }
 
 static void on_old_line(void *user, const struct node_logs_line *line)
@@ -109,82 +150,102 @@ static void on_old_line(void *user, const struct node_logs_line *line)
     tell(e, true, "log", journal_json(line));
 }
 
-/* Without the resources themselves: whoever wants those asks for them. */
-static void strip(json_t *item)
-{
-    (void)json_object_del(item, "before");
-    (void)json_object_del(item, "after");
-}
-
-/* Whether an item is about that namespace, and the reader may know of it. */
-static bool is_told(struct store_read *read, const json_t *item, const char *ns,
-                    const json_t *roles)
-{
-    struct change_contents contents = {0};
-    struct model_ref ref = {.ns = json_text_str(json_object_get(item, "namespace")),
-                            .collection = json_text_str(json_object_get(item, "collection"))};
-    if (ns != NULL && !str_eq(ref.ns, str_of(ns)))
-        return false;
-    ref.name = ref.ns; /* of a namespace, which counts alone */
-    return !model_kind_parse_all(json_text_str(json_object_get(item, "resource")), &ref.kind) ||
-           change_contents_may_see(&contents, read, roles, &ref);
-}
-
-/* Whether the entry has something to tell; ns is NULL for any. Other items are taken out. */
-static bool narrow(struct store_read *read, json_t *entry, const char *ns, const json_t *roles)
-{
-    json_t *items = json_object_get(entry, "items");
-    const size_t all = json_array_size(items);
-    strip(entry);
-    for (size_t i = all; i > 0; i--) {
-        json_t *item = json_array_get(items, i - 1);
-        strip(item);
-        if (!is_told(read, item, ns, roles))
-            (void)json_array_remove(items, i - 1);
-    }
-    const size_t left = json_array_size(items);
-    if (left > ITEMS_MAX) {
-        (void)json_object_set_new(entry, "more", json_integer((json_int_t)(left - ITEMS_MAX)));
-        while (json_array_size(items) > ITEMS_MAX)
-            (void)json_array_remove(items, json_array_size(items) - 1);
-    }
-    if (items != NULL)
-        return left > 0 || (ns == NULL && all == 0);
-    return is_told(read, entry, ns, roles);
-}
+/* How changes are sent: at once while the stream opens, as they happen, or as fast as a reader that
+ * is behind takes them. */
+enum pace { PACE_OPENING, PACE_LIVE, PACE_BEHIND };
 
 struct changes {
     struct admin_events *events;
-    bool are_old;
     struct store_read *read;
+    enum pace pace;
+    size_t bytes; /* of the entries that were scanned */
 };
+
+/* Whether an item is about that namespace, and the reader may know of it. */
+static bool is_told(const struct changes *c, const struct change_entry *item)
+{
+    const char *ns = c->events->filter.ns;
+    struct model_ref ref = {.ns = item->ns, .collection = item->collection};
+    if (ns != NULL && !str_eq(ref.ns, str_of(ns)))
+        return false;
+    ref.name = ref.ns; /* of a namespace, which counts alone */
+    return !model_kind_parse_all(item->resource, &ref.kind) ||
+           change_contents_may_see(&(struct change_contents){0}, c->read, c->events->roles, &ref);
+}
+
+/* The entry without its resources, and with the reader's items only; NULL if it has none of them. */
+static json_t *narrow(const struct changes *c, const struct change_entry *entry)
+{
+    json_t *event = change_entry_outline(entry);
+    json_t *items = json_object_get(event, "items");
+    struct str rest = entry->items;
+    struct change_entry item;
+    size_t all = 0;
+    size_t told = 0;
+    for (; change_entry_next(&rest, &item); all++) {
+        if (is_told(c, &item) && told++ < ITEMS_MAX)
+            (void)json_array_append_new(items, change_entry_outline(&item));
+        change_entry_finish(&item);
+    }
+    if (told > ITEMS_MAX)
+        (void)json_object_set_new(event, "more", json_integer((json_int_t)(told - ITEMS_MAX)));
+    if (!entry->has_items || told > 0 || (c->events->filter.ns == NULL && all == 0))
+        return event;
+    json_decref(event);
+    return NULL;
+}
+
+/* Decides without scanning the entry. */
+static bool may_concern(const struct changes *c, const struct change_entry *entry)
+{
+    const struct admin_events *e = c->events;
+    const struct change_index_source source = {c->read, e->revision, entry};
+    if (!entry->has_items)
+        return is_told(c, entry);
+    return e->filter.ns == NULL ||
+           change_index_touches(e->admin->log_index, &source, str_of(e->filter.ns));
+}
 
 static bool on_change(void *user, struct str key, struct str value)
 {
-    const struct changes *c = user;
+    struct changes *c = user;
     struct admin_events *e = c->events;
-    struct err why;
-    json_t *entry = json_text_parse(value, &why);
+    struct change_entry entry;
+    if (c->bytes >= SLICE_BYTES || (c->pace == PACE_BEHIND && !admin_stream_has_room(e->stream))) {
+        timeout_set_from_now(&e->next_slice, SLICE_PAUSE_MS);
+        return false;
+    }
     e->revision = store_u64_of(key);
-    if (entry != NULL && narrow(c->read, entry, e->filter.ns, e->roles))
-        tell(e, c->are_old, "change", json_incref(entry));
-    json_decref(entry);
+    if (!change_entry_read(&entry, value))
+        return true;
+    if (may_concern(c, &entry)) {
+        json_t *event = narrow(c, &entry);
+        if (event != NULL)
+            tell(e, c->pace == PACE_OPENING, "change", event);
+        c->bytes += value.len;
+    }
+    change_entry_finish(&entry);
     return true;
 }
 
 /* Those since e->revision. */
-static void tell_changes(struct admin_events *e, bool are_old)
+static void tell_changes(struct admin_events *e, enum pace pace)
 {
-    struct changes c = {e, are_old, NULL};
-    struct store_read *read = NULL;
+    struct changes c = {.events = e, .pace = pace};
     struct err why;
     char next[STORE_U64_SIZE];
     store_u64_key(e->revision + 1, next);
-    if (store_read_begin(e->admin->options.store, &read, &why) != ERR_OK)
+    if (store_read_begin(e->admin->options.store, &c.read, &why) != ERR_OK)
         return;
-    c.read = read;
-    store_each(read, STORE_LOG, STR(""), (struct str){next, sizeof(next)}, on_change, &c);
-    store_read_end(read);
+    store_each(c.read, STORE_LOG, STR(""), (struct str){next, sizeof(next)}, on_change, &c);
+    store_read_end(c.read);
+}
+
+static void on_next_slice(struct timeout *t)
+{
+    struct admin_events *e = container_of(t, struct admin_events, next_slice);
+    tell_changes(e, PACE_BEHIND);
+    admin_stream_flush(e->stream);
 }
 
 static uint64_t newest_revision(struct admin_request *rq)
@@ -274,6 +335,8 @@ static void start(struct admin_request *rq, struct admin_events *e, const struct
                   size_t limit)
 {
     e->admin = rq->admin;
+    e->author = rq->author;
+    timeout_init(&e->next_slice, rq->admin->options.loop, on_next_slice);
     e->roles = json_incref(rq->roles);
     e->accounts = admin_accounts_revision(rq->admin->accounts);
     e->expires_ms = rq->expires_ms;
@@ -287,7 +350,7 @@ static void start(struct admin_request *rq, struct admin_events *e, const struct
     rq->admin->event_count++;
     ilist_push(&rq->admin->events, &e->node);
     if ((e->topics & 1U << TOPIC_CHANGES) != 0 && from->given)
-        tell_changes(e, true);
+        tell_changes(e, PACE_OPENING);
     if ((e->topics & 1U << TOPIC_LOGS) != 0) {
         tell_old_lines(e, from, limit);
         journal_follow(rq->admin->options.journal, &e->follower);
@@ -315,6 +378,39 @@ static bool read_limit(struct admin_request *rq, const struct resumption *from, 
     return true;
 }
 
+static void evict(struct admin_events *e)
+{
+    log_warn("admin",
+             "an event stream of %.*s is closed for another account (limits.event_streams)",
+             STR_ARG(e->author));
+    e->is_evicted = true;
+    e->admin->event_count--;
+    admin_stream_end(e->stream, "the stream was closed for another account: this account has the "
+                                "most of limits.event_streams");
+}
+
+/* Whether the account may open a stream. When all slots are in use, it takes the oldest stream of
+ * the account that has most, if that has at least two more. */
+static bool make_room(struct admin *a, struct str author)
+{
+    struct fair_queue open;
+    if (a->event_count < a->options.event_streams)
+        return true;
+    fair_queue_init(&open);
+    ilist_for_each (n, &a->events) {
+        struct admin_events *e = container_of(n, struct admin_events, node);
+        if (!e->is_evicted)
+            fair_queue_push(&open, &e->slot, e->author, 1);
+    }
+    struct fair_queue_item *victim = fair_queue_victim(&open, author);
+    const bool yields = victim != NULL && fair_queue_held(&open, fair_queue_owner_of(victim)) >
+                                              fair_queue_held(&open, author) + 1;
+    fair_queue_finish(&open);
+    if (yields)
+        evict(container_of(victim, struct admin_events, slot));
+    return yields;
+}
+
 void admin_events_open(struct admin_request *rq)
 {
     struct admin_events *e = mem_alloc(sizeof(*e));
@@ -324,7 +420,7 @@ void admin_events_open(struct admin_request *rq)
                                                ADMIN_REQUEST_BIT(LIMIT)) &&
                     read_topics(rq, &e->topics) && read_resumption(rq, &from) &&
                     read_limit(rq, &from, &limit) && admin_log_filter_read(rq, &e->filter);
-    if (ok && rq->admin->event_count < rq->admin->options.event_streams) {
+    if (ok && make_room(rq->admin, rq->author)) {
         start(rq, e, &from, limit);
         return;
     }
@@ -339,7 +435,9 @@ void admin_events_destroy(struct admin_events *e)
 {
     if (e == NULL)
         return;
-    e->admin->event_count--;
+    if (!e->is_evicted)
+        e->admin->event_count--;
+    timeout_finish(&e->next_slice);
     ilist_remove(&e->node);
     ilist_remove(&e->follower.node);
     timeout_finish(&e->expiry);
@@ -362,9 +460,9 @@ void admin_events_applied(struct admin *a)
             admin_stream_end(e->stream, "accounts");
             continue;
         }
-        if ((e->topics & 1U << TOPIC_CHANGES) == 0)
+        if ((e->topics & 1U << TOPIC_CHANGES) == 0 || timeout_is_set(&e->next_slice))
             continue;
-        tell_changes(e, false);
+        tell_changes(e, PACE_LIVE);
         admin_stream_flush(e->stream);
     }
 }

@@ -34,6 +34,7 @@ void admin_history_list(struct admin_request *rq)
         .roles = rq->roles,
         .offset = page.offset,
         .limit = page.limit,
+        .index = rq->admin->log_index,
     };
     enum model_kind kind = MODEL_NAMESPACE;
     if (filter.resource.len > 0 && !model_kind_parse_all(filter.resource, &kind)) {

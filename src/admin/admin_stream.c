@@ -95,6 +95,11 @@ static bool tell_dropped(struct admin_stream *s)
     return ok;
 }
 
+bool admin_stream_has_room(const struct admin_stream *s)
+{
+    return !s->ended && s->waiting.len <= ADMIN_STREAM_WAITING / 2;
+}
+
 void admin_stream_lose(struct admin_stream *s, uint64_t events)
 {
     s->dropped += events;

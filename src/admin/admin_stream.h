@@ -25,6 +25,9 @@ void admin_stream_event(struct admin_stream *s, const char *id, const char *name
 void admin_stream_begin(struct admin_stream *s, const char *id, const char *name,
                         const json_t *data);
 
+/* Whether an event of up to half of ADMIN_STREAM_WAITING would be kept now. */
+bool admin_stream_has_room(const struct admin_stream *s);
+
 /* So many events were lost elsewhere. */
 void admin_stream_lose(struct admin_stream *s, uint64_t events);
 
