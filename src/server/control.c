@@ -42,6 +42,7 @@
 #include "server/doors.h"
 #include "server/expiries.h"
 #include "server/health_checks.h"
+#include "server/heap_trim.h"
 #include "server/identities.h"
 #include "server/init_node.h"
 #include "server/init_resources.h"
@@ -74,18 +75,18 @@ static void compile(void *user, const struct model_module *m, struct str source,
     compile_pool_submit(c->compilers, m, source, done, done_user);
 }
 
-static void validate(void *user, const char *label, const json_t *schema, const json_t *documents,
-                     change_validated_fn done, void *done_user)
+static void validate(void *user, struct str ns, const char *label, const json_t *schema,
+                     const json_t *documents, change_validated_fn done, void *done_user)
 {
     struct control *c = user;
-    compile_pool_validate(c->validators, label, schema, documents, done, done_user);
+    compile_pool_validate(c->validators, ns, label, schema, documents, done, done_user);
 }
 
-static void compile_checks(void *user, const char *label, const json_t *section,
+static void compile_checks(void *user, struct str ns, const char *label, const json_t *section,
                            change_compiled_fn done, void *done_user)
 {
     struct control *c = user;
-    compile_pool_compile_checks(c->validators, label, section, done, done_user);
+    compile_pool_compile_checks(c->validators, ns, label, section, done, done_user);
 }
 
 static void publish(void *user, const struct engine_applied *applied)
@@ -565,6 +566,7 @@ static void finish(struct control *c)
     signals_stop(c->retire);
     timeout_finish(&c->pause);
     timeout_finish(&c->last);
+    heap_trim_destroy(c->heap_trim);
     pages_unmap(c->pages);
     loop_destroy(c->loop);
 }
@@ -573,6 +575,7 @@ int control_run(struct launch *l)
 {
     struct control c = {.launch = l, .loop = loop_create()};
     struct err e = {0};
+    c.heap_trim = heap_trim_create(c.loop);
     c.resolver = http_setup_resolver(c.loop, l->config);
     if (open_cluster(&c, &e) != ERR_OK) {
         log_error("cluster", "%s", e.msg);

@@ -9,6 +9,7 @@
 struct control {
     struct loop *loop;
     struct launch *launch;
+    struct heap_trim *heap_trim;
     struct pages *pages;
     struct node_segment *node;
     struct resolver *resolver;

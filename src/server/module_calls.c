@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "codec/json.h"
+#include "codec/json_limit.h"
 #include "script/script.h"
 
 struct pending {
@@ -83,7 +84,7 @@ void module_calls_run(struct change_sink *sink, struct links_call *call, uint64_
                       struct str module, struct str args)
 {
     struct err e = {0};
-    json_t *object = json_text_parse(args, &e);
+    json_t *object = json_limit_parse(args, JSON_LIMIT_RESOURCE, &e);
     struct change_item item = {0};
     if (op < SCRIPT_PUT_COLLECTION || op > SCRIPT_DELETE_DOCUMENT) {
         (void)err_set(&e, ERR_INVALID, "this is not a write");

@@ -1,6 +1,7 @@
 #include "server/storage_calls.h"
 
 #include "codec/json.h"
+#include "codec/json_limit.h"
 #include "common/storage_args.h"
 #include "script/script.h"
 
@@ -30,7 +31,7 @@ void storage_calls_run(struct entries *entries, struct links_call *call, uint64_
 {
     struct err e = {0};
     struct entries_request q;
-    json_t *object = json_text_parse(args, &e);
+    json_t *object = json_limit_parse(args, JSON_LIMIT_RESOURCE, &e);
     if (object != NULL && storage_args_read(op, ns, object, &q, &e))
         entries_submit(entries, &q, on_done, call);
     else

@@ -1,0 +1,17 @@
+/* Per-account shares of the admin API's limits, counted over the requests in progress. */
+#ifndef ADMIN_ADMIN_SHARE_H
+#define ADMIN_ADMIN_SHARE_H
+
+#include "admin/admin_request.h"
+
+/* How much of a limit a request in progress holds. */
+typedef size_t (*admin_share_fn)(const struct admin_request *rq);
+
+/* What the other requests of rq's account hold. */
+size_t admin_share_held(const struct admin_request *rq, admin_share_fn holds);
+
+/* Whether rq may take weight more of limit, by the rule of fair_queue_allows(). */
+bool admin_share_admits(const struct admin_request *rq, admin_share_fn holds, size_t weight,
+                        size_t limit);
+
+#endif

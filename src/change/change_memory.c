@@ -1,0 +1,12 @@
+#include "change/change_memory.h"
+
+#include "codec/json_scan.h"
+#include "store/store.h"
+
+enum { FREE_BYTES = 4096 };
+
+size_t change_memory_of(struct str value)
+{
+    const size_t memory = json_scan_measure(store_value_json(value)).memory;
+    return memory > FREE_BYTES ? memory - FREE_BYTES : 0;
+}
