@@ -289,23 +289,17 @@ static struct job *submit(struct passwords *p, struct str owner, struct str hash
     return j;
 }
 
-void passwords_check_for(struct passwords *p, struct str owner, struct str hash,
+void passwords_check(struct passwords *p, struct str owner, struct str hash,
                          struct str password, passwords_answer_fn done, void *user)
 {
     assert(password_hash_is(hash));
     submit(p, owner, hash, password, user)->checked = done;
 }
 
-void passwords_check(struct passwords *p, struct str hash, struct str password,
-                     passwords_answer_fn done, void *user)
-{
-    passwords_check_for(p, STR(""), hash, password, done, user);
-}
-
-void passwords_hash(struct passwords *p, struct str password, passwords_hash_fn done, void *user)
+void passwords_hash(struct passwords *p, struct str owner, struct str password, passwords_hash_fn done, void *user)
 {
     assert(password_hash_check(password, NULL) == ERR_OK);
-    submit(p, STR(""), STR(""), password, user)->hashed = done;
+    submit(p, owner, STR(""), password, user)->hashed = done;
 }
 
 /* --- the service --- */

@@ -3,6 +3,9 @@
  * Hashes are compared with on threads of the pool, two at a time. More wait, up to a limit: past it the answer is BUSY. Who asks for what is
  * being compared gets the same answer, whatever the limit. HTTP sends the
  * password with each request, so a right one is remembered for a minute, as a code (HMAC) that only this process can make.
+ *
+ * Each job has an owner: a client, an account or a namespace. Owners take turns, and share the
+ * queue and the cache (base/fair_pool.h).
  */
 #ifndef AUTH_PASSWORDS_H
 #define AUTH_PASSWORDS_H
@@ -33,18 +36,16 @@ bool passwords_are_asked(const struct passwords *p, struct str hash, struct str 
 void passwords_remember(struct passwords *p, struct str hash, struct str password);
 
 /* Compares with a hash (auth/password_hash.h). Both are copied; done is called once, on the loop, never from within. */
-void passwords_check(struct passwords *p, struct str hash, struct str password,
+void passwords_check(struct passwords *p, struct str owner, struct str hash, struct str password,
                      passwords_answer_fn done, void *user);
 
-/* The same two on behalf of an owner, such as a namespace. Owners share the queue and the cache by
- * base/fair_pool.h. The functions above use the owner "". */
+/* As passwords_remember(), charged to an owner's share of the cache. */
 void passwords_remember_for(struct passwords *p, struct str owner, struct str hash,
                             struct str password);
-void passwords_check_for(struct passwords *p, struct str owner, struct str hash,
-                         struct str password, passwords_answer_fn done, void *user);
 
 /* Makes the hash of a password that can be one (password_hash_check()); done gets it, or NULL when too many wait. Likewise. */
 typedef void (*passwords_hash_fn)(void *user, const char *hash);
-void passwords_hash(struct passwords *p, struct str password, passwords_hash_fn done, void *user);
+void passwords_hash(struct passwords *p, struct str owner, struct str password,
+                    passwords_hash_fn done, void *user);
 
 #endif

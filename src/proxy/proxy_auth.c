@@ -200,7 +200,7 @@ static enum proxy_turn compare(struct proxy_request *r, struct str hash, struct 
     r->auth->comparison = mem_alloc(sizeof(*r->auth->comparison));
     r->auth->comparison->request = r;
     r->auth->comparison->guesses = guesses;
-    passwords_check_for(passwords, str_of(r->policy->auth->ns), hash, password, on_compared,
+    passwords_check(passwords, str_of(r->policy->auth->ns), hash, password, on_compared,
                         r->auth->comparison);
     return PROXY_PARKED;
 }

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/ilist.h"
+#include "base/fair_queue.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "io/child.h"
@@ -22,7 +22,7 @@
 enum { HEADER_SIZE = 4, READ_SIZE = 64 * 1024 };
 
 struct job {
-    struct ilist_node node;
+    struct fair_queue_item turn;
     struct buf frame; /* the request */
     size_t sent;      /* of it */
     uint64_t id;
@@ -41,8 +41,7 @@ struct compile_pool {
     struct poller *poller;
     bool used; /* the process has answered, so it may hold garbage of other jobs */
     struct buf in;
-    struct ilist waiting;
-    uint32_t waiting_count;
+    struct fair_queue waiting; /* by namespace */
     struct job *current;
     struct work_limit limit; /* of the current job */
     struct timeout timer;    /* the same, or idle */
@@ -79,7 +78,7 @@ static void job_free(struct compile_pool *p, struct job *j)
 {
     buf_finish(&j->frame);
     free(j);
-    if (!ilist_empty(&p->waiting))
+    if (p->waiting.used > 0)
         loop_schedule(p->loop, &p->next);
 }
 
@@ -325,11 +324,10 @@ static bool process_open(struct compile_pool *p, struct err *e)
 
 static bool take_next(struct compile_pool *p)
 {
-    struct ilist_node *n = ilist_pop(&p->waiting);
-    if (n == NULL)
+    struct fair_queue_item *turn = fair_queue_pop(&p->waiting);
+    if (turn == NULL)
         return false;
-    p->waiting_count--;
-    p->current = container_of(n, struct job, node);
+    p->current = container_of(turn, struct job, turn);
     return true;
 }
 
@@ -382,7 +380,7 @@ struct compile_pool *compile_pool_create(struct loop *loop,
     p->options = *options;
     p->fd = -1;
     p->next.run = on_next;
-    ilist_init(&p->waiting);
+    fair_queue_init(&p->waiting);
     buf_init(&p->in, COMPILER_FRAME_MAX + HEADER_SIZE + READ_SIZE);
     timeout_init(&p->timer, loop, on_timer);
     return p;
@@ -397,6 +395,7 @@ void compile_pool_destroy(struct compile_pool *p)
     (void)err_set(&e, ERR_UNAVAILABLE, "shutting down");
     while (p->current != NULL || take_next(p))
         job_finish_error(p, &e);
+    fair_queue_finish(&p->waiting);
     loop_unschedule(&p->next);
     timeout_finish(&p->timer);
     buf_finish(&p->in);
@@ -421,12 +420,11 @@ static bool write_frame(struct job *j, json_t *request)
 }
 
 /* Takes over request; what cannot be sent fails in its turn. */
-static void submit(struct compile_pool *p, struct job *j, json_t *request)
+static void submit(struct compile_pool *p, struct str ns, struct job *j, json_t *request)
 {
-    if (!write_frame(j, request) || p->waiting_count >= p->options.waiting_max)
+    if (!write_frame(j, request) || !fair_queue_admits(&p->waiting, ns, 1, p->options.waiting_max))
         buf_clear(&j->frame);
-    ilist_push(&p->waiting, &j->node);
-    p->waiting_count++;
+    fair_queue_push(&p->waiting, &j->turn, ns, 1);
     loop_schedule(p->loop, &p->next);
 }
 
@@ -442,30 +440,31 @@ void compile_pool_submit(struct compile_pool *p, const struct model_module *m, s
     *j = (struct job){.id = ++p->id, .compiled = done, .user = user};
     struct model_ref ref = {.kind = MODEL_MODULE, .ns = str_of(m->ns), .name = str_of(m->name)};
     model_ref_label(&ref, j->name);
-    submit(p, j,
+    submit(p, ref.ns, j,
            json_pack("{s:I, s:s, s:s, s:s, s:o}", "id", (json_int_t)j->id, "name", m->name, "type",
                      m->type == MODEL_MODULE_JAVASCRIPT ? "javascript" : "typescript", "api",
                      apis[m->api], "source", json_text_string(source)));
 }
 
-void compile_pool_validate(struct compile_pool *p, const char *label, const json_t *schema,
-                           const json_t *documents, change_validated_fn done, void *user)
+void compile_pool_validate(struct compile_pool *p, struct str ns, const char *label,
+                           const json_t *schema, const json_t *documents, change_validated_fn done,
+                           void *user)
 {
     struct job *j = mem_alloc(sizeof(*j));
     *j = (struct job){.id = ++p->id, .validated = done, .user = user};
     (void)snprintf(j->name, sizeof(j->name), "%s", label);
-    submit(p, j,
+    submit(p, ns, j,
            json_pack("{s:b, s:I, s:O, s:O}", "validate", 1, "id", (json_int_t)j->id, "schema",
                      schema, "documents", documents));
 }
 
-void compile_pool_compile_checks(struct compile_pool *p, const char *label, const json_t *section,
-                                 change_compiled_fn done, void *user)
+void compile_pool_compile_checks(struct compile_pool *p, struct str ns, const char *label,
+                                 const json_t *section, change_compiled_fn done, void *user)
 {
     struct job *j = mem_alloc(sizeof(*j));
     *j = (struct job){.id = ++p->id, .compiled = done, .user = user};
     (void)snprintf(j->name, sizeof(j->name), "%s", label);
     submit(
-        p, j,
+        p, ns, j,
         json_pack("{s:b, s:I, s:O}", "validate", 1, "id", (json_int_t)j->id, "section", section));
 }

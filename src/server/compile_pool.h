@@ -1,5 +1,6 @@
 /* Control's side of a compiler process: started when there is something to do, ended when idle, killed when that takes
  * too long or too much memory. There is one for modules and one for JSON Schema, so that neither waits for the other.
+ * Namespaces take turns in the queue.
  */
 #ifndef SERVER_COMPILE_POOL_H
 #define SERVER_COMPILE_POOL_H
@@ -29,11 +30,12 @@ void compile_pool_submit(struct compile_pool *p, const struct model_module *m, s
                          change_compiled_fn done, void *user);
 
 /* Validates; the same. */
-void compile_pool_validate(struct compile_pool *p, const char *label, const json_t *schema,
-                           const json_t *documents, change_validated_fn done, void *user);
+void compile_pool_validate(struct compile_pool *p, struct str ns, const char *label,
+                           const json_t *schema, const json_t *documents, change_validated_fn done,
+                           void *user);
 
 /* Makes a module that checks requests of the section "validate" of policies; the same. */
-void compile_pool_compile_checks(struct compile_pool *p, const char *label, const json_t *section,
-                                 change_compiled_fn done, void *user);
+void compile_pool_compile_checks(struct compile_pool *p, struct str ns, const char *label,
+                                 const json_t *section, change_compiled_fn done, void *user);
 
 #endif

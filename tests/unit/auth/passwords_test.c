@@ -44,8 +44,8 @@ static void test_check(void **state)
     struct loop *loop = loop_create();
     struct passwords *p = passwords_create(loop);
     assert_false(passwords_know(p, HASH, STR("U*U")));
-    passwords_check(p, HASH, STR("U*U"), on_answer, &a);
-    passwords_check(p, HASH, STR("U*u"), on_answer, &a);
+    passwords_check(p, STR("a"), HASH, STR("U*U"), on_answer, &a);
+    passwords_check(p, STR("a"), HASH, STR("U*u"), on_answer, &a);
     assert_int_equal(a.n, 0);
     wait_for(loop, &a, 2);
     assert_int_equal(a.right, 1);
@@ -53,7 +53,7 @@ static void test_check(void **state)
     assert_true(passwords_know(p, HASH, STR("U*U")));
     assert_false(passwords_know(p, HASH, STR("U*u")));
     assert_false(passwords_know(p, STR("another hash"), STR("U*U")));
-    passwords_check(p, HASH, STR("U*U"), on_answer, &a);
+    passwords_check(p, STR("a"), HASH, STR("U*U"), on_answer, &a);
     assert_int_equal(a.n, 2);
     wait_for(loop, &a, 3);
     assert_int_equal(a.right, 2);
@@ -67,7 +67,7 @@ static void test_hash(void **state)
     struct answers a = {0};
     struct loop *loop = loop_create();
     struct passwords *p = passwords_create(loop);
-    passwords_hash(p, STR("new"), on_hash, &a);
+    passwords_hash(p, STR("a"), STR("new"), on_hash, &a);
     wait_for(loop, &a, 1);
     assert_true(password_hash_fits(a.hash, STR("new")));
     assert_true(passwords_know(p, str_of(a.hash), STR("new")));
@@ -85,16 +85,38 @@ static void test_many(void **state)
     struct loop *loop = loop_create();
     struct passwords *p = passwords_create(loop);
     for (size_t i = 0; i < PASSWORDS_WAITING_MAX; i++)
-        passwords_check(p, HASH, STR("U*U"), on_answer, &a);
+        passwords_check(p, STR("a"), HASH, STR("U*U"), on_answer, &a);
     wait_for(loop, &a, PASSWORDS_WAITING_MAX);
     assert_int_equal(a.right, PASSWORDS_WAITING_MAX);
     for (size_t i = 0; i < PASSWORDS_WAITING_MAX + 10; i++) {
         (void)snprintf(text, sizeof(text), "%zu", i);
-        passwords_check(p, HASH, str_of(text), on_answer, &b);
+        passwords_check(p, STR("a"), HASH, str_of(text), on_answer, &b);
     }
     wait_for(loop, &b, PASSWORDS_WAITING_MAX + 10);
     assert_int_equal(b.busy, 8);
     assert_int_equal(b.wrong, PASSWORDS_WAITING_MAX + 2);
+    passwords_destroy(p);
+    loop_destroy(loop);
+}
+
+/* An owner that fills the queue neither locks out another one nor makes it wait for all its jobs. */
+static void test_owners_take_turns(void **state)
+{
+    (void)state;
+    struct answers a = {0};
+    struct answers b = {0};
+    struct loop *loop = loop_create();
+    struct passwords *p = passwords_create(loop);
+    char text[16];
+    for (int i = 0; i < 2 * PASSWORDS_WAITING_MAX; i++) {
+        (void)snprintf(text, sizeof(text), "%d", i);
+        passwords_check(p, STR("a"), HASH, str_of(text), on_answer, &a);
+    }
+    passwords_check(p, STR("b"), HASH, STR("U*U"), on_answer, &b);
+    wait_for(loop, &b, 1);
+    assert_int_equal(b.right, 1);
+    assert_true(a.busy > 0 && a.wrong < PASSWORDS_WAITING_MAX);
+    wait_for(loop, &a, 2 * PASSWORDS_WAITING_MAX);
     passwords_destroy(p);
     loop_destroy(loop);
 }
@@ -109,11 +131,11 @@ static void test_joined(void **state)
     struct passwords *p = passwords_create(loop);
     assert_false(passwords_are_asked(p, HASH, STR("x")));
     for (size_t i = 0; i < 3 * PASSWORDS_WAITING_MAX; i++)
-        passwords_check(p, HASH, i % 2 == 0 ? STR("x") : STR("U*U"), on_answer, &a);
+        passwords_check(p, STR("a"), HASH, i % 2 == 0 ? STR("x") : STR("U*U"), on_answer, &a);
     assert_true(passwords_are_asked(p, HASH, STR("x")));
     assert_false(passwords_are_asked(p, HASH, STR("y")));
-    passwords_check(p, HASH, STR("y"), on_answer, &b);
-    passwords_hash(p, STR("x"), on_hash, &b);
+    passwords_check(p, STR("a"), HASH, STR("y"), on_answer, &b);
+    passwords_hash(p, STR("a"), STR("x"), on_hash, &b);
     wait_for(loop, &b, 2);
     wait_for(loop, &a, 3 * PASSWORDS_WAITING_MAX);
     assert_int_equal(a.wrong, a.n / 2);
@@ -131,8 +153,8 @@ static void test_destroy(void **state)
     struct loop *loop = loop_create();
     struct passwords *p = passwords_create(loop);
     for (size_t i = 0; i < 5; i++)
-        passwords_check(p, HASH, STR("x"), on_answer, &a);
-    passwords_hash(p, STR("y"), on_hash, &a);
+        passwords_check(p, STR("a"), HASH, STR("x"), on_answer, &a);
+    passwords_hash(p, STR("a"), STR("y"), on_hash, &a);
     passwords_destroy(p);
     assert_int_equal(a.n, 6);
     assert_int_equal(a.busy, 5);
@@ -169,9 +191,9 @@ static void test_owners(void **state)
     struct passwords *p = passwords_create(loop);
     for (int i = 0; i < FLOOD; i++) {
         (void)snprintf(text, sizeof(text), "%d", i);
-        passwords_check_for(p, STR("a"), HASH, str_of(text), on_answer, &a);
+        passwords_check(p, STR("a"), HASH, str_of(text), on_answer, &a);
     }
-    passwords_check_for(p, STR("b"), HASH, STR("U*U"), on_answer, &b);
+    passwords_check(p, STR("b"), HASH, STR("U*U"), on_answer, &b);
     wait_for(loop, &b, 1);
     wait_for(loop, &a, FLOOD);
     assert_int_equal(b.right, 1);
@@ -192,7 +214,7 @@ int main(void)
         cmocka_unit_test(test_check),   cmocka_unit_test(test_hash),
         cmocka_unit_test(test_many),    cmocka_unit_test(test_joined),
         cmocka_unit_test(test_destroy), cmocka_unit_test(test_remember),
-        cmocka_unit_test(test_owners),
+        cmocka_unit_test(test_owners), cmocka_unit_test(test_owners_take_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

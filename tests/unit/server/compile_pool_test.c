@@ -397,7 +397,8 @@ static void test_validations(void **state)
         json_t *schema = json_object();
         json_t *documents = json_array();
         play(cases[i].how);
-        compile_pool_validate(p, "document default/c/1", schema, documents, on_validated, &o);
+        compile_pool_validate(p, STR("default"), "document default/c/1", schema, documents,
+                              on_validated, &o);
         json_decref(schema);
         json_decref(documents);
         assert_int_equal(o.calls, 0);
