@@ -112,8 +112,8 @@ static void make_hash(struct hashing *h)
     if (rq->admin == NULL)
         finish(h, NULL);
     else
-        passwords_hash(admin_gate_passwords(rq->admin->gate), password_of(h->item.resource),
-                       on_hashed, h);
+        passwords_hash(admin_gate_passwords(rq->admin->gate), rq->author,
+                       password_of(h->item.resource), on_hashed, h);
 }
 
 /* Who has that password already keeps the hash, so that nothing changes. */
@@ -177,7 +177,7 @@ static void complete_user(struct admin_request *rq, struct change_item item,
     admin_request_begin_change(rq);
     if (former != NULL && password_hash_is(str_of(former->user.password))) {
         h->former = mem_strdup(former->user.password);
-        passwords_check(admin_gate_passwords(rq->admin->gate), str_of(h->former),
+        passwords_check(admin_gate_passwords(rq->admin->gate), rq->author, str_of(h->former),
                         str_of(u->password), on_compared, h);
     } else {
         make_hash(h);

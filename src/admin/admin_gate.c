@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "codec/ip_address.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 
@@ -289,8 +290,10 @@ static void look(struct admin_visit *v)
         passwords_remember(g->passwords, who.author, v->claim.secret);
         pass(v, &who);
     } else if (v->claim.proof == ADMIN_AUTH_PASSWORD) {
-        passwords_check(g->passwords, who.hash.len > 0 ? who.hash : NOBODY, v->claim.secret,
-                        on_checked, v);
+        const struct ip_address client = ip_address_client(str_of(v->client));
+        passwords_check(g->passwords,
+                        (struct str){(const char *)client.bytes, sizeof(client.bytes)},
+                        who.hash.len > 0 ? who.hash : NOBODY, v->claim.secret, on_checked, v);
     } else {
         fail(v);
     }

@@ -122,7 +122,8 @@ void admin_password_change(struct admin_request *rq)
         const struct str old = json_text_str(json_object_get(body, "oldPassword"));
         *r = (struct renewal){rq, mem_strdup(json_string_value(json_object_get(body, "password")))};
         admin_request_begin_change(rq);
-        passwords_check(admin_gate_passwords(rq->admin->gate), hash, old, on_compared, r);
+        passwords_check(admin_gate_passwords(rq->admin->gate), rq->author, hash, old, on_compared,
+                        r);
     }
     json_decref(body);
 }

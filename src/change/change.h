@@ -109,11 +109,11 @@ struct change_host {
     void *user;
     void (*compile)(void *user, const struct model_module *m, struct str source,
                     change_compiled_fn done, void *done_user);
-    /* label says what it is for; schema and documents (an array) are borrowed during the call. */
-    void (*validate)(void *user, const char *label, const json_t *schema, const json_t *documents,
-                     change_validated_fn done, void *done_user);
+    /* ns and label say what it is for; schema and documents (an array) are borrowed during the call. */
+    void (*validate)(void *user, struct str ns, const char *label, const json_t *schema,
+                     const json_t *documents, change_validated_fn done, void *done_user);
     /* The same for the section "validate" of policies: done gets a module that checks requests. */
-    void (*compile_checks)(void *user, const char *label, const json_t *section,
+    void (*compile_checks)(void *user, struct str ns, const char *label, const json_t *section,
                            change_compiled_fn done, void *done_user);
     /* Tells the workers about an applied change. */
     void (*publish)(void *user, const struct engine_applied *applied);

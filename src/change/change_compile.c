@@ -125,7 +125,8 @@ void change_compile_run(struct change_compile *c)
         }
         const json_t *checks = checks_of(e);
         if (checks != NULL) {
-            c->host->compile_checks(c->host->user, e->label.p, checks, on_compiled, c);
+            const struct str ns = e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns;
+            c->host->compile_checks(c->host->user, ns, e->label.p, checks, on_compiled, c);
             return;
         }
     }

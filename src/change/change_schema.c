@@ -196,7 +196,8 @@ static void next(struct change_schema *s)
     json_t *documents = json_array();
     for (size_t i = 0; i < b->documents.n; i++)
         (void)json_array_append(documents, b->documents.v[i]->resource->document.data);
-    s->host->validate(s->host->user, named->label.p, b->schema, documents, on_validated, s);
+    s->host->validate(s->host->user, named->ref.ns, named->label.p, b->schema, documents,
+                      on_validated, s);
     json_decref(documents);
 }
 

@@ -40,18 +40,18 @@ static void compile(void *user, const struct model_module *m, struct str source,
     compile_pool_submit(r->compilers, m, source, done, done_user);
 }
 
-static void validate(void *user, const char *label, const json_t *schema, const json_t *documents,
-                     change_validated_fn done, void *done_user)
+static void validate(void *user, struct str ns, const char *label, const json_t *schema,
+                     const json_t *documents, change_validated_fn done, void *done_user)
 {
     struct rehearsal *r = user;
-    compile_pool_validate(r->validators, label, schema, documents, done, done_user);
+    compile_pool_validate(r->validators, ns, label, schema, documents, done, done_user);
 }
 
-static void compile_checks(void *user, const char *label, const json_t *section,
+static void compile_checks(void *user, struct str ns, const char *label, const json_t *section,
                            change_compiled_fn done, void *done_user)
 {
     struct rehearsal *r = user;
-    compile_pool_compile_checks(r->validators, label, section, done, done_user);
+    compile_pool_compile_checks(r->validators, ns, label, section, done, done_user);
 }
 
 static void publish(void *user, const struct engine_applied *applied)

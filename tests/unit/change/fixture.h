@@ -134,10 +134,11 @@ static inline void on_validate(struct loop_task *t)
     free(c);
 }
 
-static inline void validate(void *user, const char *label, const json_t *schema,
+static inline void validate(void *user, struct str ns, const char *label, const json_t *schema,
                             const json_t *documents, change_validated_fn done, void *done_user)
 {
     struct fixture *f = user;
+    assert_true(ns.len > 0);
     const char *want = json_string_value(json_object_get(schema, "want"));
     struct validate_call *c = mem_alloc(sizeof(*c));
     *c = (struct validate_call){.task.run = on_validate,

@@ -54,11 +54,12 @@ static inline void state_on_when_served(void *user, uint64_t revision,
         done(done_user);
 }
 
-static inline void state_on_validate(void *user, const char *label, const json_t *schema,
-                                     const json_t *documents, change_validated_fn done,
-                                     void *done_user)
+static inline void state_on_validate(void *user, struct str ns, const char *label,
+                                     const json_t *schema, const json_t *documents,
+                                     change_validated_fn done, void *done_user)
 {
     (void)user;
+    (void)ns;
     (void)label;
     (void)schema;
     (void)documents;
