@@ -38,6 +38,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "change/change_index.h"
 #include "codec/base64.h"
 #include "codec/url.h"
 
@@ -175,6 +176,7 @@ struct admin *admin_create(const struct admin_options *options)
         a->accounts = admin_accounts_create(options->store, options->changes);
     a->gate = admin_gate_create(options->loop, &options->auth, a->accounts);
     a->auth = admin_gate_auth(a->gate);
+    a->log_index = change_index_create();
     if (!options->only_health)
         a->past = admin_past_create(options->loop, options->node);
     admin_quota_init(&a->quota);
@@ -196,6 +198,7 @@ void admin_destroy(struct admin *a)
     admin_gate_destroy(a->gate);
     admin_accounts_destroy(a->accounts);
     admin_past_destroy(a->past);
+    change_index_destroy(a->log_index);
     free(a->version);
     free(a);
 }

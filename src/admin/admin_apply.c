@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "admin/admin_memory.h"
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
 #include "base/container.h"
@@ -43,8 +44,11 @@ static bool is_yaml(const struct admin_request *rq)
 static json_t *take_body(struct admin_request *rq)
 {
     struct err e = {0};
+    rq->has_lists = true;
     if (rq->body.len == 0 || !is_yaml(rq))
         return admin_request_object(rq);
+    if (!admin_memory_admit_yaml(rq))
+        return NULL;
     json_t *body = yaml_parse(buf_str(&rq->body), NULL, NULL, NULL, &e);
     if (json_is_null(body)) {
         json_decref(body);

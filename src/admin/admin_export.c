@@ -8,6 +8,7 @@
 #include "admin/admin_request.h"
 #include "admin/admin_stored.h"
 #include "change/change_contents.h"
+#include "change/change_memory.h"
 #include "change/change_set.h"
 #include "codec/json.h"
 #include "codec/yaml_write.h"
@@ -19,6 +20,7 @@ struct exporting {
     struct admin_request *rq;
     struct store_read *read;
     enum model_kind kind;
+    size_t memory; /* of the parsed resources */
     struct str ns;
     bool of_set;
     json_t *list;
@@ -44,14 +46,20 @@ static void hide(const struct exporting *x, const struct model_ref *ref, json_t 
         (void)json_object_del(resource, "data");
 }
 
+static bool is_too_large(const struct exporting *x)
+{
+    return x->memory > CHANGE_MEMORY_MAX && roles_everywhere(x->rq->roles) != ROLES_ADMIN;
+}
+
 static void add(struct exporting *x, struct str key, struct str value)
 {
     struct model_ref ref = {0};
     if (!model_key_parse(key, &ref) || ref.kind != x->kind)
         return;
     const struct str ns = ref.kind == MODEL_NAMESPACE ? ref.name : ref.ns;
-    if ((x->ns.len > 0 && !str_eq(x->ns, ns)) || !may_have(x, &ref))
+    if ((x->ns.len > 0 && !str_eq(x->ns, ns)) || !may_have(x, &ref) || is_too_large(x))
         return;
+    x->memory += change_memory_of(value);
     struct model_resource *r = admin_stored_decode(ref.kind, value);
     if (r == NULL)
         return;
@@ -161,7 +169,13 @@ void admin_export_run(struct admin_request *rq)
     } else {
         struct exporting x = {.rq = rq, .read = read, .ns = ns, .of_set = set.len > 0};
         json_t *all = collect(&x, set);
-        if (!x.is_incomplete) {
+        if (is_too_large(&x)) {
+            json_decref(all);
+            admin_reply_error(rq, 413,
+                              "the export takes more than %d bytes of memory: export one namespace "
+                              "or a smaller set, or ask a global admin",
+                              CHANGE_MEMORY_MAX);
+        } else if (!x.is_incomplete) {
             reply(rq, all);
         } else {
             json_decref(all);

@@ -9,11 +9,14 @@
 #include "admin/admin_request.h"
 #include "base/container.h"
 #include "base/log.h"
+#include "change/change_entry.h"
+#include "change/change_log.h"
 #include "codec/json.h"
+#include "codec/json_scan.h"
 #include "model/pem_fields.h"
 #include "store/store.h"
 
-enum { NUMBER_SIZE = 24, ID_TEXT_SIZE = 128, METRICS_MAX = 4 * 1024 * 1024 };
+enum { NUMBER_SIZE = 24, ID_TEXT_SIZE = 128, METRICS_MAX = 4 * 1024 * 1024, LOG_PAGE_MEMORY_MAX = 128 * 1024 * 1024 };
 
 static uint64_t meta_number(struct store_read *read, struct str key)
 {
@@ -26,6 +29,7 @@ struct log_page {
     json_t *entries;
     size_t skip;
     size_t left;
+    size_t memory; /* of the parsed entries */
 };
 
 static bool add_entry(void *user, struct str key, struct str value)
@@ -47,7 +51,8 @@ static bool add_entry(void *user, struct str key, struct str value)
         (void)json_array_append_new(page->entries, entry);
     }
     page->left--;
-    return page->left > 0;
+    page->memory += json_scan_measure(value).memory;
+    return page->left > 0 && page->memory <= LOG_PAGE_MEMORY_MAX;
 }
 
 /* A new array of at most limit entries, without the offset newest. */
@@ -61,10 +66,9 @@ static json_t *log_entries(struct store_read *read, size_t offset, size_t limit)
 /* The id of the last entry of the change log: a new string. */
 static json_t *latest_id(struct store_read *read)
 {
-    json_t *entries = log_entries(read, 0, 1);
-    const json_t *entry = json_array_get(entries, 0);
+    json_t *entry = change_entry_head_at(read, change_log_last(read));
     json_t *id = json_text_string(json_text_str(json_object_get(entry, "id")));
-    json_decref(entries);
+    json_decref(entry);
     return id;
 }
 

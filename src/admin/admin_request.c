@@ -11,6 +11,7 @@
 #include "admin/admin_events.h"
 #include "admin/admin_gate.h"
 #include "admin/admin_list.h"
+#include "admin/admin_memory.h"
 #include "admin/admin_metrics.h"
 #include "admin/admin_query.h"
 #include "admin/admin_reply.h"
@@ -456,6 +457,8 @@ static json_t *parse(struct str body, struct err *e)
 json_t *admin_request_json(struct admin_request *rq)
 {
     struct err e = {0};
+    if (!admin_memory_admit_json(rq))
+        return NULL;
     json_t *json = parse(buf_str(&rq->body), &e);
     if (json == NULL)
         admin_reply_error(rq, 400, "%s", e.msg);
@@ -475,6 +478,8 @@ json_t *admin_request_parse_object(struct str body, struct err *e)
 json_t *admin_request_object(struct admin_request *rq)
 {
     struct err e = {0};
+    if (!admin_memory_admit_json(rq))
+        return NULL;
     json_t *json = admin_request_parse_object(buf_str(&rq->body), &e);
     if (json == NULL)
         admin_reply_error(rq, 400, "%s", e.msg);

@@ -28,8 +28,8 @@ struct admin {
     const struct admin_auth *auth;   /* of the gate */
     struct admin_accounts *accounts; /* NULL when there is no store */
     struct admin_past *past;         /* NULL: nothing is counted */
+    struct change_index *log_index;  /* of the change log */
     struct admin_backup *backup;     /* that is being made; or NULL */
-    uint32_t workbenches;            /* of admin_workbench.c, at work */
     bool is_restoring;               /* a backup is being read */
     char *version;
     struct ilist requests;
@@ -39,7 +39,6 @@ struct admin {
     uint32_t event_count;
     const char *events_over; /* why no stream of them goes on; NULL: they do */
     uint32_t stats_waiting;  /* answers of admin_stats.c that wait */
-    size_t stats_bytes;      /* that they hold */
 };
 
 /* Parameters of the query. */
@@ -118,6 +117,8 @@ struct admin_request {
     struct admin_workbench *workbench; /* where its modules are looked at, likewise */
     struct admin_metrics *metrics;     /* the answer that is being written, likewise */
     struct str unsent;                 /* the rest of a console file that is being sent */
+    bool has_lists;                    /* the body may hold many resources; set before parsing */
+    size_t parsed_bytes;               /* of the parsed body (admin_memory.h) */
 };
 
 /* Becomes the owner of x. Ends by itself. */

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "change/change_apply.h"
 #include "codec/json.h"
+#include "codec/json_limit.h"
 #include "io/loop.h"
 
 enum { PATH_SIZE = 64 };
@@ -99,7 +100,9 @@ static void on_work(void *user)
     struct restore *r = user;
     const char *name = NULL;
     json_t *value = NULL;
-    r->body = admin_request_parse_object(buf_str(&r->text), &r->error);
+    const size_t limit = r->text.max;
+    if (json_limit_check(buf_str(&r->text), limit, NULL, &r->error) == ERR_OK)
+        r->body = admin_request_parse_object(buf_str(&r->text), &r->error);
     buf_finish(&r->text);
     if (r->body == NULL)
         return;

@@ -9,6 +9,7 @@
 #include "admin/admin_past.h"
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
+#include "admin/admin_share.h"
 #include "admin/admin_stats_row.h"
 #include "admin/admin_stored.h"
 #include "admin/admin_sums.h"
@@ -18,6 +19,7 @@
 #include "base/vec.h"
 #include "codec/json.h"
 #include "io/timeout.h"
+#include "model/roles.h"
 #include "store/store.h"
 
 enum {
@@ -25,6 +27,7 @@ enum {
     MS_PER_S = 1000,
     WAITING_MAX = 16,
     WAITING_BYTES = 128 * 1024 * 1024, /* that they hold, but for the first */
+    CLUSTER_QUERIES_MAX = 2,           /* per account: each node works on only a few at once */
     LIMIT_DEFAULT = 1000,
 };
 
@@ -281,7 +284,6 @@ void admin_stats_destroy(struct admin_stats *s)
     if (s == NULL)
         return;
     s->rq->admin->stats_waiting--;
-    s->rq->admin->stats_bytes -= s->bytes;
     timeout_finish(&s->timeout);
     admin_series_close(s->series);
     free(s);
@@ -304,18 +306,28 @@ static void wait_for(struct admin_request *rq, struct admin_series *series, uint
     *s = (struct admin_stats){.rq = rq, .series = series, .bytes = admin_series_begin_size(series)};
     rq->stats = s;
     rq->admin->stats_waiting++;
-    rq->admin->stats_bytes += s->bytes;
     admin_series_begin(series);
     timeout_init(&s->timeout, rq->admin->options.loop, on_time);
     timeout_set(&s->timeout, seconds * MS_PER_S);
 }
 
-/* Each has a copy of all series. */
-static bool may_wait(const struct admin *a, const struct admin_series *series)
+/* Each has a copy of all series, and weighs at least so much that WAITING_MAX fit. */
+static size_t weight_of(size_t bytes)
 {
-    return a->stats_waiting == 0 ||
-           (a->stats_waiting < WAITING_MAX &&
-            a->stats_bytes + admin_series_begin_size(series) <= WAITING_BYTES);
+    if (bytes > WAITING_BYTES)
+        return WAITING_BYTES;
+    return bytes > WAITING_BYTES / WAITING_MAX ? bytes : WAITING_BYTES / WAITING_MAX;
+}
+
+static size_t waiting_weight(const struct admin_request *rq)
+{
+    return rq->stats != NULL ? weight_of(rq->stats->bytes) : 0;
+}
+
+static bool may_wait(const struct admin_request *rq, const struct admin_series *series)
+{
+    return admin_share_admits(rq, waiting_weight, weight_of(admin_series_begin_size(series)),
+                              WAITING_BYTES);
 }
 
 /* How many parts a path to one of that kind has. */
@@ -405,8 +417,19 @@ static void on_answers(void *user, json_t *answers, const struct err *e)
     admin_series_close(series);
 }
 
+static size_t cluster_queries(const struct admin_request *rq)
+{
+    return rq->changing && is_of_all_nodes(rq) ? 1 : 0;
+}
+
 static void ask_all_nodes(struct admin_request *rq, uint64_t seconds)
 {
+    if (roles_everywhere(rq->roles) != ROLES_ADMIN &&
+        admin_share_held(rq, cluster_queries) >= CLUSTER_QUERIES_MAX) {
+        admin_reply_error(rq, 503, "an account may wait for %d statistics of all nodes at once",
+                          CLUSTER_QUERIES_MAX);
+        return;
+    }
     const enum node_series_kind kind = rq->part_count > 0 ? kind_of(rq) : NODE_SERIES_KIND_COUNT;
     const struct str ns = rq->part_count > 2 ? rq->parts[1] : admin_request_scope(rq);
     json_t *question = json_pack("{s:s, s:i, s:o, s:i}", "for", "stats", "kind", (int)kind,
@@ -427,7 +450,7 @@ void admin_stats_get(struct admin_request *rq)
     struct admin_series *series = admin_series_open(rq->admin->options.node);
     if (series == NULL) {
         admin_reply_error(rq, 404, "nothing is counted: metrics.series_max is 0");
-    } else if (seconds > 0 && !may_wait(rq->admin, series)) {
+    } else if (seconds > 0 && !may_wait(rq, series)) {
         admin_reply_error(rq, 503, "%u requests wait for statistics already",
                           (unsigned)rq->admin->stats_waiting);
         admin_series_close(series);

@@ -4,9 +4,10 @@
 #include "admin/admin_account.h"
 #include "admin/admin_reply.h"
 #include "base/log.h"
+#include "codec/json_scan.h"
 #include "store/store.h"
 
-enum { PAGE_BYTES_MAX = 32 * 1024 * 1024 };
+enum { PAGE_BYTES_MAX = 32 * 1024 * 1024, PAGE_MEMORY_MAX = 256 * 1024 * 1024 };
 
 static enum store_table table_of(enum model_kind kind)
 {
@@ -78,6 +79,7 @@ struct listing {
     const struct admin_request_page *page;
     uint64_t seen;
     size_t bytes;
+    size_t memory; /* of the parsed page */
     json_t *array;
 };
 
@@ -89,11 +91,12 @@ static bool on_stored(void *user, struct str key, struct str value)
     const uint64_t index = l->seen++;
     if (index < l->page->offset || index - l->page->offset >= l->page->limit)
         return true;
-    if (l->bytes > 0 && value.len > PAGE_BYTES_MAX - l->bytes) {
+    if (l->memory > PAGE_MEMORY_MAX || (l->bytes > 0 && value.len > PAGE_BYTES_MAX - l->bytes)) {
         l->bytes = PAGE_BYTES_MAX;
         return true;
     }
     l->bytes += value.len;
+    l->memory += json_scan_measure(store_value_json(value)).memory;
     struct model_resource *r = admin_stored_decode(l->rq->kind, value);
     if (r != NULL)
         (void)json_array_append_new(l->array, admin_account_show(l->rq, r));

@@ -13,6 +13,7 @@
 #include "admin/admin_input.h"
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
+#include "admin/admin_share.h"
 #include "admin/admin_workbench_text.h"
 #include "base/container.h"
 #include "base/log.h"
@@ -77,7 +78,6 @@ static void free_workbench(struct admin_workbench *w)
     vec_finish(&w->args);
     timeout_finish(&w->patience);
     w->rq->workbench = NULL;
-    w->admin->workbenches--;
     free(w);
 }
 
@@ -356,13 +356,17 @@ static void take(struct admin_workbench *w, const json_t *body, struct model_pro
         take_module(w, json_array_get(modules, i), i, problems);
 }
 
+static size_t workbenches_of(const struct admin_request *rq)
+{
+    return rq->workbench != NULL ? 1 : 0;
+}
+
 static void begin(struct admin_request *rq, const json_t *body, const char *program, bool is_run)
 {
     struct err e = {0};
     struct model_problems problems = {0};
     struct admin_workbench *w = mem_alloc(sizeof(*w));
     *w = (struct admin_workbench){.rq = rq, .admin = rq->admin, .is_run = is_run};
-    rq->admin->workbenches++;
     rq->workbench = w;
     timeout_init(&w->patience, rq->admin->options.loop, on_late);
     const bool has_folder = make_folder(w);
@@ -391,10 +395,11 @@ static void enter(struct admin_request *rq, bool is_run)
         admin_reply_error(rq, 404, "dgate-runtime, which does that, is not beside dgate-server");
         return;
     }
-    if (rq->admin->workbenches >= AT_ONCE) {
+    if (!admin_share_admits(rq, workbenches_of, 1, AT_ONCE)) {
         admin_reply_error(rq, 503, "other modules are being looked at: try again");
         return;
     }
+    rq->has_lists = true;
     json_t *body = admin_request_object(rq);
     if (body != NULL)
         begin(rq, body, program, is_run);
