@@ -22,6 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fair_queue.h"
 #include "base/ilist.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -34,6 +35,7 @@
 #include "change/change_facts.h"
 #include "change/change_hosts.h"
 #include "change/change_log.h"
+#include "change/change_memory.h"
 #include "change/change_once.h"
 #include "change/change_parts.h"
 #include "change/change_plan.h"
@@ -57,11 +59,14 @@ struct change_sink {
     struct change_scopes *scopes;
     struct change_reader *reader;
     struct ilist changes;
-    size_t pending;
+    struct fair_queue pending; /* the admitted changes, by owner */
+    struct fair_queue memory;  /* the same, weighed by the stored resources that they replace */
 };
 
 struct change {
     struct ilist_node node; /* in sink->changes */
+    struct fair_queue_item pending;
+    struct fair_queue_item memory;
     struct change_sink *sink;
     struct loop_task begin;
     struct proposal proposal;
@@ -474,7 +479,8 @@ static void end(struct change *c)
     proposal_finish(&c->proposal);
     loop_unschedule(&c->begin);
     ilist_remove(&c->node);
-    s->pending--;
+    fair_queue_remove(&c->pending);
+    fair_queue_remove(&c->memory);
     c->done(c->user, &c->result);
     change_scopes_leave(s->scopes, &c->scopes); /* a restore that is tried again is the next one */
     change_free(c);
@@ -497,6 +503,8 @@ struct change_sink *change_create(struct loop *loop, struct store *store, struct
     s->scopes = change_scopes_create(loop);
     s->reader = change_reader_create(loop);
     ilist_init(&s->changes);
+    fair_queue_init(&s->pending);
+    fair_queue_init(&s->memory);
     return s;
 }
 
@@ -513,6 +521,8 @@ void change_destroy(struct change_sink *s)
     change_scopes_destroy(s->scopes);
     change_facts_destroy(s->facts);
     change_claims_destroy(s->claims);
+    fair_queue_finish(&s->pending);
+    fair_queue_finish(&s->memory);
     free(s);
 }
 
@@ -549,6 +559,48 @@ void change_report_overlaps(struct change_sink *s)
     store_read_end(read);
 }
 
+/* A change keeps what it replaces parsed until it ends. One that is larger than the limit counts as
+ * the limit, so that it can run alone. */
+static size_t replaced_memory(const struct change *c)
+{
+    struct store_read *read = NULL;
+    size_t memory = 0;
+    if (store_read_begin(c->sink->store, &read, NULL) != ERR_OK)
+        return 0; /* the validation reports it */
+    for (size_t i = 0; i < c->parts.n && memory < CHANGE_MEMORY_MAX; i++) {
+        const struct change_part *p = &c->parts.v[i];
+        struct str value = {0};
+        if (!p->range && store_get(read, p->table, p->key, &value))
+            memory += change_memory_of(value);
+    }
+    store_read_end(read);
+    return memory < CHANGE_MEMORY_MAX ? memory : CHANGE_MEMORY_MAX;
+}
+
+/* A change counts for its account. Without one, as for modules, it counts for its namespace. */
+static void admit(struct change *c)
+{
+    struct change_sink *s = c->sink;
+    char owner[STORE_KEY_MAX];
+    if (c->author[0] != '\0' || c->parts.n == 0)
+        (void)snprintf(owner, sizeof(owner), "account %s", c->author);
+    else
+        (void)snprintf(owner, sizeof(owner), "namespace %.*s", STR_ARG(c->parts.v[0].ref.ns));
+    if (!fair_queue_admits(&s->pending, str_of(owner), 1, s->options.pending_max)) {
+        (void)err_set(&c->result.error, ERR_UNAVAILABLE,
+                      "%zu changes wait already: try again later", s->pending.used);
+        return;
+    }
+    const size_t memory = replaced_memory(c);
+    if (!fair_queue_admits(&s->memory, str_of(owner), memory, CHANGE_MEMORY_MAX)) {
+        (void)err_set(&c->result.error, ERR_UNAVAILABLE,
+                      "too many changes of large resources are pending: try again later");
+        return;
+    }
+    fair_queue_push(&s->pending, &c->pending, str_of(owner), 1);
+    fair_queue_push(&s->memory, &c->memory, str_of(owner), memory);
+}
+
 void change_submit(struct change_sink *s, const struct change_request *request, change_done_fn done,
                    void *user)
 {
@@ -577,11 +629,8 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
                                          .result = &c->result,
                                          .done = on_compiled,
                                          .user = c};
-    if (s->pending >= s->options.pending_max)
-        (void)err_set(&c->result.error, ERR_UNAVAILABLE,
-                      "%zu changes wait already: try again later", s->pending);
+    admit(c);
     ilist_push(&s->changes, &c->node);
-    s->pending++;
     loop_schedule(s->loop, &c->begin);
 }
 

@@ -11,6 +11,7 @@
 #include "change/change_access.h"
 #include "change/change_log.h"
 #include "change/change_members.h"
+#include "change/change_memory.h"
 #include "change/change_reader.h"
 #include "change/change_rollback.h"
 #include "change/change_set.h"
@@ -254,9 +255,17 @@ static void look(void *user)
     struct change_differences *d = &a->differences;
     *d = (struct change_differences){.set = a->request.set};
     a->planned = false;
+    if (roles_everywhere(a->request.roles) != ROLES_ADMIN)
+        d->memory_max = CHANGE_MEMORY_MAX;
     if (store_read_begin(a->store, &d->read, &a->refusal) != ERR_OK)
         return;
-    a->planned = make_plan(a, d);
+    a->planned = make_plan(a, d) && !change_difference_is_too_large(d);
+    if (a->refusal.code == ERR_OK && change_difference_is_too_large(d)) {
+        (void)err_set(&a->refusal, ERR_TOO_LARGE,
+                      "the stored resources that this request touches take more than %d bytes of "
+                      "memory: split it, or ask a global admin",
+                      CHANGE_MEMORY_MAX);
+    }
     a->set_revision = change_set_revision(d->read, a->request.set);
     store_read_end(d->read);
 }

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "change/change_entry.h"
+#include "change/change_memory.h"
 #include "change/change_set.h"
 #include "codec/json.h"
 #include "model/policies.h"
@@ -19,31 +21,17 @@ static void set_str(json_t *object, const char *key, struct str value)
 
 /* --- who wrote it last --- */
 
-static json_t *log_entry(struct change_differences *d, uint64_t revision)
-{
-    char number[STORE_U64_SIZE];
-    struct str value = {0};
-    const json_t *known = json_object_get(d->last, "revision");
-    if (json_integer_value(known) == (json_int_t)revision)
-        return d->last;
-    store_u64_key(revision, number);
-    json_decref(d->last);
-    d->last = store_get(d->read, STORE_LOG, (struct str){number, sizeof(number)}, &value)
-                  ? json_text_parse(value, NULL)
-                  : NULL;
-    return d->last;
-}
-
 static json_t *describe_last(struct change_differences *d, uint64_t revision)
 {
     static const char *const names[] = {"time", "author", "source", "set"};
     json_t *last = json_pack("{s:I}", "revision", (json_int_t)revision);
-    const json_t *entry = log_entry(d, revision);
+    json_t *entry = change_entry_head_at(d->read, revision);
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         json_t *value = json_object_get(entry, names[i]);
         if (value != NULL)
             (void)json_object_set(last, names[i], value);
     }
+    json_decref(entry);
     return last;
 }
 
@@ -62,6 +50,11 @@ static json_t *describe(struct change_differences *d, const char *action,
     if (revision != 0)
         (void)json_object_set_new(description, "last", describe_last(d, revision));
     return description;
+}
+
+bool change_difference_is_too_large(const struct change_differences *d)
+{
+    return d->memory_max > 0 && d->memory > d->memory_max;
 }
 
 static void add(struct change_differences *d, struct change_item item, struct str key,
@@ -85,6 +78,7 @@ static struct model_resource *read_stored(struct change_differences *d, enum mod
     if (!store_get(d->read, change_target_table(kind), key, &value))
         return NULL;
     *revision = store_value_revision(value);
+    d->memory += change_memory_of(value);
     return model_decode_stored(kind, store_value_json(value), &e);
 }
 
@@ -114,6 +108,9 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
 {
     uint64_t revision = 0;
     uint64_t joined = 0;
+    const size_t memory = d->memory;
+    if (change_difference_is_too_large(d))
+        return false;
     struct model_resource *stored = read_stored(d, wanted->kind, key, &revision);
     char *set = change_set_of(d->read, key, &joined);
     policies_keep(wanted, stored);
@@ -136,6 +133,8 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
                                  .revision = revision != 0 ? revision : CHANGE_ABSENT},
             key, description);
     }
+    if (same && !joins)
+        d->memory = memory; /* nothing of it is kept */
     free(set);
     model_destroy(stored);
     return !same || joins;
@@ -162,6 +161,7 @@ static void add_delete(struct change_differences *d, struct str key)
         !store_get(d->read, change_target_table(ref.kind), key, &value))
         return;
     const uint64_t revision = store_value_revision(value);
+    d->memory += change_memory_of(value);
     add(d, (struct change_item){.command = CHANGE_DELETE, .path = "", .revision = revision}, key,
         describe(d, "delete", &ref, revision));
 }
@@ -272,6 +272,5 @@ void change_difference_finish(struct change_differences *d)
         free(d->v[i].key);
         free(d->v[i].path);
     }
-    json_decref(d->last);
     vec_finish(d);
 }

@@ -21,9 +21,13 @@ struct change_differences {
     bool is_whole;                    /* each of the target has its own set, or none */
     bool has_new_members;             /* a resource joins the set */
     size_t unchanged;
-    json_t *last; /* the entry of the change log that was read last */
     struct change_contents contents;
+    size_t memory;     /* of the stored and former values involved, once parsed */
+    size_t memory_max; /* past it nothing more is compared, and the result is of no use; 0: none */
 };
+
+/* Whether the differences have passed memory_max. */
+bool change_difference_is_too_large(const struct change_differences *d);
 
 /* Compares t with the state, and takes the resources that differ out of it. */
 void change_difference_compare(struct change_differences *d, struct change_target *t);

@@ -4,6 +4,7 @@
 
 #include "base/hmap.h"
 #include "base/mem.h"
+#include "change/change_memory.h"
 #include "cluster/history.h"
 #include "store/store.h"
 
@@ -67,12 +68,13 @@ static bool restore(void *user, struct str key)
     }
     struct model_resource *former = NULL;
     if (history_get(read, key, b->to, &value)) {
+        b->differences->memory += change_memory_of(value);
         former = model_decode_stored(ref.kind, store_value_json(value), &e);
         if (former == NULL)
             model_problems_add(b->problems, label, "cannot be read as it was: %s", e.msg);
     }
     change_difference_add(b->differences, key, former, label);
-    return true;
+    return !change_difference_is_too_large(b->differences);
 }
 
 /* Whether all changes after revision are known. *first and *last are the revisions that one can go back to. */
