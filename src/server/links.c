@@ -5,8 +5,11 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/fair_queue.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "codec/json_limit.h"
+#include "codec/json_scan.h"
 #include "io/ipc.h"
 #include "io/loop.h"
 #include "io/poller.h"
@@ -14,6 +17,9 @@
 #include "server/messages.h"
 
 enum { LATE_MS = 500, CALLS_MAX = 4096, RECHECK_MS = 20, QUIET_MS = 10000 };
+
+/* A call weighs as much as its parsed arguments, and at least so much that CALLS_MAX fit. */
+enum { CALLS_MEMORY_MAX = 256 * 1024 * 1024, CALL_WEIGHT_MIN = CALLS_MEMORY_MAX / CALLS_MAX };
 
 struct link {
     struct ilist_node node;
@@ -28,6 +34,7 @@ struct link {
 
 struct links_call {
     struct ilist_node node;
+    struct fair_queue_item share;
     struct link *link;   /* NULL once the worker is gone */
     struct links *links; /* NULL once they are closed */
     uint64_t id;
@@ -54,6 +61,7 @@ struct links {
     uint64_t revision;
     uint64_t quiet_until_ms; /* about workers that lag */
     uint32_t calls;
+    struct fair_queue shares;      /* the admitted calls, by namespace */
     void (*on_paused)(void *user); /* NULL: not asked for, or done */
     void *paused_user;
 };
@@ -144,6 +152,15 @@ static void on_hello(struct link *k, struct ipc_reader *r)
     welcome(k);
 }
 
+/* Larger arguments are rejected unparsed, with an error that names their limit. */
+static size_t weight_of(struct str args)
+{
+    const size_t memory = json_scan_measure(args).memory;
+    return memory > CALL_WEIGHT_MIN && memory <= (size_t)JSON_LIMIT_RESOURCE * JSON_LIMIT_FACTOR
+               ? memory
+               : CALL_WEIGHT_MIN;
+}
+
 static void on_call(struct link *k, struct ipc_reader *r)
 {
     struct links *l = k->links;
@@ -162,10 +179,12 @@ static void on_call(struct link *k, struct ipc_reader *r)
     call->id = id;
     ilist_push(&k->calls, &call->node);
     l->calls++;
-    if (l->calls > CALLS_MAX) {
+    const size_t weight = weight_of(args);
+    if (!fair_queue_admits(&l->shares, ns, weight, CALLS_MEMORY_MAX)) {
         links_reply(call, ERR_UNAVAILABLE, STR("too many module writes are waiting"));
         return;
     }
+    fair_queue_push(&l->shares, &call->share, ns, weight);
     l->options.on_call(l->options.user, call, op, ns, module, args);
 }
 
@@ -283,6 +302,7 @@ struct links *links_create(struct loop *loop, const struct links_options *option
     l->options = *options;
     ilist_init(&l->all);
     ilist_init(&l->orphans);
+    fair_queue_init(&l->shares);
     ilist_init(&l->waiters);
     timeout_init(&l->timer, loop, on_timer);
     l->poller = poller_create(loop, options->listen_fd, on_acceptable, l);
@@ -309,6 +329,7 @@ void links_close(struct links *l)
     }
     while ((n = ilist_pop(&l->orphans)) != NULL)
         container_of(n, struct links_call, node)->links = NULL;
+    fair_queue_finish(&l->shares);
     timeout_finish(&l->timer);
     poller_destroy(l->poller);
     free(l);
@@ -407,6 +428,7 @@ void links_reply(struct links_call *call, enum err_code code, struct str text)
         buf_finish(&b);
     }
     ilist_remove(&call->node);
+    fair_queue_remove(&call->share);
     struct links *l = call->links;
     free(call);
     if (l == NULL)

@@ -1,6 +1,7 @@
 #include "server/state_reads.h"
 
 #include "codec/json.h"
+#include "codec/json_limit.h"
 #include "common/page_args.h"
 #include "server/storage_reads.h"
 #include "store/store_clock.h"
@@ -209,7 +210,7 @@ bool state_reads_run(struct store_read *read, enum script_state_op op, struct st
                      struct str args, struct buf *out, struct err *e)
 {
     bool ok = false;
-    json_t *object = json_text_parse(args, e);
+    json_t *object = json_limit_parse(args, JSON_LIMIT_RESOURCE, e);
     if (object == NULL)
         return false;
     const struct str name = json_text_str(json_object_get(object, "name"));
