@@ -546,8 +546,8 @@ static void plan(struct acme *a)
 static void on_next(struct timeout *t)
 {
     struct acme *a = container_of(t, struct acme, next);
-    const struct acme_want *w = acme_wanted_first(&a->wanted);
-    if (w == NULL || !a->options.tls || w->due_ms > now_wall_ms()) {
+    const struct acme_want *w = acme_wanted_take_turn(&a->wanted, now_wall_ms());
+    if (w == NULL || !a->options.tls) {
         if (a->options.tls)
             plan(a);
         return;

@@ -1,5 +1,6 @@
 #include "acme/acme_wanted.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "acme/acme_due.h"
@@ -104,9 +105,40 @@ const struct acme_want *acme_wanted_first(const struct acme_wanted *w)
     return found;
 }
 
+static struct str namespace_of(const struct acme_want *one)
+{
+    const struct str rest = str_skip(buf_str(&one->key), ACME_DOMAINS.len);
+    return str_slice(rest, 0, str_index(rest, '\0', 0));
+}
+
+/* Namespaces go in the order of their names, starting behind the last one. */
+static bool goes_before(const struct acme_want *a, const struct acme_want *b, struct str last)
+{
+    const bool a_wraps = str_cmp(namespace_of(a), last) <= 0;
+    const bool b_wraps = str_cmp(namespace_of(b), last) <= 0;
+    const int order = str_cmp(namespace_of(a), namespace_of(b));
+    if (a_wraps != b_wraps)
+        return b_wraps;
+    return order != 0 ? order < 0 : a->due_ms < b->due_ms;
+}
+
+const struct acme_want *acme_wanted_take_turn(struct acme_wanted *w, int64_t now_ms)
+{
+    const struct acme_want *found = NULL;
+    hmap_for_each (n, &w->all) {
+        const struct acme_want *one = container_of(n, struct acme_want, node);
+        if (one->due_ms <= now_ms && (found == NULL || goes_before(one, found, str_of(w->last_ns))))
+            found = one;
+    }
+    if (found != NULL)
+        (void)snprintf(w->last_ns, sizeof(w->last_ns), "%.*s", STR_ARG(namespace_of(found)));
+    return found;
+}
+
 void acme_wanted_init(struct acme_wanted *w, struct store *store)
 {
     w->store = store;
+    w->last_ns[0] = '\0';
     hmap_init(&w->all);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "base/hmap.h"
+#include "model/model.h"
 
 struct store;
 
@@ -22,6 +23,7 @@ struct acme_want {
 struct acme_wanted {
     struct store *store;
     struct hmap all;
+    char last_ns[MODEL_NAME_MAX + 1]; /* whose turn it was last */
 };
 
 void acme_wanted_init(struct acme_wanted *w, struct store *store);
@@ -36,5 +38,9 @@ void acme_wanted_put_off(struct acme_wanted *w, struct str key, int64_t due_ms);
 
 /* NULL: none wants a certificate. */
 const struct acme_want *acme_wanted_first(const struct acme_wanted *w);
+
+/* The domain to work on now; NULL if none is due. Namespaces take turns, so that one with many
+ * domains does not delay the certificates of the others. */
+const struct acme_want *acme_wanted_take_turn(struct acme_wanted *w, int64_t now_ms);
 
 #endif

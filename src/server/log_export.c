@@ -68,7 +68,7 @@ static void on_line(struct journal_follower *f, const struct node_logs_line *lin
                   "body", "stringValue", json_text_string(line->text), "attributes", attributes);
     if (line->trace.len > 0)
         (void)json_object_set_new(record, "traceId", json_text_string(line->trace));
-    otlp_batch_add(e->batch, json_pack("[o]", record), line->number);
+    otlp_batch_add_for(e->batch, line->ns, json_pack("[o]", record), line->number);
 }
 
 /* The server's log says so already. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/container.h"
+#include "base/fair_queue.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -16,6 +17,7 @@ enum {
     INTERVAL_MS = 1000,
     SEND_AT = 512,                   /* so many do not wait for it */
     WAITING_BYTES = 8 * 1024 * 1024, /* as text, with what is under way */
+    BYTES_MAX = 2 * WAITING_BYTES,   /* with the reserve for other owners */
     AROUND_BYTES = 16 * 1024,
     DRAIN_MS = 1000,
     TELL_MS = 10000,
@@ -31,6 +33,8 @@ struct otlp_batch {
     size_t sending;   /* that are under way */
     uint64_t sending_last;
     size_t sending_bytes;
+    json_t *waiting_by_owner; /* objects of byte counts */
+    json_t *sending_by_owner;
     bool is_left;         /* by otlp_batch_leave() */
     bool ended;           /* nothing more is sent */
     struct timeout timer; /* until they are sent; while draining, until nobody waits any more */
@@ -83,12 +87,15 @@ static void send_items(struct otlp_batch *b)
     struct buf body;
     if (b->ended || b->count == 0 || otlp_sender_is_busy(b->sender))
         return;
-    buf_init(&body, WAITING_BYTES + AROUND_BYTES);
+    buf_init(&body, BYTES_MAX + AROUND_BYTES);
     const bool ok = write_body(b, &body);
     assert(ok);
     b->sending = b->count;
     b->sending_last = b->last;
     b->sending_bytes = b->items.len;
+    json_decref(b->sending_by_owner);
+    b->sending_by_owner = b->waiting_by_owner;
+    b->waiting_by_owner = json_object();
     b->count = 0;
     buf_finish(&b->items);
     otlp_sender_send_text(b->sender, &body);
@@ -114,6 +121,7 @@ static void on_sent(void *user, const char *why)
     if (why != NULL)
         otlp_batch_drop(b, b->sending, why);
     b->sending_bytes = 0;
+    (void)json_object_clear(b->sending_by_owner);
     if (b->options.settled != NULL)
         b->options.settled(b->options.user, b->sending_last);
     if (b->drained != NULL || b->count >= SEND_AT)
@@ -150,7 +158,8 @@ struct otlp_batch *otlp_batch_create(const struct otlp_batch_options *options)
         free(b);
         return NULL;
     }
-    buf_init(&b->items, WAITING_BYTES);
+    buf_init(&b->items, BYTES_MAX);
+    b->waiting_by_owner = json_object();
     timeout_init(&b->timer, options->loop, on_timer);
     timeout_set(&b->timer, INTERVAL_MS);
     return b;
@@ -167,6 +176,8 @@ void otlp_batch_destroy(struct otlp_batch *b)
     timeout_finish(&b->timer);
     otlp_sender_destroy(b->sender);
     buf_finish(&b->items);
+    json_decref(b->waiting_by_owner);
+    json_decref(b->sending_by_owner);
     free(b);
 }
 
@@ -175,7 +186,28 @@ void otlp_batch_leave(struct otlp_batch *b)
     b->is_left = true;
 }
 
+/* Counts bytes more for the owner, if its share allows them. */
+static bool admit(struct otlp_batch *b, struct str owner, size_t bytes)
+{
+    const char *key = owner.len > 0 ? owner.p : "";
+    const json_int_t waiting =
+        json_integer_value(json_object_getn(b->waiting_by_owner, key, owner.len));
+    const json_int_t sending =
+        json_integer_value(json_object_getn(b->sending_by_owner, key, owner.len));
+    if (!fair_queue_allows(WAITING_BYTES, b->items.len + b->sending_bytes,
+                           (size_t)(waiting + sending), bytes))
+        return false;
+    (void)json_object_setn_new_nocheck(b->waiting_by_owner, key, owner.len,
+                                       json_integer(waiting + (json_int_t)bytes));
+    return true;
+}
+
 void otlp_batch_add(struct otlp_batch *b, json_t *items, uint64_t number)
+{
+    otlp_batch_add_for(b, STR(""), items, number);
+}
+
+void otlp_batch_add_for(struct otlp_batch *b, struct str owner, json_t *items, uint64_t number)
 {
     const size_t n = json_array_size(items);
     struct buf text;
@@ -183,7 +215,7 @@ void otlp_batch_add(struct otlp_batch *b, json_t *items, uint64_t number)
     const bool is_text = json_text_write(&text, items);
     json_decref(items);
     const struct str all = buf_str(&text); /* "[ITEM,ITEM]" */
-    const bool has_room = is_text && n > 0 && all.len + b->sending_bytes < buf_room(&b->items) &&
+    const bool has_room = is_text && n > 0 && admit(b, owner, all.len) &&
                           buf_add(&b->items, str_slice(all, 1, all.len - 1)) &&
                           buf_add(&b->items, STR(","));
     buf_finish(&text);

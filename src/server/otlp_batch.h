@@ -7,6 +7,8 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "base/str.h"
+
 struct config;
 struct loop;
 struct otlp_batch;
@@ -35,6 +37,9 @@ void otlp_batch_destroy(struct otlp_batch *b);
 
 /* Adds all things of an array, which is taken over, or drops all. number is for options.settled, and grows. */
 void otlp_batch_add(struct otlp_batch *b, json_t *items, uint64_t number);
+
+/* The same for one of several owners. One that fills the buffer leaves a reserve for the others. */
+void otlp_batch_add_for(struct otlp_batch *b, struct str owner, json_t *items, uint64_t number);
 
 /* Says that so many were dropped. */
 void otlp_batch_drop(struct otlp_batch *b, size_t items, const char *why);

@@ -67,6 +67,7 @@ static void test_what_is_under_way_counts_as_waiting(void **state)
     until((peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC)) >= 0);
     otlp_batch_add(b, make_items(), 2);
     otlp_batch_add(b, json_pack("[s]", "fits"), 3);
+    otlp_batch_add_for(b, STR("another namespace"), make_items(), 4); /* not dropped: the reserve */
     otlp_batch_leave(b);
     otlp_batch_destroy(b);
     assert_true(dup2(kept, STDOUT_FILENO) >= 0);
