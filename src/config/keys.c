@@ -524,7 +524,9 @@ const struct keys_key keys_all[] = {
          "processor time for compiling a module; 20 times as long in all"),
     TIME(compiler_idle_ms, MINUTE, 0, HOUR, "the compiler process without work"),
     NUMBER(compiler_memory_mb, 512, 64, 65536, "memory of the compiler process, in MiB"),
-    NUMBER(changes_pending, 1024, 1, MIB, "changes that wait at once"),
+    NUMBER(
+        changes_pending, 1024, 1, MIB,
+        "changes that wait at once; as many again are reserved for other accounts and namespaces"),
     NUMBER(change_log_keep, 1000, 1, 1000 * 1000, "entries kept in the change log"),
     NUMBER(
         history_bytes, 256 * MIB, 0, (int64_t)64 * 1024 * MIB,
