@@ -4,11 +4,11 @@ import { until } from './gateway.mjs';
 
 export class Events {
     // query without "?"; lastEventId as a client sends it that comes back.
-    constructor(gateway, query = '', lastEventId) {
+    constructor(gateway, query = '', lastEventId, login = {}) {
         this.all = [];
         this.text = '';
         this.ended = false;
-        const headers = lastEventId === undefined ? {} : { 'Last-Event-ID': lastEventId };
+        const headers = lastEventId === undefined ? login : { ...login, 'Last-Event-ID': lastEventId };
         this.opened = new Promise((done, fail) => {
             this.request = http.get(`${gateway.adminUrl}/api/v1/events?${query}`, { agent: false, headers }, (response) => {
                 this.response = response;
