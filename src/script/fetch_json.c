@@ -4,7 +4,7 @@
 
 #include "base/container.h"
 #include "base/mem.h"
-#include "codec/json.h"
+#include "codec/json_limit.h"
 #include "io/timeout.h"
 #include "script/fetch.h"
 
@@ -75,7 +75,7 @@ static void on_end(void *user)
 {
     struct fetch_json *f = user;
     const struct fetch_json_response response = {.status = f->status,
-                                                 .json = json_text_parse(buf_str(&f->body), NULL)};
+                                                 .json = json_limit_parse(buf_str(&f->body), FETCH_JSON_BODY_MAX, NULL)};
     f->fetch = NULL;
     finish(f, &response);
     json_decref(response.json);
