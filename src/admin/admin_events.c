@@ -11,7 +11,7 @@
 #include "admin/admin_reply.h"
 #include "admin/admin_stream.h"
 #include "base/container.h"
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -58,11 +58,11 @@ struct admin_events {
     struct ilist_node node; /* of admin->events */
     struct admin *admin;
     struct admin_stream *stream;
-    struct str author;           /* borrowed from the request */
-    struct fair_queue_item slot; /* only within make_room() */
-    bool is_evicted;             /* it is ending, and no longer counts */
-    struct timeout next_slice;   /* set while it is behind the change log */
-    unsigned topics;             /* a bit for each */
+    struct str author;          /* borrowed from the request */
+    struct fair_pool_item slot; /* only within make_room() */
+    bool is_evicted;            /* it is ending, and no longer counts */
+    struct timeout next_slice;  /* set while it is behind the change log */
+    unsigned topics;            /* a bit for each */
     struct journal_filter filter;
     json_t *roles;      /* of the reader; owned. NULL: all */
     uint64_t accounts;  /* the last change of any, when the reader was let in */
@@ -393,19 +393,19 @@ static void evict(struct admin_events *e)
  * the account that has most, if that has at least two more. */
 static bool make_room(struct admin *a, struct str author)
 {
-    struct fair_queue open;
+    struct fair_pool open;
     if (a->event_count < a->options.event_streams)
         return true;
-    fair_queue_init(&open);
+    fair_pool_init(&open, SIZE_MAX);
     ilist_for_each (n, &a->events) {
         struct admin_events *e = container_of(n, struct admin_events, node);
         if (!e->is_evicted)
-            fair_queue_push(&open, &e->slot, e->author, 1);
+            fair_pool_add(&open, &e->slot, e->author, 1);
     }
-    struct fair_queue_item *victim = fair_queue_victim(&open, author);
-    const bool yields = victim != NULL && fair_queue_held(&open, fair_queue_owner_of(victim)) >
-                                              fair_queue_held(&open, author) + 1;
-    fair_queue_finish(&open);
+    struct fair_pool_item *victim = fair_pool_largest(&open, author);
+    const bool yields =
+        victim != NULL && fair_pool_owner_held(victim) > fair_pool_held(&open, author) + 1;
+    fair_pool_finish(&open);
     if (yields)
         evict(container_of(victim, struct admin_events, slot));
     return yields;

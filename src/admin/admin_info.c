@@ -16,7 +16,12 @@
 #include "model/pem_fields.h"
 #include "store/store.h"
 
-enum { NUMBER_SIZE = 24, ID_TEXT_SIZE = 128, METRICS_MAX = 4 * 1024 * 1024, LOG_PAGE_MEMORY_MAX = 128 * 1024 * 1024 };
+enum {
+    NUMBER_SIZE = 24,
+    ID_TEXT_SIZE = 128,
+    METRICS_MAX = 4 * 1024 * 1024,
+    LOG_PAGE_MEMORY_MAX = 128 * 1024 * 1024
+};
 
 static uint64_t meta_number(struct store_read *read, struct str key)
 {

@@ -10,7 +10,7 @@
 #include "admin/admin_reply.h"
 #include "admin/admin_request.h"
 #include "base/container.h"
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/vec.h"
@@ -154,13 +154,13 @@ static struct str make_secret(char ret[SECRET_DIGITS + 1])
 /* The session to evict for a new one of that account. */
 static size_t find_victim(const struct admin_sessions *s, struct str author)
 {
-    struct fair_queue by_account;
-    struct fair_queue_item *items = mem_calloc(s->n, sizeof(*items));
-    fair_queue_init(&by_account);
+    struct fair_pool by_account;
+    struct fair_pool_item *items = mem_calloc(s->n, sizeof(*items));
+    fair_pool_init(&by_account, SIZE_MAX);
     for (size_t i = 0; i < s->n; i++)
-        fair_queue_push(&by_account, &items[i], str_of(s->v[i].author), 1);
-    const size_t victim = (size_t)(fair_queue_victim(&by_account, author) - items);
-    fair_queue_finish(&by_account);
+        fair_pool_add(&by_account, &items[i], str_of(s->v[i].author), 1);
+    const size_t victim = (size_t)(fair_pool_largest(&by_account, author) - items);
+    fair_pool_finish(&by_account);
     free(items);
     return victim;
 }

@@ -1,6 +1,6 @@
 #include "admin/admin_share.h"
 
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 
 struct usage {
     size_t all;
@@ -28,5 +28,5 @@ bool admin_share_admits(const struct admin_request *rq, admin_share_fn holds, si
                         size_t limit)
 {
     const struct usage u = count(rq, holds);
-    return fair_queue_allows(limit, u.all, u.own, weight);
+    return fair_pool_reserve_allows(limit, u.all, u.own, weight);
 }

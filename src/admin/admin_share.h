@@ -10,7 +10,7 @@ typedef size_t (*admin_share_fn)(const struct admin_request *rq);
 /* What the other requests of rq's account hold. */
 size_t admin_share_held(const struct admin_request *rq, admin_share_fn holds);
 
-/* Whether rq may take weight more of limit, by the rule of fair_queue_allows(). */
+/* Whether rq may take weight more of limit, by the rule of fair_pool_reserve_allows(). */
 bool admin_share_admits(const struct admin_request *rq, admin_share_fn holds, size_t weight,
                         size_t limit);
 

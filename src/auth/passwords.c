@@ -94,7 +94,7 @@ static struct remembered *find(const struct passwords *p, const unsigned char co
 static void evict(struct passwords *p, struct remembered *m)
 {
     hmap_remove(&p->remembered, &m->node);
-    fair_pool_remove(&p->remembered_pool, &m->item);
+    fair_pool_remove(&m->item);
     free(m);
 }
 
@@ -243,8 +243,7 @@ static void on_worked(void *user)
 /* Owners take turns. A job must be waiting. */
 static struct job *dequeue(struct passwords *p)
 {
-    struct job *j = container_of(fair_pool_next(&p->queue), struct job, slot);
-    fair_pool_remove(&p->queue, &j->slot);
+    struct job *j = container_of(fair_pool_pop(&p->queue), struct job, slot);
     ilist_remove(&j->node);
     return j;
 }
@@ -289,14 +288,15 @@ static struct job *submit(struct passwords *p, struct str owner, struct str hash
     return j;
 }
 
-void passwords_check(struct passwords *p, struct str owner, struct str hash,
-                         struct str password, passwords_answer_fn done, void *user)
+void passwords_check(struct passwords *p, struct str owner, struct str hash, struct str password,
+                     passwords_answer_fn done, void *user)
 {
     assert(password_hash_is(hash));
     submit(p, owner, hash, password, user)->checked = done;
 }
 
-void passwords_hash(struct passwords *p, struct str owner, struct str password, passwords_hash_fn done, void *user)
+void passwords_hash(struct passwords *p, struct str owner, struct str password,
+                    passwords_hash_fn done, void *user)
 {
     assert(password_hash_check(password, NULL) == ERR_OK);
     submit(p, owner, STR(""), password, user)->hashed = done;

@@ -4,10 +4,13 @@
 
 #include "base/mem.h"
 
+enum { RESERVE_SHARES = 8 };
+
 /* Exists only while it has items. */
 struct fair_pool_owner {
     struct hmap_node node;
     struct ilist_node turn;
+    struct fair_pool *pool;
     struct ilist items; /* oldest first */
     size_t used;
     char *name;
@@ -21,7 +24,8 @@ void fair_pool_init(struct fair_pool *p, size_t capacity)
 
 void fair_pool_finish(struct fair_pool *p)
 {
-    assert(p->owners.count == 0);
+    while (fair_pool_pop(p) != NULL)
+        ;
     hmap_finish(&p->owners);
 }
 
@@ -37,6 +41,7 @@ void fair_pool_add(struct fair_pool *p, struct fair_pool_item *item, struct str 
     struct fair_pool_owner *o = find_owner(p, owner);
     if (o == NULL) {
         o = mem_alloc(sizeof(*o));
+        o->pool = p;
         o->name = mem_dup(owner.p, owner.len);
         ilist_init(&o->items);
         hmap_add(&p->owners, &o->node, (struct str){o->name, owner.len});
@@ -45,20 +50,20 @@ void fair_pool_add(struct fair_pool *p, struct fair_pool_item *item, struct str 
     ilist_push(&o->items, &item->node);
     item->owner = o;
     item->weight = 0;
-    fair_pool_resize(p, item, weight);
+    fair_pool_resize(item, weight);
 }
 
-void fair_pool_remove(struct fair_pool *p, struct fair_pool_item *item)
+void fair_pool_remove(struct fair_pool_item *item)
 {
     struct fair_pool_owner *o = item->owner;
     if (o == NULL)
         return;
-    fair_pool_resize(p, item, 0);
+    fair_pool_resize(item, 0);
     ilist_remove(&item->node);
     item->owner = NULL;
     if (!ilist_empty(&o->items))
         return;
-    hmap_remove(&p->owners, &o->node);
+    hmap_remove(&o->pool->owners, &o->node);
     ilist_remove(&o->turn);
     free(o->name);
     free(o);
@@ -70,8 +75,9 @@ void fair_pool_touch(struct fair_pool_item *item)
     ilist_push(&item->owner->items, &item->node);
 }
 
-void fair_pool_resize(struct fair_pool *p, struct fair_pool_item *item, size_t weight)
+void fair_pool_resize(struct fair_pool_item *item, size_t weight)
 {
+    struct fair_pool *p = item->owner->pool;
     item->owner->used = item->owner->used - item->weight + weight;
     p->used = p->used - item->weight + weight;
     item->weight = weight;
@@ -105,10 +111,38 @@ struct fair_pool_item *fair_pool_victim(struct fair_pool *p)
     return oldest_item(first_owner(p));
 }
 
-bool fair_pool_admits(const struct fair_pool *p, struct str owner)
+size_t fair_pool_held(const struct fair_pool *p, struct str owner)
 {
     const struct fair_pool_owner *o = find_owner(p, owner);
-    return p->used + (o != NULL ? o->used : 0) < p->capacity;
+    return o != NULL ? o->used : 0;
+}
+
+bool fair_pool_admits(const struct fair_pool *p, struct str owner)
+{
+    return p->used + fair_pool_held(p, owner) < p->capacity;
+}
+
+bool fair_pool_reserve_allows(size_t limit, size_t used, size_t held, size_t weight)
+{
+    if (used + weight <= limit)
+        return true;
+    return used + weight <= 2 * limit && (held == 0 || held + weight <= limit / RESERVE_SHARES);
+}
+
+bool fair_pool_admits_with_reserve(const struct fair_pool *p, struct str owner, size_t weight)
+{
+    return fair_pool_reserve_allows(p->capacity, p->used, fair_pool_held(p, owner), weight);
+}
+
+struct fair_pool_item *fair_pool_largest(const struct fair_pool *p, struct str owner)
+{
+    const struct fair_pool_owner *largest = find_owner(p, owner);
+    ilist_for_each (n, &p->order) {
+        const struct fair_pool_owner *o = container_of(n, struct fair_pool_owner, turn);
+        if (largest == NULL || o->used > largest->used)
+            largest = o;
+    }
+    return largest != NULL ? oldest_item(largest) : NULL;
 }
 
 struct fair_pool_item *fair_pool_next(struct fair_pool *p)
@@ -118,6 +152,19 @@ struct fair_pool_item *fair_pool_next(struct fair_pool *p)
     struct fair_pool_item *item = oldest_item(first_owner(p));
     rotate(p);
     return item;
+}
+
+struct fair_pool_item *fair_pool_pop(struct fair_pool *p)
+{
+    struct fair_pool_item *item = fair_pool_next(p);
+    if (item != NULL)
+        fair_pool_remove(item);
+    return item;
+}
+
+size_t fair_pool_owner_held(const struct fair_pool_item *item)
+{
+    return item->owner->used;
 }
 
 struct str fair_pool_owner_name(const struct fair_pool_item *item)

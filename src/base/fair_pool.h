@@ -1,8 +1,8 @@
-/* Fair pool: a capacity that several owners (namespaces) share.
+/* Fair pool: a capacity that several owners (namespaces, accounts, clients) share.
  *
  * Items are intrusive and have a weight: 1 for a slot, or a size in bytes. The pool only does the
- * accounting. A cache adds an item and then evicts fair_pool_victim() until there is none. A pool
- * of slots checks fair_pool_admits() before it adds one. Not thread-safe.
+ * accounting. A cache adds an item and then evicts fair_pool_victim() until there is none. Slots
+ * and queues check one of the two admission rules before they add one. Not thread-safe.
  */
 #ifndef BASE_FAIR_POOL_H
 #define BASE_FAIR_POOL_H
@@ -28,7 +28,7 @@ struct fair_pool {
 
 void fair_pool_init(struct fair_pool *p, size_t capacity);
 
-/* The pool must be empty. */
+/* Unlinks the remaining items, which stay valid. */
 void fair_pool_finish(struct fair_pool *p);
 
 /* Adds the item as the owner's newest, even past the capacity. The name is copied. */
@@ -36,12 +36,12 @@ void fair_pool_add(struct fair_pool *p, struct fair_pool_item *item, struct str 
                    size_t weight);
 
 /* No effect if the item is in no pool. */
-void fair_pool_remove(struct fair_pool *p, struct fair_pool_item *item);
+void fair_pool_remove(struct fair_pool_item *item);
 
 /* Makes the item its owner's newest. */
 void fair_pool_touch(struct fair_pool_item *item);
 
-void fair_pool_resize(struct fair_pool *p, struct fair_pool_item *item, size_t weight);
+void fair_pool_resize(struct fair_pool_item *item, size_t weight);
 
 /* The item to evict, or NULL while the pool is within its capacity. It is the oldest item of an
  * owner that holds more than an equal share, so an owner within its share never loses one. */
@@ -51,8 +51,29 @@ struct fair_pool_item *fair_pool_victim(struct fair_pool *p);
  * each of n busy owners settles at capacity / (n + 1). */
 bool fair_pool_admits(const struct fair_pool *p, struct str owner);
 
+/* The rule for a configured limit, which one owner alone may fill. Past it there is a reserve of
+ * the same size for owners that hold nothing, or stay within an eighth of the limit. used is the
+ * weight of all owners, held that of the owner that needs weight more. */
+bool fair_pool_reserve_allows(size_t limit, size_t used, size_t held, size_t weight);
+
+/* fair_pool_reserve_allows() with the pool's capacity as the limit. */
+bool fair_pool_admits_with_reserve(const struct fair_pool *p, struct str owner, size_t weight);
+
+/* The weight of the owner's items. */
+size_t fair_pool_held(const struct fair_pool *p, struct str owner);
+
+/* The oldest item of the owner that holds most, which is owner itself on a tie. NULL if the pool is
+ * empty. Linear in the number of owners. */
+struct fair_pool_item *fair_pool_largest(const struct fair_pool *p, struct str owner);
+
 /* The oldest item of the next owner in round-robin order, or NULL. It stays in the pool. */
 struct fair_pool_item *fair_pool_next(struct fair_pool *p);
+
+/* The same, but the item is removed. */
+struct fair_pool_item *fair_pool_pop(struct fair_pool *p);
+
+/* The weight of all items of the owner of item, which must be in a pool. */
+size_t fair_pool_owner_held(const struct fair_pool_item *item);
 
 /* Valid while the item is in the pool. */
 struct str fair_pool_owner_name(const struct fair_pool_item *item);

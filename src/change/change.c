@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/ilist.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -59,14 +59,14 @@ struct change_sink {
     struct change_scopes *scopes;
     struct change_reader *reader;
     struct ilist changes;
-    struct fair_queue pending; /* the admitted changes, by owner */
-    struct fair_queue memory;  /* the same, weighed by the stored resources that they replace */
+    struct fair_pool pending; /* the admitted changes, by owner */
+    struct fair_pool memory;  /* the same, weighed by the stored resources that they replace */
 };
 
 struct change {
     struct ilist_node node; /* in sink->changes */
-    struct fair_queue_item pending;
-    struct fair_queue_item memory;
+    struct fair_pool_item pending;
+    struct fair_pool_item memory;
     struct change_sink *sink;
     struct loop_task begin;
     struct proposal proposal;
@@ -479,8 +479,8 @@ static void end(struct change *c)
     proposal_finish(&c->proposal);
     loop_unschedule(&c->begin);
     ilist_remove(&c->node);
-    fair_queue_remove(&c->pending);
-    fair_queue_remove(&c->memory);
+    fair_pool_remove(&c->pending);
+    fair_pool_remove(&c->memory);
     c->done(c->user, &c->result);
     change_scopes_leave(s->scopes, &c->scopes); /* a restore that is tried again is the next one */
     change_free(c);
@@ -503,8 +503,8 @@ struct change_sink *change_create(struct loop *loop, struct store *store, struct
     s->scopes = change_scopes_create(loop);
     s->reader = change_reader_create(loop);
     ilist_init(&s->changes);
-    fair_queue_init(&s->pending);
-    fair_queue_init(&s->memory);
+    fair_pool_init(&s->pending, s->options.pending_max);
+    fair_pool_init(&s->memory, CHANGE_MEMORY_MAX);
     return s;
 }
 
@@ -521,8 +521,8 @@ void change_destroy(struct change_sink *s)
     change_scopes_destroy(s->scopes);
     change_facts_destroy(s->facts);
     change_claims_destroy(s->claims);
-    fair_queue_finish(&s->pending);
-    fair_queue_finish(&s->memory);
+    fair_pool_finish(&s->pending);
+    fair_pool_finish(&s->memory);
     free(s);
 }
 
@@ -586,19 +586,19 @@ static void admit(struct change *c)
         (void)snprintf(owner, sizeof(owner), "account %s", c->author);
     else
         (void)snprintf(owner, sizeof(owner), "namespace %.*s", STR_ARG(c->parts.v[0].ref.ns));
-    if (!fair_queue_admits(&s->pending, str_of(owner), 1, s->options.pending_max)) {
+    if (!fair_pool_admits_with_reserve(&s->pending, str_of(owner), 1)) {
         (void)err_set(&c->result.error, ERR_UNAVAILABLE,
                       "%zu changes wait already: try again later", s->pending.used);
         return;
     }
     const size_t memory = replaced_memory(c);
-    if (!fair_queue_admits(&s->memory, str_of(owner), memory, CHANGE_MEMORY_MAX)) {
+    if (!fair_pool_admits_with_reserve(&s->memory, str_of(owner), memory)) {
         (void)err_set(&c->result.error, ERR_UNAVAILABLE,
                       "too many changes of large resources are pending: try again later");
         return;
     }
-    fair_queue_push(&s->pending, &c->pending, str_of(owner), 1);
-    fair_queue_push(&s->memory, &c->memory, str_of(owner), memory);
+    fair_pool_add(&s->pending, &c->pending, str_of(owner), 1);
+    fair_pool_add(&s->memory, &c->memory, str_of(owner), memory);
 }
 
 void change_submit(struct change_sink *s, const struct change_request *request, change_done_fn done,

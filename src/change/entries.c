@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/hmap.h"
 #include "base/ilist.h"
 #include "base/mem.h"
@@ -40,12 +40,12 @@ struct entries {
     struct store_clock clock;
     struct entry_usages usages;
     struct entry_sweep *sweep;
-    struct fair_queue pending; /* calls, by namespace */
+    struct fair_pool pending; /* calls, by namespace */
 };
 
 struct call {
     struct ilist_node node;
-    struct fair_queue_item pending;
+    struct fair_pool_item pending;
     enum entries_command command;
     json_t *value;
     json_t *expected;
@@ -108,7 +108,7 @@ static void call_free(struct call *c)
 static void call_end(struct call *c)
 {
     ilist_remove(&c->node);
-    fair_queue_remove(&c->pending);
+    fair_pool_remove(&c->pending);
     const bool ok = c->error.code == ERR_OK;
     c->done(c->user, ok ? c->result : NULL, ok ? NULL : &c->error);
     call_free(c);
@@ -405,7 +405,7 @@ struct entries *entries_create(struct loop *loop, struct store *store, struct en
     struct entries *s = mem_alloc(sizeof(*s));
     *s = (struct entries){.loop = loop, .store = store, .engine = engine, .options = *options};
     hmap_init(&s->slots);
-    fair_queue_init(&s->pending);
+    fair_pool_init(&s->pending, s->options.pending_max);
     entry_usages_init(&s->usages);
     s->clock = read_clock(store);
     const struct entry_sweep_options sweep = {
@@ -429,7 +429,7 @@ void entries_destroy(struct entries *s)
         answer(t, &e);
     }
     hmap_finish(&s->slots);
-    fair_queue_finish(&s->pending);
+    fair_pool_finish(&s->pending);
     entry_sweep_destroy(s->sweep);
     entry_usages_finish(&s->usages);
     free(s);
@@ -508,7 +508,7 @@ static bool check(const struct entries *s, const struct entries_request *q, stru
 {
     if (!entry_apply_check(q, e))
         return false;
-    if (fair_queue_admits(&s->pending, q->ns, 1, s->options.pending_max))
+    if (fair_pool_admits_with_reserve(&s->pending, q->ns, 1))
         return true;
     (void)err_set(e, ERR_UNAVAILABLE, "%zu writes of modules wait already", s->pending.used);
     return false;
@@ -535,7 +535,7 @@ void entries_submit(struct entries *s, const struct entries_request *request, en
         .fences = request->fences,
         .done = done,
         .user = user};
-    fair_queue_push(&s->pending, &c->pending, request->ns, 1);
+    fair_pool_add(&s->pending, &c->pending, request->ns, 1);
     ilist_push(&t->waiting, &c->node);
     if (ilist_empty(&t->batch))
         loop_schedule(s->loop, &t->begin);

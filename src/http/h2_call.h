@@ -54,11 +54,11 @@ struct h2_call {
     struct timeout timer;
     uint8_t wait;
     uint64_t idle_timeout_ms;
-    uint64_t heard_before; /* by the connection when it took this call */
+    uint64_t heard_before;  /* by the connection when it took this call */
     uint32_t blames_before; /* of the connection, likewise */
-    bool reused;           /* it had served others, and was idle */
-    bool over;             /* the owner has heard the end; the stream has not ended yet */
-    bool kept;             /* request was copied */
+    bool reused;            /* it had served others, and was idle */
+    bool over;              /* the owner has heard the end; the stream has not ended yet */
+    bool kept;              /* request was copied */
     bool submitted;
     bool written; /* the request's head */
     bool answered;
@@ -67,8 +67,8 @@ struct h2_call {
     bool in_ended;
     bool out_ended; /* the last frame was written */
     bool want_room;
-    bool wide; /* the window was raised */
-    bool cut;  /* we reset the stream */
+    bool wide;         /* the window was raised */
+    bool cut;          /* we reset the stream */
     bool counts_reset; /* the upstream may hold its reset against the connection */
     bool progress;
     bool faulty;

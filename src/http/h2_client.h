@@ -34,7 +34,7 @@ struct h2_client {
     struct ilist_node node; /* while it can take a call */
     void *place;
     void *spot;
-    bool is_new; /* calls wait for it */
+    bool is_new;       /* calls wait for it */
     bool is_exclusive; /* it takes one call at a time */
     bool is_uncounted; /* toward the limit of connections */
     union resolver_address address;
@@ -62,8 +62,8 @@ struct h2_client {
     struct loop_task task;
     struct timeout timer;
     struct h2_guard guard;
-    uint32_t count; /* of calls */
-    uint32_t resets; /* streams that either side has reset */
+    uint32_t count;      /* of calls */
+    uint32_t resets;     /* streams that either side has reset */
     uint64_t stalled_ms; /* since when its send window is empty; 0: it is not */
     bool is_idle;
     bool leaving; /* it takes no more calls */

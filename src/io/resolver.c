@@ -18,12 +18,12 @@
 #include <sys/time.h>
 
 #include "base/container.h"
+#include "base/fair_pool.h"
 #include "base/hmap.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "io/loop.h"
 #include "io/poller.h"
-#include "io/shares.h"
 #include "io/timeout.h"
 
 enum {
@@ -43,7 +43,7 @@ struct resolver_entry {
     struct hmap_node node;
     struct ilist_node decided; /* in resolver.decided: the queries are to be told */
     struct resolver *resolver;
-    struct share *share; /* NULL: the entry for names that cannot be resolved */
+    struct fair_pool_item share;
     struct ilist queries;
     bool asking;
     bool asking_v4;
@@ -81,7 +81,7 @@ struct resolver {
     struct resolver_options options;
     ares_channel channel;
     struct hmap names;
-    struct shares shares;
+    struct fair_pool shares;
     struct ilist decided;
     struct ilist sockets;
     struct loop_task task;
@@ -155,8 +155,7 @@ static void entry_destroy(struct resolver_entry *e)
     timeout_finish(&e->late);
     hmap_remove(&e->resolver->names, &e->node);
     ilist_remove(&e->decided);
-    if (e->share != NULL)
-        shares_give(&e->resolver->shares, e->share);
+    fair_pool_remove(&e->share);
     free(e);
 }
 
@@ -439,7 +438,7 @@ static void look_at_files(struct resolver *r)
 
 /* Evicts a name that no query waits for, from a tenant that holds at least `held` names: from the
  * one that holds most, and an expired one if possible. */
-static bool evict(struct resolver *r, uint32_t held)
+static bool evict(struct resolver *r, size_t held)
 {
     const uint64_t now = loop_now_ms(r->loop);
     struct resolver_entry *victim = NULL;
@@ -448,7 +447,7 @@ static bool evict(struct resolver *r, uint32_t held)
         if (e->asking || e->asking_v4 || e->telling || !ilist_empty(&e->queries) ||
             e->node.key.len == 0)
             continue;
-        const uint32_t its = shares_held(e->share);
+        const size_t its = fair_pool_owner_held(&e->share);
         if (its < held || (its == held && victim != NULL && victim->due_ms <= now))
             continue;
         victim = e;
@@ -478,12 +477,11 @@ static struct resolver_entry *entry_of(struct resolver *r, struct str host, stru
     struct hmap_node *n = hmap_get(&r->names, host);
     if (n != NULL)
         return container_of(n, struct resolver_entry, node);
-    struct share *share = NULL;
-    while ((share = shares_take(&r->shares, tenant, 2 * r->options.names_max)) == NULL)
-        if (!evict(r, shares_held_by(&r->shares, tenant)))
+    while (!fair_pool_admits(&r->shares, tenant))
+        if (!evict(r, fair_pool_held(&r->shares, tenant)))
             return NULL;
     struct resolver_entry *e = entry_create(r, host);
-    e->share = share;
+    fair_pool_add(&r->shares, &e->share, tenant, 1);
     return e;
 }
 
@@ -641,6 +639,7 @@ struct resolver *resolver_create(struct loop *loop, const struct resolver_option
     r->loop = loop;
     r->options = *options;
     r->task.run = on_task;
+    fair_pool_init(&r->shares, (size_t)2 * options->names_max);
     ilist_init(&r->decided);
     ilist_init(&r->sockets);
     timeout_init(&r->timer, loop, on_timer);
@@ -665,6 +664,7 @@ void resolver_destroy(struct resolver *r)
     while ((n = hmap_any(&r->names)) != NULL)
         entry_destroy(container_of(n, struct resolver_entry, node));
     hmap_finish(&r->names);
+    fair_pool_finish(&r->shares);
     assert(ilist_empty(&r->sockets));
     loop_unschedule(&r->task);
     timeout_finish(&r->timer);

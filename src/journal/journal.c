@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/container.h"
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/hmap.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -14,9 +14,9 @@
 enum { READ_MS = 50, FIND_MS = 100, FIND_LOOK = 64, KEY_SIZE = 2 * 256 + 2 };
 
 struct entry {
-    struct ilist_node node;       /* of all, by age */
-    struct ilist_node own;        /* of its module */
-    struct fair_queue_item share; /* of its namespace */
+    struct ilist_node node;      /* of all, by age */
+    struct ilist_node own;       /* of its module */
+    struct fair_pool_item share; /* of its namespace */
     struct module *module;
     size_t size;
     struct node_logs_line line;
@@ -38,7 +38,7 @@ struct journal {
     struct node_logs_reader *readers; /* one for each ring */
     struct hmap modules;
     struct ilist entries;
-    struct fair_queue bytes_by_ns;
+    struct fair_pool bytes_by_ns;
     uint64_t newest;
     uint64_t lost;
     struct ilist followers;
@@ -59,7 +59,7 @@ struct journal *journal_create(struct loop *loop, const struct journal_options *
     j->readers = mem_calloc(options->logs->slots, sizeof(*j->readers));
     hmap_init(&j->modules);
     ilist_init(&j->entries);
-    fair_queue_init(&j->bytes_by_ns);
+    fair_pool_init(&j->bytes_by_ns, SIZE_MAX);
     ilist_init(&j->followers);
     timeout_init(&j->timer, loop, on_timer);
     timeout_set(&j->timer, 0);
@@ -95,7 +95,7 @@ static void drop(struct journal *j, struct entry *e)
     ilist_remove(&e->own);
     m->count--;
     m->bytes -= e->size;
-    fair_queue_remove(&e->share);
+    fair_pool_remove(&e->share);
     free(e);
     if (m->count > 0)
         return;
@@ -111,7 +111,7 @@ static struct entry *oldest_of(const struct module *m)
 /* The largest module of the largest namespace: many small modules get no more than one large one. */
 static struct module *largest(const struct journal *j)
 {
-    const struct str ns = fair_queue_owner_of(fair_queue_victim(&j->bytes_by_ns, STR("")));
+    const struct str ns = fair_pool_owner_name(fair_pool_largest(&j->bytes_by_ns, STR("")));
     struct module *found = NULL;
     hmap_for_each (n, &j->modules) {
         struct module *m = container_of(n, struct module, node);
@@ -173,7 +173,7 @@ static void add(struct journal *j, struct entry *e)
     ilist_push(&m->entries, &e->own);
     m->count++;
     m->bytes += e->size;
-    fair_queue_push(&j->bytes_by_ns, &e->share, e->line.ns, e->size);
+    fair_pool_add(&j->bytes_by_ns, &e->share, e->line.ns, e->size);
     if (m->count > j->options.lines_max)
         drop(j, oldest_of(m));
     make_room(j);
@@ -240,7 +240,7 @@ void journal_destroy(struct journal *j)
     while (!ilist_empty(&j->entries))
         drop(j, container_of(j->entries.head.next, struct entry, node));
     hmap_finish(&j->modules);
-    fair_queue_finish(&j->bytes_by_ns);
+    fair_pool_finish(&j->bytes_by_ns);
     timeout_finish(&j->timer);
     free(j->readers);
     free(j);

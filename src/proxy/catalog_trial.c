@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
+#include "base/hash_owner.h"
 #include "base/mem.h"
 #include "model/model.h"
 #include "proxy/catalog_route.h"
@@ -36,7 +36,7 @@ static uint64_t make_key(struct catalog_route *r, const struct model_module *m)
     h = hash_bytes(h, (struct str){(const char *)numbers, sizeof(numbers)});
     h = hash_bytes(h, str_of(m->header));
     h = hash_bytes(h, str_of(m->cookie));
-    return h > 1 ? h : 2; /* the tables of the node have other uses for these */
+    return hash_owner_set(h, str_of(r->model->ns));
 }
 
 struct catalog_trial *catalog_trial_create(struct catalog_route *r, const struct model_module *m)

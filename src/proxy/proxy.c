@@ -19,6 +19,9 @@
 #include "script/fetch.h"
 #include "script/script.h"
 
+/* Background requests at once in a worker. Namespaces share them (base/fair_pool.h). */
+enum { REFRESHES_MAX = 512, MIRRORS_MAX = 2048 };
+
 static void add(struct http_fields *fs, struct str name, struct str value)
 {
     if (!http_head_is_token(name) || !http_head_is_value(value))
@@ -56,6 +59,8 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
     proxy_id_init(&p->ids);
     ilist_init(&p->refreshes);
     ilist_init(&p->mirrors);
+    fair_pool_init(&p->refresh_shares, REFRESHES_MAX);
+    fair_pool_init(&p->mirror_shares, MIRRORS_MAX);
     p->upstream_events = &proxy_hub_upstream;
     p->flow = &proxy_stream_flow;
     return p;
@@ -67,6 +72,8 @@ void proxy_destroy(struct proxy *p)
         return;
     proxy_refresh_stop_all(p);
     proxy_mirror_stop_all(p);
+    fair_pool_finish(&p->refresh_shares);
+    fair_pool_finish(&p->mirror_shares);
     assert(p->stats.active == 0);
     passwords_destroy(p->passwords);
     proxy_callers_destroy(p->callers);

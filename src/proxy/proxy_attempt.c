@@ -223,8 +223,8 @@ static void on_time_up(struct proxy_request *r)
     r->attempt.failed = true;
     r->attempt.timed_out = true;
     /* An upstream may ignore Expect and wait for the body, which the client still holds back. */
-    r->attempt.why = (struct exchange_reset){.code = EXCHANGE_TIMEOUT,
-                                             .blameless = !u->open && !u->ended};
+    r->attempt.why =
+        (struct exchange_reset){.code = EXCHANGE_TIMEOUT, .blameless = !u->open && !u->ended};
     proxy_attempt_drop(r);
 }
 

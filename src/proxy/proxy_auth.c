@@ -82,9 +82,9 @@ static struct guesses guesses_of(const struct proxy_request *r)
         return (struct guesses){0};
     return (struct guesses){
         .left = node_segment_rate(node),
-        .key = node_segment_key(node, KEY_FAILURES,
-                                (struct str){(const char *)client.bytes, sizeof(client.bytes)},
-                                str_of(r->route->model->ns)),
+        .key = node_segment_owned_key(
+            node, KEY_FAILURES, str_of(r->route->model->ns),
+            (struct str){(const char *)client.bytes, sizeof(client.bytes)}, (struct str){0}),
         .limit = {MINUTE_NS / n, (uint32_t)n},
     };
 }
@@ -201,7 +201,7 @@ static enum proxy_turn compare(struct proxy_request *r, struct str hash, struct 
     r->auth->comparison->request = r;
     r->auth->comparison->guesses = guesses;
     passwords_check(passwords, str_of(r->policy->auth->ns), hash, password, on_compared,
-                        r->auth->comparison);
+                    r->auth->comparison);
     return PROXY_PARKED;
 }
 

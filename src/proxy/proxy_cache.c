@@ -67,7 +67,8 @@ static bool begin(struct proxy_request *r)
         return false;
     r->cache = c;
     c->invalidates = !is_safe(r);
-    if (!is_question(r) || proxy_pin_is_private(r) || !proxy_cache_key_make(r, &c->key) || !proxy_headers_complete(r))
+    if (!is_question(r) || proxy_pin_is_private(r) || !proxy_cache_key_make(r, &c->key) ||
+        !proxy_headers_complete(r))
         return false;
     read_conditions(r);
     const struct cache_control asked = cache_control_of(&r->down->request->fields);

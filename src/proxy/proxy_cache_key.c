@@ -1,5 +1,6 @@
 #include "proxy/proxy_cache_key.h"
 
+#include "base/hash_owner.h"
 #include "codec/url.h"
 #include "model/model.h"
 #include "node/node_answers.h"
@@ -80,7 +81,8 @@ static uint64_t key_of_url(const struct proxy_request *r, struct str path, struc
 {
     const struct node_segment *node = r->proxy->options.node;
     const uint64_t at = node_segment_key(node, 'u', r->down->request->authority, path);
-    return at ^ (node_segment_key(node, 'q', query, (struct str){0}) << 1);
+    return hash_owner_set(at ^ node_segment_key(node, 'q', query, (struct str){0}),
+                          str_of(r->route->model->ns));
 }
 
 void proxy_cache_key_forget(struct proxy_request *r, struct str target)

@@ -36,7 +36,7 @@ struct proxy_callers {
 static void forget(struct proxy_callers *c, struct remembered *m)
 {
     hmap_remove(&c->all, &m->node);
-    fair_pool_remove(&c->pool, &m->item);
+    fair_pool_remove(&m->item);
     policy_caller_unref(m->caller);
     free(m);
 }

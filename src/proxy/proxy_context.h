@@ -2,10 +2,10 @@
 #ifndef PROXY_PROXY_CONTEXT_H
 #define PROXY_PROXY_CONTEXT_H
 
+#include "base/fair_pool.h"
 #include "base/ilist.h"
 #include "base/vec.h"
 #include "codec/ip_address.h"
-#include "io/shares.h"
 #include "proxy/proxy_id.h"
 #include "proxy/proxy_options.h"
 #include "proxy/proxy_stats.h"
@@ -60,9 +60,9 @@ struct proxy {
     struct passwords *passwords;   /* NULL: nobody has shown one */
     struct node_series *series;    /* where requests are counted; NULL: nowhere */
     struct ilist refreshes;        /* of proxy_refresh.c */
-    struct shares refresh_shares;
+    struct fair_pool refresh_shares;
     struct ilist mirrors; /* of proxy_mirror.c, as the next two */
-    struct shares mirror_shares;
+    struct fair_pool mirror_shares;
     uint64_t mirror_turn;
     size_t cache_held; /* bytes of answers that requests have copies of: proxy_cache_record.c */
     const struct exchange_events

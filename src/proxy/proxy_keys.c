@@ -57,7 +57,7 @@ static void drop(struct proxy_keys *k, struct source *s)
 {
     wake_all(s);
     hmap_remove(&k->sources, &s->node);
-    fair_pool_remove(&k->cache, &s->item);
+    fair_pool_remove(&s->item);
     if (s->question != NULL)
         s->question->source = NULL;
     policy_keys_destroy(s->keys);
@@ -74,8 +74,7 @@ void proxy_keys_destroy(struct proxy_keys *k)
         return;
     while ((n = hmap_any(&k->sources)) != NULL)
         drop(k, container_of(n, struct source, node));
-    while ((slot = fair_pool_next(&k->calls)) != NULL) {
-        fair_pool_remove(&k->calls, slot);
+    while ((slot = fair_pool_pop(&k->calls)) != NULL) {
         container_of(slot, struct question, slot)->owner = NULL;
     }
     hmap_finish(&k->sources);
@@ -138,7 +137,7 @@ static void on_answer(void *user, struct str result, const struct err *error)
     struct source *s = q->source;
     struct proxy_keys *k = q->owner;
     if (k != NULL)
-        fair_pool_remove(&k->calls, &q->slot);
+        fair_pool_remove(&q->slot);
     free(q);
     if (k == NULL || s == NULL)
         return;
@@ -152,7 +151,7 @@ static void on_answer(void *user, struct str result, const struct err *error)
         s->provider = set.provider;
         s->fetched_ms = set.fetched_ms;
         s->next_ms = set.next_ms;
-        fair_pool_resize(&k->cache, &s->item, ENTRY_BYTES + policy_keys_size(s->keys));
+        fair_pool_resize(&s->item, ENTRY_BYTES + policy_keys_size(s->keys));
         evict(k, s);
     }
     wake_all(s);

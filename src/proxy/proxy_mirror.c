@@ -16,7 +16,6 @@
 #include "proxy/upstream_way.h"
 
 enum {
-    COPIES_MAX = 2048, /* at once in a worker, shared between namespaces (io/shares.h) */
     ALL = 100,
     WINDOW = 64 * 1024,
     TIMEOUT_MS = 60000, /* for the whole, where the service does not say */
@@ -25,7 +24,7 @@ enum {
 struct copy {
     struct ilist_node node;
     struct proxy *proxy;
-    struct share *share;
+    struct fair_pool_item share;
     struct catalog_service *service;
     struct exchange *up; /* NULL: it is done */
     struct timeout timer;
@@ -44,7 +43,7 @@ static void end(struct copy *c)
         exchange_reset(up, EXCHANGE_CANCELED);
     }
     ilist_remove(&c->node);
-    shares_give(&c->proxy->mirror_shares, c->share);
+    fair_pool_remove(&c->share);
     timeout_finish(&c->timer);
     buf_finish(&c->body);
     catalog_service_unref(c->service);
@@ -180,8 +179,7 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
     const struct str body = body_of(&r->upload);
     const uint64_t own_ms =
         s->model->request_timeout_ns > 0 ? model_ms(s->model->request_timeout_ns) : TIMEOUT_MS;
-    struct share *share = shares_take(&p->mirror_shares, str_of(s->model->ns), COPIES_MAX);
-    if (share == NULL)
+    if (!fair_pool_admits(&p->mirror_shares, str_of(s->model->ns)))
         return false;
     struct copy *c = mem_alloc(sizeof(*c));
     struct http_client_request request = {.head = head,
@@ -190,7 +188,7 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                                           .events = &events,
                                           .user = c};
     c->proxy = p;
-    c->share = share;
+    fair_pool_add(&p->mirror_shares, &c->share, str_of(s->model->ns), 1);
     c->service = catalog_service_ref(s);
     c->has_body = !head->no_body;
     buf_init(&c->body, body.len + 1);

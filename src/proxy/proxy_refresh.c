@@ -10,16 +10,13 @@
 #include "proxy/proxy_cache.h"
 #include "proxy/proxy_hub.h"
 
-/* At once in a worker, shared between namespaces (io/shares.h). Past it, stale responses stay. */
-enum { REFRESHES_MAX = 512 };
-
 /* The exchange of a client that there is not. */
 struct refresh {
     struct exchange x;
     struct ilist_node node;
     struct loop_task over;
     struct proxy *proxy;
-    struct share *slot;
+    struct fair_pool_item slot;
     struct http_head request;
 };
 
@@ -32,7 +29,7 @@ static void end(struct refresh *f)
 {
     loop_unschedule(&f->over);
     ilist_remove(&f->node);
-    shares_give(&f->proxy->refresh_shares, f->slot);
+    fair_pool_remove(&f->slot);
     exchange_impl_done(&f->x);
     free(f);
 }
@@ -151,13 +148,12 @@ static void share(const struct proxy_request *from, struct proxy_request *to)
 void proxy_refresh_start(struct proxy_request *r)
 {
     struct proxy *p = r->proxy;
-    struct share *slot =
-        shares_take(&p->refresh_shares, str_of(r->route->model->ns), REFRESHES_MAX);
-    if (slot == NULL)
+    const struct str ns = str_of(r->route->model->ns);
+    if (!fair_pool_admits(&p->refresh_shares, ns))
         return;
     struct refresh *f = mem_alloc(sizeof(*f));
     f->proxy = p;
-    f->slot = slot;
+    fair_pool_add(&p->refresh_shares, &f->slot, ns, 1);
     f->over.run = on_over;
     exchange_impl_init(&f->x, &impl, r->down->arena.limit);
     f->x.peer = r->down->peer;

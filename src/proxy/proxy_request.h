@@ -149,8 +149,8 @@ struct proxy_attempt {
     const struct http_head *head; /* of the response, once it came */
     bool ended;
     const struct http_fields *trailers; /* valid when ended; may be NULL */
-    uint64_t waits_since_ns; /* when it began, or the request last made progress */
-    bool delayed;            /* other requests held it up */
+    uint64_t waits_since_ns;            /* when it began, or the request last made progress */
+    bool delayed;                       /* other requests held it up */
     bool failed;
     bool timed_out;            /* what failed is our waiting for the head */
     bool too_large;            /* ... or that the body passed maxResponseBody */

@@ -49,7 +49,7 @@ static struct proxy_sessions *sessions_of(struct proxy *p)
 static void detach(struct refresh *f)
 {
     hmap_remove(&f->owner->refreshes, &f->node);
-    fair_pool_remove(&f->owner->refresh_slots, &f->slot);
+    fair_pool_remove(&f->slot);
     f->owner = NULL;
 }
 
@@ -79,7 +79,7 @@ bool proxy_session_take_slot(struct proxy_request *r, const struct policy_login 
 void proxy_session_release_slot(struct proxy_request *r, struct fair_pool_item *slot)
 {
     if (slot->owner != NULL)
-        fair_pool_remove(&r->proxy->sessions->logins, slot);
+        fair_pool_remove(slot);
 }
 
 static bool find_secret(const struct proxy_request *r, const struct policy_login *l,

@@ -34,7 +34,7 @@ enum fetch_redirect { FETCH_FOLLOW, FETCH_ERROR, FETCH_MANUAL };
 struct fetch_request {
     struct str url;
     struct str method;
-    struct str tenant; /* the namespace whose connections it uses; in fetch_arena() */
+    struct str tenant;         /* the namespace whose connections it uses; in fetch_arena() */
     struct http_fields fields; /* those of framing and connection are left out */
     bool has_body;             /* it is in fetch_body() */
     enum fetch_redirect redirect;

@@ -74,8 +74,9 @@ static void on_data(void *user, struct str data)
 static void on_end(void *user)
 {
     struct fetch_json *f = user;
-    const struct fetch_json_response response = {.status = f->status,
-                                                 .json = json_limit_parse(buf_str(&f->body), FETCH_JSON_BODY_MAX, NULL)};
+    const struct fetch_json_response response = {
+        .status = f->status,
+        .json = json_limit_parse(buf_str(&f->body), FETCH_JSON_BODY_MAX, NULL)};
     f->fetch = NULL;
     finish(f, &response);
     json_decref(response.json);

@@ -273,8 +273,21 @@ static JSValueRef log_line(JSContextRef ctx, JSObjectRef function, JSObjectRef t
 }
 
 const struct host_function host_call_functions[] = {
-    {"install", install}, {"outbox", outbox},   {"tick", tick},   {"drain", drain},
-    {"alive", alive},     {"calling", calling}, {"enter", enter}, {"load", load},
-    {"done", done},       {"log", log_line},    {"logs", logs},   {"keep", keep},
-    {"recall", recall}, {"resume", resume}, {"watchClient", watch_client}, {"namespaceName", namespace_name}, {NULL, NULL},
+    {"install", install},
+    {"outbox", outbox},
+    {"tick", tick},
+    {"drain", drain},
+    {"alive", alive},
+    {"calling", calling},
+    {"enter", enter},
+    {"load", load},
+    {"done", done},
+    {"log", log_line},
+    {"logs", logs},
+    {"keep", keep},
+    {"recall", recall},
+    {"resume", resume},
+    {"watchClient", watch_client},
+    {"namespaceName", namespace_name},
+    {NULL, NULL},
 };

@@ -274,7 +274,8 @@ struct script_exchange {
     bool
         flows; /* a module gives the body piece by piece: of the response that it made if response_sent, else
                  * in the place of the upstream's. script_run_pull() makes it come. */
-    bool watches_client; /* a module listens to request.signal: the run lasts as long as the response */
+    bool
+        watches_client; /* a module listens to request.signal: the run lasts as long as the response */
 };
 
 /* "fetchUpstream", ... */

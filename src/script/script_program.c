@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
+#include "base/hash_owner.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "script/compiler.h"
@@ -367,7 +367,7 @@ uint64_t script_program_fingerprint(const struct model_route *route,
         h = hash_bytes(h, limits);
         h = hash_bytes(h + (uint64_t)m->api, STR(""));
     }
-    return h > 1 ? h : 2;
+    return hash_owner_set(h, str_of(route->ns));
 }
 
 struct unit *script_program_unit(struct script_program *p, struct str name)

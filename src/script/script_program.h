@@ -31,7 +31,7 @@ struct script_program {
     bool has_service; /* the route */
     bool
         has_programs; /* of a default export with fetch(): their runs may go on after the request */
-    bool is_tracked; /* every "await" in its modules restores the request's context */
+    bool is_tracked;  /* every "await" in its modules restores the request's context */
     bool reads_request;
     bool reads_response;
     uint64_t window_ms; /* when it began to count */

@@ -119,9 +119,9 @@ static void stop_kept(struct script_run *r, enum script_status status)
 {
     char text[LIMIT_TEXT_MAX];
     if (status == SCRIPT_WALL) {
-        (void)snprintf(text, sizeof(text),
-                       "%s did not settle within %llu ms (limit wall)",
-                       r->is_cancelled ? "the work of a cancelled request" : "what ctx.waitUntil() was given",
+        (void)snprintf(text, sizeof(text), "%s did not settle within %llu ms (limit wall)",
+                       r->is_cancelled ? "the work of a cancelled request"
+                                       : "what ctx.waitUntil() was given",
                        (unsigned long long)r->unit->limits.wall_ms);
         script_kept_end(r, text);
         return;

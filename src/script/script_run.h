@@ -30,8 +30,8 @@ struct script_run {
     char *kept_request; /* its id, once x is NULL */
     char *kept_trace;   /* likewise */
     int kept; /* unsettled promises: of ctx.waitUntil(), and of the call that was cancelled */
-    bool is_cancelled; /* script_run_cancel() */
-    bool is_dropped;   /* it does not go on, whatever kept says */
+    bool is_cancelled;   /* script_run_cancel() */
+    bool is_dropped;     /* it does not go on, whatever kept says */
     bool awaits_service; /* a program's fetch() may still have waited when the request ended */
     struct ilist_node kept_node;  /* in the VM's */
     struct ilist_node share_node; /* in its realm's; unlinked: it holds no slot */

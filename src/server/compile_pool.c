@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "io/child.h"
@@ -22,7 +22,7 @@
 enum { HEADER_SIZE = 4, READ_SIZE = 64 * 1024 };
 
 struct job {
-    struct fair_queue_item turn;
+    struct fair_pool_item turn;
     struct buf frame; /* the request */
     size_t sent;      /* of it */
     uint64_t id;
@@ -41,7 +41,7 @@ struct compile_pool {
     struct poller *poller;
     bool used; /* the process has answered, so it may hold garbage of other jobs */
     struct buf in;
-    struct fair_queue waiting; /* by namespace */
+    struct fair_pool waiting; /* by namespace */
     struct job *current;
     struct work_limit limit; /* of the current job */
     struct timeout timer;    /* the same, or idle */
@@ -324,7 +324,7 @@ static bool process_open(struct compile_pool *p, struct err *e)
 
 static bool take_next(struct compile_pool *p)
 {
-    struct fair_queue_item *turn = fair_queue_pop(&p->waiting);
+    struct fair_pool_item *turn = fair_pool_pop(&p->waiting);
     if (turn == NULL)
         return false;
     p->current = container_of(turn, struct job, turn);
@@ -380,7 +380,7 @@ struct compile_pool *compile_pool_create(struct loop *loop,
     p->options = *options;
     p->fd = -1;
     p->next.run = on_next;
-    fair_queue_init(&p->waiting);
+    fair_pool_init(&p->waiting, p->options.waiting_max);
     buf_init(&p->in, COMPILER_FRAME_MAX + HEADER_SIZE + READ_SIZE);
     timeout_init(&p->timer, loop, on_timer);
     return p;
@@ -395,7 +395,7 @@ void compile_pool_destroy(struct compile_pool *p)
     (void)err_set(&e, ERR_UNAVAILABLE, "shutting down");
     while (p->current != NULL || take_next(p))
         job_finish_error(p, &e);
-    fair_queue_finish(&p->waiting);
+    fair_pool_finish(&p->waiting);
     loop_unschedule(&p->next);
     timeout_finish(&p->timer);
     buf_finish(&p->in);
@@ -422,9 +422,9 @@ static bool write_frame(struct job *j, json_t *request)
 /* Takes over request; what cannot be sent fails in its turn. */
 static void submit(struct compile_pool *p, struct str ns, struct job *j, json_t *request)
 {
-    if (!write_frame(j, request) || !fair_queue_admits(&p->waiting, ns, 1, p->options.waiting_max))
+    if (!write_frame(j, request) || !fair_pool_admits_with_reserve(&p->waiting, ns, 1))
         buf_clear(&j->frame);
-    fair_queue_push(&p->waiting, &j->turn, ns, 1);
+    fair_pool_add(&p->waiting, &j->turn, ns, 1);
     loop_schedule(p->loop, &p->next);
 }
 

@@ -100,14 +100,14 @@ static void drop_user(struct key_sets *k, struct set_user *u)
 {
     struct key_set *s = u->set;
     hmap_remove(&s->users, &u->node);
-    fair_pool_remove(&k->cache, &u->item);
+    fair_pool_remove(&u->item);
     free(u);
     if (s->users.count > 0)
         return;
     hmap_remove(&k->sets, &s->node);
     hmap_finish(&s->users);
     fetch_json_cancel(s->fetch);
-    fair_pool_remove(&k->fetches, &s->slot);
+    fair_pool_remove(&s->slot);
     reply_all(s);
     json_decref(s->keys);
     json_decref(s->provider);
@@ -158,7 +158,7 @@ static void reply_all(struct key_set *s)
 {
     for (struct ilist_node *n = ilist_pop(&s->waiting); n != NULL; n = ilist_pop(&s->waiting)) {
         struct waiter *w = container_of(n, struct waiter, node);
-        fair_pool_remove(&s->owner->calls, &w->slot);
+        fair_pool_remove(&w->slot);
         reply(s, w->call);
         free(w);
     }
@@ -233,7 +233,7 @@ static void charge(struct key_set *s)
 {
     s->bytes = ENTRY_BYTES + json_size_estimate(s->keys) + json_size_estimate(s->provider);
     hmap_for_each (n, &s->users)
-        fair_pool_resize(&s->owner->cache, &container_of(n, struct set_user, node)->item, s->bytes);
+        fair_pool_resize(&container_of(n, struct set_user, node)->item, s->bytes);
 }
 
 /* Any set may be gone afterwards. Its stored copy goes with it, which bounds the store too. */
@@ -285,7 +285,7 @@ static void end(struct key_set *s, const char *why)
 {
     if (why != NULL)
         log_warn("server", "keys of %s: %s", s->source, why);
-    fair_pool_remove(&s->owner->fetches, &s->slot);
+    fair_pool_remove(&s->slot);
     s->fetch = NULL;
     s->is_stored = false;
     reply_all(s);

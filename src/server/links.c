@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "codec/json_limit.h"
@@ -34,7 +34,7 @@ struct link {
 
 struct links_call {
     struct ilist_node node;
-    struct fair_queue_item share;
+    struct fair_pool_item share;
     struct link *link;   /* NULL once the worker is gone */
     struct links *links; /* NULL once they are closed */
     uint64_t id;
@@ -61,7 +61,7 @@ struct links {
     uint64_t revision;
     uint64_t quiet_until_ms; /* about workers that lag */
     uint32_t calls;
-    struct fair_queue shares;      /* the admitted calls, by namespace */
+    struct fair_pool shares;       /* the admitted calls, by namespace */
     void (*on_paused)(void *user); /* NULL: not asked for, or done */
     void *paused_user;
 };
@@ -180,11 +180,11 @@ static void on_call(struct link *k, struct ipc_reader *r)
     ilist_push(&k->calls, &call->node);
     l->calls++;
     const size_t weight = weight_of(args);
-    if (!fair_queue_admits(&l->shares, ns, weight, CALLS_MEMORY_MAX)) {
+    if (!fair_pool_admits_with_reserve(&l->shares, ns, weight)) {
         links_reply(call, ERR_UNAVAILABLE, STR("too many module writes are waiting"));
         return;
     }
-    fair_queue_push(&l->shares, &call->share, ns, weight);
+    fair_pool_add(&l->shares, &call->share, ns, weight);
     l->options.on_call(l->options.user, call, op, ns, module, args);
 }
 
@@ -302,7 +302,7 @@ struct links *links_create(struct loop *loop, const struct links_options *option
     l->options = *options;
     ilist_init(&l->all);
     ilist_init(&l->orphans);
-    fair_queue_init(&l->shares);
+    fair_pool_init(&l->shares, CALLS_MEMORY_MAX);
     ilist_init(&l->waiters);
     timeout_init(&l->timer, loop, on_timer);
     l->poller = poller_create(loop, options->listen_fd, on_acceptable, l);
@@ -329,7 +329,7 @@ void links_close(struct links *l)
     }
     while ((n = ilist_pop(&l->orphans)) != NULL)
         container_of(n, struct links_call, node)->links = NULL;
-    fair_queue_finish(&l->shares);
+    fair_pool_finish(&l->shares);
     timeout_finish(&l->timer);
     poller_destroy(l->poller);
     free(l);
@@ -428,7 +428,7 @@ void links_reply(struct links_call *call, enum err_code code, struct str text)
         buf_finish(&b);
     }
     ilist_remove(&call->node);
-    fair_queue_remove(&call->share);
+    fair_pool_remove(&call->share);
     struct links *l = call->links;
     free(call);
     if (l == NULL)

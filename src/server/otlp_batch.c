@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/container.h"
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -194,8 +194,8 @@ static bool admit(struct otlp_batch *b, struct str owner, size_t bytes)
         json_integer_value(json_object_getn(b->waiting_by_owner, key, owner.len));
     const json_int_t sending =
         json_integer_value(json_object_getn(b->sending_by_owner, key, owner.len));
-    if (!fair_queue_allows(WAITING_BYTES, b->items.len + b->sending_bytes,
-                           (size_t)(waiting + sending), bytes))
+    if (!fair_pool_reserve_allows(WAITING_BYTES, b->items.len + b->sending_bytes,
+                                  (size_t)(waiting + sending), bytes))
         return false;
     (void)json_object_setn_new_nocheck(b->waiting_by_owner, key, owner.len,
                                        json_integer(waiting + (json_int_t)bytes));

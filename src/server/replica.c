@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/fair_queue.h"
+#include "base/fair_pool.h"
 #include "base/ilist.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -36,7 +36,7 @@ enum {
 
 struct call {
     struct ilist_node node;
-    struct fair_queue_item share;
+    struct fair_pool_item share;
     uint64_t id;
     struct buf frame; /* while it is held */
     script_state_done done;
@@ -58,7 +58,7 @@ struct replica {
     bool loaded;
     bool welcomed; /* by control, on this link */
     struct ilist calls;
-    struct fair_queue shares; /* sent and held calls, by namespace */
+    struct fair_pool shares; /* sent and held calls, by namespace */
     uint64_t call_id;
     bool paused;       /* control told us that another one follows */
     struct ilist held; /* calls for that one */
@@ -292,7 +292,7 @@ static bool on_reply(struct replica *r, struct ipc_reader *in)
         if (c->id != id)
             continue;
         ilist_remove(&c->node);
-        fair_queue_remove(&c->share);
+        fair_pool_remove(&c->share);
         struct err e = {0};
         if (code != ERR_OK)
             (void)err_set(&e, (enum err_code)code, "%.*s", STR_ARG(text));
@@ -321,7 +321,7 @@ static void fail_calls(struct replica *r)
         ilist_push(&failed, n);
     while ((n = ilist_pop(&failed)) != NULL) {
         struct call *c = container_of(n, struct call, node);
-        fair_queue_remove(&c->share);
+        fair_pool_remove(&c->share);
         c->done(c->user, (struct str){0}, &e);
         free(c);
     }
@@ -345,7 +345,7 @@ static void give_up_held(struct replica *r)
     r->held_bytes = 0;
     while ((n = ilist_pop(&r->held)) != NULL) {
         struct call *c = container_of(n, struct call, node);
-        fair_queue_remove(&c->share);
+        fair_pool_remove(&c->share);
         refuse(c->done, c->user, ERR_UNAVAILABLE, "the control process is restarting");
         buf_finish(&c->frame);
         free(c);
@@ -443,7 +443,7 @@ struct replica *replica_create(struct loop *loop, const struct replica_options *
     r->page = &options->pages->worker[options->slot];
     r->backoff_ms = RECONNECT_FIRST_MS;
     ilist_init(&r->calls);
-    fair_queue_init(&r->shares);
+    fair_pool_init(&r->shares, CALLS_MAX);
     ilist_init(&r->held);
     timeout_init(&r->hold, loop, on_hold_over);
     timeout_init(&r->reconnect, loop, on_reconnect);
@@ -465,7 +465,7 @@ void replica_destroy(struct replica *r)
     r->welcomed = false;
     fail_calls(r);
     give_up_held(r);
-    fair_queue_finish(&r->shares);
+    fair_pool_finish(&r->shares);
     timeout_finish(&r->hold);
     timeout_finish(&r->retry);
     timeout_finish(&r->reconnect);
@@ -530,7 +530,7 @@ static void read_state(struct replica *r, const struct script_state_request *req
 static void call_control(struct replica *r, const struct question *q, script_state_done done,
                          void *done_user)
 {
-    if ((!r->welcomed && !r->paused) || !fair_queue_admits(&r->shares, q->ns, 1, CALLS_MAX) ||
+    if ((!r->welcomed && !r->paused) || !fair_pool_admits_with_reserve(&r->shares, q->ns, 1) ||
         r->held_bytes > HOLD_BYTES) {
         refuse(done, done_user, ERR_UNAVAILABLE,
                r->welcomed || r->paused ? "too many writes are waiting"
@@ -546,7 +546,7 @@ static void call_control(struct replica *r, const struct question *q, script_sta
         refuse(done, done_user, ERR_TOO_LARGE, "what is to be written is too large");
         return;
     }
-    fair_queue_push(&r->shares, &c->share, q->ns, 1);
+    fair_pool_add(&r->shares, &c->share, q->ns, 1);
     if (r->paused) {
         r->held_bytes += c->frame.len;
         ilist_push(&r->held, &c->node);

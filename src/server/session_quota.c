@@ -45,7 +45,7 @@ static void drop(struct session_quota *q, struct hmap_node *n)
 {
     struct indexed *s = container_of(n, struct indexed, node);
     hmap_remove(&q->index, n);
-    fair_pool_remove(&q->pool, &s->item);
+    fair_pool_remove(&s->item);
     free(s->name);
     free(s);
 }

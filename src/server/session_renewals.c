@@ -96,14 +96,14 @@ static void reply_all(struct renewal *n)
     for (size_t i = 0; i < n->waiting.n; i++)
         links_reply(n->waiting.v[i], ERR_OK, STR("null"));
     vec_finish(&n->waiting);
-    fair_pool_resize(&n->owner->slots, &n->slot, 1);
+    fair_pool_resize(&n->slot, 1);
 }
 
 static void end(struct renewal *n)
 {
     reply_all(n);
     hmap_remove(&n->owner->all, &n->node);
-    fair_pool_remove(&n->owner->slots, &n->slot);
+    fair_pool_remove(&n->slot);
     fetch_json_cancel(n->fetch);
     timeout_finish(&n->timer);
     json_decref(n->claims);
@@ -455,7 +455,7 @@ static void join(struct session_renewals *r, struct links_call *call, json_t *qu
     struct renewal *n =
         running != NULL ? container_of(running, struct renewal, node) : create(r, name, question);
     vec_push(&n->waiting, call);
-    fair_pool_resize(&r->slots, &n->slot, n->waiting.n);
+    fair_pool_resize(&n->slot, n->waiting.n);
     if (running == NULL)
         acquire(n);
 }

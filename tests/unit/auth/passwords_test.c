@@ -214,7 +214,7 @@ int main(void)
         cmocka_unit_test(test_check),   cmocka_unit_test(test_hash),
         cmocka_unit_test(test_many),    cmocka_unit_test(test_joined),
         cmocka_unit_test(test_destroy), cmocka_unit_test(test_remember),
-        cmocka_unit_test(test_owners), cmocka_unit_test(test_owners_take_turns),
+        cmocka_unit_test(test_owners),  cmocka_unit_test(test_owners_take_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
-#include "codec/http_auth.h"
-
 #include "base/container.h"
+#include "codec/http_auth.h"
 #include "testing.h"
 
 static struct http_field header(const char *name, const char *value)
@@ -15,10 +14,14 @@ static void test_schemes_that_bind_the_connection(void **state)
         const char *value;
         bool binds;
     } rows[] = {
-        {"Authorization", "NTLM abc", true},       {"authorization", " negotiate\tabc", true},
-        {"Authorization", "NTLMabc", true},        {"Authorization", "Kerberos abc", true},
-        {"Proxy-Authorization", "NTLM abc", true}, {"Authorization", "Bearer NTLM", false},
-        {"Authorization", "NTL", false},           {"Authorization", "", false},
+        {"Authorization", "NTLM abc", true},
+        {"authorization", " negotiate\tabc", true},
+        {"Authorization", "NTLMabc", true},
+        {"Authorization", "Kerberos abc", true},
+        {"Proxy-Authorization", "NTLM abc", true},
+        {"Authorization", "Bearer NTLM", false},
+        {"Authorization", "NTL", false},
+        {"Authorization", "", false},
         {"X-Note", "NTLM abc", false},
     };
     (void)state;

@@ -1,7 +1,6 @@
-#include "http/h2_fields.h"
-
 #include <string.h>
 
+#include "http/h2_fields.h"
 #include "testing.h"
 
 /* Every value of up to 8 characters from an alphabet with all that matters for the split. */
