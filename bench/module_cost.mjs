@@ -63,7 +63,7 @@ if (folders.length !== 2 || names.some((name) => !(name in SCENARIOS))) {
 const [upstream, ...sides] = [folders[0], ...folders].map((bin) => new Gateway({ workers: 1 }, { command: [join(resolve(bin), 'dgate-server')] }));
 try {
     await upstream.start();
-    await upstream.put('route', { name: 'all', paths: ['/**'], methods: ['GET'], policies: { respond: { status: 200, body: 'ok' } } });
+    await upstream.put('route', { name: 'all', paths: ['/**'], methods: ['GET'], policies: { respond: { status: 200, text: 'ok' } } });
     for (const side of sides) {
         await side.start();
         await side.put('service', { name: 'up', urls: [upstream.proxyUrl] });
