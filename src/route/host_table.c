@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/hmap.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -60,6 +61,7 @@ struct host_table {
     struct entries heads; /* the first scanned entry of each owner */
     uint64_t version;     /* increases with each change */
     struct cached *cache; /* CACHE_SLOTS; NULL until it is needed */
+    struct hash_key cache_key;
 };
 
 struct host_table *host_table_create(void)
@@ -426,10 +428,9 @@ static struct host_table_result conclude(const struct lookup *l, const struct ho
     return (struct host_table_result){.match = l->match};
 }
 
-/* A hash collision costs one more scan, so the hash needs no key. */
 static struct cached *cache_slot(const struct host_table *t, struct str host)
 {
-    return &t->cache[str_hash(host) % CACHE_SLOTS];
+    return &t->cache[hash_keyed(&t->cache_key, host) % CACHE_SLOTS];
 }
 
 struct host_table_result host_table_find(struct host_table *t, struct str host)
@@ -445,8 +446,10 @@ struct host_table_result host_table_find(struct host_table *t, struct str host)
     const struct host_table_result result = conclude(&l, t);
     if (l.steps < CACHED_STEPS_MIN)
         return result;
-    if (t->cache == NULL)
+    if (t->cache == NULL) {
         t->cache = mem_calloc(CACHE_SLOTS, sizeof(*t->cache));
+        t->cache_key = hash_make_key();
+    }
     c = cache_slot(t, l.host);
     *c = (struct cached){.version = t->version, .result = result, .len = l.host.len};
     memcpy(c->host, l.host.p, l.host.len);
