@@ -6,7 +6,7 @@
 #include "cli/kong_trie.h"
 
 /* Limits for one namespace: a base, and more for each of its patterns. */
-enum { STEPS_BASE = 2000000, STEPS_EACH = 500, ADDED_BASE = 10000, ADDED_EACH = 10 };
+enum { STEPS_BASE = 2000000, STEPS_EACH = 500, ADDED_BASE = 500, ADDED_EACH = 10 };
 
 struct resolver {
     struct kong_claims *claims;

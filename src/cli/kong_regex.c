@@ -297,16 +297,47 @@ const struct kong_regex *kong_regex_extend(struct kong_regex_pool *pool, const s
     return longer;
 }
 
+/* Adds the parts of r to those of all. False if there are too many. */
+static bool add_parts(struct kong_regex *all, const struct kong_regex *r)
+{
+    for (size_t i = 0; i == 0 || i < r->part_count; i++) {
+        const struct kong_regex *part = r->part_count > 0 ? r->parts[i] : r;
+        size_t at = 0;
+        while (at < all->part_count && str_cmp(all->parts[at]->source, part->source) < 0)
+            at++;
+        if (at < all->part_count && all->parts[at] == part)
+            continue;
+        if (all->part_count == KONG_REGEX_PARTS_MAX)
+            return false;
+        for (size_t k = all->part_count++; k > at; k--)
+            all->parts[k] = all->parts[k - 1];
+        all->parts[at] = part;
+    }
+    return true;
+}
+
 const struct kong_regex *kong_regex_both(struct kong_regex_pool *pool, const struct kong_regex *a,
                                          const struct kong_regex *b)
 {
+    struct kong_regex all = {0};
+    struct str source = STR(".+");
     bool is_new = false;
-    const struct str source =
-        kong_regex_pool_printf(pool, "(?=(%s)$)(%s)", a->source.p, b->source.p);
+    if (!add_parts(&all, a) || !add_parts(&all, b))
+        return NULL;
+    if (all.part_count == 1)
+        return a;
+    for (size_t i = 0; i < all.part_count; i++)
+        source = kong_regex_pool_printf(pool, "(?=(%s)$)%s", all.parts[i]->source.p, source.p);
+    for (size_t i = 0; i < all.part_count; i++)
+        source = kong_regex_pool_printf(pool, "(%s)", source.p);
     struct kong_regex *r = intern(pool, source, &is_new);
-    for (size_t i = 0; is_new && i < 2; i++) {
+    if (!is_new)
+        return r;
+    for (size_t i = 0; i < 2; i++) {
         r->first.bits[i] = a->first.bits[i] & b->first.bits[i];
         r->alphabet.bits[i] = a->alphabet.bits[i] & b->alphabet.bits[i];
     }
+    memcpy(r->parts, all.parts, sizeof(r->parts));
+    r->part_count = all.part_count;
     return r;
 }

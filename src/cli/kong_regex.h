@@ -15,6 +15,8 @@ struct kong_regex_set {
 bool kong_regex_set_has(struct kong_regex_set set, char c);
 bool kong_regex_set_meets(struct kong_regex_set a, struct kong_regex_set b);
 
+enum { KONG_REGEX_PARTS_MAX = 3 };
+
 /* An expression that matches a whole segment. The sets may be larger than needed, never smaller. */
 struct kong_regex {
     struct str source;
@@ -24,6 +26,9 @@ struct kong_regex {
     bool is_run;                   /* one class, repeated: "[a-z]+" */
     bool is_any;                   /* a run of every byte but "/" */
     const struct kong_regex *head; /* kong_regex_extend(): the original */
+    /* kong_regex_both(): the expressions that must all match, in the order of their sources. */
+    const struct kong_regex *parts[KONG_REGEX_PARTS_MAX];
+    size_t part_count;
 };
 
 /* Owns the expressions and patterns of one import. Equal sources share one expression. */
@@ -47,7 +52,8 @@ const struct kong_regex *kong_regex_any(struct kong_regex_pool *pool);
 const struct kong_regex *kong_regex_extend(struct kong_regex_pool *pool,
                                            const struct kong_regex *r);
 
-/* Matches what both match. The source starts with "(?=(", which sorts before most others. */
+/* Matches what both match; NULL also past KONG_REGEX_PARTS_MAX. The source starts with a "(" for
+ * each part, so that the router tries narrower expressions first. */
 const struct kong_regex *kong_regex_both(struct kong_regex_pool *pool, const struct kong_regex *a,
                                          const struct kong_regex *b);
 

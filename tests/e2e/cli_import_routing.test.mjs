@@ -28,6 +28,7 @@ async function compare(kong, seed, level, seen) {
     const imported = await kong.load({ consumers: CONSUMERS, services: routes.map((r) => ({ name: r.name, url: `${kong.upstream}/${r.name}`, routes: [r] })) });
     const about = `seed ${seed}: ${JSON.stringify(routes)}\n${imported.stderr}`;
     if (level === 0 && !imported.stderr.includes('same path and method')) assert.equal(imported.status, 0, about);
+    assert.ok(imported.stdout.length < 300000, `the output has ${imported.stdout.length} bytes; ${about}`);
     seen.exact += imported.status === 0 ? 1 : 0;
     for (let i = 0; i < REQUESTS; i++) {
         const q = request(routes);
