@@ -81,6 +81,7 @@ static void attach(struct client_host *h, struct h2_client *c, struct h2_call *c
 static void find_place(struct client_host *h, struct h2_call *call);
 
 /* Moves a call from the host of shared connections to that of exclusive ones. */
+/* NOLINTNEXTLINE(misc-no-recursion): one level; an exclusive host isolates no call */
 static void isolate(const struct client_host *shared, struct h2_call *call)
 {
     struct http_client_request r = {0};
@@ -107,6 +108,7 @@ static void mark_delayed(const struct client_host *h)
 }
 
 /* Lets those that wait use what there is, and makes one more connection if that is not enough. */
+/* NOLINTNEXTLINE(misc-no-recursion): one level; an exclusive host isolates no call */
 static void serve_queue(struct client_host *h)
 {
     const struct h1_address *e = NULL;
@@ -287,6 +289,7 @@ static void retire_stalled(const struct h1_address *e)
         h2_client_retire(client_of(e->idle.head.next));
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): one level; an exclusive host isolates no call */
 static void find_place(struct client_host *h, struct h2_call *call)
 {
     look(h);

@@ -251,9 +251,11 @@ static bool is_worth_repeating(enum exchange_reset_code code)
 }
 
 /* The upstream may be at work on it still, or be busy: the same request again would make that worse. */
-static bool is_late(enum exchange_reset_code code)
+static bool is_late(const struct proxy_attempt *a)
 {
-    return code == EXCHANGE_TIMEOUT || code == EXCHANGE_CONNECT_TIMEOUT;
+    const enum exchange_reset_code code = a->why.code;
+    return code == EXCHANGE_TIMEOUT || code == EXCHANGE_CONNECT_TIMEOUT ||
+           (code == EXCHANGE_OVERLOADED && a->delayed);
 }
 
 static bool may_repeat(const struct proxy_request *r)
@@ -293,7 +295,7 @@ static enum proxy_turn on_failure(struct proxy_request *r)
     proxy_choice_failed(r);
     const struct str failed = a->url->text;
     if (a->failures < retries && is_worth_repeating(a->why.code) && may_repeat(r) &&
-        (!is_late(a->why.code) || proxy_choice_give_up(r)) && proxy_choice_next(r))
+        (!is_late(a) || proxy_choice_give_up(r)) && proxy_choice_next(r))
         return repeat(r, failed);
     return proxy_attempt_raise(r);
 }

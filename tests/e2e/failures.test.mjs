@@ -260,7 +260,7 @@ test('connectTimeout covers the wait for a free connection', async () => {
         await until('it arrived', () => up.connections.length === 1);
         const began = Date.now();
         const answer = await own.proxy('/full');
-        assert.equal(answer.status, 504);
+        assert.equal(answer.status, 503);
         assert.ok(Date.now() - began >= 190);
         assert.equal(up.connections.length, 1);
         up.connections[0].socket.write(response('held'));

@@ -7,6 +7,7 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { Gateway, until, withUpstream } from './lib/gateway.mjs';
+import { metrics } from './lib/metrics.mjs';
 import { Raw } from './lib/raw.mjs';
 
 const { NGHTTP2_CANCEL, NGHTTP2_ENHANCE_YOUR_CALM, NGHTTP2_INTERNAL_ERROR, NGHTTP2_PROTOCOL_ERROR } = http2.constants;
@@ -71,12 +72,15 @@ describe('upstream isolation', () => {
 
     test('a full pool is 503, and no failure', () => withUpstream((req, res) => res.write('open'), (http1) => withHttp2({ settings: { maxConcurrentStreams: 1 } }, () => {}, async (url, up) => {
         for (const target of [http1, url]) {
-            const [open, short, late, total] = [await serve(target), await serve(target, { connectTimeout: '50ms' }),
+            const [open, short, late, total] = [await serve(target), await serve(target, { connectTimeout: '50ms', retries: 3 }),
                 await serve(target, { requestTimeout: '50ms' }), await serve(target, { totalTimeout: '50ms' })];
             const clients = [await upload(open.hold, 'Content-Length: 0'), await upload(open.hold, 'Content-Length: 0')];
             if (target === url) await until('both are held', () => up.held.length === 2);
             else for (const client of clients) await client.see(/open/);
+            const retries = async () => (await metrics(gateway)).value('dgate_upstream_retries_total');
+            const earlier = await retries();
             assert.equal((await gateway.proxy(short.path)).status, 503);
+            assert.equal(await retries(), earlier, 'it does not wait again at the same URL');
             assert.equal((await gateway.proxy(late.path)).status, 504);
             assert.equal((await gateway.proxy(total.path)).status, 504);
             assert.deepEqual([await short.fails(), await late.fails(), await total.fails()], [0, 0, 0]);
@@ -93,9 +97,11 @@ describe('upstream isolation', () => {
         assert.equal(await s.fails(), 0);
     }));
 
-    test('a slow upload leaves the upstream its time', () => withUpstream(() => {}, async (url) => {
+    test('a slow upload leaves the upstream its time', () => withUpstream(() => {}, async (url, server) => {
         const total = await serve(url, { totalTimeout: '1s' });
+        const arrived = once(server, 'request');
         let client = await upload(total.path);
+        await arrived;
         await sleep(700);
         client.send('0\r\n\r\n');
         await client.see(/ 504 /);
