@@ -17,6 +17,7 @@
 #include "change/change_set.h"
 #include "change/change_storage.h"
 #include "codec/json.h"
+#include "model/roles.h"
 #include "store/store.h"
 
 enum { ATTEMPTS_MAX = 20 };

@@ -5,7 +5,6 @@
 #include "cli/ask.h"
 #include "cli/export_folder.h"
 #include "cli/export_text.h"
-#include "cli/print.h"
 #include "cli/say.h"
 #include "codec/url.h"
 
@@ -38,19 +37,6 @@ struct export
     const char *folder;
 };
 
-static enum status print_export(const struct export *x, json_t *all)
-{
-    struct buf text;
-    buf_init(&text, (size_t)4 << 30);
-    const bool ok = export_text_write(&text, all, x->general->format != GENERAL_JSON);
-    if (ok)
-        print_lines(buf_str(&text));
-    else
-        say_error("the export is too large; select a --namespace or a --set");
-    buf_finish(&text);
-    return ok ? STATUS_DONE : STATUS_REFUSED;
-}
-
 static enum status fetch(const struct export *x, struct client *c, const char *ns)
 {
     struct client_answer answer = {0};
@@ -68,7 +54,7 @@ static enum status fetch(const struct export *x, struct client *c, const char *n
     if (status == STATUS_DONE && x->folder != NULL)
         status = export_folder_write(x->folder, all);
     else if (status == STATUS_DONE)
-        status = print_export(x, all);
+        status = export_text_print(all, x->general->format != GENERAL_JSON);
     json_decref(all);
     client_answer_finish(&answer);
     return status;

@@ -1,6 +1,8 @@
 #include "cli/export_text.h"
 
 #include "cli/json_lines.h"
+#include "cli/print.h"
+#include "cli/say.h"
 #include "codec/yaml.h"
 #include "codec/yaml_write.h"
 #include "config/resource_file.h"
@@ -25,4 +27,17 @@ bool export_text_write(struct buf *b, json_t *lists, bool prefers_yaml)
         escaped != NULL && ((prefers_yaml && add_yaml(b, escaped)) || json_lines_write(b, escaped));
     json_decref(escaped);
     return ok;
+}
+
+enum status export_text_print(json_t *lists, bool prefers_yaml)
+{
+    struct buf text;
+    buf_init(&text, (size_t)4 << 30);
+    const bool ok = export_text_write(&text, lists, prefers_yaml);
+    if (ok)
+        print_lines(buf_str(&text));
+    else
+        say_error("the output is too large; use --split");
+    buf_finish(&text);
+    return ok ? STATUS_DONE : STATUS_REFUSED;
 }

@@ -5,10 +5,14 @@
 #include <jansson.h>
 
 #include "base/buf.h"
+#include "cli/status.h"
 
 /* Appends the lists with "${" escaped: as YAML if prefers_yaml, else as JSON. Lists that exceed the
  * depth or size limits of YAML are written as JSON, which is valid YAML. False if they do not fit. */
 bool export_text_write(struct buf *b, json_t *lists, bool prefers_yaml)
     __attribute__((warn_unused_result));
+
+/* The same on standard output. Reports a failure. */
+enum status export_text_print(json_t *lists, bool prefers_yaml);
 
 #endif

@@ -3,9 +3,8 @@
 
 #include "base/container.h"
 #include "cli/export_folder.h"
-#include "cli/kong_escape.h"
+#include "cli/export_text.h"
 #include "cli/kong_import.h"
-#include "cli/print.h"
 #include "cli/say.h"
 #include "cli/value_file.h"
 
@@ -52,12 +51,8 @@ static enum status convert(const struct general *g, const char *path, const char
                (all = kong_import_convert(&file, &notes, &e)) == NULL) {
         status = say_usage("%s: %s", path, e.msg);
     } else {
-        if (folder != NULL) {
-            status = export_folder_write(folder, all);
-        } else {
-            kong_escape_variables(all);
-            print_value(g->format == GENERAL_JSON ? GENERAL_JSON : GENERAL_YAML, all);
-        }
+        status = folder != NULL ? export_folder_write(folder, all)
+                                : export_text_print(all, g->format != GENERAL_JSON);
         json_decref(all);
         tell(&notes);
         if (status == STATUS_DONE && notes.missing > 0)

@@ -599,7 +599,7 @@ void proxy_login_finish(struct proxy_request *r)
     if (l == NULL)
         return;
     ilist_remove(&l->waiter.node);
-    proxy_session_release_slot(r, &l->slot);
+    fair_pool_remove(&l->slot);
     proxy_login_claims_finish(&l->claims);
     proxy_session_done(l->change);
     json_decref(l->provider);

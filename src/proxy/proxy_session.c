@@ -76,12 +76,6 @@ bool proxy_session_take_slot(struct proxy_request *r, const struct policy_login 
     return true;
 }
 
-void proxy_session_release_slot(struct proxy_request *r, struct fair_pool_item *slot)
-{
-    if (slot->owner != NULL)
-        fair_pool_remove(slot);
-}
-
 static bool find_secret(const struct proxy_request *r, const struct policy_login *l,
                         struct str *secret)
 {

@@ -20,9 +20,6 @@ void proxy_session_destroy_all(struct proxy_sessions *s);
 bool proxy_session_take_slot(struct proxy_request *r, const struct policy_login *l,
                              struct fair_pool_item *slot);
 
-/* No effect if it was not taken. */
-void proxy_session_release_slot(struct proxy_request *r, struct fair_pool_item *slot);
-
 /* The session of that login that a cookie of the request has, and the secret. False: none, or none any more. */
 bool proxy_session_find(const struct proxy_request *r, const struct policy_login *l,
                         struct policy_session *ret, struct str *secret)
