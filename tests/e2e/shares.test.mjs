@@ -163,3 +163,17 @@ test('a log query has a bounded number of modules, and grep a CPU budget per acc
         assert.match(end.data.reason, /grep takes too long/);
         for (const stream of streams) stream.close();
     }));
+
+test('module runs of one account leave room for others', () =>
+    withTenants({}, async (g) => {
+        const agent = new http.Agent();
+        const run = (ns, ms) => {
+            const payloadRaw = `export const requestHandler = () => new Promise((done) => setTimeout(() => done(new Response()), ${ms}));`;
+            return g.call(ns, 'POST', `module-run?namespace=${ns}`, { modules: [{ name: 'm', payloadRaw }], request: { path: '/' } }, { agent });
+        };
+        const runs = times(3, () => run('a', 20000).catch(() => {}));
+        assert.equal((await Promise.race(runs)).status, 503);
+        const response = await run('b', 0);
+        agent.destroy();
+        assert.equal(response.status, 200, response.text);
+    }));
