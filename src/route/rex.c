@@ -25,6 +25,7 @@ enum {
 struct rex {
     unsigned refs;
     bool counted; /* it calls count_step() before each item */
+    bool tried_jit;
     pcre2_code *code;
     pcre2_match_data *data;
     pcre2_match_context *context;
@@ -52,6 +53,14 @@ static pcre2_code *compile(struct str source, enum rex_mode mode, int *error, si
     return code;
 }
 
+/* Without JIT (not available, or refused for this expression) the interpreter matches. */
+static void jit_once(struct rex *r)
+{
+    if (!r->tried_jit)
+        (void)pcre2_jit_compile(r->code, PCRE2_JIT_COMPLETE);
+    r->tried_jit = true;
+}
+
 enum err_code rex_create(struct str source, enum rex_mode mode, struct rex **ret, struct err *e)
 {
     if (source.len == 0)
@@ -71,8 +80,6 @@ enum err_code rex_create(struct str source, enum rex_mode mode, struct rex **ret
         return err_set(e, ERR_INVALID, "%s at offset %zu of the regular expression",
                        (const char *)text, offset);
     }
-    /* Without JIT (not available, or refused for this expression) the interpreter matches. */
-    (void)pcre2_jit_compile(code, PCRE2_JIT_COMPLETE);
 
     struct rex *r = mem_alloc(sizeof(*r));
     r->refs = 1;
@@ -82,6 +89,9 @@ enum err_code rex_create(struct str source, enum rex_mode mode, struct rex **ret
     r->context = pcre2_match_context_create(NULL);
     if (r->data == NULL || r->context == NULL)
         abort();
+    /* One request tries few path expressions, so they wait for their first match. */
+    if (mode != REX_WHOLE)
+        jit_once(r);
     *ret = r;
     return ERR_OK;
 }
@@ -140,8 +150,9 @@ static enum rex_result match_limited(const struct rex *r, struct str subject, ui
     return n == PCRE2_ERROR_NOMATCH ? REX_NO_MATCH : REX_LIMIT;
 }
 
-enum rex_result rex_match(const struct rex *r, struct str subject)
+enum rex_result rex_match(struct rex *r, struct str subject)
 {
+    jit_once(r);
     return match_limited(r, subject, MATCH_LIMIT);
 }
 
@@ -155,7 +166,7 @@ static int count_step(pcre2_callout_block *block, void *user)
     return 0;
 }
 
-enum rex_result rex_match_within(const struct rex *r, struct str subject, uint32_t *steps)
+enum rex_result rex_match_within(struct rex *r, struct str subject, uint32_t *steps)
 {
     *steps -= *steps < CALL_STEPS ? *steps : CALL_STEPS;
     if (!r->counted) { /* it is charged the worst case */

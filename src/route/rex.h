@@ -28,10 +28,10 @@ void rex_unref(struct rex *r);
 /* LIMIT: the bound was reached before the answer was known. It grows with the subject, so that only an expression that
  * backtracks without end reaches it. */
 enum rex_result { REX_MATCH, REX_NO_MATCH, REX_LIMIT };
-enum rex_result rex_match(const struct rex *r, struct str subject);
+enum rex_result rex_match(struct rex *r, struct str subject);
 
 /* Matches within *steps, and subtracts the steps used. A step is one item of the expression tried
  * at one position. */
-enum rex_result rex_match_within(const struct rex *r, struct str subject, uint32_t *steps);
+enum rex_result rex_match_within(struct rex *r, struct str subject, uint32_t *steps);
 
 #endif

@@ -79,10 +79,18 @@ static void add_certificate(struct replica *r, struct model_domain *d, struct st
     json_decref(c);
 }
 
+/* A large change takes seconds to load. The supervisor must not take that for a hang. */
+static void show_progress(const struct replica *r)
+{
+    if (atomic_load(&r->page->heartbeat_ns) != 0)
+        atomic_store(&r->page->heartbeat_ns, now_mono_ns());
+}
+
 /* A put for the model's resource behind a stored value; what cannot be decoded is logged and left out. */
 static void put_value(struct replica *r, const struct model_ref *ref, struct str key,
                       struct str value)
 {
+    show_progress(r);
     struct err e = {0};
     char label[MODEL_LABEL_SIZE];
     struct model_resource *resource = model_decode_stored(ref->kind, store_value_json(value), &e);
