@@ -77,7 +77,7 @@ describe('upstream isolation', () => {
             const clients = [await upload(open.hold, 'Content-Length: 0'), await upload(open.hold, 'Content-Length: 0')];
             if (target === url) await until('both are held', () => up.held.length === 2);
             else for (const client of clients) await client.see(/open/);
-            const retries = async () => (await metrics(gateway)).value('dgate_upstream_retries_total');
+            const retries = async () => (await metrics(gateway)).value('dgate_retries_total');
             const earlier = await retries();
             assert.equal((await gateway.proxy(short.path)).status, 503);
             assert.equal(await retries(), earlier, 'it does not wait again at the same URL');
