@@ -55,9 +55,12 @@ async function route(gateway, name, urls, service = {}, more = {}) {
     await gateway.put('route', { name, paths: [`/${name}`], methods: ['*'], service: name, ...more });
 }
 
-function withWindows(config, fn, options) {
+function withWindows(config, fn) {
     const server = windows();
-    return withUpstream(server, (url) => withGateway({ workers: 1, ...config }, (gateway) => fn(gateway, url, server), options));
+    return withUpstream(server, (url, listener) => {
+        listener.keepAliveTimeout = 60000; // no connection closes by itself during a test
+        return withGateway({ workers: 1, ...config }, (gateway) => fn(gateway, url, server));
+    });
 }
 
 test('an authenticated connection serves its client only, and closes with it', () => withWindows({}, async (gateway, url, server) => {
@@ -176,7 +179,7 @@ test('a mirror leaves no authenticated connection behind', () => withWindows({},
     await route(gateway, 'copy', [url]);
     await route(gateway, 'a', [own], {}, { policies: { mirror: { service: 'copy' } } });
     await gateway.proxy('/a', { headers: { authorization: 'Negotiate ticket-ada' } });
-    await until('the copy is over', () => server.requests === 1 && server.bound() === 0, 4000);
+    await until('the copy is over', () => server.requests === 1 && server.bound() === 0);
     assert.equal((await gateway.proxy('/copy')).text, 'nobody');
 })));
 

@@ -225,11 +225,10 @@ describe('upstream isolation', () => {
     }));
 
     test('cancellations are spread over connections, which stay open for others', async () => {
-        let arrived;
         const resets = new Map();
         await withHttp2({}, (stream) => {
             resets.set(stream.session, (resets.get(stream.session) ?? 0) + 1);
-            arrived();
+            stream.respond({ ':status': 200 });
             return true;
         }, async (url, up) => {
             const s = await serve(url);
@@ -237,7 +236,7 @@ describe('upstream isolation', () => {
             for (let i = 0; i < 330; i++) {
                 if (i % 110 === 0) others.push(gateway.proxy(s.hold, { method: 'POST' }));
                 const request = http.get(gateway.proxyUrl + s.path, { agent: false }).on('error', () => {});
-                await new Promise((done) => (arrived = done));
+                (await once(request, 'response'))[0].on('error', () => {});
                 request.socket.resetAndDestroy();
             }
             assert.ok(Math.max(...resets.values()) < 200, `${[...resets.values()]}`);
@@ -257,6 +256,7 @@ describe('upstream isolation', () => {
             sockets.push(socket.on('error', () => {}));
             socket.write(Buffer.concat([frame(4, 0, 0), frame(4, 1, 0)]));
             socket.on('data', (chunk) => {
+                socket.write(frame(6, 1, 0, Buffer.alloc(8))); // a PING acknowledgement: the connection is alive
                 rest = Buffer.concat([rest, chunk]);
                 for (let size; rest.length >= at + 9 && rest.length >= at + 9 + (size = rest.readUIntBE(at, 3)); at += 9 + size) {
                     if (rest[at + 3] !== 0) continue;
@@ -272,11 +272,10 @@ describe('upstream isolation', () => {
             const hog = await upload(patient.path, 'Content-Length: 100000');
             hog.send('x'.repeat(100000));
             await until('the window is empty', () => unread === 65535);
-            await until('another upload succeeds', async () => {
-                const { status } = await gateway.proxy(s.path, { method: 'POST', body: 'x' });
-                if (sockets.length === 1) assert.equal(await s.fails(), 0);
-                return status === 200;
-            }, 5000);
+            const post = async () => (await gateway.proxy(s.path, { method: 'POST', body: 'x' })).status;
+            await post();
+            if (sockets.length === 1) assert.equal(await s.fails(), 0);
+            await until('another upload succeeds', async () => (await post()) === 200);
             hog.close();
         } finally {
             for (const socket of sockets) socket.destroy();
