@@ -173,7 +173,7 @@ static bool is_told(const struct changes *c, const struct change_entry *item)
            change_contents_may_see(&(struct change_contents){0}, c->read, c->events->roles, &ref);
 }
 
-/* The entry without its resources, and with the reader's items only; NULL if it has none of them. */
+/* The entry without its resources, and with the reader's items only; NULL if there are none. */
 static json_t *narrow(const struct changes *c, const struct change_entry *entry)
 {
     json_t *event = change_entry_outline(entry);

@@ -10,7 +10,7 @@
 
 enum { PRUNE_MIN = 16 };
 
-/* Consecutive changes of one kind, namespace and collection. Changes are sorted, so there are few runs. */
+/* Consecutive changes of one kind, namespace and collection. They are sorted, so runs are few. */
 struct run {
     enum model_kind kind;
     char *ns;

@@ -108,7 +108,7 @@ static struct entry *oldest_of(const struct module *m)
     return container_of(m->entries.head.next, struct entry, own);
 }
 
-/* The largest module of the largest namespace: many small modules get no more than one large one. */
+/* The largest module of the largest namespace: having many modules gains nothing. */
 static struct module *largest(const struct journal *j)
 {
     const struct str ns = fair_pool_owner_name(fair_pool_largest(&j->bytes_by_ns, STR("")));

@@ -1,6 +1,6 @@
 /* What modules logged lately, in control: lines come from the workers' rings (node/node_logs.h) and stay until their module
- * has too many, or all together are too large. Then the largest module of the largest namespace loses its
- * oldest ones.
+ * has too many, or all together are too large. Then the largest module of the largest namespace
+ * loses its oldest ones.
  */
 #ifndef JOURNAL_JOURNAL_H
 #define JOURNAL_JOURNAL_H

@@ -1,7 +1,7 @@
 /* Heap trimming for the control process: returns freed memory to the system.
  *
- * A large request leaves hundreds of megabytes of small free chunks. glibc keeps them as long as one
- * chunk above them is in use.
+ * A large request leaves hundreds of megabytes of small free chunks. glibc keeps them as long as
+ * one chunk above them is in use.
  */
 #ifndef SERVER_HEAP_TRIM_H
 #define SERVER_HEAP_TRIM_H

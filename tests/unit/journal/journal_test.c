@@ -95,10 +95,11 @@ static void test_bytes_of_a_namespace(void **state)
 {
     struct fixture *f = *state;
     char name[8];
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 3; i++) {
         node_logs_write(
             &f->logs, 0,
             &(struct node_logs_line){.ns = STR("b"), .module = STR("m"), .text = STR("b")});
+    }
     for (unsigned i = 0; i < 200; i++) {
         (void)snprintf(name, sizeof(name), "m%u", i);
         say(f, 0, name, "a");
