@@ -464,9 +464,9 @@ const struct keys_key keys_all[] = {
     TIME(connect_timeout_ms, 5 * SECOND, 1, HOUR, "services without a connectTimeout"),
     TIME(dns_timeout_ms, 2 * SECOND, 10, MINUTE, "one try of a question to a name server"),
     TIME(request_timeout_ms, MINUTE, 1, 24 * HOUR, "services without a requestTimeout"),
-    NUMBER(
-        upstream_connections, 256, 1, 65536,
-        "connections per upstream address and worker; WebSockets and other tunnels do not count"),
+    NUMBER(upstream_connections, 256, 1, 65536,
+           "connections per upstream address, namespace and worker; WebSockets and other tunnels "
+           "do not count"),
     NUMBER(upstream_queue, 1024, 0, MIB, "requests that wait for such a connection"),
     NUMBER(client_connections, 16384, 1, MIB, "client connections per worker"),
     NUMBER(exchange_buffer, 64 * KIB, 4 * KIB, 16 * MIB, "buffered body per request, each way"),
@@ -490,7 +490,8 @@ const struct keys_key keys_all[] = {
     NUMBER(module_heap_mb, 256, 16, 65536, "memory of a worker's modules, in MiB"),
     NUMBER(module_fetches, 32, 0, 10000, "fetches per request"),
     NUMBER(fetch_connections, 64, 1, 65536,
-           "connections of modules' fetches per host and worker; upstream_keepalive_ms holds for "
+           "connections of modules' fetches per host, namespace and worker; upstream_keepalive_ms "
+           "holds for "
            "them too"),
     NUMBER(fetch_queue, 1024, 0, MIB, "fetches that wait for such a connection"),
     NUMBER(fetch_idle_connections, 64, 1, 65536,
