@@ -269,11 +269,14 @@ static void leaves_to_the_engine_what_it_knows(void **state)
 {
     (void)state;
     static const char text[] = "class A extends B { x = 1; #y; constructor() { super(),this.z=1 }\n"
-                               "static async *m(o) { for await (const x of o) this.#y ?\?= x } }";
+                               "static *m(o) { for (const x of o) this.#y ?\?= x } }";
     keeps("typescript", text, text);
     keeps("javascript", text, text);
     keeps("typescript", "const a = async (b: number) => { await b; };",
-          "async (b        ) => { await b; }");
+          "async (b        ) => {let $ac=$as(); $ar(await  $ab(b),$ac); }");
+    keeps("javascript", "async function* f(o) { for await (const x of o) ; }",
+          "async function* f(o) {let $ac=$as(); try{for await (const x of o) {");
+    keeps("javascript", "let $ac; await b;", "$a0r(await  $a0b(b),$a0c)");
     keeps("typescript", "class A { x = 1; constructor(readonly y: number) {} }", "this.x = 1");
     keeps("typescript", "class A extends B { x: number = 1 }", "this.x = 1");
     keeps("typescript", "f(a<b,c>(d));\nlet b = 1, c = 2;", "f(a<b,c>(d))");
