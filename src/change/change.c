@@ -375,10 +375,12 @@ static void validate(struct change *c)
     if (c->result.problems.n > 0) /* wrong whatever is stored */
         c->is_current = true;
     check(c);
-    if (c->result.error.code == ERR_OK && c->schema != NULL)
+    if (c->result.error.code == ERR_OK && c->schema != NULL) {
+        change_scopes_leave_hosts(c->sink->scopes, &c->scopes);
         change_schema_run(c->schema, &c->sink->host, &c->result.problems, on_fit, c);
-    else
+    } else {
         start(c);
+    }
 }
 
 /* The proposal on its way is part of the state. */

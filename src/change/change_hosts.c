@@ -45,7 +45,8 @@ struct candidate {
     struct host_rank rank;
     bool is_new;
     bool is_new_regex; /* to its namespace; the caller is restricted, so it gets the lowest tier */
-    bool starts_acme;  /* the domain starts to order certificates */
+    bool starts_acme;  /* the domain starts to order certificates for the pattern */
+    bool is_lifted;    /* it moves to a lower tier */
     bool starts_mtls;  /* clientCa starts to apply to the pattern */
     /* Stored claims; NULL: none. */
     const struct host_index_claim *cover;    /* the caller's best one that covers the pattern */
@@ -214,6 +215,12 @@ static void warn(const struct candidate *c, bool is_lowered)
                              "priority, because it may overlap them",
                              label, c->text);
     }
+    if (c->is_lifted && may_warn(h)) {
+        change_check_problem(warnings, c->part->path, c->field,
+                             "%s: %.80s no longer ranks below the domains of other namespaces, and "
+                             "may take their hosts",
+                             label, c->text);
+    }
     if (c->loser != NULL && !is_lowered && may_warn(h)) {
         change_check_problem(
             warnings, c->part->path, c->field,
@@ -259,8 +266,8 @@ static int64_t first_tier(const struct hosts *h, const struct change_part *part,
     const struct model_domain *before = part->before != NULL ? &part->before->domain : NULL;
     if (!h->is_restricted && part->resource->was_stored)
         return model_domain_tier(d, i);
-    /* Setting a priority is a decision on the order, by a caller who may make it. */
-    if (before == NULL || (!h->is_restricted && before->priority != d->priority))
+    /* Raising the priority is a decision on the order, by a caller who may make it. */
+    if (before == NULL || (!h->is_restricted && d->priority > before->priority))
         return 0;
     return model_domain_tier(before, at);
 }
@@ -276,13 +283,13 @@ static int64_t check_pattern(struct hosts *h, const struct change_part *part, si
         .text = d->patterns.v[i],
         .rank = {first_tier(h, part, i, at), d->priority, part->ref.name, part->ref.ns},
         .is_new = before == NULL || at == before->patterns.n,
-        .starts_acme = d->acme && (before == NULL || !before->acme),
     };
+    c.is_lifted = before != NULL && c.rank.tier < model_domain_tier(before, at);
+    c.starts_acme = d->acme && (before == NULL || c.is_new || !before->acme);
     c.starts_mtls =
         d->client_ca[0] != '\0' && (before == NULL || c.is_new || before->client_ca[0] == '\0');
     const bool gains = before == NULL || c.is_new || c.starts_acme || c.starts_mtls ||
-                       d->priority > before->priority ||
-                       c.rank.tier < model_domain_tier(before, at);
+                       d->priority > before->priority || c.is_lifted;
     (void)snprintf(c.field, sizeof(c.field), "patterns[%zu]", i);
     if (gains && host_pattern_create(str_of(c.text), &c.pattern, NULL) == ERR_OK)
         judge(&c);

@@ -6,9 +6,13 @@
 #include "base/mem.h"
 #include "io/loop.h"
 
+/* Domain writes are checked against the domains of all namespaces, so they share one more scope.
+ * No name contains a NUL, and no key starts with one. */
+#define HOSTS STR("\0hosts")
+
 struct change_scopes_lock {
-    struct hmap_node node; /* by the scope's name */
-    const struct change_scopes_user *owner;
+    struct hmap_node node;                  /* by the scope's name */
+    const struct change_scopes_user *owner; /* NULL: released early */
 };
 
 struct change_scopes {
@@ -27,12 +31,10 @@ static struct str scope_of(const struct change_part *e)
     return e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns;
 }
 
-/* Domain writes are checked against the domains of all namespaces, so they share one more scope.
- * No name contains a NUL, and no key starts with one. */
 static struct str scope_at(const struct change_scopes_user *u, size_t i)
 {
     const struct change_part *e = &u->parts[i / 2];
-    return i % 2 == 1 && e->ref.kind == MODEL_DOMAIN ? STR("\0hosts") : scope_of(e);
+    return i % 2 == 1 && e->ref.kind == MODEL_DOMAIN ? HOSTS : scope_of(e);
 }
 
 static const struct change_scopes_user *owner_of(const struct change_scopes *s, struct str scope)
@@ -124,13 +126,26 @@ void change_scopes_enter(struct change_scopes *s, struct change_scopes_user *u)
         ilist_push(&s->waiting, &u->waiting);
 }
 
+void change_scopes_leave_hosts(struct change_scopes *s, const struct change_scopes_user *u)
+{
+    if (owner_of(s, HOSTS) != u)
+        return;
+    struct hmap_node *n = hmap_get(&s->locks, HOSTS);
+    hmap_remove(&s->locks, n);
+    container_of(n, struct change_scopes_lock, node)->owner = NULL;
+    if (!ilist_empty(&s->waiting))
+        loop_schedule(s->loop, &s->wake);
+}
+
 void change_scopes_leave(struct change_scopes *s, struct change_scopes_user *u)
 {
     ilist_remove(&u->waiting);
     if (u->locks == NULL)
         return;
-    for (size_t i = 0; i < u->lock_count; i++)
-        hmap_remove(&s->locks, &u->locks[i].node);
+    for (size_t i = 0; i < u->lock_count; i++) {
+        if (u->locks[i].owner != NULL)
+            hmap_remove(&s->locks, &u->locks[i].node);
+    }
     free(u->locks);
     u->locks = NULL;
     u->lock_count = 0;

@@ -32,6 +32,10 @@ void change_scopes_destroy(struct change_scopes *s); /* nobody is in it, or wait
  * is to be alone. */
 void change_scopes_enter(struct change_scopes *s, struct change_scopes_user *u);
 
+/* Releases the scope that the domain writes of all namespaces share, if u has it. Call it before a
+ * long wait. The guards still detect a conflict. */
+void change_scopes_leave_hosts(struct change_scopes *s, const struct change_scopes_user *u);
+
 /* Leaves, or stops waiting; no effect if neither. */
 void change_scopes_leave(struct change_scopes *s, struct change_scopes_user *u);
 

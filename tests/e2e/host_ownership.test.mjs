@@ -1,5 +1,7 @@
 // Hosts belong to namespaces: takeover, tiers, allowedHosts, the fallback and bounded matching.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import test from 'node:test';
 import { PATIENCE_MS, withServers } from './lib/cluster.mjs';
 import { until, withGateway } from './lib/gateway.mjs';
@@ -46,6 +48,7 @@ test('undecidable and partial overlaps rank last, in the order of their writes',
     // Nothing but an admin's decision lifts a pattern.
     await must('b', 'PATCH', 'domain/b/a', { priority: 200, patternTiers: null });
     await must('root', 'PATCH', 'domain/b/a', { tags: ['seen'] });
+    await must('root', 'PATCH', 'domain/b/a', { priority: 150 });
     await must('root', 'DELETE', 'domain/b/a');
     await must('root', 'POST', 'rollback', { undo: (await must('root', 'GET', 'history?limit=1')).data[0].revision });
     await check();
@@ -53,7 +56,9 @@ test('undecidable and partial overlaps rank last, in the order of their writes',
         const file = await must(who, 'GET', 'export?namespace=b');
         assert.deepEqual((await must(who, 'POST', 'apply', file)).data.changes, []);
     }
-    assert.equal((await must('root', 'PATCH', 'domain/b/a', { priority: 300 })).data.patternTiers, undefined);
+    const lifted = await must('root', 'PATCH', 'domain/b/a', { priority: 300 });
+    assert.equal(lifted.data.patternTiers, undefined);
+    assert.match(warnings(lifted), /api\.\* no longer ranks below/);
     assert.equal(await owner('a.example'), 'b');
 }));
 
@@ -82,6 +87,40 @@ test('stored overlaps keep serving, can be edited, and are logged at startup', (
     await again.gateway.logged('domain a/wide (*.a.example) may overlap domain b/regex');
     assert.deepEqual([await again.owner('a.example'), await again.owner('c.example')], ['a', 'b']);
 }));
+
+test('a domain with acme cannot add a host that another namespace serves', async (t) => {
+    const ca = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1'); // fails every order
+    t.after(() => ca.close());
+    await once(ca, 'listening');
+    await withTeams(async ({ call, must }) => {
+        await must('root', 'PUT', 'domain/a/wide', { patterns: ['*.example'], priority: -1 });
+        await must('a', 'PUT', 'domain/a/ordered', { patterns: ['a.example'], priority: -1, acme: true });
+        await must('a', 'PATCH', 'domain/a/ordered', { patterns: ['a.example', 'c.example'] });
+        assert.equal((await call('a', 'PATCH', 'domain/a/ordered', { patterns: ['a.example', 'b.example'] })).status, 403);
+    }, { acme: { directory: `https://127.0.0.1:${ca.address().port}/directory` } });
+});
+
+test('a slow JSON Schema check does not delay the domains of other namespaces', () => withTeams(async ({ call, must, owner }) => {
+    const apply = (pattern, data) => call('a', 'POST', 'apply?namespace=a', {
+        domains: [{ name: 'new', patterns: ['new.example'] }],
+        collections: [{ name: 'c', schema: { type: 'string', pattern } }],
+        documents: Array.from({ length: 100 }, (_, i) => ({ id: `${i}`, collection: 'c', data })),
+    });
+    const slow = apply('^(a+)+$', `${'a'.repeat(40)}!`);
+    // The apply has begun when a write in its namespace waits for it.
+    await until('the apply is validated', () => Promise.race([
+        call('a', 'PUT', 'secret/a/probe', { data: 'x' }).then(() => false),
+        new Promise((done) => setTimeout(done, 200, true)),
+    ]));
+    const quick = must('b', 'PUT', 'domain/b/quick', { patterns: ['quick.example'] });
+    assert.equal(await Promise.race([slow.then(() => 'slow'), quick.then(() => 'quick')]), 'quick');
+    assert.equal((await slow).status, 504);
+
+    // Without the shared lock, the guards decide a race.
+    const responses = await Promise.all([apply('^a+$', 'a'), call('b', 'PUT', 'domain/b/new', { patterns: ['new.example'] })]);
+    assert.equal(responses.filter((r) => r.status === 403).length, 1);
+    assert.equal(await owner('new.example'), responses[0].status === 200 ? 'a' : 'b');
+}, { limits: { validate_timeout_ms: 1500 } }));
 
 async function race(left, right) {
     for (let i = 0; i < 10; i++) {
