@@ -127,9 +127,9 @@ export function HistoryPage() {
         const { entry, plan: hash } = asks!;
         setAsks(undefined);
         try {
-            await call('POST', 'rollback', { undo: entry.revision, plan: hash });
+            const { warnings } = await call('POST', 'rollback', { undo: entry.revision, plan: hash });
             for (const kind of new Set(entry.changes.map(c => c.resource))) reload(kind);
-            say('It is as it was before');
+            say('It is as it was before', warnings);
             await read(0);
         } catch (e) {
             setError(e);

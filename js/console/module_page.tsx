@@ -149,10 +149,11 @@ export function ModulePage({ parts }: { parts: string[] }) {
     const places = useMemo(() => (problems ?? []).filter(p => p.line && (!p.file || p.file.replace(/\.[jt]s$/, '') === name.replace(/\.[jt]s$/, ''))) as Place[], [problems]);
     const routes = resources('route', namespace).value.items.filter(route => Array.isArray(route.modules) && route.modules.includes(name) && spaceOf(route) === namespace);
     const save = async () => {
-        const data = await r.save();
-        if (data === undefined) return;
+        const saved = await r.save();
+        if (saved === undefined) return;
+        const { data, warnings } = saved;
         reload('module');
-        say(r.isNew ? `module ${nameOf(data)} is there` : 'Saved: it is in effect');
+        say(r.isNew ? `module ${nameOf(data)} is there` : 'Saved: it is in effect', warnings);
         if (r.isNew) location.hash = `#/${pathOf(kind, data)}`;
     };
     const title = r.isNew ? 'New module' : parts.at(-1)!;

@@ -15,16 +15,27 @@ export function Refused({ error, shown = () => false }: { error: unknown; shown?
     );
 }
 
-const notice = signal('');
+const NO_NOTICE = { text: '', warnings: [] as string[] };
+const notice = signal(NO_NOTICE);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Says for a while what was done. */
-export function say(text: string): void {
-    notice.value = text;
+/** Says for a while what was done. With warnings of the server, it stays until it is dismissed. */
+export function say(text: string, warnings: string[] = []): void {
+    notice.value = { text, warnings };
     clearTimeout(timer);
-    timer = setTimeout(() => (notice.value = ''), 5000);
+    if (warnings.length === 0) timer = setTimeout(() => (notice.value = NO_NOTICE), 5000);
 }
-export const Notice = () => <div class={notice.value ? 'notice' : 'notice gone'} role="status">{notice.value}</div>;
+
+export function Notice() {
+    const { text, warnings } = notice.value;
+    return (
+        <div class={text ? 'notice' : 'notice gone'} role="status">
+            {text}
+            {warnings.map(w => <p>Warning: {w}</p>)}
+            {warnings.length > 0 && <button type="button" onClick={() => (notice.value = NO_NOTICE)}>Dismiss</button>}
+        </div>
+    );
+}
 
 /** Asks before something is done that cannot be taken back at once. */
 export function Ask({ title, text, action, yes, no }: { title: string; text: string; action: string; yes: () => void; no: () => void }) {

@@ -1,6 +1,6 @@
 // One resource: a form made of its schema, what the server says of it, and its end.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { call, get, may, mayWriteSomewhere, message, Refusal, type Fields, type Json } from './api.js';
+import { call, get, may, mayWriteSomewhere, message, Refusal, type Answer, type Fields, type Json } from './api.js';
 import { FieldsOf } from './form.js';
 import { nameOf, pathOf, type Kind } from './kinds.js';
 import { home } from './list_page.js';
@@ -69,10 +69,11 @@ export function useResource(kind: Kind, parts: string[], first: Fields) {
         schemaOf(kind.name).then(setSchema, error => setFailure({ error }));
         if (!isNew) void open();
     }, [path]);
-    const save = async (more: Fields = {}): Promise<Fields | undefined> => {
+    const save = async (more: Fields = {}): Promise<Answer<Fields> | undefined> => {
         const fields = filled({ ...value, ...more });
         // Without the field the server keeps the policies that there are.
         if (!isNew && 'policies' in (schema?.properties ?? {}) && fields.policies === undefined) fields.policies = {};
+        if (!isNew && kind.name === 'namespace') fields.allowedHosts ??= []; // the same for this list
         const own = (all: Fields) => Object.fromEntries(Object.entries(all).filter(([name]) => schema?.properties?.[name] !== undefined));
         // A secret that nobody is shown stays as it is by being left out.
         const partly = !isNew && Object.values(fields).includes(SECRET);
@@ -83,7 +84,7 @@ export function useResource(kind: Kind, parts: string[], first: Fields) {
             const answer = await call<Fields>(partly ? 'PATCH' : 'PUT', where, body, isNew ? { 'If-None-Match': '*' } : { 'If-Match': etag });
             take(answer.data, answer.etag);
             reload(kind.name);
-            return answer.data;
+            return answer;
         } catch (error) {
             setFailure({ error });
             return undefined;
@@ -166,9 +167,10 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
     const title = r.isNew ? `New ${kind.title}` : parts.at(-1)!;
     const submit = async (event: Event) => {
         event.preventDefault();
-        const data = await r.save();
-        if (data === undefined) return;
-        say(r.isNew ? `${kind.title} ${nameOf(data)} is there` : 'Saved: it is in effect');
+        const saved = await r.save();
+        if (saved === undefined) return;
+        const { data, warnings } = saved;
+        say(r.isNew ? `${kind.title} ${nameOf(data)} is there` : 'Saved: it is in effect', warnings);
         if (typeof data.token === 'string') setToken(data.token);
         else if (r.isNew) location.hash = `#/${pathOf(kind, data)}`;
     };

@@ -341,3 +341,25 @@ test('an editor of one namespace makes a route there', { skip: missing }, async 
     await page.getByRole('listitem').getByRole('link', { name: 'ours' }).first().waitFor();
     await close(page);
 });
+
+test('a save shows the warnings of the server, and can empty allowedHosts', { skip: missing }, async () => {
+    await api('PUT', 'namespace/confined', { allowedHosts: ['*.confined.example'] });
+    await api('PUT', 'domain/confined/main', { patterns: ['www.confined.example'] });
+    const page = await open('#/domain/confined/main');
+    await logIn(page);
+    await page.getByLabel('Patterns 2').fill('outside.example');
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByText('outside.example is not within allowedHosts').waitFor();
+    await check(page);
+    await page.getByRole('button', { name: 'Dismiss' }).click();
+    await page.getByText('Saved').waitFor({ state: 'hidden' });
+
+    await page.goto(`${gateway.adminUrl}/ui/#/namespace/confined`);
+    await page.getByRole('heading', { name: 'confined' }).waitFor();
+    await page.getByText('More settings').click();
+    await page.getByRole('button', { name: 'Remove *.confined.example' }).click();
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByText('Saved').waitFor();
+    assert.equal((await api('GET', 'namespace/confined')).allowedHosts, undefined);
+    await close(page);
+});
