@@ -162,6 +162,7 @@ static void close_other_hosts(struct import *m, const struct kong_route *origina
     for (size_t i = 0; i < original->rules.n; i++) {
         vec_push(&r->rules, original->rules.v[i]);
         r->rules.v[i].rank--; /* the original wins on its own hosts */
+        r->rules.v[i].other_rank--;
     }
     kong_notes_differs(m->notes, original->where,
                        "snis: other hosts get 503 where another route would serve its paths");

@@ -3,6 +3,8 @@
  */
 #include "cli/kong_priority.h"
 
+#include <inttypes.h>
+
 #include "cli/kong_trie.h"
 
 /* Limits for one namespace: a base, and more for each of its patterns. */
@@ -43,6 +45,10 @@ int kong_priority_compare(const struct kong_claim *a, const struct kong_claim *b
 {
     if (a->rule->rank != b->rule->rank)
         return a->rule->rank > b->rule->rank ? 1 : -1;
+    const uint64_t x = a->rule->promoted != NULL ? a->rule->other_rank : 0;
+    const uint64_t y = b->rule->promoted != NULL ? b->rule->other_rank : 0;
+    if (x != y)
+        return x > y ? 1 : -1;
     return strictness_of(a) - strictness_of(b);
 }
 
@@ -62,10 +68,15 @@ static void close_claim(const struct resolver *r, struct kong_claim *c, const ch
                        c->pattern->text.p);
 }
 
+static const struct kong_rule *origin_of(const struct kong_rule *rule)
+{
+    return rule->promoted != NULL ? rule->promoted : rule;
+}
+
 static void add_claim(struct resolver *r, struct kong_claim c, const struct kong_pattern *pattern)
 {
-    const struct str key = kong_regex_pool_printf(r->pool, "%p %d %s", (const void *)c.rule,
-                                                  c.is_closed, pattern->key.p);
+    const struct str key = kong_regex_pool_printf(r->pool, "%p %" PRIx64 " %d %d %s", (const void *)origin_of(c.rule),
+        c.rule->rank, c.rule->promoted != NULL, c.is_closed, pattern->key.p);
     const unsigned known = (unsigned)json_integer_value(json_object_get(r->added, key.p));
     if ((c.methods & ~known) == 0)
         return;
@@ -161,6 +172,33 @@ static void note_tie(const struct resolver *r, const struct kong_claim *winner,
     }
 }
 
+/* Kong's other order prefers low. A guard of low must hold there too, so a copy of low with a
+ * higher rank takes the shared requests. */
+static void promote(struct resolver *r, size_t high_at, size_t low_at)
+{
+    const struct kong_claim high = r->claims->v[high_at];
+    struct kong_claim low = r->claims->v[low_at];
+    const bool loses_guard = kong_priority_loses_guard(&low, &high);
+    if (is_original(&high) && is_original(&low) && high.route->source != low.route->source) {
+        kong_notes_differs(r->notes, high.route->where,
+                           "its priority over route %s depends on Kong's settings; route %s gets "
+                           "the requests that match both",
+                           low.route->name, (loses_guard ? low.route : high.route)->name);
+    }
+    if (!loses_guard)
+        return;
+    struct kong_rule *rule = kong_regex_pool_alloc(r->pool, sizeof(*rule));
+    *rule = *low.rule;
+    rule->promoted = origin_of(low.rule);
+    rule->rank = high.rule->rank;
+    low.rule = rule;
+    low.methods &= high.methods;
+    if (!add_shared(r, low, high.pattern)) {
+        close_claim(r, &r->claims->v[high_at],
+                    "no pattern separates its requests from those of route ", low.route->name);
+    }
+}
+
 /* high does not rank below low, both are awake, and they share a method. */
 static void settle(struct resolver *r, size_t high_at, size_t low_at)
 {
@@ -170,13 +208,24 @@ static void settle(struct resolver *r, size_t high_at, size_t low_at)
         note_tie(r, high, low);
     if (low->is_shadowed || kong_priority_compare(high, low) == 0)
         return;
+    if (high->rule->promoted != NULL && !high->is_closed &&
+        low->rule->rank > high->rule->promoted->rank && kong_priority_loses_guard(low, high))
+        close_claim(r, high, "Kong's settings decide its priority over route ", low->route->name);
     if (low->rule->old_rank > high->rule->old_rank && kong_priority_loses_guard(low, high))
         close_claim(r, high, "Kong 2 and Kong 3 disagree on its priority over route ",
                     low->route->name);
-    if ((low->methods & ~high->methods) == 0 && kong_pattern_covers(high->pattern, low->pattern))
-        low->is_shadowed = true;
+    const unsigned methods = high->methods & low->methods;
+    const bool is_disputed = low->rule->other_rank > high->rule->other_rank;
+    /* A guard that the other order may need has to meet the remaining claims. */
+    const bool is_covered = methods == low->methods &&
+                            (!is_disputed || strictness_of(low) == KONG_ROUTE_OPEN) &&
+                            kong_pattern_covers(high->pattern, low->pattern);
+    if (is_disputed)
+        promote(r, high_at, low_at); /* high and low are no longer valid */
+    if (is_covered)
+        r->claims->v[low_at].is_shadowed = true;
     else
-        enforce(r, high_at, low_at, high->methods & low->methods);
+        enforce(r, high_at, low_at, methods);
 }
 
 static unsigned served_methods(const struct kong_claim *c)
@@ -194,6 +243,7 @@ static void wake(struct resolver *r, size_t at, const struct kong_claim *other)
          ((c->methods & other->methods) != 0 && kong_priority_compare(c, other) > 0));
     const bool is_outranked = (c->methods & ~other->methods) == 0 &&
                               kong_priority_compare(c, other) < 0 &&
+                              c->rule->other_rank <= other->rule->other_rank &&
                               c->rule->old_rank <= other->rule->old_rank;
     if (is_rival && !is_outranked) {
         c->is_dormant = false;

@@ -290,7 +290,7 @@ const struct kong_regex *kong_regex_extend(struct kong_regex_pool *pool, const s
         r->source.p);
     struct kong_regex *longer = intern(pool, source, &is_new);
     if (is_new) {
-        longer->first = r->first;
+        longer->first = rex_match(r->rex, STR("")) == REX_NO_MATCH ? r->first : segment_bytes();
         longer->alphabet = segment_bytes();
         longer->head = r;
     }

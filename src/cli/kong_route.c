@@ -86,15 +86,29 @@ static uint64_t rank_path(const struct reader *r, struct str path, bool is_regex
     return UINT64_C(1) << 51 | at_most(biased, UINT32_MAX) << 19;
 }
 
+/* Kong 3 documents the order above, and follows it with route_match_calculation = strict. By
+ * default it shifts the number of conditions as a 32-bit value, so plain hosts and regular
+ * expressions come first. Files of older formats are ranked as documented, like in Kong 2. */
+static void set_ranks(const struct reader *r, struct kong_rule *rule, uint64_t documented)
+{
+    const uint64_t weight = documented >> 61;
+    const uint64_t plain = documented >> 60 & 1;
+    const uint64_t headers = documented >> 52 & HEADERS_MAX;
+    const uint64_t regex = documented >> 51 & 1;
+    const uint64_t rest = documented & ((UINT64_C(1) << 51) - 1);
+    const uint64_t actual = plain << 63 | regex << 62 | weight << 59 | headers << 51 | rest;
+    rule->rank = r->file->marks_patterns ? actual : documented;
+    rule->other_rank = r->file->marks_patterns ? documented : actual;
+}
+
 /* --- conditions --- */
 
 static void add_path(const struct reader *r, struct kong_rule rule, struct str path, bool is_regex)
 {
     struct kong_paths paths = {0};
     const struct str placeholder = kong_placeholder_find(path);
-    rule.rank |= rank_path(r, path, is_regex);
-    if (!r->is_rank_known || placeholder.len > 0)
-        rule.rank = RANK_UNKNOWN;
+    const bool is_known = r->is_rank_known && placeholder.len == 0;
+    set_ranks(r, &rule, is_known ? rule.rank | rank_path(r, path, is_regex) : RANK_UNKNOWN);
     rule.is_closed = placeholder.len > 0 || !kong_path_add(r->pool, &paths, path, is_regex);
     if (rule.is_closed) {
         const bool is_cut = placeholder.len > 0 && !is_regex;
@@ -130,7 +144,7 @@ static void read_paths(const struct reader *r)
         return;
     add_path(r, rule, STR("/"), false);
     if (r->is_rank_known)
-        r->route->rules.v[0].rank = rule.rank;
+        set_ranks(r, &r->route->rules.v[0], rule.rank);
 }
 
 static void read_methods(const struct reader *r)

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import test from 'node:test';
 import { withKong } from './lib/kong_import.mjs';
-import { generator, winners } from './lib/kong_router.mjs';
+import { generator, matches, winners } from './lib/kong_router.mjs';
 
 const FILES = Number(process.env.KONG_FILES ?? 12);
 const REQUESTS = 120;
@@ -27,23 +27,26 @@ async function compare(kong, seed, level, seen) {
     const routes = Array.from({ length: 2 + below(7) }, (_, i) => ({ ...route(`r${i}`), plugins: GUARDS[below(GUARDS.length - (level < 2 ? 1 : 0))] }));
     const imported = await kong.load({ consumers: CONSUMERS, services: routes.map((r) => ({ name: r.name, url: `${kong.upstream}/${r.name}`, routes: [r] })) });
     const about = `seed ${seed}: ${JSON.stringify(routes)}\n${imported.stderr}`;
-    if (level === 0 && !imported.stderr.includes('same path and method')) assert.equal(imported.status, 0, about);
+    if (level === 0 && !/same path and method|Kong's settings decide/.test(imported.stderr)) assert.equal(imported.status, 0, about);
     assert.ok(imported.stdout.length < 300000, `the output has ${imported.stdout.length} bytes; ${about}`);
     seen.exact += imported.status === 0 ? 1 : 0;
     for (let i = 0; i < REQUESTS; i++) {
         const q = request(routes);
         const key = [undefined, 'bob', 'ada'][below(3)];
         const expected = winners(routes, q);
+        const documented = winners(routes, q, true);
         const response = await kong.send(q.path, { method: q.method, agent: seen.agent, headers: { ...q.headers, host: q.host, ...(key && { apikey: key }) } });
         const [, name, path] = /^\/(r\d)(.*)$/.exec(response.headers['x-url'] ?? '') ?? [];
         const message = `${JSON.stringify({ ...q, key })} got ${response.status} from ${name} as ${path}; Kong: ${expected.map((e) => `${e.route.name} ${e.upstreamPath}`)}\n${about}`;
         if (expected.length === 0) {
             if (q.method !== 'HEAD' && !q.path.includes('//')) assert.equal(name, undefined, message); // a GET route also serves HEAD
-        } else if (!expected.some((e) => admits(e.route, key))) {
+        } else if ([expected, documented].some((list) => !list.some((e) => admits(e.route, key)))) {
             assert.equal(name, undefined, message);
             seen.rejected++;
         } else if (imported.status === 0 && !imported.stderr.includes('can take requests') && q.method !== 'HEAD' && !q.path.includes('//')) {
-            checkServed(expected, key, { status: response.status, name, path }, message);
+            // Where Kong's two orders disagree about two routes, the guarded one gets the requests that match both.
+            const isPromoted = (e) => e.route.plugins.length > 0 && imported.stderr.includes(`route ${e.route.name} depends on Kong's settings; route ${e.route.name} gets`);
+            checkServed([...expected, ...matches(routes, q).filter(isPromoted)], key, { status: response.status, name, path }, message);
             seen.served += name === undefined ? 0 : 1;
         }
     }

@@ -8,12 +8,14 @@ function hostMatches(pattern, host) {
     return pattern.endsWith('*') ? host.startsWith(pattern.slice(0, -1)) : host === pattern;
 }
 
-// Compared element by element; the higher one wins.
-function priority(route, path) {
+// Compared element by element; the higher one wins. isStrict: the documented order (route_match_calculation = strict).
+function priority(route, path, isStrict) {
     const conditions = ['hosts', 'headers', 'paths', 'methods'].filter((key) => route[key] !== undefined).length;
     const plainHosts = route.hosts?.every((host) => !host.includes('*')) ?? false;
     const regex = path !== undefined && isRegex(path);
-    return [conditions, +plainHosts, Object.keys(route.headers ?? {}).length, +regex, regex ? route.regex_priority ?? 0 : 0, regex ? 0 : path?.length ?? 0];
+    const headers = Object.keys(route.headers ?? {}).length;
+    const kind = isStrict ? [conditions, +plainHosts, headers, +regex] : [+plainHosts, +regex, conditions, headers];
+    return [...kind, regex ? route.regex_priority ?? 0 : 0, regex ? 0 : path?.length ?? 0];
 }
 
 const compare = (a, b) => a.map((n, i) => n - b[i]).find((n) => n !== 0) ?? 0;
@@ -25,21 +27,27 @@ function matched(path, requested) {
     return requested.startsWith(path) ? path : undefined;
 }
 
-// The matches of the highest priority, as {route, path, isPartial, upstreamPath}. Kong picks any one of them.
+// The matches of a request, the highest priority first, as {route, path, priority, isPartial, upstreamPath}.
 // isPartial: the match ends inside a segment.
-export function winners(routes, { method, host, path: raw, headers }) {
+export function matches(routes, { method, host, path: raw, headers }, isStrict = false) {
     const requested = raw.replace(/\/+/g, '/');
-    const matches = routes
+    return routes
         .filter((route) => (route.methods?.includes(method) ?? true) && (route.hosts?.some((pattern) => hostMatches(pattern, host)) ?? true)
             && Object.entries(route.headers ?? {}).every(([name, values]) => values.includes(headers[name])))
-        .flatMap((route) => (route.paths ?? [undefined]).map((path) => ({ route, path, prefix: matched(path, requested), priority: priority(route, path) })))
+        .flatMap((route) => (route.paths ?? [undefined]).map((path) => ({ route, path, prefix: matched(path, requested) })))
         .filter((match) => match.prefix !== undefined)
+        .map(({ route, path, prefix }) => {
+            const rest = route.strip_path ? requested.slice(prefix.length) : requested;
+            const isPartial = (/[^/]$/.test(prefix) || /\\d\*$/.test(path)) && /^[^/]/.test(requested.slice(prefix.length));
+            return { route, path, priority: priority(route, path, isStrict), isPartial, upstreamPath: rest.startsWith('/') ? rest : `/${rest}` };
+        })
         .sort((a, b) => compare(b.priority, a.priority));
-    return matches.filter((match) => compare(match.priority, matches[0].priority) === 0).map(({ route, path, prefix }) => {
-        const rest = route.strip_path ? requested.slice(prefix.length) : requested;
-        const isPartial = (/[^/]$/.test(prefix) || /\\d\*$/.test(path)) && /^[^/]/.test(requested.slice(prefix.length));
-        return { route, path, isPartial, upstreamPath: rest.startsWith('/') ? rest : `/${rest}` };
-    });
+}
+
+// The matches of the highest priority. Kong picks any one of them.
+export function winners(routes, request, isStrict = false) {
+    const all = matches(routes, request, isStrict);
+    return all.filter((match) => compare(match.priority, all[0].priority) === 0);
 }
 
 const WORDS = ['a', 'ab', 'api', 'admin', '7', '42', 'v1', 'a.b'];
