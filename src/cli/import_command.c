@@ -1,6 +1,8 @@
 /* Files of other gateways as files that "apply" takes. Asks no server. */
 #include "cli/import_command.h"
 
+#include <dirent.h>
+
 #include "base/container.h"
 #include "cli/export_folder.h"
 #include "cli/export_text.h"
@@ -37,6 +39,24 @@ static void tell(const struct kong_notes *notes)
         say_error("%zu things have no counterpart, or another one", notes->missing);
 }
 
+/* A route or credential that an earlier import left there would be applied with the new ones. */
+static void warn_if_used(const char *folder)
+{
+    DIR *dir = opendir(folder);
+    if (dir == NULL)
+        return;
+    const struct dirent *entry = NULL;
+    do {
+        entry = readdir(dir); /* NOLINT(concurrency-mt-unsafe): the stream is not shared */
+    } while (entry != NULL && entry->d_name[0] == '.');
+    if (entry != NULL) {
+        say_note("%s is not empty: routes and credentials of an earlier import stay in it, and "
+                 "apply would use them. Import into an empty folder",
+                 folder);
+    }
+    (void)closedir(dir);
+}
+
 static enum status convert(const struct general *g, const char *path, const char *folder)
 {
     struct kong_notes notes = {0};
@@ -51,6 +71,8 @@ static enum status convert(const struct general *g, const char *path, const char
                (all = kong_import_convert(&file, &notes, &e)) == NULL) {
         status = say_usage("%s: %s", path, e.msg);
     } else {
+        if (folder != NULL)
+            warn_if_used(folder);
         status = folder != NULL ? export_folder_write(folder, all)
                                 : export_text_print(all, g->format != GENERAL_JSON);
         json_decref(all);

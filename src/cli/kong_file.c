@@ -420,8 +420,13 @@ static void link_and_check(struct kong_file *f, const json_t *nested, struct kon
 {
     f->is_faulty = !kong_schema_check_file(f->root, notes);
     apply_defaults(f);
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        const struct kong_schema_row *rows = kong_schema_of(lists[i].name);
+        const json_t *list = kong_file_list(f, lists[i].name);
+        for (size_t k = 0; rows != NULL && k < json_array_size(list); k++)
+            kong_schema_read_booleans(rows, json_array_get(list, k));
         index_names(f, lists[i].name);
+    }
     for (size_t i = 0; i < ARRAY_LEN(nests); i++)
         resolve(f, i, nested, notes);
     index_global_plugins(f);

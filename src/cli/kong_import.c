@@ -164,8 +164,7 @@ static void close_other_hosts(struct import *m, const struct kong_route *origina
         r->rules.v[i].rank--; /* the original wins on its own hosts */
         r->rules.v[i].other_rank--;
     }
-    kong_notes_differs(m->notes, original->where,
-                       "snis: other hosts get 503 where another route would serve its paths");
+    r->where = original->where;
     kong_route_classify(r);
     vec_push(&m->routes, r);
 }
@@ -188,9 +187,8 @@ static void add_route(struct import *m, const json_t *source)
                                   json_pack("{s:i, s:{s:s}}", "status", 503, "json", "message",
                                             "no Service found with those values"));
     }
-    if (json_object_size(policies) > 0)
-        (void)json_object_set(r->fields, "policies", policies);
-    json_decref(policies);
+    /* Even if empty: without the field, apply would keep the policies of an earlier import. */
+    (void)json_object_set_new(r->fields, "policies", policies);
     check_fields(m, r);
     kong_route_classify(r);
     if (r->is_closed)
@@ -408,6 +406,10 @@ static void note_whole(struct import *m)
         if (r->copies == 0 && !r->is_optional)
             kong_notes_differs(m->notes, r->where,
                                "other routes take all its requests; it is left out");
+        if (r->copies > 0 && r->is_optional)
+            kong_notes_missing(m->notes, r->where,
+                               "snis: other hosts get 503 where another route would serve its "
+                               "paths. Add hosts to the route");
     }
     note_shared_limits(m);
 }

@@ -244,7 +244,8 @@ static json_t *select_plugins(struct kong_plugins_target *t)
 
 static void apply_known(struct kong_plugins_target *t, size_t i, const json_t *plugin)
 {
-    const json_t *config = json_object_get(plugin, "config");
+    json_t *config = json_object_get(plugin, "config");
+    kong_schema_read_booleans(known[i].options, config);
     json_t *text = kong_plugins_describe(plugin, t->name);
     const char *where = json_string_value(text);
     if (!is_config(config))

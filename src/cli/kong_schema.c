@@ -294,6 +294,19 @@ static json_t *iterable(const json_t *object)
     return u.out;
 }
 
+void kong_schema_read_booleans(const struct kong_schema_row *rows, json_t *object)
+{
+    for (void *it = json_object_iter(object); it != NULL; it = json_object_iter_next(object, it)) {
+        const char *key = json_object_iter_key(it);
+        const struct kong_schema_row *row = find_row(rows, key, key);
+        const struct str text = json_text_str(json_object_iter_value(it));
+        const bool is_true = str_eq_nocase(text, STR("yes")) || str_eq_nocase(text, STR("on"));
+        const bool is_false = str_eq_nocase(text, STR("no")) || str_eq_nocase(text, STR("off"));
+        if (row != NULL && row->type == KONG_SCHEMA_BOOL && (is_true || is_false))
+            (void)json_object_iter_set_new(object, it, json_boolean(is_true));
+    }
+}
+
 bool kong_schema_check(const struct kong_schema_row *rows, const json_t *object,
                        struct kong_notes *notes, const char *where)
 {

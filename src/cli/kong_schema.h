@@ -42,4 +42,7 @@ bool kong_schema_check_file(const json_t *file, struct kong_notes *notes)
 /* Whether a route has a bad field that may be meant as a condition, and so change its priority. */
 bool kong_schema_may_hide_condition(const json_t *route);
 
+/* Kong and decK read YAML 1.1. Replaces yes, no, on and off in the object's boolean fields. */
+void kong_schema_read_booleans(const struct kong_schema_row *rows, json_t *object);
+
 #endif

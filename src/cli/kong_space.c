@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "cli/kong_names.h"
 #include "cli/kong_plugin_auth.h"
+#include "cli/kong_spelling.h"
 #include "codec/json.h"
 #include "model/fields.h"
 
@@ -13,7 +14,6 @@ struct space {
     json_t *routes;
     json_t *groups;  /* the route that takes further paths, by what its paths have in common */
     json_t *named;   /* Kong routes whose own name is in use here */
-    json_t *slashes; /* patterns for repeated slashes, by key */
 };
 
 static json_t *create_response(const char *error)
@@ -160,41 +160,30 @@ static void add_claim(const struct space *s, const struct kong_claim *c,
         add_path(s, c, KONG_ROUTE_HEAD);
 }
 
-/* --- repeated slashes --- */
+/* --- other spellings --- */
 
-/* Kong routes "//admin" as "/admin". Here it would miss the guarded route and reach another. */
-static void guard_slashes(const struct space *s, const struct kong_pattern *p)
+/* Takes patterns, which is as cli/kong_spelling.h has it. */
+static void add_spellings(const struct space *s, json_t *patterns, const char *name,
+                          const char *error, const char *note)
 {
-    const bool takes_last = p->end == KONG_PATTERN_REST && p->v[p->n - 1].text.len == 0;
-    for (size_t n = 0; n < p->n - (takes_last ? 1 : 0); n++) {
-        const struct kong_pattern *guard = kong_pattern_cut(s->pool, p, n, 2, KONG_PATTERN_REST);
-        if (guard != NULL)
-            (void)json_object_set_new_nocheck(s->slashes, guard->key.p,
-                                              json_text_string(guard->text));
-    }
-}
-
-static void add_slash_routes(const struct space *s)
-{
-    json_t *route = NULL;
+    json_t *by_methods[KONG_ROUTE_ALL_METHODS + 1] = {0};
     const char *key = NULL;
-    json_t *path = NULL;
-    if (json_object_size(s->slashes) > 0) {
-        kong_notes_differs(s->notes, "route repeated-slashes",
-                           "Kong merges slashes, so paths such as //admin get 503 where they could "
-                           "bypass a guard. Set proxy.merge_slashes to serve them");
-    }
-    json_object_foreach(s->slashes, key, path)
+    json_t *entry = NULL;
+    if (json_object_size(patterns) > 0)
+        kong_notes_differs(s->notes, kong_regex_pool_printf(s->pool, "route %s", name).p, "%s",
+                           note);
+    json_object_foreach(patterns, key, entry)
     {
-        if (!has_room(route)) {
-            route =
-                add_route(s, kong_names_take(s->names, "repeated-slashes"), KONG_ROUTE_ALL_METHODS);
-            (void)json_object_set_new(
-                route, "policies",
-                json_pack("{s:o}", "respond", create_response("path has repeated slashes")));
+        const unsigned methods = (unsigned)json_integer_value(json_array_get(entry, 1));
+        json_t **route = &by_methods[methods];
+        if (!has_room(*route)) {
+            *route = add_route(s, kong_names_take(s->names, name), methods);
+            (void)json_object_set_new(*route, "policies",
+                                      json_pack("{s:o}", "respond", create_response(error)));
         }
-        (void)json_array_append(json_object_get(route, "paths"), path);
+        (void)json_array_append(json_object_get(*route, "paths"), json_array_get(entry, 0));
     }
+    json_decref(patterns);
 }
 
 json_t *kong_space_routes(struct kong_claims *claims, json_t *names, struct kong_regex_pool *pool,
@@ -205,8 +194,7 @@ json_t *kong_space_routes(struct kong_claims *claims, json_t *names, struct kong
                             .names = names,
                             .routes = json_array(),
                             .groups = json_object(),
-                            .named = json_object(),
-                            .slashes = json_object()};
+                            .named = json_object()};
     kong_priority_resolve(claims, pool, notes);
     struct owners *owners = mem_calloc(claims->n + 1, sizeof(*owners));
     size_t *first = mem_calloc(claims->n + 1, sizeof(*first));
@@ -215,14 +203,19 @@ json_t *kong_space_routes(struct kong_claims *claims, json_t *names, struct kong
         const struct kong_claim *c = &claims->v[i];
         if (is_live(c))
             add_claim(&s, c, &owners[first[i]]);
-        if (is_live(c) && c->is_contested)
-            guard_slashes(&s, c->pattern);
     }
-    add_slash_routes(&s);
+    add_spellings(&s, kong_spelling_slashes(claims, pool), "repeated-slashes",
+                  "path has repeated slashes",
+                  "Kong merges slashes, so paths such as //admin get 503 where they could bypass a "
+                  "guard. Set proxy.merge_slashes to serve them");
+    add_spellings(&s, kong_spelling_encodings(claims, pool), "encoded-characters",
+                  "path has percent-encoded characters",
+                  "Kong decodes paths and its \\d and \\w match Unicode, so paths such as "
+                  "/users/jos%C3%A9 get 503 where they could bypass a guard. Write [^/]+ to serve "
+                  "them, or [0-9] for ASCII only");
     free(owners);
     free(first);
     json_decref(s.groups);
     json_decref(s.named);
-    json_decref(s.slashes);
     return s.routes;
 }

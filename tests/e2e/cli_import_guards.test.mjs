@@ -19,7 +19,7 @@ function convert(file) {
 // [fields of the route, what is reported, fields of its service]
 const UNTRANSLATED = [
     [{ plugin: [KEY_AUTH] }, 'plugin: unknown field'],
-    [{ strip_path: 'no' }, 'strip_path: expected true or false'],
+    [{ strip_path: 'never' }, 'strip_path: expected true or false'],
     [{ headers: { 'x-v': ['2'] } }, 'a route cannot match on headers'],
     [{ sources: [{ ip: '10.0.0.0/8' }] }, 'a route cannot match on sources'],
     [{ protocols: ['https'] }, 'protocols: a route cannot require TLS'],
@@ -206,7 +206,8 @@ test('paths keep their guard in other spellings, and their captures', () => with
             { name: 'me', paths: ['/users/me'] },
         ] }],
     });
-    assert.equal(status, 0, stderr);
+    assert.equal(status, 1, stderr);
+    assert.match(stderr, /route tls: snis: other hosts get 503.*\ndgate-cli: 1 thing/);
     for (const [path, expected] of [['/admin.php', 401], ['/%61dmin', 401], ['/things:batch', 401], ['//admin', 503], ['/tls/x', 503]]) assert.equal((await kong.send(path)).status, expected, path);
     assert.equal((await kong.send('/tls/x', { headers: { host: 'tls.example' } })).status, 401);
     const url = async (path) => (await kong.send(path, { headers: { apikey: 'ada' } })).headers['x-url'];

@@ -1,6 +1,11 @@
 // dgate-cli import follows what Kong 3 does where that differs from its manual or from DGate's router.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import test from 'node:test';
+import { CLI } from './lib/cli.mjs';
 import { withKong } from './lib/kong_import.mjs';
 
 const KEY_AUTH = { name: 'key-auth' };
@@ -49,3 +54,54 @@ test('an expression that can match nothing overlaps every segment', () => withKo
     await load(kong, [guarded('pages', { paths: ['~/a[a-z]*/x$'], methods: ['GET'], regex_priority: 1 }), { name: 'digits', paths: ['~/\\d*'], methods: ['GET'] }, { name: 'all', paths: ['/'] }]);
     await check(kong, [['/ab/x', 401], ['/ab/y', 'digits']]);
 }));
+
+test('repeated slashes are closed only where they could bypass a guard', () => withKong(async (kong) => {
+    const { status } = await load(kong, [{ name: 'site', paths: ['/'] }, guarded('admin', { paths: ['/api/admin'] }), guarded('edit', { paths: ['/pages/'], methods: ['PUT'] })]);
+    assert.equal(status, 0);
+    await check(kong, [
+        ...['//api/admin', '/api//admin/x', '//api//admin', '///api/admin', '/api///admin', '//api/admin.php'].map((path) => [path, 503]),
+        ...['//logo.png', '//api/items', '/api//items', '//pages/1'].map((path) => [path, 'site']),
+        ['//pages/1', 503, { method: 'PUT' }], ['/pages//1', 401, { method: 'PUT' }], ['/api/admin//x', 401],
+    ]);
+    const many = Array.from({ length: 400 }, (_, i) => `/m${i}/x`);
+    await load(kong, [{ name: 'site', paths: ['/'] }, guarded('many', { paths: many })]);
+    await check(kong, [['//m7/x', 503], ['/m7//x', 503]]);
+}));
+
+test('characters that Kong decodes do not bypass a guarded expression', () => withKong(async (kong) => {
+    const paths = ['~/users/(?<name>\\w+)/orders/\\d+$', '~/ids/\\d+', '~/files/[a-z ]+$', '~/codes/[^/]{3}$', `~/long/${'\\w\\d'.repeat(20)}$`];
+    const { status, stderr } = await load(kong, [{ name: 'site', paths: ['/'] }, { name: 'ids', paths: ['~/ids/[^./]+'] }, guarded('private', { paths, methods: ['GET'] })]);
+    assert.equal(status, 0, stderr);
+    assert.match(stderr, /route encoded-characters:/);
+    await check(kong, [
+        ...['/users/josé/orders/1', '/users/ada/orders/١', '/users/josé/orders/١', '/ids/١', '/ids/١x/y', '/files/a b', '/codes/a é', `/long/${'é1'.repeat(20)}`].map((path) => [encodeURI(path), 503]),
+        ...['/users/ada/orders/1', '/ids/7', '/ids/7é', '/files/a'].map((path) => [encodeURI(path), 401]),
+        ...['/users/josé/photo', '/users/ada/orders/é', '/files/é'].map((path) => [encodeURI(path), 'site']),
+        [encodeURI('/ids/é'), 'ids'], [encodeURI('/files/a b'), 'site', { method: 'POST' }],
+    ]);
+}));
+
+test('a second import replaces the policies of the first', () => withKong(async (kong) => {
+    for (const [plugins, expected] of [[[{ name: 'my-firewall' }], 503], [[], 'a'], [[KEY_AUTH], 401], [[], 'a']]) {
+        await load(kong, [{ name: 'a', paths: ['/'], plugins }], { consumers: [] });
+        await check(kong, [['/', expected]]);
+    }
+}));
+
+test('yes, no, on and off are booleans, as in YAML 1.1', () => withKong(async (kong) => {
+    const plugins = [{ ...KEY_AUTH, enabled: 'yes', config: { hide_credentials: 'On' } }, { name: 'my-firewall', enabled: 'off' }];
+    const { status, stderr } = await load(kong, [{ name: 'no', paths: ['/a'], strip_path: 'no', plugins }]);
+    assert.equal(status, 0, stderr);
+    await check(kong, [['/a', 401]]);
+    const response = await kong.send('/a/b', { headers: { apikey: 'ada' } });
+    assert.deepEqual([response.headers['x-url'], response.json.apikey], ['/no/a/b', undefined]);
+}));
+
+test('--split warns if the folder may have files of an earlier import', (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'dgate-import-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const input = JSON.stringify({ _format_version: '3.0', services: [{ name: 's', url: 'http://127.0.0.1:1', routes: [{ paths: ['/'] }] }] });
+    const run = () => spawnSync(CLI, ['import', '--split', folder, '-'], { encoding: 'utf8', input }).stderr;
+    assert.doesNotMatch(run(), /is not empty/);
+    assert.match(run(), /is not empty: routes and credentials of an earlier import stay/);
+});
