@@ -75,8 +75,9 @@ static const struct kong_rule *origin_of(const struct kong_rule *rule)
 
 static void add_claim(struct resolver *r, struct kong_claim c, const struct kong_pattern *pattern)
 {
-    const struct str key = kong_regex_pool_printf(r->pool, "%p %" PRIx64 " %d %d %s", (const void *)origin_of(c.rule),
-        c.rule->rank, c.rule->promoted != NULL, c.is_closed, pattern->key.p);
+    const struct str key =
+        kong_regex_pool_printf(r->pool, "%p %" PRIx64 " %d %d %s", (const void *)origin_of(c.rule),
+                               c.rule->rank, c.rule->promoted != NULL, c.is_closed, pattern->key.p);
     const unsigned known = (unsigned)json_integer_value(json_object_get(r->added, key.p));
     if ((c.methods & ~known) == 0)
         return;

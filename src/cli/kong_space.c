@@ -12,8 +12,8 @@ struct space {
     struct kong_notes *notes;
     json_t *names;
     json_t *routes;
-    json_t *groups;  /* the route that takes further paths, by what its paths have in common */
-    json_t *named;   /* Kong routes whose own name is in use here */
+    json_t *groups; /* the route that takes further paths, by what its paths have in common */
+    json_t *named;  /* Kong routes whose own name is in use here */
 };
 
 static json_t *create_response(const char *error)

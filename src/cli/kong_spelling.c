@@ -68,7 +68,7 @@ json_t *kong_spelling_slashes(const struct kong_claims *claims, struct kong_rege
 
 /* UTF-8 sequences. The lead bytes of digits are those of Unicode's decimal digits. */
 #define ANY_CHARACTER "|%[C-F].(?:%[89AB].)+"
-#define ANY_DIGIT "|%(?:D[9BF]|E[01AF]|F0)(?:%[89AB].)+"
+#define ANY_DIGIT     "|%(?:D[9BF]|E[01AF]|F0)(?:%[89AB].)+"
 
 /* Appends "|%20" and the like for the characters of a class that Kong decodes and DGate does not. */
 static bool add_encoded(struct buf *out, struct kong_regex_pool *pool, struct str class)
@@ -140,16 +140,17 @@ static void add_encoded_at(json_t *all, const struct kong_claim *c, struct kong_
     const struct kong_pattern *p = c->pattern;
     const struct kong_regex *own = p->v[at].regex;
     struct kong_segment v[KONG_PATTERN_SEGMENTS_MAX];
-    bool fits = true;
-    if (own == NULL || widen(pool, own) == own)
+    const struct kong_regex *wide = own != NULL ? widen(pool, own) : NULL;
+    if (wide == own)
         return;
     memcpy(v, p->v, p->n * sizeof(v[0]));
-    for (size_t i = at; fits && i < p->n; i++) {
+    v[at].regex = wide != NULL ? beyond(pool, own, wide->source) : NULL;
+    bool fits = v[at].regex != NULL;
+    for (size_t i = at + 1; fits && i < p->n; i++) {
         if (v[i].regex != NULL)
             fits = (v[i].regex = widen(pool, v[i].regex)) != NULL;
     }
-    if (fits && (v[at].regex = beyond(pool, own, v[at].regex->source)) != NULL &&
-        add(all, c, kong_pattern_create(pool, v, p->n, p->end)))
+    if (fits && add(all, c, kong_pattern_create(pool, v, p->n, p->end)))
         return;
     /* That pattern is too long, so any encoded byte in the segment counts. */
     v[at].regex = kong_regex_get(pool, STR("((((((.*%.*))))))"));
