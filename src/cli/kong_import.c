@@ -406,10 +406,11 @@ static void note_whole(struct import *m)
         if (r->copies == 0 && !r->is_optional)
             kong_notes_differs(m->notes, r->where,
                                "other routes take all its requests; it is left out");
-        if (r->copies > 0 && r->is_optional)
+        if (r->copies > 0 && r->is_optional) {
             kong_notes_missing(m->notes, r->where,
                                "snis: other hosts get 503 where another route would serve its "
                                "paths. Add hosts to the route");
+        }
     }
     note_shared_limits(m);
 }
