@@ -78,6 +78,12 @@ export function currentRequest(): RequestState {
     return context.request;
 }
 
+// The request that fetches count for. For top-level code, that is the one that woke it.
+export function servedRequest(): RequestState {
+    const { request } = context;
+    return request.isTopLevel ? (rootOf(current)?.request ?? request) : request;
+}
+
 export function switchContext(next: AsyncContext): void {
     if (next === context) return;
     context = next;

@@ -2,7 +2,7 @@
 
 import { isThenable, settled } from "./budget";
 import { send, type Call } from "./builtins/http";
-import { currentRequest } from "./current";
+import { currentRequest, servedRequest } from "./current";
 import { fetchHook } from "./fetch_hook";
 import { forward, originOf, servicePath, strippedOf } from "./forward";
 import { host, Resource } from "./host";
@@ -46,7 +46,7 @@ export class Passage {
 
     // Of the request that the running code belongs to.
     static current(): Passage | undefined {
-        const all = currentRequest().passages;
+        const all = servedRequest().passages;
         return all?.findLast((p) => !p.#isAsked) ?? all?.[0];
     }
 
@@ -133,10 +133,12 @@ export class Passage {
         return !this.#isAsked && this.#outcome === undefined;
     }
 
-    // Code without instrumented "await" may be that of another request, which must not take the
-    // place of this one. Only a fetch made from this request's own Request proves otherwise.
+    // Top-level code, and code without instrumented "await", may work for another request, which
+    // must not take the place of this one. Only a fetch made from this request's own Request
+    // proves otherwise.
     #isOwn(call: Call): boolean {
-        return this.#state.isTracked || !this.#isBegun || call.owner === this.#handle;
+        if (call.owner === this.#handle) return true;
+        return currentRequest() === this.#state && (this.#state.isTracked || !this.#isBegun);
     }
 
     // fetch() with the request as it came.

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
-import { Gateway, until } from './lib/gateway.mjs';
+import { Gateway, until, withUpstream } from './lib/gateway.mjs';
 
 let gateway;
 let upstream;
@@ -119,6 +119,18 @@ test('a shared generator and a loop of the top-level code serve one request afte
         (async () => { for (;;) { const done = await new Promise((wake) => (submit = wake)); await pause(); done("done"); } })();
         export const requestHandler = async () => new Response(\`\${(await numbers.next()).value} \${await new Promise(submit)}\`);`);
     for (const n of [1, 2, 3]) assert.equal((await gateway.proxy('/shared/')).text, `${n} done`);
+});
+
+test("a loop of the top-level code fetches the request's origin from the service, not from its Host", async () => {
+    await serve('looped', `
+        let submit;
+        (async () => { for (;;) (await new Promise((wake) => (submit = wake)))(); })();
+        export default { fetch: (request) => new Promise((done) =>
+            submit(() => done(fetch(request.url.endsWith("url") ? request.url : request)))) };`, { service: 'up' });
+    await withUpstream((req, res) => res.end('from the Host'), async (url) => {
+        for (const path of ['/looped/request', '/looped/url'])
+            assert.equal((await gateway.proxy(path, { headers: { Host: new URL(url).host } })).text, `for ${path}`);
+    });
 });
 
 test('headers, bodies and log lines go to their own request when several continue at once', async () => {
