@@ -88,6 +88,19 @@ test('cancel() of the body can call waitUntil()', async () => {
     await gateway.logged('cancel: now true');
 });
 
+const HANDLERS = { program, handler: (body) => `export function requestHandler() { ${body} }` };
+
+for (const [name, handler] of Object.entries(HANDLERS))
+    test(`a disconnect lets the "finally" of a body's generator run to its end: ${name}`, async () => {
+        await serve(`generator-${name}`, handler(`return new Response(ReadableStream.from((async function* () {
+            try {
+                for (;;) { yield new Uint8Array(1); await new Promise((done) => setTimeout(done, 50)); }
+            } finally { note(await (await fetch(UP + "/now")).text()); }
+        })()));`));
+        await leave(`/generator-${name}/a`, firstBytes);
+        await gateway.logged(`generator-${name}: now`);
+    });
+
 test('a read of the request body rejects with an AbortError', async () => {
     await serve('upload', program('note("reading"); await request.text().catch((e) => note(e.name)); return new Response("");'));
     await leave('/upload/a', () => gateway.logged('upload: reading'), { method: 'POST', rest: 'Content-Length: 10\r\n\r\nhalf' });

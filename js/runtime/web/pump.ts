@@ -1,9 +1,10 @@
 // A body that a module makes, on its way to the client: read as the client has room.
 
-import { addWaiting, removeWaiting, type Waiting } from "../current";
+import { addWaiting, currentRequest, removeWaiting, type Waiting } from "../current";
 import { settled } from "../budget";
 import { describeLine } from "../errors";
 import { host } from "../host";
+import { keepUntilSettled } from "../request_end";
 
 // What a piece is at most; a larger chunk goes in several.
 const PIECE = 65536;
@@ -48,7 +49,10 @@ class Pump implements Waiting {
     #cancel(reason: unknown): void {
         try {
             const cancelled = this.source.cancel(reason);
-            if (cancelled !== undefined) settled(cancelled, nothing, nothing);
+            if (cancelled === undefined) return;
+            // After a disconnect, an async cancel() and the "finally" of a generator run to their end.
+            if (currentRequest().abortReason !== undefined) keepUntilSettled(this.handle, cancelled);
+            else settled(cancelled, nothing, nothing);
         } catch {
             // there is nobody to tell
         }
