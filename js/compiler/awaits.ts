@@ -15,6 +15,7 @@ interface Insertion {
 // The function, or the top-level code, that a node belongs to.
 interface Scope {
     isAsync: boolean;
+    isGenerator: boolean;
     suspensions: number; // seen so far
 }
 
@@ -78,6 +79,13 @@ class Instrumentation {
         this.#insert(value.end, isList ? "))" : ")");
     }
 
+    // An async generator awaits what it returns. The engine omits that after a tail call.
+    #return(value: ts.Expression, scope: Scope): void {
+        if (scope.isGenerator) this.#insert(this.#start(value), "[");
+        this.#resolution(value, scope);
+        if (scope.isGenerator) this.#insert(value.end, "][0]");
+    }
+
     #suspension(node: ts.AwaitExpression | ts.YieldExpression, scope: Scope): void {
         const p = this.#prefix;
         const isYield = ts.isYieldExpression(node);
@@ -115,7 +123,7 @@ class Instrumentation {
     #function(node: ts.FunctionLikeDeclaration, outer: Scope): void {
         const { name, body } = node;
         const isAsync = node.modifiers?.some((m) => m.kind === SyntaxKind.AsyncKeyword) === true;
-        const scope = { isAsync, suspensions: 0 };
+        const scope = { isAsync, isGenerator: node.asteriskToken !== undefined, suspensions: 0 };
         if (name !== undefined) this.#visit(name, outer);
         for (const parameter of node.parameters) this.#visit(parameter, scope);
         if (body === undefined) return;
@@ -144,14 +152,14 @@ class Instrumentation {
         else if (ts.isAwaitExpression(node) || ts.isYieldExpression(node)) this.#suspension(node, scope);
         else if (loop !== undefined) this.#forAwait(node, loop, scope);
         else if (ts.isTryStatement(node)) this.#try(node, scope);
-        else if (ts.isReturnStatement(node) && node.expression !== undefined) this.#resolution(node.expression, scope);
+        else if (ts.isReturnStatement(node) && node.expression !== undefined) this.#return(node.expression, scope);
         else this.#children(node, scope);
         if (ENDS_BY_LINE.has(node.kind) && this.#insertions.at(-1)?.at === node.end) this.#insert(node.end, ";");
     }
 
     run(edits: Edits): string {
         const p = this.#prefix;
-        const top = { isAsync: true, suspensions: 0 };
+        const top = { isAsync: true, isGenerator: false, suspensions: 0 };
         this.#children(this.file, top);
         const insertions = this.#insertions.filter((i) => i.text !== "");
         if (insertions.length === 0) return "";

@@ -51,8 +51,9 @@ function boundThenable(thenable: unknown, then: Callback): object {
     const saved = currentContext();
     return {
         then(resolve: Callback, reject: Callback): void {
-            const fulfil = (value: unknown) => callIn(saved, () => resolve(bindThenable(value)), undefined);
-            callIn(saved, () => void apply(then, thenable, [fulfil, reject]), undefined);
+            // In the array the function stays anonymous, as the engine's own is.
+            const args = [(value: unknown) => callIn(saved, () => resolve(bindThenable(value)), undefined), reject];
+            callIn(saved, () => void apply(then, thenable, args), undefined);
         },
     };
 }

@@ -96,6 +96,22 @@ for (const [dialect, prelude] of Object.entries(DIALECTS))
         await gateway.logged(`place-${dialect}:2:${line.indexOf('("here")') + 1}: Error: here`);
     });
 
+for (const [dialect, prelude] of Object.entries(DIALECTS))
+    test(`an async generator awaits what it returns: ${dialect}`, async () => {
+        await serve(`return-${dialect}`, `${prelude}
+            const promise = Promise.resolve(1), thenable = { then: (done) => done(2) };
+            const generators = [
+                async function* () { return promise },
+                async function* () { return promise, thenable },
+                async function* () { return Promise.reject(3) },
+                async function* () { return"4" },
+            ];
+            export const requestHandler = async () =>
+                Response.json(await Promise.all(generators.map((g) => g().next().catch((error) => ({ error })))));`);
+        const results = (await gateway.proxy(`/return-${dialect}/`)).json;
+        assert.deepEqual(results.map((r) => r.error ?? r.value), [1, 2, 3, '4']);
+    });
+
 test('"await using" and a top-level await of a call are instrumented', async () => {
     await serve('using', `
         import { sleep } from "dgate";
