@@ -454,7 +454,8 @@ void script_run_leave(struct script_run *r)
 
 void script_run_cancel(struct script_run *r)
 {
-    const bool is_told = r->program->has_programs || (r->calling && !r->ended) || r->flow.ticket > 0;
+    const bool is_told =
+        r->program->has_programs || (r->calling && !r->ended) || r->flow.ticket > 0;
     r->is_cancelled = true;
     forget_call(r);
     if (is_told)
