@@ -163,7 +163,7 @@ void client_hosts_leave(struct client_host *h)
     h->kept_until_ms =
         h->distrust_until_ms > h->chosen_until_ms ? h->distrust_until_ms : h->chosen_until_ms;
     const uint64_t session_until_ms = loop_now_ms(h->all->shared->loop) + SESSION_MS;
-    if (h->session != NULL && h->kept_until_ms < session_until_ms)
+    if ((h->session != NULL || h->accepted.plain > 0) && h->kept_until_ms < session_until_ms)
         h->kept_until_ms = session_until_ms;
     ilist_push(&h->all->kept, &h->kept);
     h->all->kept_count++;

@@ -8,6 +8,7 @@
 #include "base/ilist.h"
 #include "http/client_dial.h"
 #include "http/h1_addresses.h"
+#include "http/h2_sharing.h"
 #include "http/http_client.h"
 
 /* What the pools of a client share. */
@@ -54,6 +55,7 @@ struct client_host {
     uint64_t chosen_until_ms;
     uint64_t
         distrust_until_ms; /* it closes connections after a response: what cannot be repeated gets a new one */
+    struct h2_field_size accepted; /* the largest header that it took over HTTP/2 */
     char key[];
 };
 

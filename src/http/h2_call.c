@@ -245,6 +245,9 @@ void h2_call_on_head(struct h2_call *c, bool ends)
         c->in_ended = ends;
         c->response = *head;
         c->response.reason = http_head_reason(head->status); /* as HTTP/1 has one */
+        if (c->client->is_exclusive && h2_client_list_max(c->client) == 0 &&
+            h2_sharing_is_proof(&c->sharing, head->status))
+            c->shared->on_proof(c);
         if (is_connect && head->status / 100 == 2)
             open_tunnel(c);
         if (!c->faulty)

@@ -18,6 +18,8 @@ struct h2_call_shared {
     struct ilist all;
     /* A call that waits for a connection ended: it is to be forgotten. */
     void (*on_forget)(struct h2_call *call);
+    /* The upstream accepted a call that had an exclusive connection only for a large header. */
+    void (*on_proof)(struct h2_call *call);
 };
 
 struct h2_call_fault {
@@ -29,7 +31,7 @@ struct h2_call_fault {
     const char *detail;
 };
 
-/* h2_pool.c uses x, node, each, host, sharing and connect_timeout_ms; h2_client.c uses those from each_of to
+/* h2_pool.c uses x, node, each, host, sharing, connect_timeout_ms and client; h2_client.c uses those from each_of to
  * peer_reset; the rest is private. */
 struct h2_call {
     struct exchange x;

@@ -111,6 +111,7 @@ static void lose(struct h2_client *c, enum exchange_reset_code code)
 {
     if (c->spoke && !c->has_settings)
         c->problem = "it does not speak HTTP/2";
+    c->was_broken = c->count > 0 && code != EXCHANGE_TIMEOUT;
     close_it(c);
     while (!ilist_empty(&c->calls))
         h2_call_on_lost(container_of(c->calls.head.next, struct h2_call, each_of), code,

@@ -37,6 +37,7 @@ struct h2_client {
     bool is_new;       /* calls wait for it */
     bool is_exclusive; /* it takes one call at a time */
     bool is_uncounted; /* toward the limit of connections */
+    bool was_broken;   /* the upstream closed it while it carried calls */
     union resolver_address address;
 
     nghttp2_session *session;

@@ -80,6 +80,22 @@ static void attach(struct client_host *h, struct h2_client *c, struct h2_call *c
 
 static void find_place(struct client_host *h, struct h2_call *call);
 
+/* Whether the call may use a shared connection, by what h knows of the upstream. */
+static bool may_share(const struct client_host *h, struct h2_call *call)
+{
+    h2_sharing_compare(&call->sharing, &h->accepted);
+    return h2_sharing_allows(&call->sharing, h->list_max);
+}
+
+/* The host of the same upstream in the other table; NULL: there is none. */
+static struct client_host *twin_of(const struct client_host *h)
+{
+    const struct h2_pool *p = pool_of(h);
+    struct http_client_request r = {0};
+    client_hosts_describe(h, &r);
+    return client_hosts_find(is_exclusive(h) ? &p->hosts : &p->exclusive, &r);
+}
+
 /* Moves a call from the host of shared connections to that of exclusive ones. */
 /* NOLINTNEXTLINE(misc-no-recursion): one level; an exclusive host isolates no call */
 static void isolate(const struct client_host *shared, struct h2_call *call)
@@ -114,7 +130,7 @@ static void serve_queue(struct client_host *h)
     const struct h1_address *e = NULL;
     while (!ilist_empty(&h->queue) && (e = h1_addresses_idle(&h->addresses)) != NULL) {
         struct h2_call *call = container_of(client_hosts_next(h), struct h2_call, node);
-        if (is_exclusive(h) || h2_sharing_allows(&call->sharing, h->list_max))
+        if (is_exclusive(h) || may_share(h, call))
             attach(h, client_of(e->idle.head.next), call);
         else
             isolate(h, call);
@@ -248,6 +264,15 @@ static void on_idle(struct h2_client *c, bool idle)
         h2_client_close_oldest(&p->connections);
 }
 
+/* The upstream may have a lower limit by now. */
+static void forget_accepted(struct client_host *h)
+{
+    struct client_host *twin = twin_of(h);
+    h->accepted = (struct h2_field_size){0};
+    if (twin != NULL)
+        twin->accepted = h->accepted;
+}
+
 static void on_closed(struct h2_client *c)
 {
     struct client_host *h = c->place;
@@ -257,6 +282,8 @@ static void on_closed(struct h2_client *c)
     else
         stats->active--;
     h->tunnels -= c->is_uncounted;
+    if (!c->is_exclusive && (c->was_broken || c->left_with != NGHTTP2_NO_ERROR))
+        forget_accepted(h);
     settle(h, c);
     leave_address(c);
     connection_gone(h);
@@ -316,22 +343,55 @@ static void find_place(struct client_host *h, struct h2_call *call)
 
 /* NULL: the name is too long to have one. */
 static struct client_host *host_for(struct h2_pool *p, const struct http_client_request *r,
-                                    const struct h2_sharing *sharing)
+                                    struct h2_call *call)
 {
     struct client_host *shared = client_hosts_find(&p->hosts, r);
     const struct client_host *known = shared != NULL ? shared : client_hosts_find(&p->exclusive, r);
-    const uint32_t list_max = known != NULL ? known->list_max : 0;
-    if (!h2_sharing_allows(sharing, list_max))
+    if (known != NULL ? !may_share(known, call) : !h2_sharing_allows(&call->sharing, 0))
         return client_hosts_get(&p->exclusive, r);
-    if (shared == NULL && (shared = client_hosts_get(&p->hosts, r)) != NULL)
-        shared->list_max = list_max;
+    if (shared == NULL && (shared = client_hosts_get(&p->hosts, r)) != NULL && known != NULL) {
+        shared->list_max = known->list_max;
+        shared->accepted = known->accepted;
+    }
     return shared;
+}
+
+/* Moves the calls that wait for an exclusive connection and no longer need one. */
+static void share_waiting(struct client_host *h)
+{
+    struct http_client_request r = {0};
+    struct ilist moving;
+    struct ilist_node *taken = NULL;
+    ilist_init(&moving);
+    ilist_for_each_safe (n, next, &h->queue) {
+        struct h2_call *call = container_of(n, struct h2_call, node);
+        if (!may_share(h, call))
+            continue;
+        on_forget(call);
+        ilist_push(&moving, n);
+    }
+    client_hosts_describe(h, &r);
+    while ((taken = ilist_pop(&moving)) != NULL) {
+        struct h2_call *call = container_of(taken, struct h2_call, node);
+        find_place(host_for(pool_of(h), &r, call), call);
+    }
+}
+
+static void on_proof(struct h2_call *call)
+{
+    struct client_host *h = call->client->place;
+    struct client_host *shared = twin_of(h);
+    h2_sharing_accept(&call->sharing, &h->accepted);
+    if (shared != NULL)
+        h2_sharing_accept(&call->sharing, &shared->accepted);
+    share_waiting(h);
+    h2_client_retire(call->client); /* a long call must not keep an exclusive slot */
 }
 
 struct exchange *h2_pool_open(struct h2_pool *p, const struct http_client_request *r)
 {
     struct h2_call *call = h2_call_create(&p->calls, r);
-    struct client_host *h = p->closing ? NULL : host_for(p, r, &call->sharing);
+    struct client_host *h = p->closing ? NULL : host_for(p, r, call);
     if (p->closing)
         h2_call_fail_later(call, EXCHANGE_SHUTDOWN, NULL);
     else if (h == NULL)
@@ -400,7 +460,11 @@ struct h2_pool *h2_pool_create(struct client_shared *shared)
         .on_closed = on_closed,
     };
     p->calls = (struct h2_call_shared){
-        .loop = shared->loop, .options = shared->options, .on_forget = on_forget};
+        .loop = shared->loop,
+        .options = shared->options,
+        .on_forget = on_forget,
+        .on_proof = on_proof,
+    };
     client_hosts_init(&p->hosts, shared, p);
     client_hosts_init(&p->exclusive, shared, p);
     ilist_init(&p->connections.all);

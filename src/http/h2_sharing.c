@@ -1,5 +1,8 @@
 #include "http/h2_sharing.h"
 
+#include <stdlib.h>
+
+#include "base/mem.h"
 #include "codec/http_auth.h"
 #include "http/h2_fields.h"
 
@@ -12,29 +15,56 @@ enum {
     LIST_SAFE = 16384,
 };
 
-static void count(struct h2_sharing *s, size_t size)
+static void raise_to(size_t *size, size_t other)
 {
-    s->list_size += size + FIELD_COST;
-    if (size > s->field_size)
-        s->field_size = size;
+    if (other > *size)
+        *size = other;
+}
+
+/* Includes a few bytes of framing. SIZE_MAX: unknown. */
+static size_t coded_size(struct str text)
+{
+    nghttp2_nv nv;
+    h2_fields_add(&(struct h2_fields){.v = &nv, .max = 1}, STR("x"), text);
+    nghttp2_hd_deflater *deflater = NULL;
+    if (nghttp2_hd_deflate_new(&deflater, 0) != 0)
+        return SIZE_MAX;
+    const size_t room = nghttp2_hd_deflate_bound(deflater, &nv, 1);
+    uint8_t *out = mem_alloc(room);
+    const ssize_t n = nghttp2_hd_deflate_hd(deflater, out, room, &nv, 1);
+    free(out);
+    nghttp2_hd_deflate_del(deflater);
+    return n < 0 ? SIZE_MAX : (size_t)n;
+}
+
+static void count(struct h2_sharing *s, struct str name, struct str value)
+{
+    s->list_size += name.len + value.len + FIELD_COST;
+    raise_to(&s->field.plain, name.len + value.len);
+    if (s->list_size > LIST_SAFE)
+        return;
+    if (name.len > FIELD_SAFE)
+        raise_to(&s->field.coded, coded_size(name));
+    if (value.len > FIELD_SAFE)
+        raise_to(&s->field.coded, coded_size(value));
 }
 
 struct h2_sharing h2_sharing_of(const struct http_head *request)
 {
     const struct http_fields *fields = &request->fields;
     struct h2_sharing s = {.list_size = OTHERS_SIZE, .has_trailers = request->has_trailers};
-    count(&s, request->method.len + request->upgrade.len);
-    count(&s, request->authority.len);
-    count(&s, request->target.len);
+    count(&s, request->method, request->upgrade);
+    count(&s, STR(""), request->authority);
+    count(&s, STR(""), request->target);
     const bool packs = h2_fields_packs_cookies(fields);
     for (uint32_t i = 0; i < fields->n; i++) {
         const struct http_field *f = &fields->v[i];
         struct str rest = f->value;
         s.is_private |= http_auth_is_binding(f);
         if (f->id != HTTP_FIELD_COOKIE)
-            count(&s, f->name.len + f->value.len);
+            count(&s, f->name, f->value);
         while (f->id == HTTP_FIELD_COOKIE && rest.len > 0)
-            count(&s, f->name.len + h2_fields_next_cookie(&rest, packs).len);
+            count(&s, f->name, h2_fields_next_cookie(&rest, packs));
     }
     return s;
 }
@@ -45,5 +75,23 @@ bool h2_sharing_allows(const struct h2_sharing *s, uint32_t list_max)
         return false;
     if (list_max > 0)
         return s->list_size <= list_max;
-    return s->field_size <= FIELD_SAFE && s->list_size <= LIST_SAFE;
+    return (s->field.plain <= FIELD_SAFE || s->is_proven) && s->list_size <= LIST_SAFE;
+}
+
+void h2_sharing_compare(struct h2_sharing *s, const struct h2_field_size *accepted)
+{
+    s->is_proven = s->field.plain <= accepted->plain && s->field.coded <= accepted->coded;
+}
+
+bool h2_sharing_is_proof(const struct h2_sharing *s, uint16_t status)
+{
+    const bool rejects_size = status == 400 || status == 414 || status == 431;
+    return !rejects_size && !s->is_private && !s->has_trailers && s->field.plain > FIELD_SAFE &&
+           s->field.coded != SIZE_MAX && s->list_size <= LIST_SAFE;
+}
+
+void h2_sharing_accept(const struct h2_sharing *s, struct h2_field_size *accepted)
+{
+    raise_to(&accepted->plain, s->field.plain);
+    raise_to(&accepted->coded, s->field.coded);
 }

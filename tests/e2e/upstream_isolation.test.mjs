@@ -193,6 +193,50 @@ describe('upstream isolation', () => {
         }));
     }
 
+    const token = (text) => ({ authorization: `Bearer ${text}` });
+
+    test('long calls with large tokens share a connection once the upstream has accepted one', () => withHttp2({}, (stream) => stream.respond({ ':status': 200 }) ?? true, async (url, up) => {
+        const s = await serve(url);
+        const clients = [];
+        // Each round has more calls than there are exclusive connections.
+        for (const size of [5000, 12000]) {
+            const round = await Promise.all(Array.from({ length: 10 }, () => upload(s.path, `Content-Length: 0\r\nAuthorization: Bearer ${'a'.repeat(size)}`)));
+            for (const client of round) assert.match((await client.see(/\r\n/)).text, / 200 /);
+            clients.push(...round);
+        }
+        assert.ok(up.sessions.length < 10, `${up.sessions.length}`);
+        for (const client of clients) client.close();
+    }));
+
+    test('an accepted size covers no header that is larger, before or after Huffman coding', () => withHttp2({}, (stream, headers) => (headers.crash ? stream.session.destroy(new Error('too large')) ?? true : undefined), async (url, up) => {
+        const s = await serve(url);
+        assert.equal((await gateway.proxy(s.path, { headers: token('a'.repeat(9000)) })).status, 200);
+        const other = gateway.proxy(s.hold, { method: 'POST' });
+        await until('it is held', () => up.held.length === 1);
+        for (const text of ['a'.repeat(9001), '~'.repeat(9000)])
+            assert.equal((await gateway.proxy(s.path, { headers: { crash: 1, ...token(text) } })).status, 502);
+        assert.equal(await s.fails(), 0);
+        up.release();
+        assert.equal((await other).status, 200);
+    }));
+
+    test('an accepted size counts as ordinary until a shared connection breaks', async () => {
+        let isStrict = false;
+        await withHttp2({}, (stream) => (isStrict ? stream.session.destroy(new Error('too large')) ?? true : undefined), async (url, up) => {
+            const s = await serve(url);
+            const post = async () => (await gateway.proxy(s.path, { method: 'POST', headers: token('a'.repeat(9000)) })).status;
+            assert.equal(await post(), 200);
+            isStrict = true;
+            assert.equal(await post(), 502);
+            assert.equal(await s.fails(), 1);
+            const other = gateway.proxy(s.hold, { method: 'POST' });
+            await until('it is held', () => up.held.length === 1);
+            assert.equal(await post(), 502);
+            up.release();
+            assert.equal((await other).status, 200);
+        });
+    });
+
     test('trailers never go to a connection that others use', async () => {
         const seen = [];
         await withHttp2({}, (stream) => void stream.on('trailers', () => seen.push(stream.session)), async (url, up) => {
