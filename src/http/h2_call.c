@@ -359,12 +359,15 @@ void h2_call_on_lost(struct h2_call *c, enum exchange_reset_code code, const cha
 {
     const struct h2_client *client = c->client;
     const bool closed = code == EXCHANGE_PEER_CLOSED || code == EXCHANGE_PEER_RESET;
+    /* A working server sends SETTINGS first, so the request is not the reason. */
+    const bool is_refusal = closed && !client->spoke && !c->reused;
     const struct h2_call_fault fault = {
-        .code = code,
+        .code = is_refusal ? EXCHANGE_CONNECT : code,
         .unsent = !c->written,
         .stale = closed && c->reused && client->heard == c->heard_before,
-        .blameless = client->left_with == NGHTTP2_ENHANCE_YOUR_CALM || !takes_blame(c),
-        .detail = detail,
+        .blameless =
+            !is_refusal && (client->left_with == NGHTTP2_ENHANCE_YOUR_CALM || !takes_blame(c)),
+        .detail = is_refusal ? "it closed the connection before its HTTP/2 SETTINGS" : detail,
     };
     ilist_remove(&c->ready);
     h2_client_detach(c->client, &c->each_of);

@@ -284,8 +284,13 @@ static void on_closed(struct h2_client *c)
     h->tunnels -= c->is_uncounted;
     if (!c->is_exclusive && (c->was_broken || c->left_with != NGHTTP2_NO_ERROR))
         forget_accepted(h);
+    const bool was_awaited = c->is_new;
     settle(h, c);
     leave_address(c);
+    /* The kernel accepts connections for a frozen process. This is a connect timeout too. */
+    if (was_awaited && !c->spoke && c->problem != NULL && h->dialing == 0)
+        fail_queue(
+            h, &(struct exchange_reset){.code = EXCHANGE_CONNECT_TIMEOUT, .detail = c->problem});
     connection_gone(h);
 }
 

@@ -70,6 +70,31 @@ describe('upstream isolation', () => {
         assert.equal(await s.fails(), 0);
     }));
 
+    // An h2c URL whose connections go to onSocket, and which never speaks HTTP/2.
+    async function silentUpstream(t, onSocket) {
+        const server = net.createServer((socket) => onSocket(socket.on('error', () => {}).resume().unref()));
+        await once(server.listen(0, '127.0.0.1'), 'listening');
+        t.after(() => void server.close());
+        return `h2c://127.0.0.1:${server.address().port}`;
+    }
+
+    test('a frozen upstream is ejected although every call has a deadline', async (t) => {
+        const s = await serve(await silentUpstream(t, () => {}));
+        await until('it has failed maxFails times', async () => {
+            await Promise.all(Array.from({ length: 4 }, () => call(s.path, '700m')));
+            return (await s.fails()) >= 3;
+        }, 30000);
+    });
+
+    test('a connection that closes before SETTINGS is a failure, whatever the request', async (t) => {
+        const s = await serve(await silentUpstream(t, (socket) => socket.once('data', () => socket.destroy())));
+        assert.equal((await gateway.proxy(s.path, { headers: { big: 'x'.repeat(5000) } })).status, 502);
+        const client = await upload(s.path);
+        await client.see(/ 502 /);
+        client.close();
+        assert.equal(await s.fails(), 2);
+    });
+
     test('a full pool is 503, and no failure', () => withUpstream((req, res) => res.write('open'), (http1) => withHttp2({ settings: { maxConcurrentStreams: 1 } }, () => {}, async (url, up) => {
         for (const target of [http1, url]) {
             const [open, short, late, total] = [await serve(target), await serve(target, { connectTimeout: '50ms', retries: 3 }),
