@@ -18,6 +18,7 @@ enum {
     WINDOW = 65536,        /* what an upstream may send before any of it is taken */
     WINDOW_WIDE = 1 << 18, /* ... once it is taken as it comes */
     SILENCE_MS = 1000, /* of the whole connection, after which a canceled call makes it doubtful */
+    BRIEF_MS = 250,
 };
 
 /* What the timer is set for. */
@@ -453,14 +454,35 @@ static bool step(struct h2_call *c)
     return !c->over;
 }
 
+/* Marks a call that waits for the connection's send window, which another upload may have used up.
+ * The first to wait is not marked, so an upstream that reads no upload fails once per connection.
+ * A brief wait is ordinary flow control, and is forgotten when the call moves on. */
+static void watch_window(struct h2_call *c, bool writing)
+{
+    struct h2_client *client = c->client;
+    const uint64_t now = loop_now_ms(c->shared->loop);
+    if (c->held_ms != 0 && c->progress) {
+        c->x.delayed = now - c->held_ms >= BRIEF_MS;
+        c->held_ms = 0;
+    }
+    if (!writing || client == NULL || !h2_client_is_blocked(client))
+        return;
+    if (client->first_blocked == 0)
+        client->first_blocked = c->id;
+    if (client->first_blocked != c->id && !c->x.delayed) {
+        c->x.delayed = true;
+        c->held_ms = now;
+    }
+}
+
 static void watch(struct h2_call *c)
 {
     const bool reading = c->head_read && !c->in_ended && !c->tunnel && c->credit > 0;
     const bool writing = c->out.data.len > 0;
     if (c->client == NULL && c->host != NULL)
         return;
-    if (writing && c->client != NULL && c->client->count > 1 && h2_client_is_blocked(c->client))
-        c->x.delayed = true;
+    if (writing || c->held_ms != 0)
+        watch_window(c, writing);
     if (!reading && !writing) {
         if (c->wait != WAIT_NOTHING)
             set_wait(c, WAIT_NOTHING, 0);

@@ -56,6 +56,7 @@ struct h2_call {
     struct timeout timer;
     uint8_t wait;
     uint64_t idle_timeout_ms;
+    uint64_t held_ms; /* since when it waits for the connection's send window; 0: it does not */
     uint64_t heard_before;  /* by the connection when it took this call */
     uint32_t blames_before; /* of the connection, likewise */
     bool reused;            /* it had served others, and was idle */

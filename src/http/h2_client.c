@@ -193,8 +193,10 @@ static void run_calls(struct h2_client *c)
 static void run(struct h2_client *c)
 {
     const enum sock_result result = receive(c);
-    if (c->stalled_ms != 0 && !h2_client_is_blocked(c))
+    if (c->stalled_ms != 0 && !h2_client_is_blocked(c)) {
         c->stalled_ms = 0;
+        c->first_blocked = 0;
+    }
     run_calls(c);
     write_frames(c);
     if (c->stalled_ms == 0 && h2_client_is_blocked(c))

@@ -55,6 +55,7 @@ struct h2_client {
     bool takes_connections; /* ... and allow an extended CONNECT (RFC 8441) */
     bool retired;           /* it leaves because of what its calls did */
     uint32_t blames;        /* failures that its calls have held against the upstream */
+    int32_t first_blocked;  /* the stream that first found the send window empty; 0: none */
     bool was_used;          /* by a call that has ended */
 
     struct ilist_node each; /* in shared->all */

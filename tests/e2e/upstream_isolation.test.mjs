@@ -352,6 +352,18 @@ describe('upstream isolation', () => {
         }
     });
 
+    for (const [what, onStream, least] of [['reads them', (stream) => stream.resume(), 2], ['reads nothing', () => true, 1]]) {
+        test(`concurrent uploads count against a hung upstream that ${what}`, () => withHttp2({}, onStream, async (url, up) => {
+            const s = await serve(url, { requestTimeout: '1s', maxFails: 100 });
+            const other = gateway.proxy((await serve(url)).hold);
+            await until('it is held', () => up.held.length === 1);
+            await Promise.all(Array.from({ length: 8 }, () => gateway.proxy(s.path, { method: 'POST', body: 'x'.repeat(200000) }).catch(() => {})));
+            assert.ok((await s.fails()) >= least);
+            up.release();
+            await other;
+        }));
+    }
+
     test('a namespace has its own connections to an upstream', () => withUpstream((req, res) => (req.url.endsWith('/hold') ? res.write('open') : res.end()), async (url) => {
         const [own, team] = [await serve(url), await serve(url, { namespace: 'team' })];
         const clients = [await upload(own.hold, 'Content-Length: 0'), await upload(own.hold, 'Content-Length: 0')];
