@@ -141,6 +141,9 @@ static void served_send_head(struct exchange *x, const struct http_head *head)
     s->left = s->bodiless ? HTTP_LENGTH_UNKNOWN : ends ? 0 : head->content_length;
     if (head->status < 200 || head->status > 999 || !write_head(s, head, head->status, !ends))
         set_fault(s, "the response's head cannot be written", 500);
+    /* As in HTTP/1. A 421 for another host leaves the connection to its own host. */
+    if (head->status == 421 && tls_is_for_host(s->session->conn->wire.tls, s->head.head.host))
+        h2_session_notice(s->session);
 }
 
 static void served_send_data(struct exchange *x, struct str data)

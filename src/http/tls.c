@@ -439,6 +439,14 @@ bool tls_speaks_http2(const struct tls *t)
     return len == 2 && memcmp(name, "h2", 2) == 0;
 }
 
+bool tls_is_for_host(const struct tls *t, struct str host)
+{
+    if (t == NULL)
+        return false;
+    const char *name = SSL_get_servername(t->ssl, TLSEXT_NAMETYPE_host_name);
+    return name == NULL || str_eq_nocase(str_of(name), host);
+}
+
 /* No record of TLS begins with a letter. */
 bool tls_met_http(const struct tls *t)
 {

@@ -82,6 +82,9 @@ enum sock_result tls_handshake(struct tls *t) __attribute__((warn_unused_result)
 /* Whether the handshake ended with the choice of HTTP/2. */
 bool tls_speaks_http2(const struct tls *t);
 
+/* Server side: whether the client named this host in the handshake (SNI), or none. t may be NULL. */
+bool tls_is_for_host(const struct tls *t, struct str host);
+
 /* Whether it failed because the peer speaks HTTP without TLS. */
 bool tls_met_http(const struct tls *t);
 

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import http2 from 'node:http2';
 import test from 'node:test';
+import https from 'node:https';
 import tls from 'node:tls';
 import { Authority } from './lib/certificates.mjs';
-import { request, tlsPortOf, withGateway, withUpstream } from './lib/gateway.mjs';
+import { request, tlsPortOf, until, withGateway, withUpstream } from './lib/gateway.mjs';
 
 const servers = new Authority();
 const clients = new Authority();
@@ -121,7 +122,18 @@ test('HTTP/2, and an authority that is replaced', async () => {
         assert.equal(await get('closed.example.test'), 200);
         await gateway.put('domain', { name: 'closed', patterns: ['closed.example.test'], clientCa: others.cert });
         assert.equal(await get('closed.example.test'), 421);
-        client.close();
+        await until('the gateway ends the outdated connection', () => client.closed || client.destroyed);
+    });
+});
+
+test('a pooled connection closes when clientCa changes, so its client recovers', async (t) => {
+    await withClients(async ({ gateway, get }) => {
+        const agent = new https.Agent({ keepAlive: true });
+        t.after(() => agent.destroy());
+        const status = async () => (await get('closed.example.test', { cert: ada.cert, key: ada.key, agent })).status;
+        assert.equal(await status(), 200);
+        await gateway.put('domain', { name: 'closed', patterns: ['closed.example.test'], clientCa: clients.cert + others.cert });
+        assert.deepEqual([await status(), await status()], [421, 200]);
     });
 });
 
