@@ -76,12 +76,13 @@ enum err_code expand_text(struct str text, expand_lookup_fn lookup, void *user, 
 
 bool expand_escape(struct str text, struct buf *out)
 {
-    while (text.len > 0) {
-        const size_t taken = str_index(text, '$', 1);
-        if ((str_starts(text, STR("${")) && !buf_add(out, STR("$"))) ||
-            !buf_add(out, str_slice(text, 0, taken)))
+    size_t from = 0;
+    for (size_t i = 0; i + 1 < text.len; i++) {
+        if (text.p[i] != '$' || text.p[i + 1] != '{')
+            continue;
+        if (!buf_add(out, str_slice(text, from, i + 1)))
             return false;
-        text = str_skip(text, taken);
+        from = i; /* the "$" is written again */
     }
-    return true;
+    return buf_add(out, str_skip(text, from));
 }
