@@ -24,7 +24,7 @@ test('a body over its limits gets 413 and is not parsed', () =>
             await rejected(g.call('a', method, 'route/a/r', body(3 * MIB)), 413, /too many values/);
         }
         await rejected(g.call('a', 'PUT', 'document/d?namespace=a&collection=c', dense(3 * MIB)), 413, /too many values/);
-        await rejected(g.call('a', 'POST', 'rollback?namespace=a', body(3 * MIB)), 413, /too many values/);
+        await rejected(g.call('a', 'POST', 'rollback?namespace=a', body(3 * MIB)), 413, /more than 65536 bytes/);
         for (const path of ['plan', 'apply'])
             await rejected(g.call('a', 'POST', `${path}?namespace=a`, body(15 * MIB)), 413, /too many values.*limits\.admin_body_max/);
         assert.ok(g.memory('VmHWM') - peak < 100, `the peak grew from ${peak} to ${g.memory('VmHWM')} MiB`);
