@@ -2,6 +2,8 @@
 #ifndef HTTP_CLIENT_BLAME_H
 #define HTTP_CLIENT_BLAME_H
 
+#include <stdbool.h>
+
 #include "codec/http1_error.h"
 
 /* The detail of a request that waited in vain for a pooled connection. */
