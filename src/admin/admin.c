@@ -1,5 +1,4 @@
-/* Who asks is found out first, then the target decides which function answers, then the request is
- * authorized, then the body is collected. */
+/* A request is authenticated, routed to its handler and authorized. Then its body is read. */
 #include "admin/admin.h"
 
 #include <assert.h>

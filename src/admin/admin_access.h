@@ -40,7 +40,7 @@ bool admin_access_resource(struct admin_request *rq);
 /* An action on the resource that the path names, as admin_access_target() has it. */
 bool admin_access_action(struct admin_request *rq);
 
-/* Whoever may store modules in the query's namespace. */
+/* A caller with the role to store modules in the query's namespace. */
 bool admin_access_modules(struct admin_request *rq);
 
 /* Whether a list shows what is stored under key: somebody who may not read all namespaces sees those that are theirs. */

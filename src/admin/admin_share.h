@@ -7,7 +7,7 @@
 /* How much of a limit a request in progress holds. */
 typedef size_t (*admin_share_fn)(const struct admin_request *rq);
 
-/* What the other requests of rq's account hold. */
+/* The weight that the other requests of rq's account hold. */
 size_t admin_share_held(const struct admin_request *rq, admin_share_fn holds);
 
 /* Whether rq may take weight more of limit, by the rule of fair_pool_reserve_allows(). */

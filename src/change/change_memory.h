@@ -9,7 +9,7 @@
 /* Of all pending changes, and of one plan or export by an account that is not a global admin. */
 enum { CHANGE_MEMORY_MAX = 512 * 1024 * 1024 };
 
-/* What a value of the store counts toward that limit: its parsed size beyond 4 KiB. Ordinary
+/* A stored value's weight toward that limit: its parsed size beyond 4 KiB. Ordinary
  * resources count nothing, so the limit does not cap their number. */
 size_t change_memory_of(struct str value);
 

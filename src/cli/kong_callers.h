@@ -27,7 +27,7 @@ void kong_callers_finish(struct kong_callers *c);
 
 enum kong_callers_access { KONG_CALLERS_SERVED, KONG_CALLERS_REJECTED, KONG_CALLERS_RESTRICTED };
 
-/* What Kong does with the requests of an anonymous consumer on a route. */
+/* Kong's treatment of an anonymous consumer's requests on a route. */
 enum kong_callers_access kong_callers_anonymous(const struct kong_callers *c,
                                                 const json_t *consumer, const json_t *route);
 

@@ -1,4 +1,4 @@
-/* The headers in which Kong tells upstreams who is calling, such as X-Consumer-Username. */
+/* Kong's identity headers for upstreams, such as X-Consumer-Username. */
 #ifndef CLI_KONG_IDENTITY_H
 #define CLI_KONG_IDENTITY_H
 

@@ -95,7 +95,7 @@ struct str kong_pattern_rest_template(struct kong_regex_pool *pool, const struct
 
 /* --- order --- */
 
-/* What follows the text of a segment, in the order in which the router tries it. */
+/* The part after a segment's text, in the order in which the router tries them. */
 enum step { STEP_END, STEP_LITERAL, STEP_REGEX, STEP_PARAMETER, STEP_REST, STEP_SUBTREE };
 
 static enum step step_at(const struct kong_pattern *p, size_t i)

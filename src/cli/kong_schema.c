@@ -238,7 +238,7 @@ static bool is_list_of(const json_t *value, bool wants_numbers)
     return fits;
 }
 
-/* What is wrong with a value; NULL if it fits. */
+/* The validation error of a value; NULL if it is valid. */
 static const char *check_type(const struct kong_schema_row *row, const json_t *value)
 {
     if (row == NULL)

@@ -16,7 +16,7 @@ struct h2_field_size {
     size_t coded; /* name or value after HPACK's Huffman coding, which is what nginx limits */
 };
 
-/* What decides about a request. */
+/* The properties of a request that decide whether it may share a connection. */
 struct h2_sharing {
     size_t list_size; /* as SETTINGS_MAX_HEADER_LIST_SIZE counts it (RFC 9113 section 6.5.2) */
     struct h2_field_size field;

@@ -154,7 +154,7 @@ void http_conn_conclude(struct http_conn *c);
 /* Whether its handshake has just begun or ended, so that the first request is on its way. */
 bool http_conn_is_greeting(const struct http_conn *c);
 
-/* What its client proved, and its pins, for x. */
+/* Gives x the connection's client certificate and pins. */
 void http_conn_tell_client(struct http_conn *c, struct exchange *x);
 
 /* Makes sure that c->peer is the client's address. */

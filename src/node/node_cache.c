@@ -293,7 +293,7 @@ static void enter(const struct held *h, const struct record *from, struct str ke
     (void)atomic_fetch_add(&h->shard->bytes, (uint64_t)r->key_len + r->value_len);
 }
 
-/* What one write may still do to keep old records. */
+/* One write's budget for moving old records instead of evicting them. */
 struct eviction {
     const struct record *incoming;
     uint64_t now_ns;

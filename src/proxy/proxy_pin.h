@@ -9,7 +9,7 @@
 #include "http/http_client.h"
 #include "proxy/proxy_request.h"
 
-/* Whom the request goes to. */
+/* The destination of the request. */
 enum proxy_pin_target { PROXY_PIN_SERVICE, PROXY_PIN_FORWARD_AUTH };
 
 /* Sets the pin of a request to url, whose head is set. A request that has one uses HTTP/1.1. */

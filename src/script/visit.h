@@ -40,7 +40,7 @@ void visit_begin(struct visit *e, struct realm *realm, struct script_program *p,
 void visit_begin_run(struct visit *e, struct script_run *r);
 
 /* From here on the code of another request runs, woken by a shared promise. r is NULL when that
- * request has ended. Logs and processor time follow it. Each request has its own CPU limit within
+ * request has ended. Logs and CPU time follow it. Each request has its own CPU limit within
  * the visit, and all together have limits.cpu_ceiling_ms. */
 void visit_switch(struct visit *e, struct script_run *r);
 

@@ -23,7 +23,7 @@ struct listener_guard {
 void listener_guard_init(struct listener_guard *g, const struct launch *l);
 void listener_guard_finish(struct listener_guard *g);
 
-/* What is closed to modules, as a new array of "ADDRESS:PORT". */
+/* The listeners that modules may not reach, as a new array of "ADDRESS:PORT". */
 json_t *listener_guard_list(const struct launch *l);
 
 #endif

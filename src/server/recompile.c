@@ -130,7 +130,7 @@ static void on_done(void *user, const struct change_result *result)
         log_warn("state", "recompiling a module failed, next attempt in %llu ms: %s",
                  (unsigned long long)pause_ms, e->msg);
         enqueue(c, m->key, m->any_compiler);
-    } else if (e->code != ERR_CHANGED) { /* else somebody has just put it */
+    } else if (e->code != ERR_CHANGED) { /* else a newer write replaced it */
         log_warn("state", "it stays as an earlier version has compiled it: %s", e->msg);
     }
     free(m);
