@@ -1,8 +1,6 @@
 /* Buffered request: sends one HTTP request and reads the whole response, within a size limit and a
- * deadline. It follows no redirects and never retries.
- *
- * http/fetch/fetch_json.h cannot share this code: here the limit and the deadline cover the raw
- * bytes of one exchange, there the decoded body and a whole chain of redirects and retries.
+ * deadline. buffered_request_start() uses one exchange, so it follows no redirects and never
+ * retries. http/fetch/fetch_json.h runs it over a fetch, which does both.
  *
  * The owner embeds the zero-initialized struct, and may start it again once it is not running.
  * Callbacks come from the event loop, never from within a call by the owner. */
@@ -42,10 +40,21 @@ struct buffered_request_options {
     void *user;
 };
 
-/* All members are private. */
+struct buffered_request;
+
+/* How the response arrives. A transfer is the transport's handle for one request. */
+struct buffered_request_transport {
+    void (*grant)(void *transfer, size_t n); /* allows n more body bytes */
+    /* Stops the transfer. buffered_request_end() follows, at once or later. */
+    void (*abort)(struct buffered_request *r, bool timed_out);
+    void (*cancel)(void *transfer); /* stops it; no event follows */
+};
+
+/* Only transports use the members. */
 struct buffered_request {
     struct buffered_request_options options;
-    struct exchange *exchange; /* NULL: not running */
+    const struct buffered_request_transport *transport;
+    void *transfer; /* NULL: not running */
     struct timeout deadline;
     size_t received;
     struct buffered_request_result result;
@@ -63,5 +72,24 @@ void buffered_request_cancel(struct buffered_request *r);
 /* For on_head, when the body is not needed: no callback follows. The connection returns to the pool
  * if the body has at most drain_max bytes. */
 void buffered_request_detach(struct buffered_request *r, size_t drain_max);
+
+/* --- for transports --- */
+
+/* Starts the deadline. The options' client, request_body and on_head are not used. */
+void buffered_request_begin(struct buffered_request *r,
+                            const struct buffered_request_transport *transport, void *transfer,
+                            const struct buffered_request_options *options);
+
+/* The response head has arrived. */
+void buffered_request_read_body(struct buffered_request *r);
+
+/* Collects body bytes, and aborts past the limit. */
+void buffered_request_add(struct buffered_request *r, struct str data);
+
+/* The first failure counts. */
+void buffered_request_abort(struct buffered_request *r, enum buffered_request_outcome outcome);
+
+/* Calls on_done. */
+void buffered_request_end(struct buffered_request *r);
 
 #endif

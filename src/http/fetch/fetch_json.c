@@ -5,17 +5,15 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "codec/json/json_limit.h"
+#include "http/client/buffered_request.h"
 #include "http/fetch/fetch.h"
-#include "io/timeout.h"
 
 enum { FORM_MAX = 64 * 1024 };
 
 struct fetch_json {
-    struct fetch *fetch; /* NULL: it has ended */
-    struct timeout deadline;
+    struct buffered_request request;
     struct buf body;
-    uint16_t status;
-    struct err unsent; /* why the request could not be sent */
+    struct err error; /* why the fetch failed, or could not be sent */
     fetch_json_fn done;
     void *user;
 };
@@ -29,72 +27,78 @@ void fetch_json_cancel(struct fetch_json *f)
 {
     if (f == NULL)
         return;
-    if (f->fetch != NULL)
-        fetch_cancel(f->fetch);
-    timeout_finish(&f->deadline);
+    buffered_request_cancel(&f->request);
     buf_finish(&f->body);
     free(f);
 }
 
-static void finish(struct fetch_json *f, const struct fetch_json_response *response)
-{
-    const fetch_json_fn done = f->done;
-    void *user = f->user;
-    fetch_json_cancel(f);
-    done(user, response);
-}
-
-static void fail(struct fetch_json *f, const char *error)
-{
-    finish(f, &(struct fetch_json_response){.error = error});
-}
-
-static void fail_too_large(struct fetch_json *f)
-{
-    fail(f, "the response is too large: the limit is 1 MiB");
-}
-
-static void on_head(void *user, const struct fetch_response *r)
+static void on_done(void *user, const struct buffered_request_result *result)
 {
     struct fetch_json *f = user;
-    f->status = r->status;
-    if (r->content_length > FETCH_JSON_BODY_MAX)
-        fail_too_large(f);
-    else /* the extra byte shows that a body is over the limit */
-        fetch_read(f->fetch, FETCH_JSON_BODY_MAX + 1);
+    const struct fetch_json ended = *f;
+    struct fetch_json_response response = {0};
+    if (ended.error.code != ERR_OK) {
+        response.error = ended.error.msg;
+    } else if (result->outcome == BUFFERED_REQUEST_TIMED_OUT) {
+        response.error = "the request timed out";
+    } else if (result->outcome == BUFFERED_REQUEST_TOO_LARGE) {
+        response.error = "the response is too large: the limit is 1 MiB";
+    } else {
+        response.status = result->status;
+        response.json = json_limit_parse(buf_str(&f->body), FETCH_JSON_BODY_MAX, NULL);
+    }
+    fetch_json_cancel(f);
+    ended.done(ended.user, &response);
+    json_decref(response.json);
+}
+
+/* --- the transport --- */
+
+static void grant_fetch(void *transfer, size_t n)
+{
+    fetch_read(transfer, n);
+}
+
+static void cancel_fetch(void *transfer)
+{
+    fetch_cancel(transfer);
+}
+
+static void abort_fetch(struct buffered_request *r, bool timed_out)
+{
+    (void)timed_out;
+    fetch_cancel(r->transfer);
+    buffered_request_end(r);
+}
+
+static void on_head(void *user, const struct fetch_response *response)
+{
+    struct buffered_request *r = user;
+    r->result.status = response->status;
+    if (response->content_length > FETCH_JSON_BODY_MAX)
+        buffered_request_abort(r, BUFFERED_REQUEST_TOO_LARGE);
+    else
+        buffered_request_read_body(r);
 }
 
 static void on_data(void *user, struct str data)
 {
-    struct fetch_json *f = user;
-    if (!buf_add(&f->body, data))
-        fail_too_large(f);
+    buffered_request_add(user, data);
 }
 
 static void on_end(void *user)
 {
-    struct fetch_json *f = user;
-    const struct fetch_json_response response = {
-        .status = f->status,
-        .json = json_limit_parse(buf_str(&f->body), FETCH_JSON_BODY_MAX, NULL)};
-    f->fetch = NULL;
-    finish(f, &response);
-    json_decref(response.json);
+    buffered_request_end(user);
 }
 
 static void on_failed(void *user, const char *text)
 {
-    struct fetch_json *f = user;
-    f->fetch = NULL;
-    fail(f, text);
+    struct fetch_json *f = container_of(user, struct fetch_json, request);
+    (void)err_set(&f->error, ERR_UNAVAILABLE, "%s", text);
+    buffered_request_end(&f->request);
 }
 
-static void on_deadline(struct timeout *t)
-{
-    struct fetch_json *f = container_of(t, struct fetch_json, deadline);
-    const struct err unsent = f->unsent;
-    fail(f, unsent.code != ERR_OK ? unsent.msg : "the request timed out");
-}
+/* --- the request --- */
 
 static bool build(const struct fetch_json_request *q, struct fetch *f, struct fetch_request *ret)
 {
@@ -114,15 +118,15 @@ static bool build(const struct fetch_json_request *q, struct fetch *f, struct fe
                                               STR("application/x-www-form-urlencoded")));
 }
 
-static enum err_code start(struct fetch_json *f, const struct fetch_json_request *q)
+static enum err_code start(struct fetch *fetch, const struct fetch_json_request *q, struct err *e)
 {
     struct fetch_request request = {0};
     /* The access token comes from the provider, so it is untrusted. */
     if (!http_head_is_value(q->authorization))
-        return err_set(&f->unsent, ERR_INVALID, "the credential is not a valid header value");
-    if (!build(q, f->fetch, &request))
-        return err_set(&f->unsent, ERR_TOO_LARGE, "the request is too large");
-    return fetch_start(f->fetch, &request, &f->unsent);
+        return err_set(e, ERR_INVALID, "the credential is not a valid header value");
+    if (!build(q, fetch, &request))
+        return err_set(e, ERR_TOO_LARGE, "the request is too large");
+    return fetch_start(fetch, &request, e);
 }
 
 struct fetch_json *fetch_json_start(struct loop *loop, struct fetch_pool *pool,
@@ -130,12 +134,21 @@ struct fetch_json *fetch_json_start(struct loop *loop, struct fetch_pool *pool,
                                     void *user)
 {
     static const struct fetch_events events = {on_head, on_data, on_end, on_failed};
+    static const struct buffered_request_transport transport = {grant_fetch, abort_fetch,
+                                                                cancel_fetch};
     struct fetch_json *f = mem_alloc(sizeof(*f));
     f->done = done;
     f->user = user;
     buf_init(&f->body, FETCH_JSON_BODY_MAX);
-    timeout_init(&f->deadline, loop, on_deadline);
-    f->fetch = fetch_create(pool, FORM_MAX, &events, f);
-    timeout_set(&f->deadline, start(f, request) == ERR_OK ? request->timeout_ms : 0);
+    struct fetch *fetch = fetch_create(pool, FORM_MAX, &events, &f->request);
+    const bool sent = start(fetch, request, &f->error) == ERR_OK;
+    /* The deadline also reports a request that was not sent, so that done() runs from the loop. */
+    const struct buffered_request_options options = {.loop = loop,
+                                                     .response_body = &f->body,
+                                                     .response_max = FETCH_JSON_BODY_MAX,
+                                                     .timeout_ms = sent ? request->timeout_ms : 1,
+                                                     .on_done = on_done,
+                                                     .user = f};
+    buffered_request_begin(&f->request, &transport, fetch, &options);
     return f;
 }

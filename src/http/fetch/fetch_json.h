@@ -1,8 +1,5 @@
-/* JSON fetch: one request to an identity provider. Reads the whole response, within a size limit
- * and a deadline.
- *
- * http/client/buffered_request.h cannot share this code: here the limit and the deadline cover the
- * decoded body and a whole chain of redirects and retries, there the raw bytes of one exchange. */
+/* JSON fetch: a buffered request to an identity provider, with a fetch as its transport. The size
+ * limit covers the decoded body, and the deadline all redirects and retries. */
 #ifndef HTTP_FETCH_FETCH_JSON_H
 #define HTTP_FETCH_FETCH_JSON_H
 
