@@ -5,7 +5,7 @@ import type { ErrorObject, Options, ValidateFunction } from "ajv";
 import addFormats from "ajv-formats";
 import { makeAjv } from "./dialects";
 import { addExactKeywords, addMultipleOf, exactText, parseExactly } from "./numbers";
-import { compileRequests } from "./requests";
+import { GENERATORS } from "./policies";
 
 declare const globalThis: { dgateValidate: (request: string) => string };
 
@@ -18,7 +18,8 @@ interface ValidateRequest {
     id: number;
     schema: unknown;
     documents: unknown[];
-    section?: object; // of policies, instead of both
+    policy?: string; // with section, instead of both
+    section: object;
 }
 
 type Compiled = { validate: ValidateFunction } | { problems: Problem[] };
@@ -79,7 +80,7 @@ function check(validate: ValidateFunction, documents: unknown[], index: number):
 globalThis.dgateValidate = (text) => {
     const { value, exact } = parseExactly(text);
     const request = value as ValidateRequest;
-    if (request.section !== undefined) return JSON.stringify({ id: request.id, ...compileRequests(request.section) });
+    if (request.policy !== undefined) return JSON.stringify({ id: request.id, ...GENERATORS[request.policy](request.section) });
     const problems: Problem[] = [];
     const schema = compiled(request.schema, exact);
     if ("problems" in schema) problems.push(...schema.problems);

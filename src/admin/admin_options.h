@@ -102,9 +102,8 @@ struct admin_options {
      * disables /metrics. */
     bool (*metrics)(void *user, struct buf *out);
     enum admin_metrics_routes metrics_routes; /* services and modules always have all metrics */
-    /* Returns a new array of the certificates that expire first, for the server statistics. NULL:
-     * there are none. */
-    json_t *(*certificates)(void *user);
+    /* Adds members that span all namespaces to the server's statistics. May be NULL. */
+    void (*add_stats)(void *user, json_t *row);
     struct admin_cluster_host cluster;
     /* Calls done, possibly at once, when all nodes serve this node's current revision
      * (change/kv/apply_barrier.h). NULL: there are no other nodes. */

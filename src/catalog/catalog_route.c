@@ -191,7 +191,8 @@ struct policy *catalog_route_policy(struct catalog_route *r)
 
 void catalog_route_set_namespace(struct catalog_route *r, const struct model_namespace *ns)
 {
-    if ((r->policy != NULL && r->policy->module != NULL) || (ns != NULL && ns->validator != NULL))
+    if ((r->policy != NULL && r->policy->module != NULL) ||
+        (ns != NULL && ns->policy_module != NULL))
         catalog_route_unlink(r);
     policy_unref(r->policy);
     r->policy = NULL;

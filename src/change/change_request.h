@@ -112,9 +112,9 @@ struct change_host {
      * call. */
     void (*validate)(void *user, struct str ns, const char *label, const json_t *schema,
                      const json_t *documents, change_validated_fn done, void *done_user);
-    /* Compiles the "validate" section of policies; done gets a module that validates requests. */
-    void (*compile_checks)(void *user, struct str ns, const char *label, const json_t *section,
-                           change_compiled_fn done, void *done_user);
+    /* Compiles the section of a policy (policies_field.is_compiled) to a module. */
+    void (*compile_policy)(void *user, struct str ns, const char *label, const char *policy,
+                           const json_t *section, change_compiled_fn done, void *done_user);
     /* Notifies the workers of an applied change. */
     void (*publish)(void *user, const struct engine_applied *applied);
     /* Calls done when all live workers serve that revision (or were skipped). */

@@ -19,6 +19,7 @@ struct engine_applied;
 struct fetch_options;
 struct http_client;
 struct journal;
+struct json_t;
 struct kv_store;
 struct loop;
 struct node_segment;
@@ -82,6 +83,8 @@ struct job_type {
     void (*call)(void *job, struct worker_links_call *call, struct str args);
     /* Appends to /metrics, in the Prometheus text format. False: out is full. */
     bool (*write_metrics)(const void *job, struct buf *out);
+    /* Adds members to the server's row of the statistics API. They span all namespaces. */
+    void (*add_stats)(const void *job, struct json_t *row);
     /* Flushes pending work before the commit engine closes, and calls done once, possibly at once.
      * The shutdown waits for it, so it needs a timeout. replaced: another control process
      * follows. */

@@ -144,10 +144,11 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
         .since = 3, .doc = (text)                                                                  \
     }
 
-#define VALIDATOR_FIELD(member)                                                                    \
+/* The stored name is part of the store format. */
+#define POLICY_MODULE_FIELD(member)                                                                \
     {                                                                                              \
         .name = "validator", .type = FIELDS_JSON, .output = FIELDS_INTERNAL, AT(member),           \
-        .since = 3, .doc = "compiled form of policies.validate"                                    \
+        .since = 3, .doc = "the module that a policy section compiles to"                          \
     }
 
 static const char pem_file[] =
@@ -157,7 +158,7 @@ static const struct fields_field namespace_fields[] = {
     NAME_FIELD(namespace.name, "namespace"),
     POLICIES_FIELD(namespace.policies,
                    "policies for all routes of the namespace, such as cors, access and headers"),
-    VALIDATOR_FIELD(namespace.validator),
+    POLICY_MODULE_FIELD(namespace.policy_module),
     {.name = "allowedHosts",
      .alias = "allowed_hosts",
      .type = FIELDS_STRINGS,
@@ -496,7 +497,7 @@ static const struct fields_field route_fields[] = {
     POLICIES_FIELD(route.policies,
                    "route policies; a section replaces the namespace's section, and false "
                    "disables it"),
-    VALIDATOR_FIELD(route.validator),
+    POLICY_MODULE_FIELD(route.policy_module),
     TAGS_FIELD(route.tags),
 };
 

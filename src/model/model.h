@@ -75,8 +75,8 @@ struct model_ints {
 
 struct model_namespace {
     char *name;
-    json_t *policies;  /* see model/policies.h; NULL: omitted in the input */
-    json_t *validator; /* compiled policies.validate; may be NULL; not part of the API */
+    json_t *policies;      /* see model/policies.h; NULL: omitted in the input */
+    json_t *policy_module; /* see policies_field.is_compiled; may be NULL; not part of the API */
     struct model_strings allowed_hosts; /* host patterns; empty: any host */
     bool keeps_allowed_hosts;           /* omitted in the input: see model_inherit_omitted() */
     struct model_strings tags;
@@ -183,7 +183,7 @@ struct model_route {
     int64_t max_concurrent; /* 0: no limit */
     char *limit_by;         /* limit key: "client" or "", "route", "caller", "header:NAME" */
     json_t *policies;       /* as in a namespace */
-    json_t *validator;
+    json_t *policy_module;
     struct model_strings tags;
 };
 

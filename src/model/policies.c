@@ -69,39 +69,39 @@ json_t **policies_of(struct model_resource *r)
     return r->kind == MODEL_ROUTE ? &r->route.policies : NULL;
 }
 
-json_t **policies_validator(struct model_resource *r)
+json_t **policies_module(struct model_resource *r)
 {
     if (r->kind == MODEL_NAMESPACE)
-        return &r->namespace.validator;
-    return r->kind == MODEL_ROUTE ? &r->route.validator : NULL;
+        return &r->namespace.policy_module;
+    return r->kind == MODEL_ROUTE ? &r->route.policy_module : NULL;
 }
 
 void policies_reset_to_omitted(struct model_resource *r)
 {
     json_t **policies = policies_of(r);
-    json_t **validator = policies_validator(r);
-    assert(policies != NULL && validator != NULL);
+    json_t **module = policies_module(r);
+    assert(policies != NULL && module != NULL);
     json_decref(*policies);
-    json_decref(*validator);
+    json_decref(*module);
     *policies = NULL;
-    *validator = NULL;
+    *module = NULL;
 }
 
 void policies_inherit_omitted(struct model_resource *r, const struct model_resource *stored)
 {
     json_t **slot = policies_of(r);
-    json_t **compiled = policies_validator(r);
+    json_t **compiled = policies_module(r);
     if (slot == NULL || compiled == NULL || *slot != NULL)
         return;
     const bool is_route = r->kind == MODEL_ROUTE;
     json_t *before = NULL;
-    json_t *validator = NULL;
+    json_t *module = NULL;
     if (stored != NULL) {
         before = is_route ? stored->route.policies : stored->namespace.policies;
-        validator = is_route ? stored->route.validator : stored->namespace.validator;
+        module = is_route ? stored->route.policy_module : stored->namespace.policy_module;
     }
     *slot = before != NULL ? json_incref(before) : json_object();
-    *compiled = json_incref(validator);
+    *compiled = json_incref(module);
 }
 
 json_t *policies_value_at(const json_t *policies, const char *path)

@@ -34,7 +34,7 @@ struct policies_field {
     enum model_kind kind;
     /* Checks the resource that the field refers to; may be NULL. */
     enum err_code (*check_target)(const struct model_resource *target, struct err *e);
-    /* SECTION: the script compiler turns it into the module at policies_validator(). At most one
+    /* SECTION: the script compiler turns it into the module at policies_module(). At most one
      * row has this flag. */
     bool is_compiled;
     /* The value of an omitted field, written as a user would; ", " separates the items of a list.
@@ -115,8 +115,8 @@ json_t *policies_schema(bool with_aliases) __attribute__((warn_unused_result));
 /* Returns the address of r's policies, or NULL if its kind has none. */
 json_t **policies_of(struct model_resource *r);
 
-/* Returns the address of r's compiled policies.validate, or NULL if its kind has no policies. */
-json_t **policies_validator(struct model_resource *r);
+/* Returns the address of r's policy module, or NULL if its kind has no policies. */
+json_t **policies_module(struct model_resource *r);
 
 /* If r's input omitted policies, which differs from empty policies, policies_inherit_omitted()
  * copies those of stored (may be NULL). policies_reset_to_omitted() resets them to omitted. */

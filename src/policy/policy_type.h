@@ -120,7 +120,7 @@ struct policy_type {
                        void *key);
     /* Hides secrets in a URL that is logged. The result is url itself or in the arena. */
     struct str (*mask_url)(const void *config, struct str url, struct arena *arena);
-    /* Completes the access log record. */
+    /* Completes the access log record; access_record_add() adds a key. */
     void (*log)(const struct proxy_request *r, struct access_record *record);
 
     /* The remaining hooks run before routing, so they get no config. */

@@ -149,8 +149,8 @@ static void put_common(struct line *l, const struct access_record *r)
     put_text(l, "error", r->error, MEDIUM_MAX);
     if (r->caller.len > 0)
         put_text(l, "caller", r->caller, SHORT_MAX);
-    if (r->cache.len > 0)
-        put_text(l, "cache", r->cache, SHORT_MAX);
+    for (size_t i = 0; i < r->added_count; i++)
+        put_text(l, r->added[i].name, r->added[i].value, SHORT_MAX);
     if (r->has_grpc_status) {
         put_number(l, "grpc_status", r->grpc_status);
     } else if (r->grpc) {
@@ -207,6 +207,12 @@ static void write_json(struct line *l, const struct access_record *r)
     put_text(l, "user_agent", r->user_agent, LONG_MAX_BYTES);
     put_text(l, "referer", r->referer, LONG_MAX_BYTES);
     put(l, STR("}"));
+}
+
+void access_record_add(struct access_record *r, const char *name, struct str value)
+{
+    if (value.len > 0 && r->added_count < ACCESS_RECORD_ADDED_MAX)
+        r->added[r->added_count++] = (struct access_record_field){name, value};
 }
 
 struct str access_record_write(

@@ -6,6 +6,14 @@
 
 enum access_record_format { ACCESS_RECORD_TEXT, ACCESS_RECORD_JSON };
 
+/* A key that only some lines have. */
+struct access_record_field {
+    const char *name; /* a literal of letters and underscores */
+    struct str value;
+};
+
+enum { ACCESS_RECORD_ADDED_MAX = 2 };
+
 /* An unknown duration. Like empty strings and a status of 0, it is written as "-" or null. */
 #define ACCESS_RECORD_NONE UINT64_MAX
 struct access_record {
@@ -28,14 +36,18 @@ struct access_record {
     struct str service;
     struct str id;
     struct str caller; /* empty: unauthenticated; the key is omitted */
-    struct str cache;  /* empty: no cache was consulted; the key is omitted */
-    bool grpc;         /* a gRPC call: the line gets a grpc_status key */
+    struct access_record_field added[ACCESS_RECORD_ADDED_MAX]; /* by policies */
+    size_t added_count;
+    bool grpc; /* a gRPC call: the line gets a grpc_status key */
     bool has_grpc_status;
     uint8_t grpc_status;
     struct str error;
     struct str user_agent;
     struct str referer;
 };
+
+/* Adds a key to the line. It is omitted if value is empty, or past ACCESS_RECORD_ADDED_MAX. */
+void access_record_add(struct access_record *r, const char *name, struct str value);
 
 /* The maximum line length: PIPE_BUF on Linux. Long values are truncated and end with "...". */
 enum { ACCESS_RECORD_MAX = 4096 };

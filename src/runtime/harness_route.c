@@ -78,9 +78,9 @@ static struct model_resource *make_route(const json_t *fields, const json_t *ser
     return decode_resource(MODEL_ROUTE, fields, ROUTE_NAME, more, problems);
 }
 
-/* Compiles the "validate" policy to a module, as a server does. */
-static bool compile_validator(const struct harness *s, struct model_resource *route,
-                              struct model_problems *problems)
+/* Compiles a policy section to its module, as a server does. */
+static bool compile_policy(const struct harness *s, struct model_resource *route,
+                           struct model_problems *problems)
 {
     const char *path = NULL;
     json_t *section = policies_compiled_section(route->route.policies, &path);
@@ -89,21 +89,22 @@ static bool compile_validator(const struct harness *s, struct model_resource *ro
     if (section == NULL)
         return true;
     if (s->validator != NULL) {
-        json_t *request = json_pack("{s:b, s:i, s:O}", "validate", 1, "id", 1, "section", section);
+        json_t *request = json_pack("{s:b, s:i, s:s, s:O}", "jsonSchema", 1, "id", 1, "policy",
+                                    path, "section", section);
         response = compiler_client_call(s->validator, request, &e);
     }
     const json_t *problem = json_array_get(json_object_get(response, "problems"), 0);
-    route->route.validator = json_incref(json_object_get(response, "compiled"));
+    route->route.policy_module = json_incref(json_object_get(response, "compiled"));
     if (problem != NULL) {
         model_problems_add(problems, json_string_value(json_object_get(problem, "path")), "%s",
                            json_string_value(json_object_get(problem, "text")));
-    } else if (route->route.validator == NULL) {
+    } else if (route->route.policy_module == NULL) {
         char field[POLICIES_PATH_SIZE];
         (void)snprintf(field, sizeof(field), "policies.%s", path);
         model_problems_add(problems, field, "%s", e.msg);
     }
     json_decref(response);
-    return route->route.validator != NULL;
+    return route->route.policy_module != NULL;
 }
 
 struct chain_report {
@@ -155,7 +156,7 @@ static bool fill_catalog(struct harness_route *r, const json_t *fields, const js
             ? decode_resource(MODEL_SERVICE, service, SERVICE_NAME, json_object(), problems)
             : NULL;
     if (route == NULL || ns == NULL || (s == NULL && service != NULL) ||
-        !compile_validator(r->harness, route, problems) ||
+        !compile_policy(r->harness, route, problems) ||
         (fields != NULL && !check_chain(route, modules, problems))) {
         model_destroy(route);
         model_destroy(ns);

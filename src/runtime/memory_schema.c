@@ -49,7 +49,7 @@ static bool validate(const struct memory_schema *s, const struct model_ref *ref,
     json_t *documents = json_array();
     if (data != NULL)
         (void)json_array_append_new(documents, json_deep_copy(data));
-    json_t *request = json_pack("{s:b, s:i, s:o, s:o}", "validate", 1, "id", 1, "schema",
+    json_t *request = json_pack("{s:b, s:i, s:o, s:o}", "jsonSchema", 1, "id", 1, "schema",
                                 json_deep_copy(schema), "documents", documents);
     json_t *response = NULL;
     if (s->validator != NULL)

@@ -185,24 +185,14 @@ static json_t *list_kind(const struct admin_request *rq, const struct named_seri
     return array;
 }
 
-/* Certificates span all namespaces, so a namespace filter omits them. */
-static void add_certificates(const struct admin_request *rq, json_t *row)
-{
-    const struct admin_options *o = &rq->admin->options;
-    if (o->certificates == NULL || admin_request_scope(rq).len > 0)
-        return;
-    json_t *list = o->certificates(o->user);
-    if (json_array_size(list) > 0)
-        (void)json_object_set(row, "certificates", list);
-    json_decref(list);
-}
-
 static json_t *server_row(const struct admin_request *rq, const struct named_series *s)
 {
     struct node_series_sums sums = {0};
     named_series_read_overflow(s, NODE_SERIES_SERVER, &sums);
     json_t *row = row_of(rq, s, NULL, &sums);
-    add_certificates(rq, row);
+    const struct admin_options *o = &rq->admin->options;
+    if (o->add_stats != NULL && admin_request_scope(rq).len == 0)
+        o->add_stats(o->user, row);
     return row;
 }
 

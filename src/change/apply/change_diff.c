@@ -84,7 +84,7 @@ static struct model_resource *read_stored(struct change_differences *d, enum mod
 
 static json_t **compiled_of(struct model_resource *r)
 {
-    return r->kind == MODEL_MODULE ? &r->module.compiled : policies_validator(r);
+    return r->kind == MODEL_MODULE ? &r->module.compiled : policies_module(r);
 }
 
 /* Compares two resources, ignoring their compiled forms. */

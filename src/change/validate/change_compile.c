@@ -22,7 +22,7 @@ static bool is_larger(const json_t *json, size_t max)
 static json_t **compiled_form_of(const struct change_part *e)
 {
     struct model_resource *r = e->resource;
-    return r->kind == MODEL_MODULE ? &r->module.compiled : policies_validator(r);
+    return r->kind == MODEL_MODULE ? &r->module.compiled : policies_module(r);
 }
 
 enum { FIELD_SIZE = 64 };
@@ -85,14 +85,13 @@ static bool read_source(struct change_compile *c, const struct change_part *e)
     return false;
 }
 
-/* Returns the policy section to compile, or NULL. */
-static json_t *checks_of(const struct change_part *e)
+/* Returns the policy section to compile, or NULL. Sets *path to its path. */
+static json_t *section_of(const struct change_part *e, const char **path)
 {
     if (!change_part_is(e, CHANGE_PUT, MODEL_ROUTE) &&
         !change_part_is(e, CHANGE_PUT, MODEL_NAMESPACE))
         return NULL;
-    const char *path = NULL;
-    return policies_compiled_section(*policies_of(e->resource), &path);
+    return policies_compiled_section(*policies_of(e->resource), path);
 }
 
 static void check_document(const struct change_compile *c, const struct change_part *e)
@@ -112,8 +111,9 @@ static void check_schema(const struct change_compile *c, const struct change_par
         is_larger(e->resource->collection.schema, max))
         change_check_problem(&c->result->problems, e->path, "schema",
                              "it has more than %zu bytes (limits.schema_max)", max);
-    const json_t *checks = checks_of(e);
-    if (checks != NULL && is_larger(checks, max))
+    const char *policy = NULL;
+    const json_t *section = section_of(e, &policy);
+    if (section != NULL && is_larger(section, max))
         change_check_problem(&c->result->problems, e->path, compiled_field(e, field),
                              "it has more than %zu bytes (limits.schema_max)", max);
 }
@@ -137,10 +137,11 @@ void change_compile_run(struct change_compile *c)
                              c);
             return;
         }
-        const json_t *checks = checks_of(e);
-        if (checks != NULL) {
+        const char *policy = NULL;
+        const json_t *section = section_of(e, &policy);
+        if (section != NULL) {
             const struct str ns = e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns;
-            c->host->compile_checks(c->host->user, ns, e->label.p, checks, on_compiled, c);
+            c->host->compile_policy(c->host->user, ns, e->label.p, policy, section, on_compiled, c);
             return;
         }
     }

@@ -303,8 +303,9 @@ static void log_result(const struct proxy_request *r, struct access_record *reco
         return;
     if (!r->attempt.started)
         record->upstream = (struct str){0};
-    record->cache = cache_state_of(r)->is_background ? STR("refresh")
-                                                     : str_of(texts[cache_state_of(r)->result]);
+    const struct cache_request *c = cache_state_of(r);
+    access_record_add(record, "cache",
+                      c->is_background ? STR("refresh") : str_of(texts[c->result]));
 }
 
 static void count(struct proxy_request *r)

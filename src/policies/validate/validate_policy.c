@@ -16,7 +16,7 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     (void)section;
     m->name = name;
     m->ns = mem_dup(scope->ns_name.p, scope->ns_name.len);
-    m->compiled = scope->is_inherited ? scope->ns->validator : scope->route->validator;
+    m->compiled = scope->is_inherited ? scope->ns->policy_module : scope->route->policy_module;
     scope->policy->module = m;
     return m;
 }

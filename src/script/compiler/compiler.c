@@ -163,7 +163,7 @@ int compiler_serve(int fd, const struct compiler_options *options)
     buf_init(&request, COMPILER_FRAME_MAX);
     buf_init(&response, COMPILER_FRAME_MAX);
     while (compiler_frame_read(fd, &request)) {
-        const bool validates = str_starts(buf_str(&request), STR("{\"validate\":"));
+        const bool validates = str_starts(buf_str(&request), STR("{\"jsonSchema\":"));
         JSObjectRef function = load(&c, validates ? VALIDATE : COMPILE);
         if (function == NULL) {
             status = EXIT_LOAD_FAILED;

@@ -15,14 +15,14 @@
  * the source map (js/shared/mappings.ts). waits means that the code has a top-level "await".
  * imports are the names as written, each with a line and column in importPositions.
  *
- * Validate documents against a JSON Schema (draft-07, 2020-12); "validate" must come first:
- *   Request:  {"validate": true, "id": n, "schema": ..., "documents": [...]}
+ * Validate documents against a JSON Schema (draft-07, 2020-12); "jsonSchema" must come first:
+ *   Request:  {"jsonSchema": true, "id": n, "schema": ..., "documents": [...]}
  *   Response: {"id": n, "ok": true,
  *              "problems": [{"document": 0, "text": "data/age must be integer"}]}
  * A problem without "document" concerns the schema; then no document is checked.
  *
- * Compile the "validate" policy to a module that checks requests:
- *   Request:  {"validate": true, "id": n, "section": {"body": ..., "query": ..., "status": 400}}
+ * Compile a policy section to a module (js/validator/policies.ts has the generators):
+ *   Request:  {"jsonSchema": true, "id": n, "policy": NAME, "section": {...}}
  * The response is as for a module, but a problem has "path" ("policies.validate.body") instead of
  * line and column. */
 #ifndef SCRIPT_COMPILER_COMPILER_H

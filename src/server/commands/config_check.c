@@ -46,11 +46,11 @@ static void validate(void *user, struct str ns, const char *label, const json_t 
     compile_pool_validate(r->validators, ns, label, schema, documents, done, done_user);
 }
 
-static void compile_checks(void *user, struct str ns, const char *label, const json_t *section,
-                           change_compiled_fn done, void *done_user)
+static void compile_policy(void *user, struct str ns, const char *label, const char *policy,
+                           const json_t *section, change_compiled_fn done, void *done_user)
 {
     struct dry_run *r = user;
-    compile_pool_compile_checks(r->validators, ns, label, section, done, done_user);
+    compile_pool_compile_policy(r->validators, ns, label, policy, section, done, done_user);
 }
 
 static void publish(void *user, const struct engine_applied *applied)
@@ -164,7 +164,7 @@ static void apply_resources(struct dry_run *r)
     struct change_host host = {.user = r,
                                .compile = compile,
                                .validate = validate,
-                               .compile_checks = compile_checks,
+                               .compile_policy = compile_policy,
                                .publish = publish,
                                .when_served = when_served};
     struct change_options options = change_setup_options(c);

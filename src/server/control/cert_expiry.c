@@ -342,6 +342,12 @@ static bool write_metrics(const void *job, struct buf *out)
     return cert_expiry_write(job, out);
 }
 
+static void add_stats(const void *job, json_t *row)
+{
+    if (shown(job) > 0)
+        (void)json_object_set_new(row, "certificates", cert_expiry_list(job));
+}
+
 static void destroy_job(void *job)
 {
     cert_expiry_destroy(job);
@@ -352,5 +358,6 @@ const struct job_type cert_expiry_job = {
     .create = create_job,
     .applied = on_applied,
     .write_metrics = write_metrics,
+    .add_stats = add_stats,
     .destroy = destroy_job,
 };

@@ -454,17 +454,18 @@ void compile_pool_validate(struct compile_pool *p, struct str ns, const char *la
     *j = (struct job){.id = ++p->id, .validated = done, .user = user};
     (void)snprintf(j->name, sizeof(j->name), "%s", label);
     submit(p, ns, j,
-           json_pack("{s:b, s:I, s:O, s:O}", "validate", 1, "id", (json_int_t)j->id, "schema",
+           json_pack("{s:b, s:I, s:O, s:O}", "jsonSchema", 1, "id", (json_int_t)j->id, "schema",
                      schema, "documents", documents));
 }
 
-void compile_pool_compile_checks(struct compile_pool *p, struct str ns, const char *label,
-                                 const json_t *section, change_compiled_fn done, void *user)
+void compile_pool_compile_policy(struct compile_pool *p, struct str ns, const char *label,
+                                 const char *policy, const json_t *section, change_compiled_fn done,
+                                 void *user)
 {
     struct job *j = mem_alloc(sizeof(*j));
     *j = (struct job){.id = ++p->id, .compiled = done, .user = user};
     (void)snprintf(j->name, sizeof(j->name), "%s", label);
-    submit(
-        p, ns, j,
-        json_pack("{s:b, s:I, s:O}", "validate", 1, "id", (json_int_t)j->id, "section", section));
+    submit(p, ns, j,
+           json_pack("{s:b, s:I, s:s, s:O}", "jsonSchema", 1, "id", (json_int_t)j->id, "policy",
+                     policy, "section", section));
 }

@@ -71,11 +71,11 @@ static void validate(void *user, struct str ns, const char *label, const json_t 
     compile_pool_validate(c->validators, ns, label, schema, documents, done, done_user);
 }
 
-static void compile_checks(void *user, struct str ns, const char *label, const json_t *section,
-                           change_compiled_fn done, void *done_user)
+static void compile_policy(void *user, struct str ns, const char *label, const char *policy,
+                           const json_t *section, change_compiled_fn done, void *done_user)
 {
     struct control *c = user;
-    compile_pool_compile_checks(c->validators, ns, label, section, done, done_user);
+    compile_pool_compile_policy(c->validators, ns, label, policy, section, done, done_user);
 }
 
 static void publish(void *user, const struct engine_applied *applied)
@@ -384,7 +384,7 @@ static void open_changes(struct control *c)
     struct change_host host = {.user = c,
                                .compile = compile,
                                .validate = validate,
-                               .compile_checks = compile_checks,
+                               .compile_policy = compile_policy,
                                .publish = publish,
                                .when_served = when_served};
     struct change_options options = change_setup_options(config);

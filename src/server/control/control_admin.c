@@ -16,11 +16,9 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_admin.h"
 #include "server/cluster/cluster_status.h"
-#include "server/control/cert_expiry.h"
 #include "server/control/control_internal.h"
 #include "server/control/control_listeners.h"
 #include "server/control/job_runner.h"
-#include "server/control/jobs.h"
 #include "server/listener_guard.h"
 #include "server/server_certs.h"
 #include "telemetry/metrics.h"
@@ -42,10 +40,10 @@ static bool write_metrics(void *user, struct buf *out)
            (c->cluster == NULL || cluster_status_write(c->cluster, c->engine, out));
 }
 
-static json_t *list_certificates(void *user)
+static void add_stats(void *user, json_t *row)
 {
     const struct control *c = user;
-    return cert_expiry_list(job_runner_find(c->jobs, &cert_expiry_job));
+    job_runner_add_stats(c->jobs, row);
 }
 
 static enum admin_metrics_routes route_metrics(const struct config *c)
@@ -119,7 +117,7 @@ static void open_admin_api(struct control *c)
         .ready = is_ready,
         .metrics = config->disable_metrics ? NULL : write_metrics,
         .metrics_routes = route_metrics(config),
-        .certificates = list_certificates,
+        .add_stats = add_stats,
         .cluster = cluster_admin_host(c->cluster_admin),
         .when_everywhere = c->barrier != NULL ? when_everywhere : NULL,
         .user = c,

@@ -89,6 +89,13 @@ bool job_runner_write_metrics(const struct job_runner *r, struct buf *out)
     return true;
 }
 
+void job_runner_add_stats(const struct job_runner *r, struct json_t *row)
+{
+    for (size_t i = 0; i < r->count; i++)
+        if (r->states[i] != NULL && r->types[i]->add_stats != NULL)
+            r->types[i]->add_stats(r->states[i], row);
+}
+
 static void on_drained(void *user)
 {
     struct job_runner *r = user;

@@ -28,6 +28,7 @@ void job_runner_applied(const struct job_runner *r, const struct engine_applied 
 void job_runner_broadcast(const struct job_runner *r, const struct broadcast *message);
 bool job_runner_write_metrics(const struct job_runner *r, struct buf *out)
     __attribute__((warn_unused_result));
+void job_runner_add_stats(const struct job_runner *r, struct json_t *row);
 
 /* Drains the running jobs concurrently. Calls done once all have finished, possibly at once. */
 void job_runner_drain(struct job_runner *r, bool replaced, void (*done)(void *user), void *user);

@@ -54,6 +54,19 @@ static void test_formats(void **state)
         "retries=0 namespace=\"-\" route=\"-\" service=\"-\" request_id=\"-\" error=\"-\"\n");
 }
 
+static void test_added_keys(void **state)
+{
+    (void)state;
+    char line[ACCESS_RECORD_MAX];
+    struct access_record r = full();
+    access_record_add(&r, "empty", STR(""));
+    access_record_add(&r, "first", STR("1"));
+    access_record_add(&r, "second", STR("2"));
+    access_record_add(&r, "excess", STR("3"));
+    assert_true(str_ends(access_record_write(&r, ACCESS_RECORD_TEXT, line),
+                         STR(" error=\"-\" first=\"1\" second=\"2\"\n")));
+}
+
 /* Tries every byte in every value that a client controls. */
 static void test_log_injection(void **state)
 {
@@ -99,7 +112,9 @@ static void test_long_values_are_truncated(void **state)
         const struct str value = {big, sizeof(big)};
         struct access_record r = full();
         r.client = r.method = r.host = r.target = r.upstream = r.ns = r.route = value;
-        r.service = r.id = r.error = r.user_agent = r.referer = value;
+        r.service = r.id = r.error = r.user_agent = r.referer = r.caller = value;
+        while (r.added_count < ACCESS_RECORD_ADDED_MAX)
+            access_record_add(&r, "added_by_policy", value);
         r.response_bytes = r.request_bytes = r.duration_us = r.upstream_us = r.module_us =
             INT64_MAX;
         r.retries = UINT32_MAX;
@@ -118,6 +133,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_formats),
+        cmocka_unit_test(test_added_keys),
         cmocka_unit_test(test_log_injection),
         cmocka_unit_test(test_long_values_are_truncated),
     };
