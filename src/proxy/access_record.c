@@ -11,6 +11,8 @@
 
 /* Maximum lengths of escaped values. Together with all keys, they fit in one line. */
 enum {
+    ADDED_MAX_BYTES = 32,
+    TOKEN_MAX = 64,
     SHORT_MAX = 128,
     MEDIUM_MAX = 256,
     LONG_MAX_BYTES = 384,
@@ -150,7 +152,7 @@ static void put_common(struct line *l, const struct access_record *r)
     if (r->caller.len > 0)
         put_text(l, "caller", r->caller, SHORT_MAX);
     for (size_t i = 0; i < r->added_count; i++)
-        put_text(l, r->added[i].name, r->added[i].value, SHORT_MAX);
+        put_text(l, r->added[i].name, r->added[i].value, ADDED_MAX_BYTES);
     if (r->has_grpc_status) {
         put_number(l, "grpc_status", r->grpc_status);
     } else if (r->grpc) {
@@ -162,13 +164,13 @@ static void put_common(struct line *l, const struct access_record *r)
 static void write_text(struct line *l, const struct access_record *r)
 {
     if (r->client.len > 0)
-        put_escaped(l, r->client, SHORT_MAX);
+        put_escaped(l, r->client, TOKEN_MAX);
     else
         put(l, STR("-"));
     put(l, STR(" - - "));
     put_clf_time(l, r->wall_ms);
     put(l, STR(" \""));
-    put_escaped(l, r->method, SHORT_MAX);
+    put_escaped(l, r->method, TOKEN_MAX);
     put(l, STR(" "));
     put_escaped(l, r->target, TARGET_MAX);
     put(l, STR(" "));
@@ -192,8 +194,8 @@ static void write_json(struct line *l, const struct access_record *r)
     now_rfc3339(r->wall_ms, time);
     put(l, STR("{"));
     put_text(l, "time", str_of(time), SHORT_MAX);
-    put_text(l, "client", r->client, SHORT_MAX);
-    put_text(l, "method", r->method, SHORT_MAX);
+    put_text(l, "client", r->client, TOKEN_MAX);
+    put_text(l, "method", r->method, TOKEN_MAX);
     put_text(l, "host", r->host, MEDIUM_MAX);
     put_text(l, "target", r->target, TARGET_MAX);
     put_text(l, "protocol", protocol(r->version), SHORT_MAX);

@@ -8,8 +8,8 @@ enum access_record_format { ACCESS_RECORD_TEXT, ACCESS_RECORD_JSON };
 
 /* A key that only some lines have. */
 struct access_record_field {
-    const char *name; /* a literal of letters and underscores */
-    struct str value;
+    const char *name; /* a literal of at most 15 letters and underscores */
+    struct str value; /* truncated after 32 bytes */
 };
 
 enum { ACCESS_RECORD_ADDED_MAX = 2 };
