@@ -8,7 +8,7 @@ enum access_record_format { ACCESS_RECORD_TEXT, ACCESS_RECORD_JSON };
 
 /* A key that only some lines have. */
 struct access_record_field {
-    const char *name; /* a literal of at most 15 letters and underscores */
+    const char *name; /* a literal of at most 15 bytes that need no escaping */
     struct str value; /* truncated after 32 bytes */
 };
 

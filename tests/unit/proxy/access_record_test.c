@@ -113,8 +113,8 @@ static void test_long_values_are_truncated(void **state)
         struct access_record r = full();
         r.client = r.method = r.host = r.target = r.upstream = r.ns = r.route = value;
         r.service = r.id = r.error = r.user_agent = r.referer = r.caller = value;
-        while (r.added_count < ACCESS_RECORD_ADDED_MAX)
-            access_record_add(&r, "added_by_policy", value);
+        access_record_add(&r, "added_key_no_01", value);
+        access_record_add(&r, "added_key_no_02", value);
         r.response_bytes = r.request_bytes = r.duration_us = r.upstream_us = r.module_us =
             INT64_MAX;
         r.retries = UINT32_MAX;
