@@ -1,4 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
+if(NOT CMAKE_HOST_SYSTEM_NAME STREQUAL "Linux")
+    message(FATAL_ERROR "DGate is Linux only, and this is ${CMAKE_HOST_SYSTEM_NAME}")
+endif()
 project(dgate VERSION 0.1.0 LANGUAGES C)
 
 find_program(CCACHE ccache)
@@ -13,7 +16,11 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 set(DGATE_SANITIZE "" CACHE STRING "Value of -fsanitize= for our own code; empty for none")
 option(DGATE_TESTS "Build the unit tests (needs cmocka) and the fuzz targets (needs clang)" ON)
-option(DGATE_WERROR "Treat warnings as errors" ON)
+# Off for users, whose compiler may be newer. "make lint" and CI turn it on, and the folder keeps it.
+option(DGATE_WERROR "Treat warnings as errors" OFF)
+if(DEFINED ENV{DGATE_WERROR})
+    set(DGATE_WERROR $ENV{DGATE_WERROR} CACHE BOOL "Treat warnings as errors" FORCE)
+endif()
 
 include(cmake/flags.cmake)
 include(cmake/libraries.cmake)

@@ -1,5 +1,6 @@
 # docker build --tag dgate .
-FROM debian:12 AS build
+ARG DEBIAN=12
+FROM debian:$DEBIAN AS build
 WORKDIR /dgate
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates make
 COPY package.json package-lock.json .npmrc ./

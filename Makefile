@@ -11,7 +11,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
 .PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
-.PHONY: test-mixed install uninstall types deb image test-packages
+.PHONY: test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: deps-run deps-test deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -41,6 +41,7 @@ test: deps-test ## run unit tests (ASan, UBSan), fuzz targets (corpus and 5 s ea
 
 GATES := check-format check-layers "check-symbols $(BUILD)" check-headers check-paths check-links.mjs \
 	check-gates check-types check-scripts check-tidy
+lint: export DGATE_WERROR := ON
 lint: deps-lint release ## run all static checks, continuing after a failure
 	@failed=; for gate in $(GATES); do \
 	    echo "tools/$$gate"; tools/$$gate || failed="$$failed $${gate%% *}"; done; \
@@ -105,6 +106,10 @@ image: release ## build the container image's root file system in build/image/ro
 
 test-packages: deps-package release ## test the image, the Debian package and "make install" on fresh systems (needs root)
 	tools/test-packages
+
+test-arm64: ## cross-build for arm64 into build/arm64 and run a smoke test under qemu-user (needs root)
+	@tools/bootstrap arm64
+	tools/cross-arm64
 
 format: ## format src/ and tests/ with clang-format
 	find src tests -name '*.[ch]' -print0 | xargs -0 -r clang-format -i

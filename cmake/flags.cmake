@@ -28,7 +28,12 @@ if(DGATE_SANITIZE)
 else()
     add_compile_options(
         -fno-plt -fvisibility=hidden -fstack-protector-strong -fstack-clash-protection
-        -fcf-protection=full -fPIE)
+        -fPIE)
+    if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+        add_compile_options(-fcf-protection=full)
+    elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+        add_compile_options(-mbranch-protection=standard)
+    endif()
     if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
         add_compile_options(-ftrivial-auto-var-init=zero) # clang 14 needs an extra flag for this
     endif()
@@ -36,6 +41,8 @@ else()
     add_link_options(-pie -Wl,-z,relro,-z,now)
 endif()
 add_compile_options(-fno-common)
+# char is unsigned on arm64. With this flag the code that is tested on x86-64 means the same there.
+add_compile_options($<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},aarch64>:-fsigned-char>)
 # gcc 12's type-based alias analysis miscompiles intrusive lists: see the sorted insert test in
 # ilist_test.c.
 add_compile_options(-fno-strict-aliasing)

@@ -10,7 +10,7 @@ enum { HTTP_PORT = 80, HTTPS_PORT = 443, ENCODED_BYTES = 3, PORT_TEXT = 8 };
 
 static bool is_space(char c)
 {
-    return c >= 0 && c <= ' ';
+    return (unsigned char)c <= ' ';
 }
 
 static struct str strip(struct str s)
