@@ -71,7 +71,17 @@ function(dgate_js_bundle list name main)
 endfunction()
 
 set(script --format=iife --target=safari16.4)
-dgate_js_bundle(DGATE_JS_OBJECTS runtime runtime/main.ts ${script})
+# The runtime library, whose files run on first use.
+set(runtime_sources ${DGATE_JS_SOURCES})
+list(FILTER runtime_sources INCLUDE REGEX "/js/(runtime|shared)/")
+add_custom_command(
+    OUTPUT ${DGATE_JS_DIR}/runtime.js
+    COMMAND node tools/lazy-bundle.mjs ${DGATE_JS_DIR}/runtime.js ${DGATE_JS_DIR}/runtime.meta.json
+    DEPENDS ${runtime_sources} ${CMAKE_SOURCE_DIR}/tools/lazy-bundle.mjs ${CMAKE_SOURCE_DIR}/package-lock.json
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
+    COMMENT "Bundling js/runtime/main.ts"
+    VERBATIM)
+dgate_js_embed(DGATE_JS_OBJECTS runtime ${DGATE_JS_DIR}/runtime.js)
 set(DGATE_JS_GZIP ON) # TypeScript's compiler: 3.6 MB
 dgate_js_bundle(DGATE_JS_OBJECTS compiler compiler/main.ts ${script})
 # The prelude of the modules that the validator generates, which the validator imports as text.
@@ -116,7 +126,8 @@ include(CMakePushCheckState)
 cmake_push_check_state(RESET)
 set(CMAKE_REQUIRED_LIBRARIES PkgConfig::JSC)
 foreach(symbol JSContextGroupSetExecutionTimeLimit JSConfigureSignalForGC JSGlobalContextSetEvalEnabled
-        JSGlobalContextSetUnhandledRejectionCallback JSSynchronousGarbageCollectForDebugging)
+        JSGlobalContextSetUnhandledRejectionCallback JSSynchronousGarbageCollectForDebugging
+        JSScriptCreateReferencingImmortalASCIIText)
     check_function_exists(${symbol} HAVE_${symbol})
     if(NOT HAVE_${symbol})
         message(FATAL_ERROR "the JavaScriptCore library does not export ${symbol}; module limits need it")

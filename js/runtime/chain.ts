@@ -232,7 +232,7 @@ const FALSE_RESPONSE =
 // What a function returned: a Response is the answer, or takes the place of the upstream's; a Request is what is forwarded.
 // Gives what is still to be waited for.
 function apply(kind: Kind, ctx: Context, value: unknown): Promise<void> | undefined {
-    if (kind === Kind.FetchUpstream) return undefined;
+    if (kind === Kind.FetchUpstream || value === Context.ownResponse(ctx)) return undefined;
     if (kind === Kind.RequestModifier && isRequest(value)) return Context.forward(ctx, value);
     if (!isResponse(value)) {
         if (isFalseResponse(value)) throw new GatewayError(FALSE_RESPONSE);

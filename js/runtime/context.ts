@@ -57,6 +57,11 @@ export class Context {
         return ctx.#handle;
     }
 
+    // Handlers often return ctx.response(). Recognizing it avoids loading the Fetch API classes.
+    static ownResponse(ctx: Context): unknown {
+        return ctx.#response;
+    }
+
     // Whether a module has answered.
     static hasResponded(ctx: Context): boolean {
         return ctx.#answered || (ctx.#response !== undefined && ctx.#response.headersSent);

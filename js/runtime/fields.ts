@@ -4,6 +4,7 @@
 import { requireArguments } from "./arguments";
 import { host, type Side } from "./host";
 import { postField } from "./outbox";
+import { exposed } from "./web/interface";
 import { iterateEntries, pairIterators } from "./web/pair_iterator";
 
 function fieldText(value: unknown): string {
@@ -291,3 +292,4 @@ export class Headers {
 }
 
 iterateEntries(Headers);
+exposed("Headers", Headers);

@@ -1,13 +1,14 @@
 // The runtime library: evaluated once in the JavaScript context of each namespace, before any module.
 
 import { host, Level } from "./host";
+import "./outbox"; // before a module can replace the constructors that receive the shared memory
 import { installAsyncContext } from "./async_context";
 import { installAwaiter } from "./awaiter";
 import { drain, installBudget, watchSource } from "./budget";
 import { fetch } from "./builtins/http";
 import { run, sweepContexts } from "./chain";
 import { logLine, makeConsole } from "./console";
-import { beginCall, setCurrent, sweepRequests, takeWaiting } from "./current";
+import { beginCall, setCurrent, sweepRequests, takeWaiting, visitNumber } from "./current";
 import { TextDecoder, TextEncoder } from "./encoding";
 import { installDigits } from "./digits";
 import { describe, describeAll, moduleOf } from "./errors";
@@ -16,13 +17,14 @@ import { Program } from "./program";
 import { disconnect, end, isAbortError } from "./request_end";
 import { Request } from "./web/request";
 import { Response } from "./web/response";
-import { defineStreams } from "./web/streams";
+import { defineLazily } from "./web/load";
 import { sweepTimers, timers } from "./timers";
 import { sweepBlobs } from "./web/blob_urls";
 import { toolHook } from "./tool_hook";
 import { defineLazyGlobals, webGlobals } from "./web/globals";
 import { exposed } from "./web/interface";
 
+setEntryCounter(visitNumber);
 installBudget();
 installAsyncContext();
 installAwaiter();
@@ -43,13 +45,7 @@ function makeProcess(flat: readonly string[]): object {
 const globals: Record<string, unknown> = {
     ...timers,
     ...webGlobals,
-    Headers,
-    Request,
-    Response,
-    TextDecoder,
-    TextEncoder,
     console: makeConsole(""),
-    fetch,
     process: makeProcess(host.environment()),
     queueMicrotask,
 };
@@ -64,7 +60,11 @@ for (const [name, value] of Object.entries(globals))
 for (const name of ["dispose", "asyncDispose"])
     if (!(name in Symbol)) Object.defineProperty(Symbol, name, { value: Symbol(`Symbol.${name}`) });
 Object.defineProperty(globalThis, "self", { value: globalThis, writable: true, enumerable: false, configurable: true });
-defineStreams(TextDecoder, TextEncoder);
+defineLazily(["fetch"], () => ({ fetch }));
+defineLazily(["Headers"], () => ({ Headers }));
+defineLazily(["Request"], () => ({ Request }));
+defineLazily(["Response"], () => ({ Response }));
+defineLazily(["TextDecoder", "TextEncoder"], () => ({ TextDecoder, TextEncoder }));
 defineLazyGlobals();
 
 // What src/script/realm.c calls, in the order of its enum realm_function.
@@ -112,7 +112,7 @@ host.install([
         sweepContexts(isAlive);
         sweepRequests(isAlive);
         sweepTimers(isAlive);
-        sweepBlobs(isAlive);
+        if (ifLoaded("./web/blob_urls")) sweepBlobs(isAlive);
     },
 
     function clientDisconnected(handle: number): void {

@@ -132,6 +132,8 @@ static void destroy(struct js_engine *e)
     while ((n = hmap_any(&e->realms)) != NULL)
         realm_destroy(container_of(n, struct realm, node));
     hmap_finish(&e->realms);
+    if (e->library != NULL)
+        JSScriptRelease(e->library);
     release_in_thread(e->vm, e->group);
     free(e);
 }

@@ -16,9 +16,10 @@ struct script_vm;
 struct js_engine {
     struct script_vm *vm;
     JSContextGroupRef group;
-    struct hmap realms;    /* by namespace */
-    struct ilist programs; /* programs created in this instance */
-    uint32_t slice_us;     /* current watchdog interval */
+    struct OpaqueJSScript *library; /* the runtime library; NULL until the first realm */
+    struct hmap realms;             /* by namespace */
+    struct ilist programs;          /* programs created in this instance */
+    uint32_t slice_us;              /* current watchdog interval */
 };
 
 /* Returns the instance for new programs, and creates it if necessary. */

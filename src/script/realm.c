@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "script/jsc/jsc_private.h"
@@ -43,13 +44,17 @@ bool realm_install(struct realm *r, JSObjectRef functions)
     return true;
 }
 
-/* Returns the source of the runtime library, shared by all contexts of the process. */
-static JSStringRef runtime_source(void)
+/* Returns the runtime library. JSEvaluateScript() would copy its source for each context. */
+static JSScriptRef library_of(struct js_engine *engine)
 {
-    static JSStringRef source;
-    if (source == NULL)
-        source = constant(js_runtime);
-    return source;
+    if (engine->library != NULL)
+        return engine->library;
+    JSStringRef url = constant("dgate:runtime");
+    engine->library = JSScriptCreateReferencingImmortalASCIIText(engine->group, url, 1, js_runtime,
+                                                                 strlen(js_runtime), NULL, NULL);
+    JSStringRelease(url);
+    assert(engine->library != NULL);
+    return engine->library;
 }
 
 static bool load_runtime(struct realm *r)
@@ -58,11 +63,8 @@ static bool load_runtime(struct realm *r)
     vm_entry_begin(&e, r, NULL, NULL, STR("(start)"));
     set_property(r->ctx, JSContextGetGlobalObject(r->ctx), "dgateHost",
                  r->vm->bindings->create_host_object(r->ctx));
-    JSStringRef url = constant("dgate:runtime");
     JSValueRef exception = NULL;
-    /* NOLINTNEXTLINE(readability-suspicious-call-argument): the names only happen to be alike */
-    (void)JSEvaluateScript(r->ctx, runtime_source(), NULL, url, 1, &exception);
-    JSStringRelease(url);
+    (void)JSScriptEvaluate(r->ctx, library_of(r->engine), NULL, &exception);
     js_engine_drain_microtasks(r->engine);
     if (exception != NULL) {
         size_t len = 0;

@@ -2,6 +2,7 @@
 
 import { makeConsole, type Console } from "../console";
 import { format } from "../format";
+import { once } from "../once";
 import { makeCrypto } from "./crypto";
 import { dgateFunctions } from "./dgate";
 import { http } from "./http";
@@ -22,13 +23,13 @@ function esModule(members: Record<string, unknown>): object {
     return Object.freeze(out);
 }
 
-const httpModule = esModule(http);
-const toolModule = esModule(tool);
-const dgateUtilModule = esModule(util);
+const httpModule = once(() => esModule(http));
+const toolModule = once(() => esModule(tool));
+const dgateUtilModule = once(() => esModule(util));
 // For what is tried out before it gets a name of its own: nothing at present.
 const experimentalModule = esModule({});
 let urlModule: object | undefined;
-const utilModule = esModule({ format });
+const utilModule = once(() => esModule({ format }));
 let bufferModule: object | undefined;
 
 export const builtins: Record<string, MakeBuiltin | undefined> = {
@@ -36,21 +37,21 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     dgate: (module) =>
         esModule({
             ...dgateFunctions,
-            http: httpModule,
+            http: httpModule(),
             state: esModule(makeState(module)),
             storage: esModule(makeStorage(module)),
             crypto: esModule(makeCrypto(module)),
-            util: dgateUtilModule,
+            util: dgateUtilModule(),
             x: experimentalModule,
         }),
-    "dgate/http": () => httpModule,
+    "dgate/http": httpModule,
     "dgate/state": (module) => esModule(makeState(module)),
     "dgate/storage": (module) => esModule(makeStorage(module)),
     "dgate/crypto": (module) => esModule(makeCrypto(module)),
-    "dgate/util": () => dgateUtilModule,
+    "dgate/util": dgateUtilModule,
     "dgate/exp": () => experimentalModule,
     "dgate/x": () => experimentalModule,
-    "dgate/tool": () => toolModule,
+    "dgate/tool": toolModule,
     buffer: () =>
         (bufferModule ??= esModule((require("../web/buffer") as typeof import("../web/buffer")).bufferModule)),
     console: (module) => esModule({ ...makeConsole(module) }),
@@ -59,5 +60,5 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
             ...(require("../web/url") as typeof import("../web/url")),
             ...(require("./url") as typeof import("./url")),
         })),
-    util: () => utilModule,
+    util: utilModule,
 };

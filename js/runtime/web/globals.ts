@@ -1,16 +1,38 @@
 // The web's globals of this folder: the small ones at once, the others when they are first read.
 
 import { atob, btoa } from "../base64";
+import { TextDecoder, TextEncoder } from "../encoding";
 import { Crypto, crypto } from "./crypto";
 import { domExceptionClass } from "./dom_exception";
 import { defineLazily } from "./load";
 import { performance } from "./performance";
+import { codecs, streams } from "./streams";
 
 declare function require(name: string): unknown;
 
-export const webGlobals: Record<string, unknown> = { atob, btoa, Crypto, crypto, performance };
+const STREAMS = [
+    "ReadableStream",
+    "ReadableStreamDefaultReader",
+    "ReadableStreamBYOBReader",
+    "ReadableStreamDefaultController",
+    "ReadableByteStreamController",
+    "ReadableStreamBYOBRequest",
+    "WritableStream",
+    "WritableStreamDefaultWriter",
+    "WritableStreamDefaultController",
+    "TransformStream",
+    "TransformStreamDefaultController",
+    "ByteLengthQueuingStrategy",
+    "CountQueuingStrategy",
+] as const;
+
+export const webGlobals: Record<string, unknown> = { performance };
 
 export function defineLazyGlobals(): void {
+    defineLazily(["atob", "btoa"], () => ({ atob, btoa }));
+    defineLazily(["Crypto", "crypto"], () => ({ Crypto, crypto }));
+    defineLazily(STREAMS, () => streams() as unknown as Record<string, unknown>);
+    defineLazily(["TextEncoderStream", "TextDecoderStream"], () => codecs(TextDecoder, TextEncoder));
     defineLazily(["DOMException"], () => ({ DOMException: domExceptionClass() }));
     defineLazily(["Event", "EventTarget", "CustomEvent", "AbortController", "AbortSignal"], () => ({
         ...(require("./events") as typeof import("./events")),

@@ -6,6 +6,7 @@ import { addMissing, Headers, type HeadersInit } from "../fields";
 import { once } from "../once";
 import type { AbortSignal } from "./abort";
 import { Body, extract, hasBody, mixInBody, moveBody, ownerOf, shareBody, type Content } from "./body";
+import { exposed } from "./interface";
 import type { Stream } from "./streams";
 
 export interface Signal {
@@ -183,6 +184,7 @@ export class Request extends Body {
 }
 
 mixInBody(Request);
+exposed("Request", Request);
 
 const { isPrototypeOf } = Object.prototype;
 

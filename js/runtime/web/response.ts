@@ -3,6 +3,7 @@
 import { jsonText } from "../body";
 import { addMissing, Headers, pairs, type HeadersInit } from "../fields";
 import { Body, extract, mixInBody, shareBody, type Content } from "./body";
+import { exposed } from "./interface";
 import { NativeStream } from "./native_stream";
 import type { Stream } from "./streams";
 import { parse } from "./url_parse";
@@ -189,6 +190,7 @@ export class Response extends Body {
 }
 
 mixInBody(Response);
+exposed("Response", Response);
 
 function parseHead(head: string, isAll: boolean, owner: number): { own: Omit<Inside, "content">; end: number } {
     const lengthEnd = head.indexOf(" ", 6);

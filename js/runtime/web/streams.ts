@@ -3,7 +3,6 @@
 
 import type * as Library from "web-streams-polyfill";
 import { viewOf } from "../bytes";
-import { defineLazily } from "./load";
 
 declare function require(name: "web-streams-polyfill"): typeof Library;
 
@@ -49,22 +48,6 @@ export function isDisturbed(stream: Stream): boolean {
     return (stream as unknown as { _disturbed?: boolean })._disturbed === true;
 }
 
-const NAMES = [
-    "ReadableStream",
-    "ReadableStreamDefaultReader",
-    "ReadableStreamBYOBReader",
-    "ReadableStreamDefaultController",
-    "ReadableByteStreamController",
-    "ReadableStreamBYOBRequest",
-    "WritableStream",
-    "WritableStreamDefaultWriter",
-    "WritableStreamDefaultController",
-    "TransformStream",
-    "TransformStreamDefaultController",
-    "ByteLengthQueuingStrategy",
-    "CountQueuingStrategy",
-] as const;
-
 interface TextDecoderLike {
     readonly encoding: string;
     readonly fatal: boolean;
@@ -75,7 +58,7 @@ interface TextDecoderLike {
 type NewDecoder = new (label?: unknown, options?: object) => TextDecoderLike;
 type NewEncoder = new () => { encode(text: string): Uint8Array };
 
-function codecs(Decoder: NewDecoder, Encoder: NewEncoder) {
+export function codecs(Decoder: NewDecoder, Encoder: NewEncoder) {
     const { TransformStream } = streams();
 
     class TextEncoderStream {
@@ -152,9 +135,4 @@ function codecs(Decoder: NewDecoder, Encoder: NewEncoder) {
     }
 
     return { TextEncoderStream, TextDecoderStream };
-}
-
-export function defineStreams(Decoder: NewDecoder, Encoder: NewEncoder): void {
-    defineLazily(NAMES, () => streams() as unknown as Record<string, unknown>);
-    defineLazily(["TextEncoderStream", "TextDecoderStream"], () => codecs(Decoder, Encoder));
 }

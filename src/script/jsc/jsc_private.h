@@ -16,6 +16,17 @@ typedef bool (*jsc_should_terminate)(JSContextRef ctx, void *user);
 void JSContextGroupSetExecutionTimeLimit(JSContextGroupRef group, double limit,
                                          jsc_should_terminate callback, void *user);
 
+/* A script that all contexts of a group can evaluate. It references source, which must be ASCII and
+ * never be freed. */
+typedef struct OpaqueJSScript *JSScriptRef;
+JSScriptRef JSScriptCreateReferencingImmortalASCIIText(JSContextGroupRef group, JSStringRef url,
+                                                       int first_line, const char *source,
+                                                       size_t length, JSStringRef *error,
+                                                       int *error_line);
+JSValueRef JSScriptEvaluate(JSContextRef ctx, JSScriptRef script, JSValueRef self,
+                            JSValueRef *exception);
+void JSScriptRelease(JSScriptRef script);
+
 /* Runs a full garbage collection of the context's group now. */
 void JSSynchronousGarbageCollectForDebugging(JSContextRef ctx);
 
