@@ -47,6 +47,7 @@ enum admin_cluster_operation {
     ADMIN_CLUSTER_TRANSFER, /* transfer leadership to a member */
     ADMIN_CLUSTER_RECOVER,  /* recover the cluster from this node, after losing the others */
     ADMIN_CLUSTER_JOIN,     /* join the cluster at an address */
+    ADMIN_CLUSTER_ROTATE,   /* replace the cluster CA and the node certificates */
 };
 
 /* Cluster operations that the server provides. Without a cluster, all functions except status may

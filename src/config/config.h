@@ -133,6 +133,13 @@ struct config_limits {
 };
 
 /* Cluster settings: several servers that act as one gateway. */
+/* When DGate compacts an external etcd. */
+enum config_compaction {
+    CONFIG_COMPACTION_AUTO, /* while it holds only DGate's keys */
+    CONFIG_COMPACTION_ALWAYS,
+    CONFIG_COMPACTION_NEVER,
+};
+
 struct config_cluster {
     bool enabled;
     bool bootstrap;  /* bootstraps the cluster if no address in join responds */
@@ -148,6 +155,10 @@ struct config_cluster {
     char *ca_file;   /* for endpoints; "": none, likewise the next two */
     char *cert_file;
     char *key_file;
+    char *username; /* for endpoints; "": none, likewise the next two */
+    char *password;
+    char *password_file;
+    enum config_compaction compaction;
 };
 
 struct config {

@@ -91,6 +91,13 @@ static const struct keys_word access_logs[] = {
     {NULL, 0},
 };
 
+static const struct keys_word compactions[] = {
+    {"auto", CONFIG_COMPACTION_AUTO},
+    {"always", CONFIG_COMPACTION_ALWAYS},
+    {"never", CONFIG_COMPACTION_NEVER},
+    {NULL, 0},
+};
+
 static const struct keys_word route_metrics[] = {
     {"off", CONFIG_ROUTE_METRICS_OFF},
     {"counters", CONFIG_ROUTE_METRICS_COUNTERS},
@@ -429,6 +436,16 @@ const struct keys_key keys_all[] = {
         .doc = "PEM file with the client certificate for cluster.endpoints"),
     KEY("cluster.key_file", KEYS_STRING, cluster.key_file, .max = PATH_BYTES,
         .check = text_checks_path, .doc = "PEM file with the private key"),
+    KEY("cluster.username", KEYS_STRING, cluster.username, .max = SECRET_BYTES,
+        .check = text_checks_path, .doc = "etcd user for cluster.endpoints; empty: none"),
+    KEY("cluster.password", KEYS_STRING, cluster.password, .max = SECRET_BYTES,
+        .doc = "password of that user; take it from a variable, such as ${ETCD_PASSWORD}"),
+    KEY("cluster.password_file", KEYS_STRING, cluster.password_file, .max = PATH_BYTES,
+        .check = text_checks_path,
+        .doc = "file with the password, instead of cluster.password; read at each login"),
+    KEY("cluster.compaction", KEYS_WORD, cluster.compaction, .words = compactions,
+        .doc = "when DGate compacts and defragments the etcd of cluster.endpoints; auto: while it "
+               "holds no keys but DGate's"),
     UNUSED("cluster.mode", one_mode, "DGate 2's consensus mode"),
     UNUSED("cluster.tempo", one_mode, "settings of mode tempo"),
     TRANSLATED("cluster.node_id", "`node_id`", "DGate 2's node number"),

@@ -72,7 +72,7 @@ static enum err_code run(const char *path, char *text, size_t size, struct err *
     (void)posix_spawn_file_actions_init(&files);
     (void)posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
     (void)posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    const int rc = posix_spawn(&pid, path, &files, NULL, args, environ);
+    const int rc = posix_spawn(&pid, path, &files, NULL, args, etcd_binary_environment());
     (void)posix_spawn_file_actions_destroy(&files);
     (void)close(ends[1]);
     if (rc == 0) {
@@ -103,9 +103,10 @@ enum err_code etcd_binary_find(const char *path, struct etcd_binary *ret, struct
     char text[OUTPUT_MAX] = "";
     struct etcd_binary p = {.path = path[0] != '\0' ? mem_strdup(path) : search("etcd")};
     if (p.path == NULL) {
-        return err_set(e, ERR_NOT_FOUND,
-                       "a cluster needs etcd, which is not in PATH: install it, or set its path in "
-                       "cluster.etcd");
+        return err_set(
+            e, ERR_NOT_FOUND,
+            "a cluster needs etcd, which is not in PATH: install it (see \"Install etcd\" "
+            "in the manual), or set its path in cluster.etcd");
     }
     enum err_code code = run(p.path, text, sizeof(text), e);
     const char *version = strstr(text, begin);
@@ -131,6 +132,40 @@ void etcd_binary_finish(struct etcd_binary *p)
 bool etcd_binary_at_least(const struct etcd_binary *p, unsigned minor, unsigned patch)
 {
     return p->minor > minor || (p->minor == minor && p->patch >= patch);
+}
+
+/* A member that is two minor versions ahead makes the others crash. */
+enum err_code etcd_binary_check_cluster(const struct etcd_binary *p, unsigned cluster_minor,
+                                        struct err *e)
+{
+    if (p->minor > cluster_minor + 1) {
+        return err_set(e, ERR_CONFLICT,
+                       "etcd %u.%u.%u skips a minor version: the cluster runs 3.%u; upgrade all "
+                       "nodes to 3.%u first (cluster.etcd)",
+                       p->major, p->minor, p->patch, cluster_minor, cluster_minor + 1);
+    }
+    if (p->minor < cluster_minor) {
+        return err_set(e, ERR_CONFLICT,
+                       "etcd %u.%u.%u is too old: the cluster runs 3.%u; install that version "
+                       "(cluster.etcd)",
+                       p->major, p->minor, p->patch, cluster_minor);
+    }
+    return ERR_OK;
+}
+
+char *const *etcd_binary_environment(void)
+{
+    static char *kept[3];
+    size_t n = 0;
+    for (char **one = environ; *one != NULL && n == 0; one++)
+        if (str_starts(str_of(*one), STR("PATH=")))
+            kept[n++] = *one;
+#ifdef __aarch64__
+    static char architecture[] = "ETCD_UNSUPPORTED_ARCH=arm64"; /* etcd 3.4 exits without it */
+    kept[n++] = architecture;
+#endif
+    kept[n] = NULL;
+    return kept;
 }
 
 const char *etcd_binary_problem(const struct etcd_binary *p)

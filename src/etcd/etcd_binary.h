@@ -26,6 +26,15 @@ bool etcd_binary_parse_version(const char *text, struct etcd_binary *p)
 /* Returns true if the version is at least 3.minor.patch. */
 bool etcd_binary_at_least(const struct etcd_binary *p, unsigned minor, unsigned patch);
 
+/* Returns CONFLICT unless the binary can be a member of a cluster with version 3.cluster_minor,
+ * which is that of its oldest member. The error message includes the fix. */
+enum err_code etcd_binary_check_cluster(const struct etcd_binary *p, unsigned cluster_minor,
+                                        struct err *e) __attribute__((warn_unused_result));
+
+/* Returns etcd's environment, a static array. etcd takes any of its settings from variables, and so
+ * does the Go runtime, so it inherits only PATH, which a wrapper script needs. */
+char *const *etcd_binary_environment(void);
+
 /* Returns a description of the version's known bugs, or NULL. */
 const char *etcd_binary_problem(const struct etcd_binary *p);
 

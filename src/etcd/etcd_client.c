@@ -7,9 +7,11 @@
 #include <stdlib.h>
 
 #include "base/container.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "codec/url.h"
+#include "etcd/etcd_auth.h"
 #include "http/client/http_client.h"
 #include "http/tls/tls_client_config.h"
 #include "io/loop.h"
@@ -57,6 +59,8 @@ struct etcd_client {
     size_t now; /* index of the current member */
     uint64_t generation;
     struct ilist requests;
+    struct etcd_auth *auth; /* NULL: no login */
+    const char *denial;     /* why the last transaction was denied, or NULL */
 };
 
 struct etcd_request {
@@ -67,9 +71,11 @@ struct etcd_request {
     struct buf response;
     char *member; /* NULL: any */
     uint64_t due_ms;
-    uint64_t generation;    /* the client's generation at the last attempt */
-    size_t failed;          /* members tried since the last pause */
-    unsigned rounds;        /* pauses so far; each doubles the attempt timeout */
+    uint64_t generation; /* the client's generation at the last attempt */
+    uint64_t token_hash; /* of the token of the last attempt */
+    size_t failed;       /* members tried since the last pause */
+    unsigned rounds;     /* pauses so far; each doubles the attempt timeout */
+    bool may_be_denied;
     bool sent;              /* it may have been executed */
     struct grpc_call *call; /* NULL: between attempts */
     struct timeout pause;
@@ -202,12 +208,33 @@ static void retry_later(struct etcd_request *r)
     timeout_set(&r->pause, is_next ? 0 : PAUSE_MS);
 }
 
+static void note_denial(struct etcd_client *c, const struct err *e)
+{
+    const char *denial = NULL;
+    if (e->code == ERR_FORBIDDEN) {
+        denial = "etcd denies access: give this user the permission readwrite on the prefix "
+                 "/dgate/";
+    } else if (e->code != ERR_OK && str_contains(str_of(e->msg), STR("user name is empty"))) {
+        denial = "etcd requires a login: set cluster.username and cluster.password";
+    }
+    if (denial != NULL && denial != c->denial)
+        log_error("cluster", "%s", denial);
+    c->denial = denial;
+}
+
 static void on_end(void *user, const struct grpc_call_end *end)
 {
     struct etcd_request *r = user;
     struct etcd_client *c = r->client;
     r->call = NULL;
     r->error = end->error;
+    if (etcd_auth_on_error(c->auth, r->token_hash, &r->error)) {
+        r->error.code = ERR_UNAVAILABLE;
+        timeout_set(&r->pause, PAUSE_MS);
+        return;
+    }
+    if (r->method == ETCD_TXN && !r->may_be_denied)
+        note_denial(c, &r->error);
     if (!end->peer_failed) {
         finish(r);
         return;
@@ -231,6 +258,10 @@ static void attempt(struct etcd_request *r)
         finish(r);
         return;
     }
+    if (r->method != ETCD_AUTHENTICATE && !etcd_auth_is_ready(c->auth, &r->error)) {
+        timeout_set(&r->pause, PAUSE_MS);
+        return;
+    }
     if (r->member != NULL)
         m = read_member(str_of(r->member), &named, &r->error) == ERR_OK ? &named : NULL;
     if (m == NULL) {
@@ -246,6 +277,7 @@ static void attempt(struct etcd_request *r)
         .peer = &peer,
         .method = methods[r->method].path,
         .message = buf_str(&r->message),
+        .token = etcd_auth_token(c->auth),
         .timeout_ms = methods[r->method].idempotent && attempt_ms < left ? attempt_ms : left,
         .on_message = on_message,
         .on_end = on_end,
@@ -253,6 +285,7 @@ static void attempt(struct etcd_request *r)
     };
     buf_clear(&r->response);
     r->generation = c->generation;
+    r->token_hash = str_hash(spec.token);
     r->call = grpc_call_start(&spec);
     free(named.url);
     free(named.host);
@@ -271,6 +304,7 @@ struct etcd_request *etcd_client_send(struct etcd_client *c, const struct etcd_r
                                .method = q->method,
                                .due_ms = loop_now_ms(c->loop) + q->timeout_ms,
                                .rounds = q->is_slow ? SLOW_ROUNDS : 0,
+                               .may_be_denied = q->may_be_denied,
                                .done = done,
                                .user = user};
     (void)err_set(&r->error, ERR_UNAVAILABLE, "no etcd member is known");
@@ -321,10 +355,39 @@ struct grpc_call *etcd_client_stream(struct etcd_client *c, const struct etcd_st
                                                     .peer = &peer,
                                                     .method = methods[s->method].path,
                                                     .message = s->message,
+                                                    .token = etcd_auth_token(c->auth),
                                                     .keep_open = s->keep_open,
                                                     .on_message = s->on_message,
                                                     .on_end = s->on_end,
                                                     .user = s->user});
+}
+
+struct http_client *etcd_client_http(struct etcd_client *c, struct grpc_call_peer *ret)
+{
+    assert(c->members.n > 0);
+    *ret = peer_of(c, &c->members.v[c->now]);
+    return c->http;
+}
+
+/* --- credentials --- */
+
+void etcd_client_set_login(struct etcd_client *c, const struct etcd_auth_login *login)
+{
+    assert(c->auth == NULL);
+    c->auth = etcd_auth_create(c->loop, c, login);
+}
+
+void etcd_client_set_tls(struct etcd_client *c, struct tls_client_config *terms)
+{
+    struct tls_client_config *old = c->terms;
+    c->terms = tls_client_config_ref(terms);
+    tls_client_config_release(old);
+    c->generation++;
+}
+
+const char *etcd_client_access_problem(const struct etcd_client *c)
+{
+    return etcd_auth_problem(c->auth) != NULL ? etcd_auth_problem(c->auth) : c->denial;
 }
 
 /* --- lifecycle --- */
@@ -356,6 +419,7 @@ void etcd_client_destroy(struct etcd_client *c)
 {
     if (c == NULL)
         return;
+    etcd_auth_destroy(c->auth);
     struct ilist_node *n = NULL;
     while ((n = ilist_pop(&c->requests)) != NULL)
         destroy(container_of(n, struct etcd_request, node));

@@ -8,6 +8,7 @@
 #include "etcd/etcd_message.h"
 #include "etcd/grpc_call.h"
 
+struct etcd_auth_login;
 struct etcd_client;
 struct etcd_request;
 struct resolver;
@@ -25,6 +26,7 @@ struct resolver;
     X(ADD_MEMBER, "/etcdserverpb.Cluster/MemberAdd", false)                                        \
     X(REMOVE_MEMBER, "/etcdserverpb.Cluster/MemberRemove", false)                                  \
     X(PROMOTE_MEMBER, "/etcdserverpb.Cluster/MemberPromote", false)                                \
+    X(AUTHENTICATE, "/etcdserverpb.Auth/Authenticate", true)                                       \
     X(STATUS, "/etcdserverpb.Maintenance/Status", true)                                            \
     X(ALARM, "/etcdserverpb.Maintenance/Alarm", true)                                              \
     X(DEFRAGMENT, "/etcdserverpb.Maintenance/Defragment", false)                                   \
@@ -50,6 +52,16 @@ struct etcd_client *etcd_client_create(struct loop *loop,
 /* Drops pending requests without callbacks. Cancel streams first. c may be NULL. */
 void etcd_client_destroy(struct etcd_client *c);
 
+/* Makes the client log in before its requests. Call once. */
+void etcd_client_set_login(struct etcd_client *c, const struct etcd_auth_login *login);
+
+/* Replaces the CA bundle and the client certificate, for all later requests and streams. Takes a
+ * reference. */
+void etcd_client_set_tls(struct etcd_client *c, struct tls_client_config *terms);
+
+/* Returns why etcd denies this client access, or NULL. */
+const char *etcd_client_access_problem(const struct etcd_client *c);
+
 /* Sets the member URLs, a comma-separated list of "https://host:port" or "http://host:port". The
  * client stays with its current member if it is listed, and otherwise starts with the first. On an
  * invalid URL the error names it and nothing changes. */
@@ -72,6 +84,7 @@ struct etcd_request_spec {
     uint64_t timeout_ms;
     struct str member; /* URL of the only member to use; empty: any */
     bool is_slow; /* a healthy member may need seconds for it, so failing over would not help */
+    bool may_be_denied; /* FORBIDDEN is an expected response, and no access problem */
 };
 
 /* Never NULL. */
@@ -95,6 +108,10 @@ struct etcd_stream {
     void *user;
 };
 struct grpc_call *etcd_client_stream(struct etcd_client *c, const struct etcd_stream *s);
+
+/* Returns the current member and the HTTP client, for a request that is not gRPC. The client must
+ * have a member. *ret is valid until the member list changes. */
+struct http_client *etcd_client_http(struct etcd_client *c, struct grpc_call_peer *ret);
 
 /* Returns a counter that changes with the current member. Streams to the previous member should
  * then be restarted. */

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "etcd/etcd_client.h"
@@ -21,6 +22,8 @@ struct run {
 struct etcd_compaction {
     struct etcd_client *client;
     const struct etcd_keys *keys;
+    enum etcd_ownership ownership;
+    bool is_shared;               /* at the last check */
     struct etcd_request *request; /* one at a time */
     struct etcd_snapshot snapshot;
     uint64_t batches_for; /* revision of the snapshot for which the batches were listed */
@@ -53,15 +56,26 @@ static void send_request(struct etcd_compaction *c, enum etcd_method method, str
 static void on_compacted(void *user, const struct etcd_response *a)
 {
     struct etcd_compaction *c = user;
-    (void)a; /* another node may have compacted already */
     c->request = NULL;
+    if (a->error.code == ERR_FORBIDDEN) /* other errors: another node has compacted already */
+        log_warn("cluster", "this etcd user may not compact: enable etcd's auto-compaction");
 }
 
 /* Compacts the history before the snapshot's position. Watches beyond it continue. */
-static void compact(struct etcd_compaction *c)
+static void on_ownership(void *user, const struct etcd_response *a)
 {
+    struct etcd_compaction *c = user;
     struct buf message;
-    if (c->snapshot.position.mark == 0)
+    uint64_t revision = 0;
+    c->request = NULL;
+    const enum err_code code = etcd_ownership_read(c->ownership, a, &revision);
+    if (code == ERR_FORBIDDEN && !c->is_shared) {
+        log_warn("cluster",
+                 "etcd may hold keys of others, so DGate does not compact it: enable its "
+                 "auto-compaction, or set cluster.compaction");
+    }
+    c->is_shared = code == ERR_FORBIDDEN;
+    if (code != ERR_OK)
         return;
     buf_init(&message, REQUEST_MAX);
     etcd_message_compact(&message, c->snapshot.position.mark, false);
@@ -131,8 +145,8 @@ static void on_batches(void *user, const struct etcd_response *a)
     while (etcd_message_next_pair(&range.rest, &pair))
         in_run = pair.modified <= c->snapshot.position.mark ? add_key(c, pair.key, in_run) : 0;
     c->batches_for = c->snapshot.modified;
-    if (c->runs.n > 0)
-        compact(c);
+    if (c->runs.n > 0 && c->ownership != ETCD_OWNERSHIP_THEIRS)
+        c->request = etcd_ownership_query(c->client, c->ownership, on_ownership, c);
 }
 
 /* Collects the chunks of other snapshots that were written before the current one was completed. */
@@ -190,11 +204,13 @@ void etcd_compaction_tick(struct etcd_compaction *c, const struct etcd_snapshot 
 }
 
 struct etcd_compaction *etcd_compaction_create(struct etcd_client *client,
-                                               const struct etcd_keys *keys)
+                                               const struct etcd_keys *keys,
+                                               enum etcd_ownership ownership)
 {
     struct etcd_compaction *c = mem_alloc(sizeof(*c));
     c->client = client;
     c->keys = keys;
+    c->ownership = ownership;
     return c;
 }
 

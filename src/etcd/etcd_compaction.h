@@ -3,14 +3,16 @@
 #ifndef ETCD_ETCD_COMPACTION_H
 #define ETCD_ETCD_COMPACTION_H
 
+#include "etcd/etcd_ownership.h"
+
 struct etcd_compaction;
-struct etcd_client;
 struct etcd_keys;
 struct etcd_snapshot;
 
 /* client and keys are borrowed. Never NULL. */
 struct etcd_compaction *etcd_compaction_create(struct etcd_client *client,
-                                               const struct etcd_keys *keys);
+                                               const struct etcd_keys *keys,
+                                               enum etcd_ownership ownership);
 void etcd_compaction_destroy(struct etcd_compaction *c); /* c may be NULL */
 
 /* Call once a second on the coordinator, with the current snapshot. */

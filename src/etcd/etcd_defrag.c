@@ -1,5 +1,5 @@
-/* Compacts the history, defragments the members one by one, then disarms the alarms. Members older
- * than 3.5.26 are skipped, because defragmentation can corrupt their data. */
+/* Compacts the history, defragments the members one by one, then disarms the NOSPACE alarms.
+ * Members older than 3.5.26 are skipped, because defragmentation can corrupt their data. */
 #include "etcd/etcd_defrag.h"
 
 #include <stdlib.h>
@@ -21,12 +21,15 @@ enum {
 
 struct etcd_defrag {
     struct etcd_client *client;
+    enum etcd_ownership ownership;
     struct etcd_request *request; /* one at a time */
     unsigned pause;               /* ticks */
     struct buf alarms;            /* the Alarm response */
     struct buf members;           /* the MemberList response */
     struct str next;              /* unread rest of one of the two */
     struct buf url;               /* of the member being processed */
+    bool is_corrupt;              /* a CORRUPT alarm was active at the last check */
+    bool is_left_alone;           /* etcd is full and not ours, and that was logged */
     bool has_old_member;          /* a member is too old */
 };
 
@@ -53,10 +56,12 @@ static void disarm_next(struct etcd_defrag *u)
 {
     struct etcd_alarm alarm;
     struct buf message;
-    if (!etcd_message_next_alarm(&u->next, &alarm)) {
-        log_info("cluster", "etcd has free space again");
-        return;
-    }
+    do {
+        if (!etcd_message_next_alarm(&u->next, &alarm)) {
+            log_info("cluster", "etcd has free space again");
+            return;
+        }
+    } while (alarm.alarm != ETCD_ALARM_NO_SPACE);
     buf_init(&message, REQUEST_MAX);
     etcd_message_disarm(&message, alarm.member, alarm.alarm);
     send_request(u,
@@ -144,33 +149,29 @@ static void on_compacted(void *user, const struct etcd_response *a)
                  on_members);
 }
 
-static void on_revision(void *user, const struct etcd_response *a)
+static void on_ownership(void *user, const struct etcd_response *a)
 {
     struct etcd_defrag *u = user;
-    struct etcd_range_response range;
     struct buf message;
+    uint64_t revision = 0;
     u->request = NULL;
-    if (a->error.code != ERR_OK || !etcd_message_read_range(a->message, &range))
+    const enum err_code code = etcd_ownership_read(u->ownership, a, &revision);
+    if (code == ERR_FORBIDDEN && !u->is_left_alone) {
+        u->is_left_alone = true;
+        log_error("cluster",
+                  "etcd is full, and not DGate's alone (cluster.compaction): compact and "
+                  "defragment it, then disarm its NOSPACE alarm");
+    }
+    if (code != ERR_OK)
         return;
+    log_warn("cluster", "etcd is full: compacting and defragmenting it");
     buf_init(&message, REQUEST_MAX);
-    etcd_message_compact(&message, range.revision, true);
+    etcd_message_compact(&message, revision, true);
     send_request(u,
                  &(struct etcd_request_spec){.method = ETCD_COMPACT,
                                              .message = buf_str(&message),
                                              .timeout_ms = SLOW_TIMEOUT_MS},
                  on_compacted);
-    buf_finish(&message);
-}
-
-static void begin(struct etcd_defrag *u)
-{
-    struct buf message;
-    buf_init(&message, REQUEST_MAX);
-    etcd_message_range(&message, &(struct etcd_range){.key = STR("/"), .count_only = true});
-    send_request(u,
-                 &(struct etcd_request_spec){
-                     .method = ETCD_RANGE, .message = buf_str(&message), .timeout_ms = TIMEOUT_MS},
-                 on_revision);
     buf_finish(&message);
 }
 
@@ -180,14 +181,25 @@ static void on_alarms(void *user, const struct etcd_response *a)
     struct etcd_alarm alarm;
     struct str rest = a->message;
     bool is_full = false;
+    bool is_corrupt = false;
     u->request = NULL;
-    while (a->error.code == ERR_OK && etcd_message_next_alarm(&rest, &alarm))
-        is_full = is_full || alarm.alarm == ETCD_ALARM_NO_SPACE;
-    buf_clear(&u->alarms);
-    if (!is_full || !buf_add(&u->alarms, a->message))
+    if (a->error.code != ERR_OK)
         return;
-    log_warn("cluster", "etcd is full: compacting and defragmenting it");
-    begin(u);
+    while (etcd_message_next_alarm(&rest, &alarm)) {
+        is_full = is_full || alarm.alarm == ETCD_ALARM_NO_SPACE;
+        is_corrupt = is_corrupt || alarm.alarm == ETCD_ALARM_CORRUPT;
+        if (alarm.alarm == ETCD_ALARM_CORRUPT && !u->is_corrupt) {
+            log_error("cluster",
+                      "etcd has a CORRUPT alarm for member %llx: replace that member, then disarm "
+                      "the alarm with etcdctl",
+                      (unsigned long long)alarm.member);
+        }
+    }
+    u->is_corrupt = is_corrupt;
+    u->is_left_alone = u->is_left_alone && is_full;
+    buf_clear(&u->alarms);
+    if (is_full && buf_add(&u->alarms, a->message))
+        u->request = etcd_ownership_query(u->client, u->ownership, on_ownership, u);
 }
 
 void etcd_defrag_tick(struct etcd_defrag *u)
@@ -199,10 +211,11 @@ void etcd_defrag_tick(struct etcd_defrag *u)
                  on_alarms);
 }
 
-struct etcd_defrag *etcd_defrag_create(struct etcd_client *client)
+struct etcd_defrag *etcd_defrag_create(struct etcd_client *client, enum etcd_ownership ownership)
 {
     struct etcd_defrag *u = mem_alloc(sizeof(*u));
     u->client = client;
+    u->ownership = ownership;
     buf_init(&u->alarms, SIZE_MAX / 8);
     buf_init(&u->members, SIZE_MAX / 8);
     buf_init(&u->url, REQUEST_MAX);

@@ -3,11 +3,13 @@
 #ifndef ETCD_ETCD_DEFRAG_H
 #define ETCD_ETCD_DEFRAG_H
 
-struct etcd_client;
+#include "etcd/etcd_ownership.h"
+
 struct etcd_defrag;
 
-struct etcd_defrag *etcd_defrag_create(struct etcd_client *client); /* borrowed */
-void etcd_defrag_destroy(struct etcd_defrag *u);                    /* u may be NULL */
+/* client is borrowed. */
+struct etcd_defrag *etcd_defrag_create(struct etcd_client *client, enum etcd_ownership ownership);
+void etcd_defrag_destroy(struct etcd_defrag *u); /* u may be NULL */
 
 /* Call once a second on one node. */
 void etcd_defrag_tick(struct etcd_defrag *u);

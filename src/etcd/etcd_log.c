@@ -314,8 +314,8 @@ struct shared_log *etcd_log_create(const struct etcd_log_options *options)
                                                              .user = l});
     l->nodes = etcd_nodes_create(l->client, &l->keys, options->node_id);
     l->leader = etcd_leader_create(l->client);
-    l->compaction = etcd_compaction_create(l->client, &l->keys);
-    l->defrag = etcd_defrag_create(l->client);
+    l->compaction = etcd_compaction_create(l->client, &l->keys, options->ownership);
+    l->defrag = etcd_defrag_create(l->client, options->ownership);
     timeout_init(&l->timer, l->loop, on_timer);
     timeout_set(&l->timer, 0);
     return &l->log;

@@ -3,8 +3,8 @@
 #define ETCD_ETCD_LOG_H
 
 #include "cluster/shared_log.h"
+#include "etcd/etcd_ownership.h"
 
-struct etcd_client;
 struct loop;
 
 struct etcd_log_options {
@@ -13,6 +13,7 @@ struct etcd_log_options {
     struct str
         name; /* of the cluster: letters, digits, "-", "_" and "."; at most ETCD_KEYS_NAME_MAX */
     struct str node_id; /* of this node; at most ETCD_LOG_NODE_MAX */
+    enum etcd_ownership ownership;
 };
 
 enum { ETCD_LOG_NODE_MAX = 255 };

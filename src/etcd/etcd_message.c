@@ -171,6 +171,12 @@ void etcd_message_disarm(struct buf *b, uint64_t member, uint64_t alarm)
     protobuf_put_number(b, 3, alarm);
 }
 
+void etcd_message_authenticate(struct buf *b, struct str user, struct str password)
+{
+    protobuf_put_bytes(b, 1, user);
+    protobuf_put_bytes(b, 2, password);
+}
+
 /* --- responses --- */
 
 static uint64_t number_of(struct str message, uint32_t number)
@@ -364,6 +370,13 @@ bool etcd_message_next_member(struct str *rest, struct etcd_member *ret)
             ret->is_learner = f.value != 0;
     }
     return true;
+}
+
+struct str etcd_message_read_token(struct str message)
+{
+    struct str token = {0};
+    (void)next_of(&message, 2, &token);
+    return token;
 }
 
 bool etcd_message_next_alarm(struct str *rest, struct etcd_alarm *ret)

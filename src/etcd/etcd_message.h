@@ -49,6 +49,7 @@ void etcd_message_add_member(struct buf *b, struct str peer_url, bool is_learner
 void etcd_message_member(struct buf *b,
                          uint64_t id); /* for MemberRemove, MemberPromote and MoveLeader */
 void etcd_message_disarm(struct buf *b, uint64_t member, uint64_t alarm);
+void etcd_message_authenticate(struct buf *b, struct str user, struct str password);
 
 /* Responses. The read_ functions return false for a malformed message. The next_ functions consume
  * rest, and return false at its end. */
@@ -113,12 +114,15 @@ struct etcd_member {
 };
 bool etcd_message_next_member(struct str *rest, struct etcd_member *ret);
 
+/* Returns the token of an Authenticate response; empty if it has none. */
+struct str etcd_message_read_token(struct str message);
+
 /* An active alarm. */
 struct etcd_alarm {
     uint64_t member;
     uint64_t alarm; /* ETCD_ALARM_NO_SPACE */
 };
-enum { ETCD_ALARM_NO_SPACE = 1 };
+enum { ETCD_ALARM_NO_SPACE = 1, ETCD_ALARM_CORRUPT = 2 };
 bool etcd_message_next_alarm(struct str *rest, struct etcd_alarm *ret);
 
 #endif

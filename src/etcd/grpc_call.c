@@ -243,14 +243,20 @@ struct grpc_call *grpc_call_start(const struct grpc_call_spec *spec)
     struct http_header fields[] = {
         {STR("content-type"), STR("application/grpc"), HTTP_HEADER_CONTENT_TYPE},
         {STR("user-agent"), STR("dgate"), HTTP_HEADER_USER_AGENT},
-        {STR("grpc-timeout"), str_of(limit), HTTP_HEADER_OTHER},
+        {.id = HTTP_HEADER_OTHER}, /* two optional headers */
+        {.id = HTTP_HEADER_OTHER},
     };
+    uint32_t n = 2;
+    if (spec->timeout_ms > 0)
+        fields[n++] = (struct http_header){STR("grpc-timeout"), str_of(limit), HTTP_HEADER_OTHER};
+    if (spec->token.len > 0)
+        fields[n++] = (struct http_header){STR("token"), spec->token, HTTP_HEADER_OTHER};
     const struct http_head head = {
         .method = STR("POST"),
         .scheme = peer->secure ? STR("https") : STR("http"),
         .authority = str_of(authority),
         .target = str_of(spec->method),
-        .headers = {.v = fields, .n = spec->timeout_ms > 0 ? 3 : 2, .cap = ARRAY_LEN(fields)},
+        .headers = {.v = fields, .n = n, .cap = ARRAY_LEN(fields)},
         .content_length = HTTP_LENGTH_UNKNOWN,
         .te_trailers = true,
     };

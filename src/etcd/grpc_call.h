@@ -30,6 +30,7 @@ struct grpc_call_spec {
     const struct grpc_call_peer *peer;
     const char *method;  /* "/package.Service/Method" */
     struct str message;  /* the first one; copied */
+    struct str token;    /* the metadata "token"; empty: none */
     uint64_t timeout_ms; /* 0: none, for a stream */
     bool keep_open;      /* more messages may follow with grpc_call_send() */
     void (*on_message)(void *user, struct str message); /* valid during the call */

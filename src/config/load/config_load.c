@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "codec/base64.h"
 #include "config/config.h"
+#include "config/etcd_login.h"
 #include "config/file_text.h"
 #include "config/key_names.h"
 #include "config/legacy_keys.h"
@@ -45,6 +46,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     c->init_resources = loaded;
     free(dir);
     tls_files_read(c, r);
+    etcd_login_check(&c->cluster, r);
     return c;
 }
 

@@ -7,7 +7,9 @@
 #include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "etcd/etcd_binary.h"
 #include "etcd/etcd_client.h"
+#include "etcd/managed/etcd_cluster_version.h"
 #include "io/timeout.h"
 
 enum { TIMEOUT_MS = 5000, PAUSE_MS = 500, TEXT_MAX = 64 * 1024 };
@@ -17,6 +19,8 @@ struct etcd_join {
     char *name;
     char *peer_url;
     struct etcd_request *request;
+    struct etcd_cluster_version *version; /* the request for it */
+    bool version_fits;
     struct timeout timer;
     char problem[ERR_MESSAGE_MAX]; /* the last one logged */
 };
@@ -24,6 +28,7 @@ struct etcd_join {
 static void destroy(struct etcd_join *j)
 {
     etcd_client_cancel(j->request);
+    etcd_cluster_version_cancel(j->version);
     timeout_finish(&j->timer);
     free(j->name);
     free(j->peer_url);
@@ -136,10 +141,29 @@ static void on_members(void *user, const struct etcd_response *a)
         finish_with_members(j, a->message);
 }
 
+static void on_version(void *user, unsigned minor, const struct err *why)
+{
+    struct etcd_join *j = user;
+    struct err e = {0};
+    j->version = NULL;
+    if (why->code != ERR_OK) {
+        retry(j, why);
+    } else if (etcd_binary_check_cluster(j->options.binary, minor, &e) != ERR_OK) {
+        finish(j, NULL, &e);
+    } else {
+        j->version_fits = true;
+        timeout_set(&j->timer, 0);
+    }
+}
+
 static void on_timer(struct timeout *t)
 {
     struct etcd_join *j = container_of(t, struct etcd_join, timer);
     struct buf none;
+    if (!j->version_fits) {
+        j->version = etcd_cluster_version_get(j->options.loop, j->options.client, on_version, j);
+        return;
+    }
     buf_init(&none, 1);
     send_request(j, ETCD_MEMBERS, &none, on_members);
 }

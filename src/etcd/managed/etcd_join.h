@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/str.h"
 
+struct etcd_binary;
 struct etcd_client;
 struct etcd_join;
 struct loop;
@@ -15,6 +16,7 @@ struct etcd_join_options {
     struct etcd_client *client; /* connected to the existing cluster; borrowed */
     struct str name;
     struct str peer_url;
+    const struct etcd_binary *binary; /* borrowed; CONFLICT if its version does not fit */
     /* members is the initial cluster for the process ("NAME=URL,..."), valid during the call. On
      * CONFLICT (another member has the name or the URL) it is NULL. The join is already freed.
      * Other failures are logged and retried. */

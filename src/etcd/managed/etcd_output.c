@@ -69,6 +69,12 @@ static void log_line(struct etcd_output *o, struct str line)
         json_decref(json);
         return;
     }
+    if (str_contains(why, STR("address already in use")) && should_log(o, STR("port"))) {
+        log_error("cluster",
+                  "etcd cannot listen (%.*s): change cluster.client_port and cluster.peer_port, or "
+                  "stop the other program, such as the system's etcd service",
+                  STR_ARG(why));
+    }
     o->is_removed = o->is_removed || str_contains(message, STR("permanently removed")) ||
                     str_contains(why, STR("permanently removed"));
     if (!log_level_parse(json_text_str(json_object_get(json, "level")), &level) || o->is_quiet ||

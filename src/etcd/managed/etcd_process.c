@@ -16,6 +16,7 @@
 #include "base/vec.h"
 #include "codec/ip_address.h"
 #include "etcd/etcd_binary.h"
+#include "etcd/managed/etcd_data_version.h"
 #include "etcd/managed/etcd_output.h"
 #include "io/child.h"
 #include "io/loop.h"
@@ -26,6 +27,7 @@ enum {
     PAUSE_MS = 500,
     PAUSE_MAX_MS = 10000,
     STOP_MS = 1500,
+    RESTART_STOP_MS = 200, /* etcd would wait for the watches of other nodes */
     DECIMAL = 10,
     WRAPPER_ARGS = 2, /* arguments before etcd's own */
 };
@@ -39,6 +41,7 @@ static const char force_new_on[] = "--force-new-cluster=true";
 struct etcd_process {
     struct etcd_process_options options;
     char *self_path;
+    char *dir;
     struct arguments {
         VEC_OF(char *);
     } args;              /* NULL-terminated */
@@ -149,6 +152,7 @@ static void finish(struct etcd_process *p)
     timeout_finish(&p->timer);
     etcd_output_close(p->output);
     free(p->self_path);
+    free(p->dir);
     free(p);
 }
 
@@ -184,6 +188,17 @@ static void on_exited(void *user, int64_t status, int signum)
     p->pause_ms = p->pause_ms * 2 < PAUSE_MAX_MS ? p->pause_ms * 2 : PAUSE_MAX_MS;
 }
 
+/* Asks the executable for its version again, because a package upgrade may have replaced it. */
+static enum err_code check_version(const struct etcd_process *p, struct err *e)
+{
+    struct etcd_binary binary = {0};
+    enum err_code code = etcd_binary_find(p->args.v[WRAPPER_ARGS], &binary, e);
+    if (code == ERR_OK)
+        code = etcd_data_version_check(&binary, p->dir, e);
+    etcd_binary_finish(&binary);
+    return code;
+}
+
 static enum err_code spawn(struct etcd_process *p, struct err *e)
 {
     int ends[2];
@@ -217,7 +232,7 @@ static void on_timer(struct timeout *t)
     struct err e = {0};
     if (p->child != NULL) {
         child_signal(p->child, SIGKILL);
-    } else if (spawn(p, &e) != ERR_OK) {
+    } else if (check_version(p, &e) != ERR_OK || spawn(p, &e) != ERR_OK) {
         log_error("cluster", "%s", e.msg);
         timeout_set(&p->timer, PAUSE_MAX_MS);
     }
@@ -229,9 +244,12 @@ enum err_code etcd_process_start(const struct etcd_process_options *options,
     struct etcd_process *p = mem_alloc(sizeof(*p));
     *p = (struct etcd_process){
         .options = *options, .self_path = mem_strdup(options->self_path), .pause_ms = PAUSE_MS};
+    p->dir = mem_strdup(options->dir);
     timeout_init(&p->timer, options->loop, on_timer);
     make_arguments(p);
-    const enum err_code code = spawn(p, e);
+    enum err_code code = etcd_data_version_check(options->binary, p->dir, e);
+    if (code == ERR_OK)
+        code = spawn(p, e);
     if (code == ERR_OK)
         *ret = p;
     else
@@ -256,6 +274,22 @@ void etcd_process_force_new_cluster(struct etcd_process *p, bool force)
         terminate(p);
     else if (force)
         timeout_set(&p->timer, 0);
+}
+
+enum err_code etcd_process_restart(struct etcd_process *p, struct err *e)
+{
+    const enum err_code code = check_version(p, e);
+    if (code != ERR_OK || p->child == NULL || p->restarts)
+        return code;
+    p->restarts = true;
+    terminate(p);
+    timeout_set(&p->timer, RESTART_STOP_MS);
+    return ERR_OK;
+}
+
+bool etcd_process_is_restarting(const struct etcd_process *p)
+{
+    return p->restarts || p->child == NULL;
 }
 
 void etcd_process_stop(struct etcd_process *p, void (*stopped)(void *user), void *user)
@@ -286,7 +320,7 @@ bool etcd_process_main(int argc, char **argv)
     if (argc <= WRAPPER_ARGS || strcmp(argv[0], role) != 0)
         return false;
     child_die_with_parent((pid_t)strtol(argv[1], NULL, DECIMAL));
-    (void)execv(argv[WRAPPER_ARGS], argv + WRAPPER_ARGS);
+    (void)execve(argv[WRAPPER_ARGS], argv + WRAPPER_ARGS, etcd_binary_environment());
     (void)fprintf(stderr, "%s: %s\n", argv[WRAPPER_ARGS], strerror(errno));
     return true;
 }

@@ -41,6 +41,14 @@ enum err_code etcd_process_start(const struct etcd_process_options *options,
  * responds, so that other members can join. */
 void etcd_process_force_new_cluster(struct etcd_process *p, bool force);
 
+/* Restarts etcd, which then reads its CA bundle again. Fails, and leaves etcd running, if the
+ * executable has been replaced by one that could not start. */
+enum err_code etcd_process_restart(struct etcd_process *p, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Returns true from that call until the new process has been started. */
+bool etcd_process_is_restarting(const struct etcd_process *p);
+
 /* Stops etcd within two seconds. p is already freed when stopped is called. */
 void etcd_process_stop(struct etcd_process *p, void (*stopped)(void *user), void *user);
 

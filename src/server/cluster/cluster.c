@@ -27,6 +27,7 @@
 #include "process/launch.h"
 #include "server/cluster/cluster_internal.h"
 #include "server/cluster/cluster_key.h"
+#include "server/cluster/external_etcd.h"
 #include "server/cluster/join_client.h"
 
 static void write_url(char to[CLUSTER_URL_SIZE], const char *host, int64_t port)
@@ -158,6 +159,7 @@ static void join_etcd(struct cluster *c)
                                                           .client = c->client,
                                                           .name = str_of(c->node),
                                                           .peer_url = str_of(c->peer_url),
+                                                          .binary = &c->program,
                                                           .done = on_joined,
                                                           .user = c});
 }
@@ -272,6 +274,7 @@ static enum err_code open_external(struct cluster *c, struct err *e)
         open_client(c, &(struct tls_client_config_source){.ca_pem = buf_str(&pem[0]),
                                                           .cert = buf_str(&pem[1]),
                                                           .key = buf_str(&pem[2])});
+        external_etcd_set_login(c->client, c->config);
         code = etcd_client_set_members(c->client, str_of(c->config->endpoints), e);
     }
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
@@ -300,10 +303,12 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
 
 struct shared_log *cluster_log(struct cluster *c)
 {
-    return etcd_log_create(&(struct etcd_log_options){.loop = c->options.loop,
-                                                      .client = c->client,
-                                                      .name = str_of(c->config->name),
-                                                      .node_id = str_of(c->node)});
+    return etcd_log_create(
+        &(struct etcd_log_options){.loop = c->options.loop,
+                                   .client = c->client,
+                                   .name = str_of(c->config->name),
+                                   .node_id = str_of(c->node),
+                                   .ownership = external_etcd_ownership(c->config)});
 }
 
 bool cluster_is_bootstrap_node(const struct cluster *c)
@@ -392,6 +397,11 @@ void cluster_destroy(struct cluster *c)
         return;
     etcd_process_destroy(c->process);
     finish(c);
+}
+
+const char *cluster_access_problem(const struct cluster *c)
+{
+    return etcd_client_access_problem(c->client);
 }
 
 const char *cluster_rejection_reason(const struct cluster *c)

@@ -35,6 +35,9 @@ void cluster_destroy(struct cluster *c); /* immediate; c may be NULL */
 /* Returns true if this node runs an etcd that is not responding. */
 bool cluster_is_etcd_unresponsive(const struct cluster *c);
 
+/* Returns why etcd denies this node access, or NULL. */
+const char *cluster_access_problem(const struct cluster *c);
+
 /* Returns why this node permanently rejects changes, or NULL if it accepts them. */
 const char *cluster_rejection_reason(const struct cluster *c);
 

@@ -18,6 +18,8 @@ static const char *problem_of(const struct cluster *c, const struct replicated_e
 {
     if (cluster_rejection_reason(c) != NULL)
         return cluster_rejection_reason(c);
+    if (!r->log.writable && cluster_access_problem(c) != NULL)
+        return cluster_access_problem(c);
     if (r->problem[0] != '\0')
         return r->problem;
     return r->log.writable && cluster_is_etcd_unresponsive(c)

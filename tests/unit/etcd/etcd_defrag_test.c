@@ -23,7 +23,7 @@ static void test_reclaims_space(void **state)
     while (put((struct str){value, sizeof(value)}) == ERR_OK)
         assert_true(++writes < WRITES_MAX);
     assert_int_equal(response.error.code, ERR_NO_SPACE);
-    struct etcd_defrag *u = etcd_defrag_create(client);
+    struct etcd_defrag *u = etcd_defrag_create(client, ETCD_OWNERSHIP_OURS);
     assert_int_equal(etcd_binary_find("", &program, NULL), ERR_OK);
     if (etcd_binary_at_least(&program, 5, 26)) {
         etcd_defrag_tick(u);

@@ -129,6 +129,7 @@ static void join(struct node *n, const char *name)
                                                       .client = n->client,
                                                       .name = str_of(name),
                                                       .peer_url = str_of(n->peer_url),
+                                                      .binary = &program,
                                                       .done = on_joined});
     until(initial_cluster != NULL);
 }
