@@ -1,6 +1,7 @@
 // Admin API users and tokens, and the permissions of each role.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { Gateway, until } from '../lib/gateway.mjs';
 
 const HASH = '$2y$05$abcdefghijklmnopqrstuu7nFISH/8YdwlXD3lw69A4iBUf6fvWAW'; // Hello world!
@@ -27,10 +28,10 @@ async function ok(headers, method, path, body) {
     assert.ok(response.status < 300, `${method} ${path}: ${response.status} ${response.text}`);
     return response.json;
 }
-async function rejected(headers, method, path, body, message = /./) {
+async function rejected(headers, method, path, body, message = coded('role_required')) {
     const response = await call(headers, method, path, body);
     assert.equal(response.status, 403, `${method} ${path}: ${response.text}`);
-    assert.match(response.json.error, message);
+    assertError(response, message);
 }
 const user = async (name, roles) => {
     await ok(ROOT, 'PUT', 'user', { name, password: `of ${name}`, roles });
@@ -42,16 +43,16 @@ test('users of any role change their own password and keep their roles', async (
     const change = (headers, body) => call(headers, 'PUT', 'whoami/password', body);
     const body = { oldPassword: 'of gil', password: 'another one' };
     for (const [headers, sent, status, error] of [
-        [old, { ...body, oldPassword: 'another one' }, 403, /^oldPassword is incorrect$/],
-        [old, { ...body, password: '' }, 400, /^password: /],
-        [old, { ...body, roles: 'admin' }, 400, /^roles: unknown field; expected oldPassword and password$/],
-        [old, { password: 'x' }, 400, /^oldPassword: is required$/],
-        [ROOT, body, 403, /^the password of root is set in the server's configuration: change it there$/],
-        [bearer((await ok(ROOT, 'PUT', 'token/gil', { roles: 'admin' })).data.token), body, 403, /^only users have a password/],
+        [old, { ...body, oldPassword: 'another one' }, 403, coded('old_password_invalid', 'oldPassword')],
+        [old, { ...body, password: '' }, 400, invalid('password', 'invalid_value')],
+        [old, { ...body, roles: 'admin' }, 400, invalid('roles', 'unknown_field', 'oldPassword', 'password')],
+        [old, { password: 'x' }, 400, invalid('oldPassword', 'required')],
+        [ROOT, body, 403, coded('password_not_changeable', 'password')],
+        [bearer((await ok(ROOT, 'PUT', 'token/gil', { roles: 'admin' })).data.token), body, 403, coded('password_not_changeable', 'users', 'password')],
     ]) {
         const response = await change(headers, sent);
         assert.equal(response.status, status, response.text);
-        assert.match(response.json.error, error);
+        assertError(response, error);
     }
     const changed = await change(old, body);
     assert.equal(changed.status, 200, changed.text);
@@ -138,12 +139,12 @@ test('viewers read everything but secrets, editors write in their namespaces, ad
 
     for (const path of ['namespace', 'service?namespace=*', 'service/shop/s', 'document?collection=c&namespace=shop', 'document/shop/c/1', 'history', 'export', 'switched-off', 'service-health/shop/s', '/metrics', '/changelog', '/', '/healthz'])
         await ok(viewer, 'GET', path).catch(async (error) => assert.equal((await call(viewer, 'GET', path)).status, 200, error.message));
-    await rejected(viewer, 'GET', 'secret', undefined, /needs the role editor in default, and you have viewer there/);
+    await rejected(viewer, 'GET', 'secret', undefined, coded('role_required', 'editor', 'default', 'viewer'));
     await rejected(viewer, 'GET', 'secret/shop/key');
     assert.ok(!(await call(viewer, 'GET', 'export')).text.includes('secrets'));
     assert.ok(!(await call(viewer, 'GET', 'history')).text.includes('"secret"'));
     for (const [method, path, body] of [['PUT', 'route', route], ['PATCH', 'service/s', { retries: 5 }], ['DELETE', 'service/s'], ['DELETE', 'document?collection=c'], ['DELETE', 'switched-off/r'], ['PUT', 'namespace/new', {}], ['PATCH', 'secret/key', { tags: ['x'] }]])
-        await rejected(viewer, method, path, body, /ask an admin/);
+        await rejected(viewer, method, path, body, coded('role_required', 'admin'));
 
     await ok(editor, 'PUT', 'route', { ...route, namespace: 'shop' });
     await ok(editor, 'GET', 'secret/shop/key');
@@ -159,10 +160,10 @@ test('viewers read everything but secrets, editors write in their namespaces, ad
     await rejected(owner, 'PUT', 'namespace/other', {});
     assert.deepEqual((await ok(owner, 'GET', 'namespace')).data.map(({ name }) => name), ['shop']);
     assert.deepEqual((await ok(owner, 'GET', 'namespace?limit=5')).count, 1);
-    await rejected(owner, 'GET', 'service?namespace=*', undefined, /name a namespace of yours/);
+    await rejected(owner, 'GET', 'service?namespace=*', undefined, coded('role_required', 'namespace'));
     await rejected(owner, 'GET', 'service');
-    for (const path of ['logs', 'events?namespace=*']) await rejected(owner, 'GET', path, undefined, /for all namespaces.*, or name a namespace of yours$/);
-    for (const path of ['/metrics', 'stats', 'user', 'backup']) await rejected(owner, 'GET', path, undefined, /for all namespaces.*: ask an admin for it$/);
+    for (const path of ['logs', 'events?namespace=*']) await rejected(owner, 'GET', path, undefined, coded('role_required', 'namespaces', 'admin', 'namespace'));
+    for (const path of ['/metrics', 'stats', 'user', 'backup']) await rejected(owner, 'GET', path, undefined, coded('role_required', 'namespaces', 'admin'));
     await ok(owner, 'GET', 'logs?namespace=shop');
     await rejected(owner, 'GET', 'logs?namespace=billing');
     await ok(owner, 'GET', 'service?namespace=shop');
@@ -225,30 +226,30 @@ test('plans, applies and rollbacks are authorized as a whole', async () => {
 
     // One resource in another namespace rejects the whole change.
     const two = { services: [service('shop', 'a', 1), service('billing', 'a', 1)] };
-    await rejected(editor, 'POST', 'apply', two, /service billing\/a/);
-    await rejected(editor, 'POST', 'plan', two, /service billing\/a/);
-    await rejected(editor, 'POST', 'apply', { services: [service('shop', 'a', 1)], namespaces: [{ name: 'more' }] }, /namespace more/);
+    await rejected(editor, 'POST', 'apply', two, coded('role_required', 'service', 'billing/a'));
+    await rejected(editor, 'POST', 'plan', two, coded('role_required', 'service', 'billing/a'));
+    await rejected(editor, 'POST', 'apply', { services: [service('shop', 'a', 1)], namespaces: [{ name: 'more' }] }, coded('role_required', 'namespace', 'more'));
     assert.equal((await call(ROOT, 'GET', 'export')).text, before);
     // Unchanged resources may be listed.
     const done = await ok(editor, 'POST', 'apply', { set: 'shop', services: [service('shop', 'a', 1)] });
     assert.equal(done.data.create, 1);
     await ok(ROOT, 'POST', 'apply', { set: 'both', services: [service('shop', 'b', 1), service('billing', 'b', 1)] });
-    await rejected(editor, 'POST', 'apply', { set: 'both', prune: true, services: [service('shop', 'b', 1)] }, /^to prune the set both needs the role for all its members/);
+    await rejected(editor, 'POST', 'apply', { set: 'both', prune: true, services: [service('shop', 'b', 1)] }, coded('role_required', 'prune', 'both'));
 
     // Viewers can plan, but a plan reveals nothing about secrets.
     assert.equal((await ok(viewer, 'POST', 'plan', { services: [service('shop', 'a', 2)] })).data.update, 1);
-    await rejected(viewer, 'POST', 'plan', { secrets: [{ name: 'key', namespace: 'billing', data: 'of billing' }] }, /secret billing\/key/);
+    await rejected(viewer, 'POST', 'plan', { secrets: [{ name: 'key', namespace: 'billing', data: 'of billing' }] }, coded('role_required', 'secret', 'billing/key'));
     await rejected(viewer, 'POST', 'apply', { services: [service('shop', 'a', 2)] });
 
     // A file without the secrets of a set would delete them.
     await ok(ROOT, 'POST', 'apply', { set: 'both', takeOver: true, secrets: [{ name: 'ours', namespace: 'shop', data: 'x' }] });
-    await rejected(viewer, 'GET', 'export?set=both', undefined, /^to export the set both needs the role for all its members/);
+    await rejected(viewer, 'GET', 'export?set=both', undefined, coded('role_required', 'export', 'both'));
     assert.match((await call(ROOT, 'GET', 'export?set=both')).text, /"ours"/);
     await ok(ROOT, 'DELETE', 'secret/shop/ours');
     await ok(ROOT, 'POST', 'apply', { set: 'both', services: [service('billing', 'b', 2)] });
 
     const [{ revision }] = (await ok(ROOT, 'GET', 'history?limit=1')).data;
-    await rejected(editor, 'POST', 'rollback', { undo: revision }, /^to undo change \d+ needs the role for all that it changed/);
+    await rejected(editor, 'POST', 'rollback', { undo: revision }, coded('role_required', 'undo'));
     await rejected(viewer, 'POST', 'rollback', { undo: revision });
     await ok(ROOT, 'POST', 'rollback', { undo: revision });
     const own = (await ok(editor, 'GET', 'history?namespace=shop&author=ed&limit=1')).data[0].revision;
@@ -262,7 +263,7 @@ test('a rollback does not restore users or their earlier state', async () => {
     const [last] = (await ok(ROOT, 'GET', 'history?limit=1')).data;
     const undo = await call(ROOT, 'POST', 'rollback', { undo: last.revision });
     assert.equal(undo.status, 400, undo.text);
-    assert.match(undo.json.error, /users and tokens cannot be rolled back/);
+    assertError(undo, invalid('user gone', 'invalid_value', 'users'));
     await ok(ROOT, 'POST', 'rollback', { to: revision });
     assert.equal((await call(ROOT, 'GET', 'user/gone')).status, 404);
 });
@@ -270,31 +271,31 @@ test('a rollback does not restore users or their earlier state', async () => {
 test('invalid input lists the allowed values and changes nothing', async () => {
     const count = (await ok(ROOT, 'GET', '/changelog')).count;
     for (const [kind, body, message] of [
-        ['user', { name: 'x', roles: 'viewer' }, /^password: is required/],
-        ['user', { name: 'x', password: 'x' }, /^roles: is required/],
-        ['user', { name: 'x', password: 'x', roles: 'boss' }, /^roles: role must be admin, editor or viewer, not "boss"/],
-        ['user', { name: 'x', password: 'x', roles: {} }, /^roles: needs at least one role/],
-        ['user', { name: 'x', password: 'x', roles: ['admin'] }, /^roles: expected an object/],
-        ['user', { name: 'x', password: 'x', roles: { shop: 1 } }, /^roles: shop: expected admin, editor or viewer/],
-        ['user', { name: 'x', password: 'x', roles: { '*': 'admin', shop: 'viewer' } }, /remove the other roles/],
-        ['user', { name: 'x', password: 'a\nb', roles: 'viewer' }, /^password: must not contain control/],
+        ['user', { name: 'x', roles: 'viewer' }, invalid('password', 'required')],
+        ['user', { name: 'x', password: 'x' }, invalid('roles', 'required')],
+        ['user', { name: 'x', password: 'x', roles: 'boss' }, invalid('roles', 'invalid_value', 'admin', 'viewer', '"boss"')],
+        ['user', { name: 'x', password: 'x', roles: {} }, invalid('roles', 'invalid_value')],
+        ['user', { name: 'x', password: 'x', roles: ['admin'] }, invalid('roles', 'invalid_value')],
+        ['user', { name: 'x', password: 'x', roles: { shop: 1 } }, invalid('roles', 'invalid_value', 'shop', 'admin', 'viewer')],
+        ['user', { name: 'x', password: 'x', roles: { '*': 'admin', shop: 'viewer' } }, invalid('roles', 'invalid_value', 'roles')],
+        ['user', { name: 'x', password: 'a\nb', roles: 'viewer' }, invalid('password', 'invalid_value')],
         ...['$apr1$salt$0123456789012345678901', '$argon2id$v=19$m=65536,t=3,p=4$c2FsdA$aGFzaA', HASH.replace('$05$', '$15$'), HASH.slice(0, -1)]
-            .map((password) => ['user', { name: 'x', password, roles: 'viewer' }, /^password: looks like a hash but is malformed/]),
-        ['user', { name: 'x', password: '**redacted**', roles: 'viewer' }, /^password: is the placeholder/],
-        ['user', { name: 'a:b', password: 'x', roles: 'viewer' }, /^name: must not contain ':'/],
-        ['user', { name: 'root', password: 'x', roles: 'viewer' }, /^name: the configuration has a user/],
-        ['user', { name: 'x', password: 'x', role: 'viewer' }, /role: unknown field; did you mean roles/],
-        ['token', { name: 'x', roles: 'viewer', expiresAt: 'soon' }, /^expiresAt: must be a time such as/],
-        ['token', { name: 'x', roles: 'viewer', expiresAt: '2020-01-01' }, /^expiresAt: must be in the future/],
-        ['token', { name: 'x', roles: 'viewer', digest: 'x' }, /digest: unknown field/],
+            .map((password) => ['user', { name: 'x', password, roles: 'viewer' }, invalid('password', 'invalid_value', 'hash')]),
+        ['user', { name: 'x', password: '**redacted**', roles: 'viewer' }, invalid('password', 'invalid_value')],
+        ['user', { name: 'a:b', password: 'x', roles: 'viewer' }, invalid('name', 'invalid_value')],
+        ['user', { name: 'root', password: 'x', roles: 'viewer' }, invalid('name', 'invalid_value', 'user')],
+        ['user', { name: 'x', password: 'x', role: 'viewer' }, invalid('role', 'unknown_field', 'roles')],
+        ['token', { name: 'x', roles: 'viewer', expiresAt: 'soon' }, invalid('expiresAt', 'invalid_value')],
+        ['token', { name: 'x', roles: 'viewer', expiresAt: '2020-01-01' }, invalid('expiresAt', 'invalid_value')],
+        ['token', { name: 'x', roles: 'viewer', digest: 'x' }, invalid('digest', 'unknown_field')],
     ]) {
         const response = await call(ROOT, 'PUT', kind, body);
         assert.equal(response.status, 400, response.text);
-        assert.match(response.json.error, message);
+        assertError(response, message);
     }
     const listed = await call(ROOT, 'POST', 'apply', { users: [{ name: 'x', password: 'x', roles: 'admin' }] });
     assert.equal(listed.status, 400);
-    assert.match(listed.json.error, /unknown key users/);
+    assertError(listed, coded('validation_failed', 'users'));
     assert.equal((await ok(ROOT, 'GET', '/changelog')).count, count);
     assert.deepEqual((await ok(ROOT, 'PUT', 'user', { name: 'x', password: 'x', roles: { shpo: 'viewer' } })).warnings, ['namespace not found: shpo']);
 });

@@ -1,6 +1,7 @@
 // Admin API protection against CSRF, DNS rebinding and misspelled query parameters.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { Gateway, withGateway } from '../lib/gateway.mjs';
 
 let gateway;
@@ -68,7 +69,7 @@ test('a change with a misspelled query parameter is rejected', async () => {
     ]) {
         const response = await gateway.admin(method, path, body);
         assert.equal(response.status, 400, `${method} ${path}`);
-        assert.match(response.json.error, /^[Nn]amespa\w+: unknown query parameter; did you mean namespace\?$/);
+        assertError(response, invalid(/(\w+)=shop/.exec(path)[1], 'unknown_parameter', 'namespace'));
         assert.equal(response.json.warnings, undefined);
     }
     assert.deepEqual((await gateway.admin('GET', '/api/v1/service/here')).json.data.urls, ['http://127.0.0.1:1']);

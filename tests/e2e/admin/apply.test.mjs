@@ -1,6 +1,7 @@
 // POST /api/v1/plan and /api/v1/apply: declarative state, sets and pruning.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { Gateway, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 let gateway;
@@ -109,10 +110,10 @@ test('prune deletes only set members that the input lacks', async () => {
     assert.ok(services.length);
     const used = await post('apply', { ...fewer, routes: [{ ...SHOP.routes[0], methods: ['PUT'] }] });
     assert.equal(used.status, 400, used.text);
-    assert.match(used.text, /service not found: users/);
+    assertError(used, invalid('routes[0].service', 'reference_not_found', 'service', 'users'));
     const left = await post('apply', { set: 'shop', prune: true, secrets: [{ name: 'token', namespace: 'shop' }] });
     assert.equal(left.status, 400);
-    assert.match(left.text, /namespace shop: still has route shop\/by-hand/);
+    assertError(left, invalid('secrets[0].namespace', 'reference_not_found', 'namespace', 'shop'));
 });
 
 test('an empty input deletes a whole set only when explicitly allowed', async () => {
@@ -120,7 +121,7 @@ test('an empty input deletes a whole set only when explicitly allowed', async ()
     for (const resources of [undefined, {}, { secrets: [] }]) {
         const rejected = await post('apply', { set: 'small', prune: true, resources });
         assert.equal(rejected.status, 400);
-        assert.match(rejected.json.error, /the whole set small would be deleted; set allowEmpty/);
+        assertError(rejected, coded('validation_failed', 'small', 'allowEmpty'));
     }
     assert.deepEqual(counts(await ok('apply', { set: 'small', prune: true, allow_empty: true })), [0, 0, 2, 0, 0]);
 });
@@ -131,7 +132,7 @@ test('a member of another set is rejected unless it is adopted', async () => {
     const rejected = await post('apply', { set: 'two', secrets: [{ name: 'mine', data: 'y' }] });
     assert.equal(rejected.status, 400);
     assert.equal(rejected.json.errors[0].path, 'secrets[0]');
-    assert.match(rejected.json.error, /secret default\/mine belongs to the set one; use adopt/);
+    assertError(rejected, invalid('secrets[0]', 'owned_by_set', 'secret', 'default/mine', 'adopt'));
     const taken = await ok('apply', { set: 'two', takeOver: true, ...input });
     assert.deepEqual(counts(taken), [0, 0, 0, 1, 0]);
     assert.equal(taken.json.data.changes[0].from, 'one');
@@ -164,7 +165,7 @@ test('YAML, lists under resources, and a namespace in the query', async () => {
     assert.deepEqual(names(done), ['create namespace y/y', 'create secret y/k']);
     const broken = await post('plan', 'routes:\n  - name: [', { 'Content-Type': 'application/yaml' });
     assert.equal(broken.status, 400);
-    assert.match(broken.json.error, /not valid YAML: line/);
+    assertError(broken, coded('invalid_body', 'line'));
 });
 
 test('invalid input reports every error and changes nothing', async () => {
@@ -178,18 +179,18 @@ test('invalid input reports every error and changes nothing', async () => {
     const paths = response.json.errors.map((e) => e.path);
     for (const path of ['routes[0].paths[0]', 'routes[1].methods[0]', 'secrets[0].data', 'secrets[1]', 'modules[0].payloadFile']) assert.ok(paths.includes(path), `${path} in ${paths}`);
     for (const [body, text] of [
-        [{ prune: true }, /prune: has no effect without a set/],
-        [{ set: 'a\n' }, /set: /],
-        [{ set: 5 }, /set: expected a string/],
-        [{ route: [] }, /unknown key route; did you mean routes\?/],
-        [{ resources: { rotues: [] } }, /resources: unknown key rotues; did you mean routes\?/],
-        [{ routes: {} }, /routes: expected a list/],
-        ['[]', /object/],
-        ['- a', /map/],
+        [{ prune: true }, invalid('prune', 'invalid_value')],
+        [{ set: 'a\n' }, invalid('set', 'invalid_value')],
+        [{ set: 5 }, invalid('set', 'invalid_value')],
+        [{ route: [] }, coded('validation_failed', 'route', 'routes')],
+        [{ resources: { rotues: [] } }, invalid('resources', 'unknown_field', 'routes')],
+        [{ routes: {} }, invalid('routes', 'invalid_value')],
+        ['[]', coded('invalid_body')],
+        ['- a', coded('invalid_body')],
     ]) {
         const rejected = await post('plan', body);
         assert.equal(rejected.status, 400, JSON.stringify(body));
-        assert.match(rejected.json.error, text);
+        assertError(rejected, text);
     }
     assert.equal((await post('plan?dry_run=1', {})).status, 400);
     assert.equal((await post('plan?limit=1', {})).status, 400);
@@ -197,7 +198,7 @@ test('invalid input reports every error and changes nothing', async () => {
     assert.equal(get.status, 405);
     assert.equal(get.headers.allow, 'POST');
     const module = await post('plan', { modules: [{ name: 'm', payloadRaw: 'export const x = (' }] });
-    assert.match(module.json.error, /modules\[0\]\.payload: line 1/);
+    assertError(module, invalid('modules[0].payload', 'compile_error', 'line 1'));
     assert.equal(await revision(), start);
 });
 

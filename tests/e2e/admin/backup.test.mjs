@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { cli } from '../lib/cli.mjs';
 import { Gateway, until, withGateway } from '../lib/gateway.mjs';
 
@@ -104,19 +105,19 @@ test('truncated, modified and invalid files change nothing', async () => {
         return JSON.stringify(copy);
     };
     for (const [name, body, message] of [
-        ['cut', text.slice(0, -1000), /not JSON/],
-        ['empty', '', /not a DGate backup/],
-        ['list', '[]', /must be a JSON object/],
-        ['other', '{"services":[]}', /not a DGate backup/],
-        ['less', other((b) => b.documents.pop()), /^digest: the backup is truncated or modified/],
-        ['changed', text.replace('"hush"', '"shout"'), /^digest: /],
-        ['newer', other((b) => (b.dgateBackup = 2)), /newer version/],
-        ['unsigned', other((b) => delete b.digest), /^digest: /],
-        ['option', JSON.stringify({ file: backup, prune: true }), /prune: unknown/],
+        ['cut', text.slice(0, -1000), coded('invalid_request', 'JSON')],
+        ['empty', '', coded('validation_failed')],
+        ['list', '[]', coded('invalid_request', 'JSON')],
+        ['other', '{"services":[]}', coded('validation_failed')],
+        ['less', other((b) => b.documents.pop()), invalid('digest', 'invalid_value')],
+        ['changed', text.replace('"hush"', '"shout"'), invalid('digest', 'invalid_value')],
+        ['newer', other((b) => (b.dgateBackup = 2)), invalid('dgateBackup', 'invalid_value', 'version')],
+        ['unsigned', other((b) => delete b.digest), invalid('digest', 'invalid_value')],
+        ['option', JSON.stringify({ file: backup, prune: true }), invalid('prune', 'unknown_field')],
     ]) {
         const response = await call(to, 'POST', 'restore', body);
         assert.equal(response.status, 400, `${name}: ${response.text}`);
-        assert.match(response.json.error, message, name);
+        assertError(response, message);
         writeFileSync(`${file}.${name}`, body);
         if (name !== 'option') assert.notEqual((await cli(to.adminUrl, ['restore', `${file}.${name}`], { env: ENV })).status, 0, name);
     }
@@ -136,7 +137,7 @@ test('a module that only an earlier compiler accepted is restored in its compile
             copy.digest = createHash('sha256').update(JSON.stringify(copy)).digest('hex');
             return call(gateway, 'POST', 'restore', copy);
         };
-        assert.match((await restore()).json.error, /^modules\[0\]\.payload: line 1/);
+        assertError(await restore(), invalid('modules[0].payload', 'compile_error', 'line 1'));
         const compiled = { js: '', exports: [], imports: [], importPositions: [], compiler: 'earlier' };
         const restored = await restore(compiled);
         assert.equal(restored.status, 200, restored.text);
@@ -156,7 +157,7 @@ test('a certificate in a backup is validated like any other', async () => {
         backup.digest = createHash('sha256').update(JSON.stringify(backup)).digest('hex');
         const { status, json } = await call(gateway, 'POST', 'restore', backup);
         assert.equal(status, 400);
-        assert.match(json.error, /^domains\[0\]\.cert: the certificate is not PEM/);
+        assertError(json, invalid('domains[0].cert', 'invalid_value', 'certificate', 'PEM'));
     } finally {
         await gateway.remove();
     }
@@ -166,7 +167,7 @@ test('files are read one at a time', async () => {
     const text = `{"dgateBackup":1,"documents":[${'0,'.repeat(2e6)}0]}`;
     await until('one meets another', async () => {
         const responses = await Promise.all([1, 2, 3].map(() => call(to, 'POST', 'restore', text)));
-        for (const { status, json } of responses) assert.match(`${status} ${json.error}`, /^400 digest: |^503 another restore is in progress/);
+        for (const { status, json } of responses) assertError(json, status === 503 ? coded('busy') : invalid('digest', 'invalid_value'));
         return responses.some(({ status }) => status === 503);
     });
     assert.equal((await call(to, 'POST', 'restore', text)).status, 400);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import test, { after, before } from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { Events } from '../lib/events.mjs';
 import { Gateway, until, withGateway } from '../lib/gateway.mjs';
 
@@ -93,14 +94,14 @@ test('a client that reconnects after a restart gets all events of the new proces
 
 test('invalid requests are rejected', async () => {
     const get = (query, headers) => gateway.admin('GET', `/api/v1/events?${query}`, undefined, { headers });
-    assert.match((await get('topics=logs,stats2')).json.error, /^topics: unknown topic stats2; expected logs or changes$/);
-    assert.match((await get('topic=logs')).json.error, /^query parameter topic is not supported here; supported: .*topics$/);
-    assert.match((await get('level=loud')).json.error, /^level must be/);
+    assertError(await get('topics=logs,stats2'), coded('invalid_parameter', 'topic', 'stats2', 'logs', 'changes'));
+    assertError(await get('topic=logs'), coded('unknown_parameter', 'topic', 'namespace', 'limit', 'module', 'route', 'since', 'grep'));
+    assertError(await get('level=loud'), coded('invalid_parameter', 'level'));
     const open = await Promise.all([1, 2, 3, 4].map(() => new Events(gateway).opened));
     try {
         const response = await get('');
         assert.equal(response.status, 503);
-        assert.match(response.json.error, /^too many event streams: 5 are open \(limits\.event_streams\)$/);
+        assertError(response, coded('busy', '5', 'limits.event_streams'));
     } finally {
         for (const events of open) events.close();
     }

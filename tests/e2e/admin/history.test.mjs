@@ -1,6 +1,7 @@
 // GET /api/v1/export and /api/v1/history, POST /api/v1/rollback.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { Gateway, withGateway } from '../lib/gateway.mjs';
 
 let gateway;
@@ -36,7 +37,8 @@ test('applying an export changes nothing', async () => {
     assert.deepEqual(all.json.services, [{ name: 'users', urls: ['http://127.0.0.1:1'], namespace: 'shop', requestTimeout: 2e9 }]);
     for (const again of ['export', 'export?namespace=*']) assert.equal((await call('GET', again)).text, all.text);
     const none = await call('GET', 'export?namespace=shpo');
-    assert.deepEqual([none.status, none.json.error], [404, 'namespace shpo: not found']);
+    assert.equal(none.status, 404);
+    assertError(none, coded('not_found', 'shpo'));
     const start = await revision();
     assert.deepEqual(counts(await ok('POST', 'apply', all.text)), [0, 0, 0, 0]);
     const yaml = await call('GET', 'export?namespace=shop', undefined, { Accept: 'application/yaml' });
@@ -136,7 +138,7 @@ test('a single change is reverted unless a later change conflicts', async () => 
     assert.deepEqual((await call('GET', 'route/shop/users')).json.data.tags, ['kept']);
     const again = await call('POST', 'rollback', { undo: first });
     assert.equal(again.status, 400);
-    assert.match(again.json.error, /service shop\/users: was modified by a later change/);
+    assertError(again, invalid('service shop/users', 'changed_since'));
     for (const body of [{}, { to: 1, undo: 2 }, { to: -1 }, { to: 1e9 }, { undo: 'x' }, { too: 1 }]) assert.equal((await call('POST', 'rollback', body)).status, 400, JSON.stringify(body));
 });
 
@@ -147,7 +149,7 @@ test('a truncated history reports how far back it reaches', async () => {
         await put('2');
         const rejected = await other.admin('POST', '/api/v1/rollback', { to: 1 });
         assert.equal(rejected.status, 400);
-        assert.match(rejected.json.error, /to: must be 3 to 3, the range of the history/);
+        assertError(rejected, invalid('to', 'invalid_value', '3'));
         assert.equal((await other.admin('GET', '/api/v1/history')).json.data[0].changes[0].resource, 'secret');
     });
 });

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { cli } from '../lib/cli.mjs';
 import { TIMEOUT_MS, Servers, settled, status } from '../lib/cluster.mjs';
 import { childrenOf, until } from '../lib/gateway.mjs';
@@ -100,8 +101,8 @@ test('statistics are the sums of all nodes', async () => {
     for (const pick of [(s) => s.server, (s) => s.namespaces[0], (s) => s.modules[0].functions[0]])
         assert.equal(pick(all).requests, each.reduce((n, one) => n + pick(one).requests, 0));
     assert.equal(JSON.parse((await cli(a.adminUrl, 'top --cluster --seconds 1 -o json')).stdout).server.requests, 0);
-    assert.match((await get(a, '?nodes=some')).error, /expected all/);
-    assert.match((await get(a, '/server?nodes=all&minutes=5')).error, /cannot be combined with nodes/);
+    assertError(await get(a, '?nodes=some'), coded('invalid_parameter', 'all'));
+    assertError(await get(a, '/server?nodes=all&minutes=5'), coded('invalid_parameter', 'nodes'));
 });
 
 test('a snapshot of one node is restored on all', async () => {

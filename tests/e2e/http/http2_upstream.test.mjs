@@ -6,6 +6,7 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import { join } from 'node:path';
 import test from 'node:test';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { octets } from '../lib/body_ways.mjs';
 import { TestCa } from '../lib/certificates.mjs';
 import { request, until, withGateway } from '../lib/gateway.mjs';
@@ -424,8 +425,8 @@ test('an https upstream selects the protocol by ALPN if the service or the call 
 test('http2 is rejected where it has no effect', async () => {
     await withGateway({ workers: 1 }, async (gateway) => {
         const put = (more) => gateway.admin('PUT', '/api/v1/service', { name: 's', ...more });
-        assert.match((await put({ urls: ['http://a'], http2: true })).text, /http2: has no effect without an https URL/);
-        assert.match((await put({ urls: ['https://a'], http2: true, http2Only: true })).text, /http2: has no effect with http2Only/);
+        assertError(await put({ urls: ['http://a'], http2: true }), invalid('http2', 'invalid_value', 'https'));
+        assertError(await put({ urls: ['https://a'], http2: true, http2Only: true }), invalid('http2', 'invalid_value', 'http2Only'));
     });
 });
 

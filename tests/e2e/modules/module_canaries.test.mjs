@@ -1,6 +1,7 @@
 // Module canaries: traffic split, automatic rollback and promotion.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { cli } from '../lib/cli.mjs';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
@@ -33,7 +34,7 @@ test('a stable share of callers gets the canary, and promote gives it to all', (
     assert.deepEqual([...new Set(JSON.stringify(stats).match(/page(-2)?/g))].sort(), ['page', 'page-2']);
 
     const inUse = await gateway.admin('DELETE', '/api/v1/module/page');
-    assert.match(inUse.json.error, /still used by route default\/r, module default\/page-2|still used by module default\/page-2, route/);
+    assertError(inUse, coded('in_use', 'route', 'default/r', 'module', 'default/page-2'));
     const { status, stderr, stdout } = await cli(gateway.adminUrl, 'module promote page-2 -o json');
     assert.equal(status, 0, stderr);
     assert.match(stderr, /module default\/page-2 promoted; it replaces module default\/page/);
@@ -79,17 +80,17 @@ test('invalid canaries are rejected', () => withPage(async (gateway) => {
     const module = { name: 'x', payload: responding('x') };
     await gateway.put('module', { ...module, name: 'page-2', versionOf: 'page', share: 5 });
     for (const [more, text] of [
-        [{ share: 5 }, /share: has no effect without versionOf/],
-        [{ maxCpu: 200 }, /maxCpu: has no effect without versionOf/],
-        [{ versionOf: 'page' }, /share: is required unless header or cookie is set: otherwise no request reaches the canary/],
-        [{ versionOf: 'x', share: 1 }, /versionOf: must be another module/],
-        [{ versionOf: 'none', share: 1 }, /versionOf: module not found: none/],
-        [{ versionOf: 'page', share: 101 }, /share: must be 0 to 100/],
-        [{ versionOf: 'page', share: 1 }, /versionOf: page already has another version: page-2; promote or delete that first/],
-        [{ versionOf: 'page-2', share: 1 }, /versionOf: page-2 is itself a version of page/],
+        [{ share: 5 }, invalid('share', 'invalid_value', 'versionOf')],
+        [{ maxCpu: 200 }, invalid('maxCpu', 'invalid_value', 'versionOf')],
+        [{ versionOf: 'page' }, invalid('share', 'invalid_value', 'required', 'cookie', 'canary')],
+        [{ versionOf: 'x', share: 1 }, invalid('versionOf', 'invalid_value', 'module')],
+        [{ versionOf: 'none', share: 1 }, invalid('versionOf', 'reference_not_found', 'module', 'none')],
+        [{ versionOf: 'page', share: 101 }, invalid('share', 'invalid_value', '0', '100')],
+        [{ versionOf: 'page', share: 1 }, invalid('versionOf', 'invalid_value', 'page', 'version', 'page-2', 'promote', 'delete')],
+        [{ versionOf: 'page-2', share: 1 }, invalid('versionOf', 'invalid_value', 'page-2', 'version', 'page')],
     ]) {
         const rejected = await gateway.admin('PUT', '/api/v1/module', { ...module, ...more });
         assert.equal(rejected.status, 400, JSON.stringify(more));
-        assert.match(rejected.json.error, text);
+        assertError(rejected, text);
     }
 }));

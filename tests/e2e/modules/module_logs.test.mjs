@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import test, { after, before } from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { Events } from '../lib/events.mjs';
 import { childrenOf, Gateway, until, withGateway } from '../lib/gateway.mjs';
 
@@ -92,15 +93,15 @@ test('filters', async () => {
     const all = (await logs()).data;
     assert.deepEqual((await logs('?limit=2')).data, all.slice(-2));
     for (const [query, error] of [
-        ['limt=1', /^query parameter limt is not supported here; supported: namespace, limit, module, route, level, request, since, grep$/],
-        ['level=loud', /^level must be debug, info, warn or error$/],
-        ['since=yesterday', /^since must be a timestamp such as 2026-12-23T01:07:22Z, or a duration such as 10m$/],
-        ['grep=(', /^grep: missing closing parenthesis at offset 1/],
-        ['limit=1001', /^limit must be an integer from 1 to 1000$/],
+        ['limt=1', coded('unknown_parameter', 'limt', 'namespace', 'limit', 'module', 'route', 'since', 'grep')],
+        ['level=loud', coded('invalid_parameter', 'level', 'debug', 'info', 'warn')],
+        ['since=yesterday', coded('invalid_parameter', 'since', '2026-12-23T01:07:22Z', '10m')],
+        ['grep=(', coded('invalid_parameter', 'grep', 'offset', '1')],
+        ['limit=1001', coded('invalid_parameter', 'limit', '1', '1000')],
     ]) {
         const response = await gateway.admin('GET', `/api/v1/logs?${query}`);
         assert.equal(response.status, 400, query);
-        assert.match(response.json.error, error);
+        assertError(response, error);
     }
 });
 

@@ -1,6 +1,7 @@
 // Modules that would never run: rejections and warnings.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { Gateway } from '../lib/gateway.mjs';
 
 let gateway;
@@ -83,16 +84,16 @@ test('a misspelled hook is rejected with a suggestion', async () => {
         [`function RequestHandler(ctx) {}`, 'RequestHandler', 'requestHandler'],
     ]) {
         const name = `m${++count}`;
-        const text = `module "${name}" has none of the functions that DGate calls, but ${misspelled}: did you mean ${suggestion}?`;
+        const names = [`"${name}"`, misspelled, suggestion];
         assert.equal((await putModule(name, source, 'javascript')).status, 201);
         const route = await putRoute(name, [name], {});
         assert.equal(route.status, 400);
-        assert.ok(route.json.error.includes(text), route.text);
+        assertError(route, invalid('modules[0]', 'invalid_value', ...names));
         assert.equal(route.json.errors[0].path, 'modules[0]');
         assert.equal((await putModule(name, `export const requestHandler = ${HANDLER};`)).status, 200);
         assert.equal((await putRoute(name, [name], {})).status, 201);
         const module = await putModule(name, source, 'javascript');
         assert.equal(module.status, 400);
-        assert.ok(module.json.error.includes(text), module.text);
+        assertError(module, coded('validation_failed', ...names));
     }
 });

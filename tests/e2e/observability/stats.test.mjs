@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import http from 'node:http';
 import test from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { CLI, cli } from '../lib/cli.mjs';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
@@ -87,19 +88,19 @@ test('lists are sorted, limited and filtered by namespace', async () => {
 test('invalid queries are rejected', async () => {
     await withRoutes({}, async (gateway) => {
         for (const [path, status, error] of [
-            ['?sort=speed', 400, /^sort must be one of name, requests, /],
-            ['?seconds=61', 400, /^seconds must be an integer from 1 to 60/],
-            ['?seconds=x', 400, /^seconds must be/],
-            ['?limit=0', 400, /^limit must be/],
-            ['?colour=red', 400, /^query parameter colour is not supported here/],
-            ['/domain', 404, /^statistics exist for server, namespace, service, route and module, not for domain/],
-            ['/route/none', 404, /^route default\/none: not found/],
-            ['/namespace/a/b', 404, /./],
-            ['/server/a', 404, /./],
+            ['?sort=speed', 400, coded('invalid_parameter', 'sort', 'name', 'requests')],
+            ['?seconds=61', 400, coded('invalid_parameter', '1', '60')],
+            ['?seconds=x', 400, coded('invalid_parameter', 'seconds')],
+            ['?limit=0', 400, coded('invalid_parameter', 'limit')],
+            ['?colour=red', 400, coded('unknown_parameter', 'colour')],
+            ['/domain', 404, coded('endpoint_not_found', 'namespace', 'service', 'route', 'module', 'domain')],
+            ['/route/none', 404, coded('not_found', 'route', 'default/none')],
+            ['/namespace/a/b', 404, coded('endpoint_not_found')],
+            ['/server/a', 404, coded('endpoint_not_found')],
         ]) {
             const response = await gateway.admin('GET', `/api/v1/stats${path}`);
             assert.equal(response.status, status, path);
-            assert.match(response.json.error, error);
+            assertError(response, error);
         }
     });
     await withGateway({ metrics: { series_max: 0 } }, async (gateway) => {
@@ -210,7 +211,7 @@ test('the number of requests that wait for statistics is bounded', () => withGat
         return response.status !== 200 && response;
     });
     assert.equal(rejected.status, 503);
-    assert.match(rejected.json.error, /^too many statistics requests with seconds: 16 are already waiting$/);
+    assertError(rejected, coded('busy', '16'));
     agent.destroy();
     for (const error of await Promise.all(waiting)) assert.ok(error instanceof Error);
     await until('there is room again', async () => (await send(1)).status === 200);

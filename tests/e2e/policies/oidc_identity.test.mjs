@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { TestCa } from '../lib/certificates.mjs';
 import { withGateway } from '../lib/gateway.mjs';
 import { addGuardedRoute, beginLogin, echoUpstream, logIn, mockProvider } from '../lib/mock_provider.mjs';
@@ -67,7 +68,7 @@ test('an unverified email is withheld unless the policy allows it', (t) => withG
         assert.deepEqual(await identityOf(session), allowUnverifiedEmail ? passed : withheld);
     }
     const useless = await gateway.admin('PUT', '/api/v1/namespace', { name: 'n', policies: { auth: { forward: { url: provider.url }, allowUnverifiedEmail: true } } });
-    assert.equal(useless.json.error, 'policies.auth.allowUnverifiedEmail: has no effect without jwt or oidc');
+    assertError(useless, invalid('policies.auth.allowUnverifiedEmail', 'invalid_value', 'jwt', 'oidc'));
 }));
 
 test('the authorization response names its issuer (RFC 9207)', (t) => withGateway({}, async (gateway) => {
@@ -79,16 +80,17 @@ test('the authorization response names its issuer (RFC 9207)', (t) => withGatewa
     const iss = `&iss=${encodeURIComponent(modern.url)}`;
     const finish = await beginLogin(gateway, '/modern');
     const rows = [
-        [(query) => query, 'has no iss parameter'],
-        [(query) => `${query.replace('code=', 'error=')}&iss=${legacy.url}`, 'is from another issuer'],
-        [(query) => `${query}&iss=`, 'is from another issuer'],
-        [(query) => `${query}${iss}%2F`, 'is from another issuer'],
-        [(query) => `${query}${iss}&iss=${legacy.url}`, 'repeats a parameter'],
-        [(query) => `${query}${iss}&code=other`, 'repeats a parameter'],
+        [(query) => query, 'iss '],
+        [(query) => `${query.replace('code=', 'error=')}&iss=${legacy.url}`, 'issuer'],
+        [(query) => `${query}&iss=`, 'issuer'],
+        [(query) => `${query}${iss}%2F`, 'issuer'],
+        [(query) => `${query}${iss}&iss=${legacy.url}`, 'repeats'],
+        [(query) => `${query}${iss}&code=other`, 'repeats'],
     ];
     for (const [change, text] of rows) {
         const response = await finish(change);
-        assert.deepEqual([response.status, response.json.error], [400, `the authorization response ${text}`]);
+        assert.equal(response.status, 400);
+        assertError(response, coded('login_response_invalid', text));
     }
     assert.equal(modern.codes, 0);
     assert.equal((await finish((query) => query + iss)).headers.location, '/modern');

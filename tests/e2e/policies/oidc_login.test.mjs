@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { missing, openChromium } from '../lib/chromium.mjs';
 import { Gateway, request, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { IdentityProvider } from '../lib/provider.mjs';
@@ -230,20 +231,20 @@ test('a session lasts as long as the provider confirms it', () => withLogin({}, 
 test('invalid auth.login settings are rejected', () => withGateway({}, async (gateway) => {
     const login = { issuer: 'https://id.example', clientId: 'a' };
     const rows = [
-        [{ login: {} }, 'policies.auth.login.issuer: is required'],
-        [{ login: { issuer: 'https://id.example' } }, 'policies.auth.login.clientId: is required'],
-        [{ login: { ...login, secret: 'none' } }, 'policies.auth.login.secret: secret not found: none'],
-        [{ login: { ...login, callback: '/a//b' } }, 'policies.auth.login.callback: must be a path such as /_login'],
-        [{ login: { ...login, callback: '/a?b' } }, 'policies.auth.login.callback: must contain only letters, digits and /-._~'],
-        [{ login: { ...login, callback: '/_logout' } }, 'policies.auth.login.logout: must differ from the callback path'],
-        [{ login: { ...login, session: '1s' } }, 'policies.auth.login.session: must be 60s to '],
-        [{ login: { ...login, scopes: ['a b'] } }, 'policies.auth.login.scopes[0]: must be one word'],
-        [{ login, forward: { url: 'http://a/' } }, 'policies.auth.login: cannot be combined with forward'],
+        [{ login: {} }, invalid('policies.auth.login.issuer', 'required')],
+        [{ login: { issuer: 'https://id.example' } }, invalid('policies.auth.login.clientId', 'required')],
+        [{ login: { ...login, secret: 'none' } }, invalid('policies.auth.login.secret', 'reference_not_found', 'secret', 'none')],
+        [{ login: { ...login, callback: '/a//b' } }, invalid('policies.auth.login.callback', 'invalid_value')],
+        [{ login: { ...login, callback: '/a?b' } }, invalid('policies.auth.login.callback', 'invalid_value')],
+        [{ login: { ...login, callback: '/_logout' } }, invalid('policies.auth.login.logout', 'invalid_value', 'callback')],
+        [{ login: { ...login, session: '1s' } }, invalid('policies.auth.login.session', 'invalid_value', '60s')],
+        [{ login: { ...login, scopes: ['a b'] } }, invalid('policies.auth.login.scopes[0]', 'invalid_value')],
+        [{ login, forward: { url: 'http://a/' } }, invalid('policies.auth.login', 'invalid_value', 'forward')],
     ];
     for (const [auth, text] of rows) {
         const response = await gateway.admin('PUT', '/api/v1/namespace', { name: 'n', policies: { auth } });
-        assert.equal(response.status, 400, text);
-        assert.ok(response.json.error.startsWith(text), response.json.error);
+        assert.equal(response.status, 400, response.text);
+        assertError(response, text);
     }
 }));
 

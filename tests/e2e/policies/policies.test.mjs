@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { Gateway, SERVER, temporaryDirectory, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const cors = { origins: ['https://app.example'] };
@@ -18,30 +19,30 @@ const stored = async (gateway, kind, name) => (await gateway.admin('GET', `/api/
 
 test('invalid policies are rejected with their path and the allowed values', () => withService(async (gateway) => {
     const rows = [
-        [{ cros: cors }, 'policies.cros: unknown section; did you mean cors?'],
-        [{ quota: {} }, 'policies.quota: unknown section; valid sections: access, '],
-        [{ cors: { origin: ['*'] } }, 'policies.cors.origin: unknown field; did you mean origins?'],
-        [{ cors: {} }, 'policies.cors.origins: is required: allowed origins'],
-        [{ cors: true }, 'policies.cors: expected an object, got a boolean'],
-        [{ cors: { origins: 'https://app.example' } }, 'policies.cors.origins: expected a list of strings, got a string'],
-        [{ cors: { origins: ['https://a.example', 'https://b.example/'] } }, 'policies.cors.origins[1]: must be "*" or an origin'],
-        [{ cors: { origins: ['*'], credentials: true } }, 'policies.cors.credentials: cannot be combined with origin "*"'],
-        [{ cors: { origins: ['*', 'https://a.example'] } }, 'policies.cors.origins: "*" must be the only origin'],
-        [{ cors: { ...cors, maxAge: 600 } }, 'policies.cors.maxAge: expected a duration with its unit'],
-        [{ cors: { ...cors, maxAge: '48h' } }, 'policies.cors.maxAge: must be 0s to 86400s'],
-        [{ access: { allow: ['10.0.0.0/99'] } }, 'policies.access.allow[0]: must be an IP address or a CIDR range'],
-        [{ access: {} }, 'policies.access: needs allow or deny'],
-        [{ headers: { request: { set: { Host: 'x' } } } }, 'policies.headers.request.set.Host: is a reserved header that only the gateway'],
-        [{ headers: { response: { set: { 'X-A': 'a\nb' } } } }, 'policies.headers.response.set.X-A: must be a header value'],
-        ['cors', 'policies: expected an object, got a string'],
+        [{ cros: cors }, invalid('policies.cros', 'unknown_field', 'cors')],
+        [{ quota: {} }, invalid('policies.quota', 'unknown_field', 'access')],
+        [{ cors: { origin: ['*'] } }, invalid('policies.cors.origin', 'unknown_field', 'origins')],
+        [{ cors: {} }, invalid('policies.cors.origins', 'required', 'origins')],
+        [{ cors: true }, invalid('policies.cors', 'invalid_value')],
+        [{ cors: { origins: 'https://app.example' } }, invalid('policies.cors.origins', 'invalid_value')],
+        [{ cors: { origins: ['https://a.example', 'https://b.example/'] } }, invalid('policies.cors.origins[1]', 'invalid_value', '"*"', 'origin')],
+        [{ cors: { origins: ['*'], credentials: true } }, invalid('policies.cors.credentials', 'invalid_value', 'origin', '"*"')],
+        [{ cors: { origins: ['*', 'https://a.example'] } }, invalid('policies.cors.origins', 'invalid_value', '"*"', 'origin')],
+        [{ cors: { ...cors, maxAge: 600 } }, invalid('policies.cors.maxAge', 'invalid_value')],
+        [{ cors: { ...cors, maxAge: '48h' } }, invalid('policies.cors.maxAge', 'invalid_value', '0s', '86400s')],
+        [{ access: { allow: ['10.0.0.0/99'] } }, invalid('policies.access.allow[0]', 'invalid_value', 'CIDR')],
+        [{ access: {} }, invalid('policies.access', 'invalid_value', 'allow', 'deny')],
+        [{ headers: { request: { set: { Host: 'x' } } } }, invalid('policies.headers.request.set.Host', 'invalid_value')],
+        [{ headers: { response: { set: { 'X-A': 'a\nb' } } } }, invalid('policies.headers.response.set.X-A', 'invalid_value')],
+        ['cors', invalid('policies', 'invalid_value')],
     ];
     for (const [policies, text] of rows) {
         const response = await gateway.admin('PUT', '/api/v1/route', { ...route, policies });
-        assert.equal(response.status, 400, text);
-        assert.ok(response.json.error.startsWith(text), `${response.json.error} does not begin with ${text}`);
+        assert.equal(response.status, 400, response.text);
+        assertError(response, text);
     }
     const off = await gateway.admin('PUT', '/api/v1/namespace', { name: 'n', policies: { cors: false } });
-    assert.match(off.json.error, /^policies\.cors: only a route can disable a section/);
+    assertError(off, invalid('policies.cors', 'invalid_value', 'route'));
     const two = await gateway.admin('PUT', '/api/v1/route', { ...route, policies: { cors: {}, access: { deny: ['x'] } } });
     assert.deepEqual(two.json.errors.map((e) => e.path).sort(), ['policies.access.deny[0]', 'policies.cors.origins']);
 }));

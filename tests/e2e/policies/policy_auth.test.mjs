@@ -1,6 +1,7 @@
 // API key and basic authentication. See policy_jwt.test.mjs for JWTs.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 
@@ -198,24 +199,24 @@ test('resources that policies reference must exist, be private, and cannot be de
     const expectRejected = async (method, path, body, status, text) => {
         const response = await gateway.admin(method, `/api/v1/${path}`, body);
         assert.equal(response.status, status, response.text);
-        assert.ok(response.json.error.startsWith(text), response.json.error);
+        assertError(response, text);
     };
-    const used = 'collection default/partners: still used by route default/r';
+    const used = coded('in_use', 'collection', 'default/partners', 'route', 'default/r');
     await expectRejected('DELETE', 'collection/partners', undefined, 409, used);
-    await expectRejected('PUT', 'collection', { name: 'partners' }, 400, 'visibility: must be private: policies of route default/r');
+    await expectRejected('PUT', 'collection', { name: 'partners' }, 400, invalid('visibility', 'invalid_value', 'private', 'policies', 'route', 'default/r'));
     await gateway.put('collection', { name: 'open' });
     const namespace = (credentials, more) => ({ name: 'default', policies: { auth: { credentials, key: {}, ...more } } });
-    await expectRejected('PUT', 'namespace', namespace('none'), 400, 'policies.auth.credentials: collection not found: none');
-    await expectRejected('PUT', 'namespace', namespace('open'), 400, 'policies.auth.credentials: collection open is public');
+    await expectRejected('PUT', 'namespace', namespace('none'), 400, invalid('policies.auth.credentials', 'reference_not_found', 'collection', 'none'));
+    await expectRejected('PUT', 'namespace', namespace('open'), 400, invalid('policies.auth.credentials', 'invalid_value', 'collection', 'public'));
     await gateway.put('namespace', namespace('partners'));
-    await expectRejected('DELETE', 'collection/partners', undefined, 409, `${used}, namespace default`);
-    await expectRejected('PUT', 'namespace', { name: 'default', policies: { auth: {} } }, 400, 'policies.auth: needs an authentication method');
-    await expectRejected('PUT', 'namespace', { name: 'default', policies: { auth: { key: {} } } }, 400, 'policies.auth.credentials: is required');
-    await expectRejected('POST', 'credential', { collection: 'open', caller: 'a' }, 400, 'collection: is public');
-    await expectRejected('POST', 'credential', { collection: 'partners', caller: 'a', expires: '2001-01-01' }, 400, 'expires: must be in the future');
-    await expectRejected('POST', 'credential', { collection: 'partners', user: 'a' }, 400, 'password: is missing');
-    await expectRejected('POST', 'credential', { collection: 'partners', caler: 'a' }, 400, 'caler: unknown field');
-    await expectRejected('POST', 'credential', { collection: 'none', caller: 'a' }, 400, 'collection: collection not found: none');
+    await expectRejected('DELETE', 'collection/partners', undefined, 409, coded('in_use', 'default/r', 'namespace default'));
+    await expectRejected('PUT', 'namespace', { name: 'default', policies: { auth: {} } }, 400, invalid('policies.auth', 'invalid_value', 'method'));
+    await expectRejected('PUT', 'namespace', { name: 'default', policies: { auth: { key: {} } } }, 400, invalid('policies.auth.credentials', 'invalid_value', 'required'));
+    await expectRejected('POST', 'credential', { collection: 'open', caller: 'a' }, 400, invalid('collection', 'invalid_value', 'public'));
+    await expectRejected('POST', 'credential', { collection: 'partners', caller: 'a', expires: '2001-01-01' }, 400, invalid('expires', 'invalid_value'));
+    await expectRejected('POST', 'credential', { collection: 'partners', user: 'a' }, 400, invalid('password', 'required'));
+    await expectRejected('POST', 'credential', { collection: 'partners', caler: 'a' }, 400, invalid('caler', 'unknown_field'));
+    await expectRejected('POST', 'credential', { collection: 'none', caller: 'a' }, 400, invalid('collection', 'reference_not_found', 'collection', 'none'));
 }));
 
 test('a route is replaced during password verification', () => withGateway({ workers: 1 }, async (gateway) => {

@@ -1,6 +1,7 @@
 // Forward authentication: auth.forward.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { freePort, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 // The auth service: /login?who=ada sets a cookie, which every auth request renews.
@@ -108,18 +109,18 @@ test('API keys take precedence, and cached responses stay with their caller', ()
 test('invalid auth.forward settings are rejected', () => withGateway({}, async (gateway) => {
     const url = 'http://auth.example/';
     const rows = [
-        [{ forward: {} }, 'policies.auth.forward.url: is required'],
-        [{ forward: { url: 'auth.example' } }, 'policies.auth.forward.url: is not an absolute URL'],
-        [{ forward: { url, timeout: '0s' } }, 'policies.auth.forward.timeout: must be 1ms to 60s'],
-        [{ forward: { url, take: ['Host'] } }, 'policies.auth.forward.take[0]: is a reserved header that only the gateway may set'],
-        [{ forward: { url, groups: 'G' } }, 'policies.auth.forward.groups: must be listed in responseHeaders'],
-        [{ forward: { url }, groups: ['a'] }, 'policies.auth.forward.groups: is required with auth.groups'],
-        [{ forward: { url }, optional: true }, 'policies.auth.optional: cannot be combined with forward'],
-        [{}, 'policies.auth: needs an authentication method: key, basic, jwt, oidc or forward'],
+        [{ forward: {} }, invalid('policies.auth.forward.url', 'required')],
+        [{ forward: { url: 'auth.example' } }, invalid('policies.auth.forward.url', 'invalid_value')],
+        [{ forward: { url, timeout: '0s' } }, invalid('policies.auth.forward.timeout', 'invalid_value', '1ms', '60s')],
+        [{ forward: { url, take: ['Host'] } }, invalid('policies.auth.forward.take[0]', 'invalid_value')],
+        [{ forward: { url, groups: 'G' } }, invalid('policies.auth.forward.groups', 'invalid_value', 'responseHeaders')],
+        [{ forward: { url }, groups: ['a'] }, invalid('policies.auth.forward.groups', 'invalid_value', 'required', 'auth.groups')],
+        [{ forward: { url }, optional: true }, invalid('policies.auth.optional', 'invalid_value', 'forward')],
+        [{}, invalid('policies.auth', 'invalid_value', 'method', 'basic', 'jwt', 'oidc', 'forward')],
     ];
     for (const [auth, text] of rows) {
         const response = await gateway.admin('PUT', '/api/v1/namespace', { name: 'n', policies: { auth } });
         assert.equal(response.status, 400);
-        assert.ok(response.json.error.startsWith(text), response.json.error);
+        assertError(response, text);
     }
 }));

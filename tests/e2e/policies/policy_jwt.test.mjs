@@ -5,6 +5,7 @@ import http from 'node:http';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const ALGORITHMS = { RS256: {}, PS256: {}, ES256: {}, EdDSA: { crv: 'Ed25519' } };
@@ -200,7 +201,7 @@ test('tokens signed with a shared secret', () => withGateway({}, async (gateway)
     const jwt = { issuer: 'me', audience: 'shop', secret: 'signing' };
     const route = { name: 'r', paths: ['/'], methods: ['GET'], policies: { auth: { jwt }, respond: { text: 'never' } } };
     const early = await gateway.admin('PUT', '/api/v1/route', route);
-    assert.equal(early.json.error, 'policies.auth.jwt.secret: secret not found: signing');
+    assertError(early, invalid('policies.auth.jwt.secret', 'reference_not_found', 'secret', 'signing'));
     await gateway.put('secret', { name: 'signing', data: secret });
     await withUpstream((req, res) => res.end('ok'), async (url) => {
         await gateway.put('service', { name: 's', urls: [url] });
@@ -210,7 +211,7 @@ test('tokens signed with a shared secret', () => withGateway({}, async (gateway)
         assert.equal(await send(await sign(secret)), 200);
         assert.equal(await send(await sign(`${secret}.`)), 401);
         assert.equal(await send(await sign(secret, 'HS512')), 401);
-        assert.equal((await gateway.admin('DELETE', '/api/v1/secret/signing')).json.error, 'secret default/signing: still used by route default/r');
+        assertError(await gateway.admin('DELETE', '/api/v1/secret/signing'), coded('in_use', 'secret', 'default/signing', 'route', 'default/r'));
         // Anyone can sign with the text of a public key.
         for (const label of ['PUBLIC KEY', 'RSA PUBLIC KEY', 'CERTIFICATE']) {
             const pem = `-----BEGIN ${label}-----\n${'QUJD'.repeat(16)}\n-----END ${label}-----\n`;
@@ -225,16 +226,16 @@ test('tokens signed with a shared secret', () => withGateway({}, async (gateway)
 
 test('invalid auth.jwt settings are rejected', () => withGateway({}, async (gateway) => {
     const rows = [
-        [{}, 'policies.auth.jwt.issuer: is required'],
-        [{ issuer: 'https://id.example' }, 'policies.auth.jwt.audience: is required'],
-        [{ issuer: 'me', audience: 'a' }, 'policies.auth.jwt.issuer: must be a URL'],
-        [{ issuer: 'me', audience: 'a', jwks: 'ftp://x' }, 'policies.auth.jwt.jwks: the scheme must be https or http'],
-        [{ issuer: 'https://id.example', audience: 'a', algorithms: ['HS256'] }, 'policies.auth.jwt.algorithms: that begin with HS require secret'],
-        [{ issuer: 'https://id.example', audience: 'a', algorithms: ['none'] }, 'policies.auth.jwt.algorithms[0]: must be RS, PS, ES or HS'],
+        [{}, invalid('policies.auth.jwt.issuer', 'required')],
+        [{ issuer: 'https://id.example' }, invalid('policies.auth.jwt.audience', 'required')],
+        [{ issuer: 'me', audience: 'a' }, invalid('policies.auth.jwt.issuer', 'invalid_value')],
+        [{ issuer: 'me', audience: 'a', jwks: 'ftp://x' }, invalid('policies.auth.jwt.jwks', 'invalid_value', 'https', 'http')],
+        [{ issuer: 'https://id.example', audience: 'a', algorithms: ['HS256'] }, invalid('policies.auth.jwt.algorithms', 'invalid_value', 'secret')],
+        [{ issuer: 'https://id.example', audience: 'a', algorithms: ['none'] }, invalid('policies.auth.jwt.algorithms[0]', 'invalid_value')],
     ];
     for (const [jwt, text] of rows) {
         const response = await gateway.admin('PUT', '/api/v1/namespace', { name: 'n', policies: { auth: { jwt } } });
         assert.equal(response.status, 400);
-        assert.ok(response.json.error.startsWith(text), response.json.error);
+        assertError(response, text);
     }
 }));

@@ -1,6 +1,7 @@
 // Traffic mirroring.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 
@@ -30,7 +31,7 @@ test('the mirror service gets copies, and does not affect the response', async (
         await gateway.put('service', { name: 'next', urls: [`${otherUrl}/v2`], requestTimeout: '1h' });
         const headers = { request: { set: { 'X-Set': 'yes' } } };
         await gateway.put('route', { name: 'r', paths: ['/a/**'], methods: ['*'], service: 's', stripPath: true, policies: { headers, mirror: { service: 'next' } } });
-        assert.equal((await gateway.admin('DELETE', '/api/v1/service/next')).json.error, 'service default/next: still used by route default/r');
+        assertError(await gateway.admin('DELETE', '/api/v1/service/next'), coded('in_use', 'service', 'default/next', 'route', 'default/r'));
         const paths = ['get?a=b', 'silent', 'reset', 'broken'];
         for (const path of paths) {
             const respond = await gateway.proxy(`/a/${path}`);
@@ -67,13 +68,13 @@ test('the mirror service gets copies, and does not affect the response', async (
 
 test('invalid mirror settings are rejected', () => withGateway({}, async (gateway) => {
     const rows = [
-        [{}, 'policies.mirror.service: is required'],
-        [{ service: 'none' }, 'policies.mirror.service: service not found: none'],
-        [{ service: 'none', share: 0 }, 'policies.mirror.share: must be 1 to 100'],
+        [{}, invalid('policies.mirror.service', 'required')],
+        [{ service: 'none' }, invalid('policies.mirror.service', 'reference_not_found', 'service', 'none')],
+        [{ service: 'none', share: 0 }, invalid('policies.mirror.share', 'invalid_value', '1', '100')],
     ];
     for (const [mirror, text] of rows) {
         const respond = await gateway.admin('PUT', '/api/v1/namespace', { name: 'n', policies: { mirror } });
         assert.equal(respond.status, 400);
-        assert.ok(respond.json.error.startsWith(text), respond.json.error);
+        assertError(respond, text);
     }
 }));

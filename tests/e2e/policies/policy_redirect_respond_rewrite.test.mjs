@@ -1,6 +1,7 @@
 // The redirect, respond and rewrite policies.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const echo = (req, res) => res.end(JSON.stringify({ url: req.url, host: req.headers.host }));
@@ -29,10 +30,10 @@ test('redirects keep the query, and never go to a client-supplied host', () => w
         assert.equal(response.status, status);
         assert.equal(response.headers.location, location);
     }
-    const rejected = [[{ to: 'https://{*}/x' }, 'redirect.to: must be a path, or a URL whose host has no variable'], [{ to: '/a', status: 304 }, 'redirect.status: must be 301, 302'], [{ to: '//{*}' }, 'redirect.to: must be a path'], [{ to: '/of/{caller}' }, 'redirect.to: must not contain {caller}'], [{ to: '/{claims.sub}' }, 'redirect.to: must not contain {caller}']];
+    const rejected = [[{ to: 'https://{*}/x' }, invalid('policies.redirect.to', 'invalid_value')], [{ to: '/a', status: 304 }, invalid('policies.redirect.status', 'invalid_value', '301', '302')], [{ to: '//{*}' }, invalid('policies.redirect.to', 'invalid_value')], [{ to: '/of/{caller}' }, invalid('policies.redirect.to', 'invalid_value', 'caller')], [{ to: '/{claims.sub}' }, invalid('policies.redirect.to', 'invalid_value', 'caller')]];
     for (const [redirect, text] of rejected) {
         const response = await gateway.admin('PUT', '/api/v1/route', { name: 'x', paths: ['/x/**'], methods: ['*'], policies: { redirect } });
-        assert.ok(response.json.error.startsWith(`policies.${text}`), response.json.error);
+        assertError(response, text);
     }
 }));
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const named = (name) => (req, res) => res.end(JSON.stringify({ name, service: req.headers['x-dgate-service'] }));
@@ -30,7 +31,7 @@ test('a stable share of callers gets the other service, as do those who opt in',
     assert.equal(await send({ Cookie: 'beta=10; xbeta=1' }), 'web');
     assert.equal(await send({ 'x-beta': 'whatever' }), 'next');
     const used = await gateway.admin('DELETE', '/api/v1/service/web-next');
-    assert.equal(used.json.error, 'service default/web-next: still used by route default/r');
+    assertError(used, coded('in_use', 'service', 'default/web-next', 'route', 'default/r'));
     const idle = await gateway.admin('PUT', '/api/v1/route', { name: 'r', paths: ['/**'], methods: ['*'], service: 'web', policies: { split: { service: 'web-next' } } });
-    assert.match(idle.json.error, /^policies\.split: needs percent, header or cookie/);
+    assertError(idle, invalid('policies.split', 'invalid_value', 'percent', 'cookie'));
 }))));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { withGateway } from '../lib/gateway.mjs';
 
 let upstream;
@@ -54,10 +55,11 @@ test('invalid requests get the error and its location', () =>
         ]) {
             const response = await send(method, path, body, type);
             assert.deepEqual([response.status, response.json.error.replace('1 and 0', '0 and 1')], [400, error], response.text);
+            assert.equal(response.json.code, 'validation_failed');
             assert.equal(response.json.path, error.split(' ')[0]);
             assert.equal(response.json.request_id, response.headers['x-request-id']);
         }
-        assert.match((await send('POST', '/movies', '{"title":')).json.error, /^body is not JSON: /);
+        assertError(await send('POST', '/movies', '{"title":'), coded('validation_failed', 'body', 'JSON'));
 
         // A PUT that omits policies keeps the validator. A PUT with other policies removes it.
         await gateway.put('route', { ...route, stripPath: false, tags: ['kept'] });
@@ -86,17 +88,17 @@ test('unusable schemas are rejected with the error location', () =>
     withGateway({}, async (gateway) => {
         const route = { name: 'r', paths: ['/r'], methods: ['POST'], policies: {} };
         for (const [validate, text] of [
-            [{}, /policies\.validate: needs body or query/],
-            [{ status: 200, body: {} }, /policies\.validate\.status: must be 400 to 499/],
-            [{ body: 'object' }, /policies\.validate\.body: must be a JSON Schema/],
-            [{ body: { type: 'objekt' } }, /policies\.validate\.body: \/type must be equal to one of/],
-            [{ query: { $ref: '#/definitions/none' } }, /policies\.validate\.query: can't resolve reference/],
-            [{ body: { pattern: '(' } }, /policies\.validate\.body: .*(pattern|regular expression)/i],
-            [{ body: { $async: true } }, /policies\.validate\.body: \$async is not supported/],
-            [{ schema: {} }, /policies\.validate\.schema: unknown field; valid fields: body, query, status/],
+            [{}, invalid('policies.validate', 'invalid_value', 'body')],
+            [{ status: 200, body: {} }, invalid('policies.validate.status', 'invalid_value', '400', '499')],
+            [{ body: 'object' }, invalid('policies.validate.body', 'compile_error', 'JSON')],
+            [{ body: { type: 'objekt' } }, invalid('policies.validate.body', 'compile_error', 'type', 'equal')],
+            [{ query: { $ref: '#/definitions/none' } }, invalid('policies.validate.query', 'compile_error')],
+            [{ body: { pattern: '(' } }, invalid('policies.validate.body', 'compile_error')],
+            [{ body: { $async: true } }, invalid('policies.validate.body', 'compile_error', '$async')],
+            [{ schema: {} }, invalid('policies.validate.schema', 'unknown_field', 'fields', 'body', 'status')],
         ]) {
             const response = await gateway.admin('PUT', '/api/v1/route', { ...route, policies: { validate } });
             assert.equal(response.status, 400, JSON.stringify(validate));
-            assert.match(response.json.error, text);
+            assertError(response, text);
         }
     }));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import test from 'node:test';
+import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { TIMEOUT_MS, withServers } from '../lib/cluster.mjs';
 import { until, withGateway } from '../lib/gateway.mjs';
 import { Teams, teamsConfig, withTeamHosts } from '../lib/teams.mjs';
@@ -16,11 +17,11 @@ test('no write path takes a foreign host', () => withTeamHosts(async ({ call, ok
         for (const args of [['PUT', 'domain/b/first', domain], ['PATCH', 'domain/b/main', domain], ['POST', 'apply?namespace=b', { domains: [{ name: 'first', ...domain }] }]]) {
             const response = await call('b', ...args);
             assert.equal(response.status, 403, `${pattern}: ${response.text}`);
-            assert.match(response.text, /patterns\[1\].* overlaps a domain of another namespace/);
+            assertError(response, coded('host_conflict', 'patterns[1]', 'domain', 'namespace'));
             assert.doesNotMatch(response.text, /secret-name|a\/main/);
         }
     }
-    assert.match((await call('reader', 'PUT', 'domain/b/x', { patterns: ['x.a.example'] })).text, /overlaps domain a\/secret-name/);
+    assertError(await call('reader', 'PUT', 'domain/b/x', { patterns: ['x.a.example'] }), coded('host_conflict', 'domain', 'a/secret-name'));
 
     // A rollback must not bring back a host that another namespace has by now.
     await ok('b', 'PUT', 'domain/b/old', { patterns: ['moved.example'], priority: 9 });
@@ -144,7 +145,7 @@ test('allowedHosts', () => withTeamHosts(async ({ call, ok, owner }) => {
     const allowedHosts = ['*.a.example', 'shop.test'];
     const stored = async () => (await ok('root', 'GET', 'namespace/a')).data.allowedHosts;
     assert.equal((await call('adminA', 'PUT', 'namespace/a', { allowedHosts })).status, 403);
-    assert.match((await call('root', 'PUT', 'namespace/a', { allowedHosts: ['a:80'] })).text, /allowedHosts\[0\].*cannot contain a port/);
+    assertError(await call('root', 'PUT', 'namespace/a', { allowedHosts: ['a:80'] }), invalid('allowedHosts[0]', 'invalid_value', 'port'));
     assert.match(warnings(await ok('root', 'PUT', 'namespace/a', { allowedHosts })), /a\/main: a.example is not within allowedHosts/);
     const undo = (await ok('root', 'GET', 'history?limit=1')).data[0].revision;
 
@@ -153,7 +154,7 @@ test('allowedHosts', () => withTeamHosts(async ({ call, ok, owner }) => {
     for (const pattern of ['c.example', '*a.example', 'x.a.example.*', '*.shop.test', '/\\.a\\.example$/']) {
         const response = await call('a', 'PUT', 'domain/a/more', { patterns: [pattern] });
         assert.equal(response.status, 403, pattern);
-        assert.match(response.text, /not within allowedHosts/);
+        assertError(response, coded('outside_allowed_hosts', 'allowedHosts'));
     }
     assert.match(warnings(await ok('root', 'PUT', 'domain/a/more', { patterns: ['c.example'] })), /not within allowedHosts/);
 
@@ -197,7 +198,7 @@ test('a plan does not reveal to a viewer which hosts are taken', () => withTeamH
 test('expensive patterns are limited, and never hand a request to the fallback', () => withTeamHosts(async ({ gateway, call, ok, owner, serveName }) => {
     const host = 'orders-api.eu-west-1.internal.b.test';
     const slow = (n) => Array.from({ length: n }, (_, i) => `/^([a-z0-9.-]+)*\\d{5}$|^${i}$/`);
-    assert.match((await call('a', 'PUT', 'domain/a/slow', { patterns: slow(101) })).text, /101 host patterns .* the limit is 100/);
+    assertError(await call('a', 'PUT', 'domain/a/slow', { patterns: slow(101) }), invalid('patterns', 'invalid_value', '101', 'patterns', 'hosts', 'limit', '100'));
     await ok('a', 'PUT', 'domain/a/slow', { patterns: [...slow(99), '/^own-/'] });
     await serveName('default');
     assert.equal(await owner(host), 503);

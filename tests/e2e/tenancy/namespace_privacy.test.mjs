@@ -1,6 +1,7 @@
 // The admin API reveals nothing that the caller may not read.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { statusOf, Teams } from '../lib/teams.mjs';
 
 let t;
@@ -49,7 +50,7 @@ test('plans, exports and credentials reveal nothing about another namespace', as
     assert.doesNotMatch(await t.forbidden('editorA', 'GET', 'export'), /hidden/);
     assert.doesNotMatch(await t.forbidden('viewerA', 'POST', 'plan', { set: 'prod', prune: true, allowEmpty: true }), /hidden/);
     assert.doesNotMatch(await t.forbidden('viewerAll', 'GET', 'export?set=prod'), /hidden/);
-    for (const set of ['prod', 'absent']) assert.equal((await t.call('editorA', 'GET', `export?set=${set}`)).json.error, `set ${set}: not found`);
+    for (const set of ['prod', 'absent']) assertError(await t.call('editorA', 'GET', `export?set=${set}`), coded('not_found', set));
 });
 
 test('a namespace in the body is authorized before the body is validated', async () => {

@@ -1,6 +1,7 @@
 // Parsed JSON and YAML stay within their limits, and reading the change log costs what is shown.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { until } from '../lib/gateway.mjs';
 import { Events } from '../lib/events.mjs';
 import { withTwoTeams } from '../lib/teams.mjs';
@@ -12,7 +13,7 @@ const dense = (bytes) => `[${'{},'.repeat(Math.floor((bytes - 4) / 3))}{}]`;
 async function rejected(response, status, error) {
     const { status: got, json } = await response;
     assert.equal(got, status, json.error);
-    assert.match(json.error, error);
+    assertError(json, error);
 }
 
 test('a body over its limits gets 413 and is not parsed', () =>
@@ -20,15 +21,15 @@ test('a body over its limits gets 413 and is not parsed', () =>
         const peak = teams.memory('VmHWM');
         const body = (bytes) => `{"tags":${dense(bytes)}}`;
         for (const method of ['PUT', 'PATCH', 'DELETE']) {
-            await rejected(teams.call('a', method, 'route/a/r', body(5 * MIB)), 413, /more than 4194304 bytes/);
-            await rejected(teams.call('a', method, 'route/a/r', body(3 * MIB)), 413, /too many values/);
+            await rejected(teams.call('a', method, 'route/a/r', body(5 * MIB)), 413, coded('too_large', '4194304'));
+            await rejected(teams.call('a', method, 'route/a/r', body(3 * MIB)), 413, coded('too_large'));
         }
-        await rejected(teams.call('a', 'PUT', 'document/d?namespace=a&collection=c', dense(3 * MIB)), 413, /too many values/);
-        await rejected(teams.call('a', 'POST', 'rollback?namespace=a', body(3 * MIB)), 413, /more than 65536 bytes/);
+        await rejected(teams.call('a', 'PUT', 'document/d?namespace=a&collection=c', dense(3 * MIB)), 413, coded('too_large'));
+        await rejected(teams.call('a', 'POST', 'rollback?namespace=a', body(3 * MIB)), 413, coded('too_large', '65536'));
         for (const path of ['plan', 'apply'])
-            await rejected(teams.call('a', 'POST', `${path}?namespace=a`, body(15 * MIB)), 413, /too many values.*limits\.admin_body_max/);
+            await rejected(teams.call('a', 'POST', `${path}?namespace=a`, body(15 * MIB)), 413, coded('too_large', 'memory', 'limits.admin_body_max'));
         assert.ok(teams.memory('VmHWM') - peak < 100, `the peak grew from ${peak} to ${teams.memory('VmHWM')} MiB`);
-        await rejected(teams.call('root', 'POST', 'restore', body(70 * MIB)), 413, /too many values/);
+        await rejected(teams.call('root', 'POST', 'restore', body(70 * MIB)), 413, coded('too_large'));
     }));
 
 test('large input that is within the limits works, and control returns the memory', () =>
@@ -54,8 +55,8 @@ test('stored documents that take much memory end a page early and bound a plan o
         assert.deepEqual([page.data.length, page.count], [4, 7]);
         const log = await teams.ok('root', 'GET', 'changelog');
         assert.equal(log.data.length, 2);
-        await rejected(teams.call('a', 'POST', 'plan?namespace=a', set(ids, 1)), 413, /stored resources.*split it/);
-        await rejected(teams.call('a', 'GET', 'export?namespace=a&set=s'), 413, /the export takes more than/);
+        await rejected(teams.call('a', 'POST', 'plan?namespace=a', set(ids, 1)), 413, coded('too_large', 'resources', 'memory'));
+        await rejected(teams.call('a', 'GET', 'export?namespace=a&set=s'), 413, coded('too_large', 'export'));
         await teams.ok('a', 'POST', 'apply?namespace=a', set(['0'], 1));
     }));
 
@@ -83,13 +84,13 @@ test('YAML has limits on directives and nested merge keys', () =>
         const plan = (text) => teams.call('a', 'POST', 'plan?namespace=a', text);
         const tags = (n, end = '\n') => Array.from({ length: n }, (_, i) => `%TAG !t${i}! x${end}`).join('');
         assert.equal((await plan(`%YAML 1.1\n${tags(32)}---\nroutes: []\n`)).status, 200);
-        await rejected(plan(`${tags(33)}---\nroutes: []\n`), 400, /line 33: YAML may have 32 %TAG directives/);
+        await rejected(plan(`${tags(33)}---\nroutes: []\n`), 400, coded('invalid_body', 'line 33', '32', '%TAG'));
         for (const end of ['\r', '\u0085', '\u2028', '\u2029'])
-            await rejected(plan(`${tags(33, end)}---\nroutes: []\n`), 400, /32 %TAG directives/);
-        await rejected(plan(`routes: []\n...\n${tags(33)}---\n`), 400, /32 %TAG directives/);
-        await rejected(plan(`%TAG !t! ${'x'.repeat(300)}\n---\nroutes: []\n`), 400, /of up to 256 bytes/);
+            await rejected(plan(`${tags(33, end)}---\nroutes: []\n`), 400, coded('invalid_body', '32', '%TAG'));
+        await rejected(plan(`routes: []\n...\n${tags(33)}---\n`), 400, coded('invalid_body', '32', '%TAG'));
+        await rejected(plan(`%TAG !t! ${'x'.repeat(300)}\n---\nroutes: []\n`), 400, coded('invalid_body', 'up', '256'));
         const members = Array.from({ length: 50000 }, (_, i) => `k${i}: 1`).join(', ');
-        await rejected(plan(`x: ${'{<<: '.repeat(60)}{${members}}${'}'.repeat(60)}\n`), 400, /merge keys \(<<\) copy too many values/);
+        await rejected(plan(`x: ${'{<<: '.repeat(60)}{${members}}${'}'.repeat(60)}\n`), 400, coded('invalid_body', 'keys'));
     }));
 
 test('history and events do not parse the resources that they do not show', () =>

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import test from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { Events } from '../lib/events.mjs';
 import { childrenOf, until, withUpstream } from '../lib/gateway.mjs';
 import { withTwoTeams } from '../lib/teams.mjs';
@@ -111,7 +112,7 @@ test('the parsed bodies of one account are bounded in sum', () =>
         process.kill(compiler.pid, 'SIGSTOP');
         try {
             plans = times(2, (i) => teams.call('a', 'POST', 'plan?namespace=a', body(`m${i}`)));
-            assert.match((await Promise.race(plans)).json.error, /too many large requests are in progress/);
+            assertError(await Promise.race(plans), coded('busy'));
             await teams.ok('b', 'POST', 'plan?namespace=b', { ...body('m'), modules: [] });
         } finally {
             process.kill(compiler.pid, 'SIGCONT');

@@ -1,13 +1,14 @@
 // One namespace cannot fill the store for the others.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { assertError, coded } from '../lib/errors.mjs';
 import { until } from '../lib/gateway.mjs';
 import { withTeams } from '../lib/teams.mjs';
 
 const STORE_BYTES = 32 * 2 ** 20;
 const SIZE = 200_000;
 const TOKENS = { a: 'a:editor', b: 'b:editor' };
-const OVER_SHARE = /store is nearly full, and namespace a is over its share/;
+const OVER_SHARE = coded('no_space', 'namespace a', 'share');
 const documentOf = (ns, id, text = 'x'.repeat(SIZE)) => ({ namespace: ns, collection: 'c', id: String(id), data: { text } });
 
 function withStore(limits, fn) {
@@ -26,7 +27,7 @@ async function fill(write) {
         const response = await write(count);
         if (response.status < 300) continue;
         assert.equal(response.status, 507, response.text);
-        return { count, error: response.json.error };
+        return { count, error: response.json };
     }
     return assert.fail('the store has no limit');
 }
@@ -43,7 +44,7 @@ test('a namespace that fills the store with documents leaves room for the others
     await teams.ok('a', 'PUT', 'secret', { name: 's', namespace: 'a', data: 'one' });
 
     const { count, error } = await fillWithDocuments(teams, 'a');
-    assert.match(error, OVER_SHARE);
+    assertError(error, OVER_SHARE);
     assert.ok(count * SIZE > STORE_BYTES * 0.8, `only ${count} documents`);
 
     await teams.ok('b', 'PUT', 'document', documentOf('b', 0));
@@ -53,8 +54,8 @@ test('a namespace that fills the store with documents leaves room for the others
     await teams.ok('root', 'PUT', 'document', documentOf('a', 'by-admin-3'));
     await teams.ok('root', 'PUT', 'document', documentOf('a', 'by-admin-4'));
 
-    assert.match((await teams.gateway.proxy('/', { headers: { Host: 'a.test' } })).text, OVER_SHARE);
-    assert.match((await teams.call('a', 'POST', 'apply', { documents: [documentOf('a', 'applied')] })).json.error, OVER_SHARE);
+    assert.match((await teams.gateway.proxy('/', { headers: { Host: 'a.test' } })).text, /namespace a .*share/);
+    assertError(await teams.call('a', 'POST', 'apply', { documents: [documentOf('a', 'applied')] }), OVER_SHARE);
     assert.equal((await teams.call('a', 'GET', 'document/a/c/applied')).status, 404);
 
     // Overwrites, deletes and rollbacks still work.
@@ -64,7 +65,7 @@ test('a namespace that fills the store with documents leaves room for the others
     await teams.ok('a', 'GET', 'secret/a/s');
 
     // The second namespace stops at its share too, and the first grows again after it has made room.
-    assert.match((await fillWithDocuments(teams, 'b')).error, /namespace b is over its share/);
+    assertError((await fillWithDocuments(teams, 'b')).error, coded('no_space', 'namespace b', 'share'));
     await teams.ok('root', 'PUT', 'namespace', { name: 'later' });
     for (let i = 0; i < 30; i++) await teams.ok('a', 'DELETE', `document/a/c/${i}`);
     await teams.ok('a', 'PUT', 'document', documentOf('a', 0));
@@ -73,9 +74,9 @@ test('a namespace that fills the store with documents leaves room for the others
 test('concurrent writes count together', () => withStore({ change_log_keep: 5 }, async (teams) => {
     const { count } = await fillWithDocuments(teams, 'a');
     const responses = await Promise.all(Array.from({ length: 30 }, (_, i) => teams.call('b', 'PUT', 'document', documentOf('b', i))));
-    const errors = responses.filter((response) => response.status >= 300).map((response) => response.json.error);
+    const errors = responses.filter((response) => response.status >= 300).map((response) => response.json);
     assert.ok(errors.length > 0 && errors.length < 30, `${errors.length} rejected after ${count} documents`);
-    for (const error of errors) assert.match(error, /namespace b is over its share/);
+    for (const error of errors) assertError(error, coded('no_space', 'namespace b', 'share'));
     // A namespace that has shrunk is counted again.
     for (const [i, response] of responses.entries()) if (response.status < 300) await teams.ok('b', 'DELETE', `document/b/c/${i}`);
     await until('b may write', async () => (await teams.call('b', 'PUT', 'document', documentOf('b', 0))).status < 300);
@@ -83,7 +84,7 @@ test('concurrent writes count together', () => withStore({ change_log_keep: 5 },
 
 test('idempotency records count for their namespace', () => withStore({}, async (teams) => {
     const { error } = await fill((i) => teams.call('a', 'PUT', 'document', documentOf('a', 0), { headers: { 'Idempotency-Key': `key-${i}` } }));
-    assert.match(error, OVER_SHARE);
+    assertError(error, OVER_SHARE);
     await teams.ok('b', 'PUT', 'document', documentOf('b', 0), { 'Idempotency-Key': 'key-0' });
 }));
 
@@ -95,7 +96,7 @@ test('overwrites do not fill the store with change log entries', () => withStore
 test('the only namespace can use the whole store', () => withTeams({ team: 'default:editor' }, { limits: { store_map_mb: STORE_BYTES / 2 ** 20, change_log_keep: 5 } }, async (teams) => {
     await teams.ok('team', 'PUT', 'collection', { name: 'c', namespace: 'default' });
     const { count, error } = await fillWithDocuments(teams, 'team', 'default');
-    assert.doesNotMatch(error, /share/);
+    assert.doesNotMatch(error.error, /share/);
     assert.ok(count * SIZE > STORE_BYTES * 0.9, `only ${count} documents`);
 }));
 
@@ -104,10 +105,10 @@ test('an empty default namespace takes no share', () => withTeams({ a: 'a:editor
     await teams.ok('a', 'PUT', 'collection', { name: 'c', namespace: 'a' });
     await teams.ok('root', 'PUT', 'collection', { name: 'c', namespace: 'default' });
     const shared = await fillWithDocuments(teams, 'a');
-    assert.match(shared.error, OVER_SHARE);
+    assertError(shared.error, OVER_SHARE);
     await teams.ok('root', 'DELETE', 'collection/default/c');
     const alone = await fill((i) => teams.call('a', 'PUT', 'document', documentOf('a', `more-${i}`)));
-    assert.doesNotMatch(alone.error, /share/);
+    assert.doesNotMatch(alone.error.error, /share/);
     assert.ok(alone.count > 5, `only ${alone.count} more documents`);
 }));
 
@@ -123,7 +124,7 @@ test('module storage has a share', () => withStore({}, async (teams) => {
     await teams.ok('a', 'PUT', 'route', { name: 'm', namespace: 'a', paths: ['/'], methods: ['GET'], modules: ['m'] });
     await teams.ok('root', 'PUT', 'domain', { name: 'a', namespace: 'a', patterns: ['a.test'] });
     const { count, error } = await fill(() => teams.gateway.proxy('/', { headers: { Host: 'a.test' } }));
-    assert.match(error, /store is nearly full, and the namespace is over its share/);
+    assert.match(error.error, /share/); // the module's exception
     assert.ok(count >= 5, `only ${count} rounds`);
     await teams.ok('b', 'PUT', 'document', documentOf('b', 0));
 }));
@@ -154,7 +155,7 @@ test('rollbacks do not fill the store', () => withStore({ change_log_keep: 5 }, 
         const { data } = await teams.ok('a', 'POST', 'apply', { secrets: secretsOf('x'), documents: [documentOf('a', `traded-${i}`)] });
         return teams.call('a', 'POST', 'rollback', { undo: data.revision });
     });
-    assert.match(error, OVER_SHARE);
+    assertError(error, OVER_SHARE);
     await teams.ok('b', 'PUT', 'document', documentOf('b', 0));
 }));
 
@@ -170,6 +171,6 @@ test('a nearly full store can be restarted and restored', () => withStore({ chan
     await teams.ok('root', 'POST', 'restore', backup);
     for (const id of [0, count - 1]) await teams.ok('a', 'GET', `document/a/c/${id}`);
     assert.equal((await teams.call('b', 'GET', 'document/b/c/0')).status, 404);
-    assert.match((await fill((i) => teams.call('a', 'PUT', 'document', documentOf('a', `more-${i}`)))).error, OVER_SHARE);
+    assertError((await fill((i) => teams.call('a', 'PUT', 'document', documentOf('a', `more-${i}`)))).error, OVER_SHARE);
     await teams.ok('b', 'PUT', 'document', documentOf('b', 0));
 }));

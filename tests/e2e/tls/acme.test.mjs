@@ -5,6 +5,7 @@ import https from 'node:https';
 import { join } from 'node:path';
 import test from 'node:test';
 import tls from 'node:tls';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { TestCa } from '../lib/certificates.mjs';
 import { Gateway, tlsPortOf, until, withGateway } from '../lib/gateway.mjs';
 import { Pebble } from '../lib/pebble.mjs';
@@ -133,7 +134,7 @@ test('hosts that ACME cannot validate are rejected', async () => {
         }
         const { cert, key } = ca.issue(['a.example.test']);
         const both = await gateway.admin('PUT', '/api/v1/domain', { name: 'a', patterns: ['a.example.test'], acme: true, cert, key });
-        assert.match(both.text, /acme: cannot be combined with cert/);
+        assertError(both, invalid('acme', 'invalid_value', 'cert'));
     });
 });
 

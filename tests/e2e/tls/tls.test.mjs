@@ -6,6 +6,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import test from 'node:test';
 import tls from 'node:tls';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { octets } from '../lib/body_ways.mjs';
 import { TestCa } from '../lib/certificates.mjs';
 import { cli } from '../lib/cli.mjs';
@@ -177,12 +178,12 @@ test('domain certificates are selected by SNI, and change without a restart', as
         assert.equal((await gateway.admin('DELETE', '/api/v1/domain/a')).status, 200);
         assert.equal(await shownName(gateway, 'a.test'), 'localhost');
         for (const [body, expected] of [
-            [{ cert: a.cert }, /^key: is missing/], [{ key: a.key }, /^cert: is missing/], [{ cert: 'x', key: a.key }, /^cert: .*PEM/],
-            [{ cert: a.cert, key: 'x' }, /^key: .*PEM/], [{ cert: a.cert, key: b.key }, /^key: .*does not match/], [{ certFile: a.certFile }, /certFile/],
+            [{ cert: a.cert }, invalid('key', 'invalid_value')], [{ key: a.key }, invalid('cert', 'invalid_value')], [{ cert: 'x', key: a.key }, invalid('cert', 'invalid_value', 'certificate', 'PEM')],
+            [{ cert: a.cert, key: 'x' }, invalid('key', 'invalid_value', 'PEM')], [{ cert: a.cert, key: b.key }, invalid('key', 'invalid_value')], [{ certFile: a.certFile }, invalid('certFile', 'unknown_field')],
         ]) {
             const rejected = await gateway.admin('PUT', '/api/v1/domain/bad', JSON.stringify({ patterns: ['bad.test'], ...body }));
             assert.equal(rejected.status, 400, JSON.stringify(body));
-            assert.match(rejected.json.error, expected);
+            assertError(rejected, expected);
         }
     });
 });
@@ -202,8 +203,8 @@ test('an export omits keys, and applying it preserves them', async () => {
         const other = ca.issue(['b.test']);
         const domain = { name: 'a', patterns: ['b.test'], cert: other.cert };
         const plan = (domains) => gateway.admin('POST', '/api/v1/plan', JSON.stringify({ domains }));
-        assert.match((await plan([domain])).json.error, /does not match the certificate/);
-        assert.match((await plan([{ ...domain, name: 'new' }])).json.error, /key: is missing/);
+        assertError(await plan([domain]), invalid('domains[0].key', 'invalid_value', 'certificate'));
+        assertError(await plan([{ ...domain, name: 'new' }]), invalid('domains[0].key', 'invalid_value'));
         assert.equal((await plan([{ name: 'a', patterns: ['b.test'] }])).status, 200);
     });
 });

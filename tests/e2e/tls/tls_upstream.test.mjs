@@ -6,6 +6,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import test from 'node:test';
 import tls from 'node:tls';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { octets } from '../lib/body_ways.mjs';
 import { TestCa } from '../lib/certificates.mjs';
 import { cli } from '../lib/cli.mjs';
@@ -235,16 +236,16 @@ test('the gateway presents a client certificate, whose key is never returned', a
             assert.equal(applied.status, 0, applied.stderr);
             assert.equal((await gateway.proxy('/')).text, 'gateway.test');
             for (const [fields, why] of [
-                [{ tlsCert: cert }, /tlsKey: is missing: tlsCert and tlsKey must be set together/],
-                [{ tlsCert: cert, tlsKey: local.key }, /tlsKey: the key does not match the certificate/],
-                [{ tlsCa: 'none' }, /tlsCa: the CA bundle is not PEM/],
-                [{ tlsCa: cert, tlsSkipVerify: true }, /tlsCa: has no effect with tlsSkipVerify/],
-                [{ tlsServerName: 'a:1' }, /tlsServerName: must be a host name or an address, without a port/],
-                [{ tlsKeyFile: keyFile }, /tlsKeyFile: unknown field/],
+                [{ tlsCert: cert }, invalid('tlsKey', 'invalid_value', 'tlsCert', 'tlsKey')],
+                [{ tlsCert: cert, tlsKey: local.key }, invalid('tlsKey', 'invalid_value', 'certificate')],
+                [{ tlsCa: 'none' }, invalid('tlsCa', 'invalid_value', 'PEM')],
+                [{ tlsCa: cert, tlsSkipVerify: true }, invalid('tlsCa', 'invalid_value', 'tlsSkipVerify')],
+                [{ tlsServerName: 'a:1' }, invalid('tlsServerName', 'invalid_value', 'port')],
+                [{ tlsKeyFile: keyFile }, invalid('tlsKeyFile', 'unknown_field')],
             ]) {
                 const rejected = await gateway.admin('PUT', '/api/v1/service', { name: 'x', urls: [url], ...fields });
                 assert.equal(rejected.status, 400);
-                assert.match(rejected.json.error, why);
+                assertError(rejected, why);
             }
         });
         const services = [{ name: 's', urls: [url], tlsCaFile: join(ca.dir, 'ca.pem'), tlsCertFile: certFile, tls_key_file: keyFile }];
