@@ -248,6 +248,8 @@ interface DGateRoute {
     readonly preserveHost: boolean;
     /** True if the pattern's literal prefix is stripped from the path before proxying. */
     readonly stripPath: boolean;
+    /** True if the upstream gets the path byte for byte instead of the normalized path. */
+    readonly rawPath: boolean;
     /** The service name, or "" if the route has none. */
     readonly service: string;
     /** The module names, in order. */
@@ -329,6 +331,10 @@ interface DGateService {
     readonly disableQueryParams: boolean;
     /** True if neither upstreams nor clients get a Via header. */
     readonly hideVia: boolean;
+    /** True if clients get the upstream's X-Request-Id instead of the gateway's. */
+    readonly keepRequestId: boolean;
+    /** Controls whether gRPC-Web is translated to gRPC or passed on. */
+    readonly grpcWeb: "auto" | "translate" | "pass";
     /** Controls how redirects to the upstream are rewritten to point to the gateway. */
     readonly rewriteRedirects: "host" | "paths" | "off";
     /** The maximum request body size in bytes; 0: the server's limit. */

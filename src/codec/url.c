@@ -280,8 +280,9 @@ static char *write_segment(char *to, const char *p, const char *end)
 
 /* Normalizes each segment. Dot segments are detected after decoding (RFC 3986 sections 5.2.4 and
  * 6.2.2). */
-static size_t write_normalized(char *to, struct str raw, bool merge_slashes)
+static size_t write_normalized(char *to, struct str raw, unsigned flags)
 {
+    const bool merge_slashes = (flags & URL_PATH_MERGE_SLASHES) != 0;
     char *out = to;
     const char *end = raw.p + raw.len;
     const char *p = raw.p;
@@ -297,7 +298,7 @@ static size_t write_normalized(char *to, struct str raw, bool merge_slashes)
         out = write_segment(out, segment, p);
         struct str written = {begin, (size_t)(out - begin)};
         bool parent = str_eq(written, STR("/.."));
-        if (!parent && !str_eq(written, STR("/.")))
+        if ((!parent && !str_eq(written, STR("/."))) || (flags & URL_PATH_KEEP_DOTS) != 0)
             continue;
         out = begin;
         while (parent && out > to && *--out != '/') {
@@ -323,7 +324,7 @@ enum url_path_error url_path_normalize(struct str raw, unsigned flags, struct ar
     char *to = arena_alloc(a, bound);
     if (to == NULL)
         return URL_PATH_TOO_LARGE;
-    size_t len = write_normalized(to, raw, (flags & URL_PATH_MERGE_SLASHES) != 0);
+    size_t len = write_normalized(to, raw, flags);
     assert(len > 0 && len <= bound);
     *ret = (struct str){to, len};
     return URL_PATH_OK;
@@ -333,7 +334,13 @@ enum url_path_error url_path_normalize(struct str raw, unsigned flags, struct ar
 static bool may_end_segment(struct str rest)
 {
     return rest.len == 0 || rest.p[0] == '/' || rest.p[0] == ';' || str_starts(rest, STR("%2F")) ||
-           str_starts(rest, STR("%3B"));
+           str_starts(rest, STR("%5C")) || str_starts(rest, STR("%3B"));
+}
+
+static bool may_start_segment(struct str before)
+{
+    return str_ends(before, STR("/")) || str_ends(before, STR("%2F")) ||
+           str_ends(before, STR("%5C"));
 }
 
 bool url_path_has_hidden_dot_segment(struct str path)
@@ -341,7 +348,7 @@ bool url_path_has_hidden_dot_segment(struct str path)
     for (size_t at = str_index(path, '.', 0); at < path.len; at = str_index(path, '.', at + 1)) {
         const struct str before = str_slice(path, 0, at);
         const struct str rest = str_skip(path, at + 1);
-        if ((str_ends(before, STR("/")) || str_ends(before, STR("%2F"))) &&
+        if (may_start_segment(before) &&
             (may_end_segment(rest) || (rest.p[0] == '.' && may_end_segment(str_skip(rest, 1)))))
             return true;
     }

@@ -53,8 +53,8 @@ enum url_path_error { URL_PATH_OK, URL_PATH_BAD, URL_PATH_TOO_LARGE };
 /* Bit flags. */
 enum url_path_flags {
     URL_PATH_MERGE_SLASHES = 1, /* runs of "/" become one */
-    URL_PATH_BACKSLASH =
-        2, /* allows %5C, still encoded; only for paths that no other server reads */
+    URL_PATH_BACKSLASH = 2,     /* allows %5C, still encoded */
+    URL_PATH_KEEP_DOTS = 4,     /* "." and ".." are ordinary segments, as in an object store */
 };
 
 /* Normalizes a raw path (RFC 3986 section 6.2.2): decodes unreserved octets, upper-cases the hex
@@ -65,8 +65,8 @@ enum url_path_flags {
 enum url_path_error url_path_normalize(struct str raw, unsigned flags, struct arena *a,
                                        struct str *ret) __attribute__((warn_unused_result));
 
-/* Returns true if a normalized path has a "." or ".." segment for servers that decode "%2F" first
- * or strip ";" parameters: "/a/..%2Fb", "/a/..;/b". Such a server would serve a different path than
+/* Returns true if a normalized path has a "." or ".." segment for servers that decode "%2F" or "%5C"
+ * first or strip ";" parameters: "/a/..%2Fb", "/a/..;/b". Such a server would serve a different path than
  * the one that was routed. */
 bool url_path_has_hidden_dot_segment(struct str path);
 

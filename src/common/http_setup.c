@@ -51,6 +51,9 @@ struct http_server_options http_setup_server(const struct config_limits *l)
         .request_memory = (size_t)l->request_memory,
         .connections_max = (uint32_t)l->client_connections,
         .drain_max = (uint32_t)l->exchange_buffer,
+        .http2_streams = (uint32_t)l->http2_streams,
+        .http2_window_max = (uint32_t)l->http2_window_max,
+        .http2_window_memory = (size_t)l->http2_window_memory,
         .half_close_probe_ms = HALF_CLOSE_PROBE_MS,
     };
 }
@@ -66,6 +69,7 @@ struct http_client_options http_setup_client(const struct config_limits *l,
         .request_memory = (size_t)l->request_memory,
         .connections_max = (uint32_t)l->upstream_connections,
         .queue_max = (uint32_t)l->upstream_queue,
+        .streams_max = (uint32_t)l->upstream_streams,
         /* Idle connections to many hosts must not use up the worker's descriptors. */
         .idle_max = (uint32_t)(l->client_connections / 2 + l->upstream_connections),
         .resolver = resolver,
@@ -77,6 +81,7 @@ struct proxy_options http_setup_proxy(const struct config *c)
     return (struct proxy_options){
         .x_forwarded_headers = !c->proxy.disable_x_forwarded_headers,
         .merge_slashes = c->proxy.merge_slashes,
+        .allow_encoded_backslash = c->proxy.allow_encoded_backslash,
         .upstream_http2 = c->proxy.upstream_http2,
         .connect_timeout_ms = (uint64_t)c->limits.connect_timeout_ms,
         .request_timeout_ms = (uint64_t)c->limits.request_timeout_ms,
@@ -101,6 +106,7 @@ struct fetch_options http_setup_fetch(const struct config *c, struct resolver *r
         .keepalive_ms = (uint64_t)l->upstream_keepalive_ms,
         .connections_max = (uint32_t)l->fetch_connections,
         .queue_max = (uint32_t)l->fetch_queue,
+        .streams_max = (uint32_t)l->upstream_streams,
         .idle_max = (uint32_t)l->fetch_idle_connections,
         .deny_private = c->proxy.disable_private_ips,
     };

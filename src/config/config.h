@@ -71,6 +71,10 @@ struct config_limits {
     int64_t request_timeout_ms;       /* default of service.requestTimeout */
     int64_t upstream_connections;     /* per upstream address and worker */
     int64_t upstream_queue;           /* requests waiting for a connection */
+    int64_t upstream_streams;         /* long responses outside the pool size */
+    int64_t http2_streams;            /* per client connection */
+    int64_t http2_window_max;         /* per upload */
+    int64_t http2_window_memory;      /* per worker */
     int64_t client_connections;       /* per worker */
     int64_t exchange_buffer;          /* per direction */
     int64_t request_memory;           /* arena of one request */
@@ -204,6 +208,7 @@ struct config {
         struct config_pairs global_headers;
         bool disable_x_forwarded_headers;
         bool merge_slashes;
+        bool allow_encoded_backslash;
         char *dns_server;    /* "": those of /etc/resolv.conf */
         bool upstream_http2; /* offer HTTP/2 to all HTTPS upstreams, regardless of the service */
         struct {

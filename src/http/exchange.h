@@ -56,6 +56,9 @@ enum exchange_reset_code {
 #undef X
 };
 
+/* Owners retry a request that was left_out at most this often. */
+enum { EXCHANGE_LEFT_OUT_MAX = 1000 };
+
 struct exchange_reset {
     enum exchange_reset_code code;
     uint32_t peer_code; /* error code from an HTTP/2 peer, unvalidated; 0: none */
@@ -67,6 +70,9 @@ struct exchange_reset {
     /* Client side: a pooled connection failed before any response byte arrived. The peer probably
      * closed it as idle, so an idempotent request may be retried without counting a failure. */
     bool stale;
+    /* Client side: a graceful GOAWAY left the request out, but accepted earlier ones. The peer makes
+     * progress, so a retry on the next connection is no failure. Implies unsent. */
+    bool left_out;
     /* Client side: the request or the gateway may be the cause. Do not count it against the peer's
      * health. */
     bool blameless;

@@ -56,16 +56,37 @@ enum err_code checks_route_path(struct str text, struct err *e)
 
 enum err_code checks_method(struct str text, struct err *e)
 {
-    static const char *const methods[] = {"GET",  "POST",    "PUT",     "PATCH", "DELETE",
-                                          "HEAD", "OPTIONS", "CONNECT", "TRACE", "*"};
-    for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
-        if (str_eq(text, str_of(methods[i])))
-            return ERR_OK;
+    if (str_eq(text, STR("*")) || (http_head_is_token(text) && !str_contains(text, STR("*"))))
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "must be one method name such as GET or PROPFIND, or \"*\" alone");
+}
+
+/* names ends each name with a space. */
+static bool is_listed(struct str names, struct str text)
+{
+    while (names.len > 0) {
+        const size_t end = str_index(names, ' ', 0);
+        if (str_eq(str_slice(names, 0, end), text))
+            return true;
+        names = str_skip(names, end + 1);
     }
-    return err_set(
-        e, ERR_INVALID,
-        "must be one of GET, POST, PUT, PATCH, DELETE, HEAD, OPTIONS, CONNECT, TRACE, or "
-        "\"*\" alone");
+    return false;
+}
+
+bool checks_method_is_basic(struct str text)
+{
+    return is_listed(STR("GET POST PUT PATCH DELETE HEAD OPTIONS CONNECT TRACE * "), text);
+}
+
+bool checks_method_is_known(struct str text)
+{
+    return checks_method_is_basic(text) ||
+           is_listed(STR("ACL BASELINE-CONTROL BIND CHECKIN CHECKOUT COPY LABEL LINK LOCK MERGE "
+                         "MKACTIVITY MKCALENDAR MKCOL MKREDIRECTREF MKWORKSPACE MOVE ORDERPATCH "
+                         "PROPFIND PROPPATCH PURGE QUERY REBIND REPORT SEARCH UNBIND UNCHECKOUT "
+                         "UNLINK UNLOCK UPDATE UPDATEREDIRECTREF VERSION-CONTROL "),
+                     text);
 }
 
 enum err_code checks_domain_pattern(struct str text, struct err *e)

@@ -22,6 +22,10 @@ enum err_code checks_route_path(struct str text, struct err *e);
 /* An HTTP method in upper case, or "*". */
 enum err_code checks_method(struct str text, struct err *e);
 
+/* Basic: a method of RFC 9110, PATCH or "*". Known: also those of the IANA registry, and PURGE. */
+bool checks_method_is_basic(struct str text);
+bool checks_method_is_known(struct str text);
+
 /* A domain pattern: not empty, without control characters or spaces. The route compiler checks the
  * rest. */
 enum err_code checks_domain_pattern(struct str text, struct err *e);

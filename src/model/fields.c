@@ -60,6 +60,13 @@ static const struct fields_choice redirects[] = {
     {NULL, 0},
 };
 
+static const struct fields_choice grpc_web_modes[] = {
+    {"auto", MODEL_GRPC_WEB_AUTO},
+    {"translate", MODEL_GRPC_WEB_TRANSLATE},
+    {"pass", MODEL_GRPC_WEB_PASS},
+    {NULL, 0},
+};
+
 static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 0}};
 
 #define NAME_FIELD(member, what)                                                                   \
@@ -375,6 +382,18 @@ static const struct fields_field service_fields[] = {
     BOOL_FIELD("hideVia", "hide_via", service.hide_via, .output = FIELDS_OMIT_EMPTY, .since = 2,
                .doc = "do not add Via, and remove the Via of other proxies from the upstream "
                       "request"),
+    BOOL_FIELD("keepRequestId", "keep_request_id", service.keep_request_id,
+               .output = FIELDS_OMIT_EMPTY, .since = 6,
+               .doc = "keep the X-Request-Id of the upstream's response instead of replacing it"),
+    {.name = "grpcWeb",
+     .alias = "grpc_web",
+     .since = 6,
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(service.grpc_web),
+     .choices = grpc_web_modes,
+     .doc = "translate gRPC-Web to gRPC, or pass it on; auto: pass it on if all URLs use "
+            "HTTP/1.1 without TLS"},
     {.name = "rewriteRedirects",
      .alias = "rewrite_redirects",
      .since = 2,
@@ -415,11 +434,13 @@ static const struct fields_field route_fields[] = {
      .max = MODEL_NAME_MAX,
      .exclusive = "*",
      .check = checks_method,
-     .doc = "HTTP methods, or \"*\" alone for all"},
+     .doc = "HTTP methods such as GET or PROPFIND, or \"*\" alone for all"},
     BOOL_FIELD("preserveHost", "preserve_host", route.preserve_host,
                .doc = "forward the client's Host header to the upstream"),
     BOOL_FIELD("stripPath", "strip_path", route.strip_path,
                .doc = "strip what precedes the pattern's final wildcard from the path"),
+    BOOL_FIELD("rawPath", "raw_path", route.raw_path, .output = FIELDS_OMIT_EMPTY, .since = 6,
+               .doc = "forward the path byte for byte instead of the normalized path"),
     {.name = "service",
      .type = FIELDS_STRING,
      .output = FIELDS_OMIT_EMPTY,

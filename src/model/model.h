@@ -126,6 +126,9 @@ static inline bool model_balance_uses_hash_key(int64_t balance)
 /* Rewriting of responses that point to the upstream, so that they point to the gateway. */
 enum model_redirects { MODEL_REDIRECTS_HOST, MODEL_REDIRECTS_PATHS, MODEL_REDIRECTS_OFF };
 
+/* What upstreams get for gRPC-Web requests. AUTO passes them to HTTP/1.1 upstreams. */
+enum model_grpc_web { MODEL_GRPC_WEB_AUTO, MODEL_GRPC_WEB_TRANSLATE, MODEL_GRPC_WEB_PASS };
+
 struct model_service {
     char *name;
     char *ns;
@@ -159,6 +162,8 @@ struct model_service {
     bool hide_dgate_headers;
     bool disable_query_params;
     bool hide_via;
+    bool keep_request_id;
+    int64_t grpc_web;          /* enum model_grpc_web */
     int64_t rewrite_redirects; /* enum model_redirects */
     int64_t max_request_body;  /* bytes; 0: the server's limit */
     int64_t max_response_body; /* bytes; 0: no limit */
@@ -172,6 +177,7 @@ struct model_route {
     struct model_strings methods; /* upper-case names, or exactly "*" */
     bool preserve_host;
     bool strip_path;
+    bool raw_path;
     char *service;            /* "" for none */
     int64_t max_request_body; /* bytes; 0: the service's limit */
     struct model_strings modules;

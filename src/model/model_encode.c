@@ -3,6 +3,7 @@
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "codec/url.h"
+#include "model/checks.h"
 #include "model/fields.h"
 #include "model/model.h"
 #include "model/policies.h"
@@ -165,9 +166,21 @@ static bool limits_by_caller(const struct model_resource *r)
     return r->kind == MODEL_ROUTE && strcmp(r->route.limit_by, MODEL_LIMIT_BY_CALLER) == 0;
 }
 
+/* Routes can name any method since format 6. */
+static bool has_extension_method(const struct model_resource *r)
+{
+    for (size_t i = 0; r->kind == MODEL_ROUTE && i < r->route.methods.n; i++) {
+        if (!checks_method_is_basic(str_of(r->route.methods.v[i])))
+            return true;
+    }
+    return false;
+}
+
 uint64_t model_encode_format(const struct model_resource *r)
 {
     int format = limits_by_caller(r) ? 3 : format_of_urls(r);
+    if (has_extension_method(r))
+        format = 6;
     const struct fields_table table = fields_of(r->kind);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];

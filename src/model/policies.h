@@ -30,7 +30,11 @@ struct policies_field {
     int64_t max;                  /* the same; for strings, in bytes */
     policies_check_fn check;      /* validates each string; may be NULL */
     policies_check_fn check_name; /* validates each key of a MAP */
-    bool is_reference;            /* STRING: names a resource of this kind in the same namespace */
+    /* STRING: rejects a new value. Older releases accepted what it rejects, so a value that is
+     * stored, restored or in the configuration file only gets a warning. May be NULL. */
+    policies_check_fn check_new;
+    bool has_variables; /* STRING, MAP: values are templates (model/policies_variables.h) */
+    bool is_reference;  /* STRING: names a resource of this kind in the same namespace */
     enum model_kind kind;
     /* Checks the resource that the field refers to; may be NULL. */
     enum err_code (*check_target)(const struct model_resource *target, struct err *e);

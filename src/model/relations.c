@@ -95,6 +95,12 @@ static void check_limits(struct rules *r, const struct model_route *route)
         report(r, "rateBurst", "%s", e.msg);
 }
 
+static void check_raw_path(struct rules *r, const struct model_route *route)
+{
+    if (route->raw_path && route->strip_path)
+        report(r, "rawPath", "cannot be combined with stripPath, which changes the path");
+}
+
 /* Checks the fields that a canary needs and that other modules must not set. */
 static void check_canary(struct rules *r, const struct model_module *m)
 {
@@ -222,6 +228,7 @@ bool relations_check(const struct model_resource *r, const char *base,
             report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
     } else if (r->kind == MODEL_ROUTE) {
         check_limits(&rules, &r->route);
+        check_raw_path(&rules, &r->route);
     } else if (r->kind == MODEL_MODULE) {
         check_canary(&rules, &r->module);
     } else if (r->kind == MODEL_DOMAIN) {

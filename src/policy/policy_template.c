@@ -4,19 +4,9 @@
 
 #include "base/buf.h"
 #include "codec/url.h"
+#include "model/policies_variables.h"
 
 enum { TEXT_MAX = 64 * 1024 };
-
-static bool is_name(struct str text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        const char c = text.p[i];
-        const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-        if (!letter && (c < '0' || c > '9') && c != '_' && c != '-' && c != '.' && c != '*')
-            return false;
-    }
-    return text.len > 0;
-}
 
 static void add(struct policy_template *t, struct str text, bool is_variable)
 {
@@ -27,21 +17,14 @@ static void add(struct policy_template *t, struct str text, bool is_variable)
 
 void policy_template_init(struct policy_template *t, struct str source)
 {
-    size_t from = 0;
+    struct str literal;
+    struct str name;
     *t = (struct policy_template){.source = source};
-    for (size_t open = str_index(source, '{', 0); open < source.len;
-         open = str_index(source, '{', open + 1)) {
-        const size_t close = str_index(source, '}', open);
-        if (close == source.len)
-            break;
-        const struct str name = str_slice(source, open + 1, close);
-        if (!is_name(name))
-            continue;
-        add(t, str_slice(source, from, open), false);
+    while (policies_variables_next(&source, &literal, &name)) {
+        add(t, literal, false);
         add(t, name, true);
-        from = close + 1;
     }
-    add(t, str_skip(source, from), false);
+    add(t, source, false);
 }
 
 void policy_template_finish(struct policy_template *t)

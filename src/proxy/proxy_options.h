@@ -2,6 +2,7 @@
 #ifndef PROXY_PROXY_OPTIONS_H
 #define PROXY_PROXY_OPTIONS_H
 
+#include "codec/url.h"
 #include "http/exchange.h"
 #include "node/node_rate.h"
 #include "proxy/access_record.h"
@@ -28,6 +29,7 @@ struct proxy_options {
     enum access_record_format access_format;
     bool x_forwarded_headers; /* send X-Forwarded-* and X-Real-IP */
     bool merge_slashes;
+    bool allow_encoded_backslash;
     bool upstream_http2; /* offer HTTP/2 to HTTPS upstreams for all requests, not only gRPC */
     uint64_t x_forwarded_for_depth; /* number of trusted proxies, each of which appends an entry */
     /* The next three lists are borrowed. NULL or empty: no such rule. */
@@ -93,5 +95,12 @@ struct proxy_options {
     bool (*on_failure)(void *user, const struct exchange *down, struct str why);
     void *on_failure_user;
 };
+
+/* Returns the url_path_flags with which request paths are normalized. */
+static inline unsigned proxy_options_path_flags(const struct proxy_options *o)
+{
+    return (o->merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
+           (o->allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U);
+}
 
 #endif

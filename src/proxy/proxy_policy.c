@@ -218,7 +218,8 @@ void proxy_policy_find(struct proxy_request *r)
         return;
     url_split_target(head->target, &raw, &query, &has_query);
     struct policy *p = NULL;
-    if (url_path_normalize(raw, 0, &r->down->arena, &path) == URL_PATH_OK)
+    const unsigned flags = proxy_options_path_flags(&r->proxy->options);
+    if (url_path_normalize(raw, flags, &r->down->arena, &path) == URL_PATH_OK)
         p = policy_at(ns, head->method, path);
     r->policy = policy_ref(p != NULL ? p : ns->policy);
 }

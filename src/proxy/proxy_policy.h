@@ -46,7 +46,10 @@ bool proxy_policy_caller_key(const struct proxy_request *r, policy_key_fn add, v
 struct proxy_filter {
     void (*write)(struct proxy_request *r, struct proxy_filter *f, struct str data);
     void (*flush)(struct proxy_request *r, struct proxy_filter *f); /* the body has ended */
-    struct proxy_filter *next;                                      /* towards the client */
+    /* Returns the trailers to send instead, or NULL for none. May be NULL. */
+    const struct http_headers *(*trailers)(struct proxy_request *r,
+                                           const struct http_headers *given);
+    struct proxy_filter *next; /* towards the client */
 };
 
 /* Appends f to the request's filters. f must live as long as the request. */
@@ -102,8 +105,11 @@ bool proxy_policy_send_head(struct proxy_request *r, struct http_head *head)
 static inline void proxy_policy_send_end(struct proxy_request *r,
                                          const struct http_headers *trailers)
 {
-    for (struct proxy_filter *f = r->filters; f != NULL; f = f->next)
+    for (struct proxy_filter *f = r->filters; f != NULL; f = f->next) {
         f->flush(r, f);
+        if (trailers != NULL && f->trailers != NULL)
+            trailers = f->trailers(r, trailers);
+    }
     exchange_send_end(r->down, trailers);
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/buf.h"
 #include "codec/http/grpc.h"
+#include "codec/http/grpc_frames.h"
 #include "http/exchange.h"
 #include "io/loop.h"
 #include "policy/policy.h"
@@ -58,6 +59,7 @@ struct module_canary;
     X(PREPARE_HEADERS, proxy_headers_prepare, true)                                                \
     X(SELECT_SERVICE, proxy_policy_step, policy_has(r->policy, POLICY_SELECT_SERVICE))             \
     X(AUTH_HEADERS, proxy_policy_step, policy_has(r->policy, POLICY_AUTH_HEADERS))                 \
+    X(GRPC_WEB, proxy_grpc_select_web_mode, r->grpc.kind >= GRPC_WEB)                              \
     X(HOPS, proxy_hops_check, r->service != NULL)                                                  \
     X(BUFFER_REQUEST, module_buffer_request, r->modules != NULL && module_buffer_wants_request(r)) \
     X(START_MODULES, proxy_modules_begin, r->modules != NULL)                                      \
@@ -151,6 +153,7 @@ struct proxy_attempt {
     struct proxy_balancer_state balancer;
     uint32_t retries;             /* counted against the service's retries */
     uint32_t stale_retries;       /* extra retries after stale keep-alive connections */
+    uint32_t goaway_retries;      /* extra retries after a GOAWAY left the request out */
     uint32_t interim_count;       /* 1xx responses forwarded */
     bool started;                 /* at least one attempt was made */
     size_t credit;                /* granted to the upstream and not yet used */
@@ -188,6 +191,10 @@ struct proxy_grpc {
     bool uses_client_deadline; /* the request's deadline is the client's grpc-timeout */
     bool expired;              /* the request's deadline has passed */
     bool trailers_in_body;     /* gRPC-Web: trailers are sent as a frame in the body */
+    bool passes_web;           /* gRPC-Web: the upstream gets it untranslated */
+    enum grpc_kind scanned;    /* the kind of response body that frames follows; NONE: none */
+    struct grpc_frames frames;
+    struct grpc_text_decoder response_decoder; /* for a scanned base64 body */
     bool has_status;
     uint8_t status;                   /* the grpc-status sent to the client */
     struct grpc_text_decoder decoder; /* for a base64 request body */

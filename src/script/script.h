@@ -234,6 +234,7 @@ struct script_exchange {
     bool path_written;  /* a module set the path, which is forwarded as it is */
     size_t stripped;    /* length of the path prefix that is not forwarded */
     bool merge_slashes; /* normalization of a path that a module sets */
+    bool allow_encoded_backslash;
     struct str query;   /* without "?" */
     bool query_written; /* a module set the query */
     struct str host;

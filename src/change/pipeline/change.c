@@ -39,6 +39,7 @@
 #include "change/validate/change_check.h"
 #include "change/validate/change_claims.h"
 #include "change/validate/change_compile.h"
+#include "change/validate/change_effects.h"
 #include "change/validate/change_hosts.h"
 #include "change/validate/change_parts.h"
 #include "change/validate/change_schema.h"
@@ -301,6 +302,8 @@ static void check_hosts(struct change *c)
         change_hosts_check(&request);
     if (c->result.error.code == ERR_OK)
         change_certificates_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_effects_check(&request);
 }
 
 /* Validates the request. The result is an error, problems, or a plan. */

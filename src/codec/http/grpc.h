@@ -19,7 +19,13 @@ struct str grpc_kind_content_type(enum grpc_kind kind);
 /* Parses a grpc-timeout into nanoseconds, capped at one year. Returns false if it is invalid. */
 bool grpc_timeout_parse(struct str text, int64_t *ret) __attribute__((warn_unused_result));
 
-enum { GRPC_DEADLINE_EXCEEDED = 4 };
+enum {
+    GRPC_CANCELLED = 1,
+    GRPC_DEADLINE_EXCEEDED = 4,
+    GRPC_RESOURCE_EXHAUSTED = 8,
+    GRPC_INTERNAL = 13,
+    GRPC_UNAVAILABLE = 14,
+};
 
 /* Maps an HTTP status to a gRPC status. */
 unsigned grpc_status_from_http(uint16_t http);

@@ -437,7 +437,9 @@ static const struct http1_error *finish_request(const struct special_headers *s,
         head->content_length = 0;
         head->no_body = true;
     }
+    head->has_length = s->has_length;
     if (head->version >= HTTP_1_1) {
+        head->has_expect = s->expect_100;
         head->te_trailers = s->trailers;
         head->has_trailers = s->announces_trailers;
         head->expect_continue = s->expect_100 && !head->no_body;

@@ -153,14 +153,14 @@ bool http1_write_request(struct buf *out, const struct http_head *head,
     put_headers(&writer, &head->headers, false);
 
     if (head->no_body) {
-        if (needs_zero_length(head->method))
+        if (head->has_length || needs_zero_length(head->method))
             PUT(&writer, "Content-Length: 0\r\n");
     } else if (options->chunked) {
         PUT(&writer, "Transfer-Encoding: chunked\r\n");
     } else {
         put_length(&writer, head->content_length);
     }
-    if (head->expect_continue && !head->no_body)
+    if (head->has_expect || (head->expect_continue && !head->no_body))
         PUT(&writer, "Expect: 100-continue\r\n");
     put_connection(&writer, options->keep_alive ? STR("") : STR("close"), head->upgrade,
                    head->te_trailers);

@@ -289,6 +289,8 @@ void http2_head_end_request(struct http2_head *h, bool end_stream)
         head->upgrade = h->protocol;
     }
     head->no_body = end_stream || h->protocol.p != NULL;
+    head->has_length = head->content_length != HTTP_LENGTH_UNKNOWN;
+    head->has_expect = h->expects;
     if (head->no_body)
         head->content_length = 0;
     head->expect_continue = h->expects && !head->no_body;

@@ -95,8 +95,12 @@ struct http_head {
      * exchange_send_end(). */
     bool ends_message;
     bool expect_continue; /* requests: Expect: 100-continue */
-    bool te_trailers;     /* requests: TE contains "trailers" */
-    bool has_trailers;    /* requests: a Trailer header announces trailers */
+    /* Requests: Content-Length or Expect was received, even if it has no effect. A signature may
+     * cover these headers, so the serializers write them in that case too. */
+    bool has_length;
+    bool has_expect;
+    bool te_trailers;  /* requests: TE contains "trailers" */
+    bool has_trailers; /* requests: a Trailer header announces trailers */
     /* Requests: the protocols offered with Connection: Upgrade. Status 101: the selected protocol.
      * Status 426: the required protocols. Otherwise empty. */
     struct str upgrade;

@@ -49,6 +49,7 @@ struct client_host {
     uint32_t pinned_count;
     uint32_t connections; /* total, including those being dialed */
     uint32_t uncounted;   /* connections that do not count toward the limit */
+    uint32_t streams;     /* those of them that carry a long response */
     uint32_t dialing;     /* connections that are being dialed for waiting calls */
     uint32_t list_max;    /* its last SETTINGS_MAX_HEADER_LIST_SIZE; 0: none */
     bool connected;       /* a dial has succeeded since it last had no connections */

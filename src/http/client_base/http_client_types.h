@@ -57,7 +57,10 @@ struct http_client_options {
     size_t request_memory;
     uint32_t connections_max; /* per host and port */
     uint32_t queue_max;       /* exchanges that may wait for a connection, per host and port */
-    uint32_t idle_max;        /* idle connections over all hosts; 0: unlimited */
+    /* Long responses per host and port that do not count toward connections_max. */
+    uint32_t streams_max;
+    bool sized_streams;   /* a response with a Content-Length can be one of them */
+    uint32_t idle_max;    /* idle connections over all hosts; 0: unlimited */
     uint64_t outdated_ms; /* stop using an address once DNS has omitted it this long; 0: a minute */
     bool deny_private;    /* deny addresses that match ip_address_is_private() */
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */

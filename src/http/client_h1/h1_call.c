@@ -13,6 +13,7 @@
 #include "codec/http/http1_write.h"
 #include "codec/http/http_auth.h"
 #include "http/client_base/client_failure.h"
+#include "http/client_base/client_stream.h"
 #include "http/client_h1/h1_client.h"
 #include "http/client_pins.h"
 #include "http/exchange_impl.h"
@@ -26,7 +27,7 @@ enum step { STEP_WAIT, STEP_HEAD, STEP_BODY };
 enum turn { AGAIN, PARKED, GONE };
 
 /* What the timer waits for. */
-enum wait { WAIT_NOTHING, WAIT_CONNECTION, WAIT_PEER };
+enum wait { WAIT_NOTHING, WAIT_CONNECTION, WAIT_PEER, WAIT_STREAM };
 
 static struct h1_call *of(struct exchange *x)
 {
@@ -280,6 +281,8 @@ static enum turn begin_body(struct h1_call *c)
         client_pins_record(c->pin, &c->head.head);
     if (c->head.framing == HTTP1_TUNNEL)
         start_tunnel(c);
+    else if (c->head.framing != HTTP1_LENGTH || c->shared->options->sized_streams)
+        c->may_be_stream = true;
     exchange_impl_head(&c->x, &c->head.head);
     return AGAIN;
 }
@@ -370,10 +373,22 @@ static enum turn step_body(struct h1_call *c)
     return receive(c);
 }
 
+static void become_stream(struct h1_call *c)
+{
+    c->may_be_stream = false;
+    h1_client_stream(c->client);
+}
+
 static void update_timer(struct h1_call *c)
 {
-    if (c->step == STEP_WAIT)
+    if (c->step == STEP_WAIT || c->wait == WAIT_STREAM)
         return;
+    if (c->may_be_stream && client_stream_is_events(&c->head.head))
+        become_stream(c);
+    if (c->may_be_stream) {
+        set_wait(c, WAIT_STREAM, CLIENT_STREAM_AFTER_MS);
+        return;
+    }
     const bool reading = c->step == STEP_BODY && !c->body_ended && !c->tunnel && c->credit > 0;
     const bool writing = http_wire_pending(c->wire) > 0 && !c->wire->sock.writable;
     if (!reading && !writing) {
@@ -463,6 +478,11 @@ static void on_timer(struct timeout *t)
     c->wait = WAIT_NOTHING;
     if (c->x.reset_done)
         return;
+    if (wait == WAIT_STREAM) {
+        become_stream(c);
+        update_timer(c);
+        return;
+    }
     if (wait == WAIT_CONNECTION && c->x.delayed)
         (void)fail(c, EXCHANGE_OVERLOADED, CLIENT_FAILURE_POOL_FULL);
     else

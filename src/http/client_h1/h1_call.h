@@ -57,6 +57,7 @@ struct h1_call {
     bool eof;          /* the upstream closed its write side */
     bool body_ended;
     bool tunnel;
+    bool may_be_stream; /* the response becomes a stream if it stays open */
     bool shut;
     bool want_writable;
     bool is_large;  /* its head exceeds what many servers accept */

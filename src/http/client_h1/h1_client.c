@@ -29,6 +29,7 @@ struct h1_client {
     struct timeout timer;
     enum state state;
     bool is_tunnel;
+    bool is_stream;
     uint32_t uses;         /* number of calls so far */
     uint32_t idle_limit_s; /* the server's keep-alive timeout; 0: unknown */
     uint64_t idle_since_ms;
@@ -235,11 +236,20 @@ bool h1_client_is_tunnel(const struct h1_client *c)
     return c->is_tunnel;
 }
 
+void h1_client_stream(struct h1_client *c)
+{
+    assert(c->state == STATE_BUSY && !c->is_tunnel && !c->is_stream);
+    c->is_stream = c->shared->on_stream(c);
+}
+
 void h1_client_release(struct h1_client *c, enum h1_client_disposition disposition)
 {
     assert(c->state == STATE_BUSY);
     struct h1_call *call = c->call;
     c->call = NULL;
+    if (c->is_stream && !c->shared->on_stream_end(c) && disposition == H1_CLIENT_REUSE)
+        disposition = H1_CLIENT_CLOSE;
+    c->is_stream = false;
     if (disposition == H1_CLIENT_PIN) {
         c->shared->on_pinned(c, call);
         return;

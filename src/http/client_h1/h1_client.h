@@ -32,6 +32,10 @@ struct h1_client_shared {
     void (*on_pinned)(struct h1_client *c, struct h1_call *call);
     void (*on_closed)(struct h1_client *c, bool was_idle);
     void (*on_tunnel)(struct h1_client *c); /* it carries no more requests, until it is closed */
+    /* Its response is a long one. Returns true if it no longer counts toward the pool size. */
+    bool (*on_stream)(struct h1_client *c);
+    /* That response ended. Returns true if the pool has room for the connection again. */
+    bool (*on_stream_end)(struct h1_client *c);
     /* The upstream closed an idle connection right after its first response, without notice. */
     void (*on_early_close)(struct h1_client *c);
 };
@@ -68,6 +72,9 @@ void h1_client_use(struct h1_client *c, struct h1_call *call);
 /* Marks the connection as a tunnel. */
 void h1_client_tunnel(struct h1_client *c);
 bool h1_client_is_tunnel(const struct h1_client *c);
+
+/* Marks the current response as a stream (client_stream.h). */
+void h1_client_stream(struct h1_client *c);
 
 enum h1_client_disposition { H1_CLIENT_REUSE, H1_CLIENT_PIN, H1_CLIENT_CLOSE, H1_CLIENT_ABORT };
 

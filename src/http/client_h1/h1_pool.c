@@ -3,7 +3,7 @@
  * limit, and otherwise waits in the host's queue.
  *
  * Idle pinned connections (client_pins.h) have a limit of their own, so they never make a call
- * wait.
+ * wait. Nor do tunnels and streams (client_stream.h).
  *
  * While a host is in use, its name is looked up once a second, which also lets the resolver refresh
  * its cache. */
@@ -229,6 +229,25 @@ static void on_tunnel(struct h1_client *c)
     serve_queue(h);
 }
 
+static bool on_stream(struct h1_client *c)
+{
+    struct client_host *h = h1_client_host(c);
+    if (h->streams >= h->all->shared->options->streams_max)
+        return false;
+    h->streams++;
+    on_tunnel(c);
+    return true;
+}
+
+static bool on_stream_end(struct h1_client *c)
+{
+    struct client_host *h = h1_client_host(c);
+    const bool has_room = client_hosts_may_dial(h);
+    h->streams--;
+    h->uncounted--;
+    return has_room;
+}
+
 static void on_early_close(struct h1_client *c)
 {
     struct client_host *h = h1_client_host(c);
@@ -385,6 +404,8 @@ struct h1_pool *h1_pool_create(struct client_shared *shared)
         .on_closed = on_closed,
         .on_early_close = on_early_close,
         .on_tunnel = on_tunnel,
+        .on_stream = on_stream,
+        .on_stream_end = on_stream_end,
     };
     p->calls = (struct h1_call_shared){.loop = shared->loop,
                                        .options = shared->options,

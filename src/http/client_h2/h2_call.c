@@ -331,6 +331,7 @@ static void classify_close(struct h2_call *c, uint32_t error)
         .peer_code = c->peer_reset ? error : 0,
         .unsent = refused,
         .stale = refused && !c->peer_reset && c->client->goaway_error == NGHTTP2_NO_ERROR,
+        .left_out = refused && c->client->rotates,
         /* With any other code, a working server rejects or cancels this one request. */
         .blameless = refused || (c->peer_reset && error != NGHTTP2_INTERNAL_ERROR) ||
                      client_failure_is_size(c->head.error) || !claim_failure(c),
@@ -368,6 +369,7 @@ void h2_call_on_lost(struct h2_call *c, enum exchange_reset_code code, const cha
         .code = is_refusal ? EXCHANGE_CONNECT : code,
         .unsent = !c->written,
         .stale = closed && c->reused && client->frames == c->frames_before,
+        .left_out = !c->written && client->rotates,
         .blameless =
             !is_refusal && (client->goaway_error == NGHTTP2_ENHANCE_YOUR_CALM || !claim_failure(c)),
         .detail =
@@ -424,6 +426,7 @@ static void fail(struct h2_call *c)
         .peer_code = c->fault.peer_code,
         .unsent = c->fault.unsent,
         .stale = c->fault.stale,
+        .left_out = c->fault.left_out,
         .blameless = c->fault.blameless,
         .detail = c->fault.detail,
     };

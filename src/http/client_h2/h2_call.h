@@ -26,6 +26,7 @@ struct h2_call_fault {
     uint32_t peer_code;
     bool unsent;
     bool stale;
+    bool left_out;
     bool blameless;
     const char *detail;
 };

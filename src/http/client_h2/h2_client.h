@@ -49,6 +49,7 @@ struct h2_client {
     uint64_t frames;           /* frames received */
     uint64_t last_frame_ms;    /* when the last frame arrived */
     uint32_t goaway_error;     /* error code of the upstream's GOAWAY */
+    bool rotates;              /* that GOAWAY has no error, and accepts some stream */
     const char *close_reason;  /* why the connection is closing; NULL: no error */
     bool got_input;            /* any bytes have arrived */
     bool has_settings;         /* the upstream's SETTINGS have arrived */

@@ -92,6 +92,7 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *f, void *user
         on_settings(c);
     if (f->hd.type == NGHTTP2_GOAWAY) {
         c->goaway_error = f->goaway.error_code;
+        c->rotates = c->goaway_error == NGHTTP2_NO_ERROR && f->goaway.last_stream_id > 0;
         h2_client_drain(c);
     }
     if (call == NULL)

@@ -54,8 +54,10 @@ static bool build_headers(struct h2_call *c, struct h2_headers *f)
         return false;
     if (r->te_trailers)
         h2_headers_add(f, STR("te"), STR("trailers"));
-    if (r->expect_continue)
+    if (r->expect_continue || r->has_expect)
         h2_headers_add(f, STR("expect"), STR("100-continue"));
+    if (r->no_body && r->has_length && !c->extended && !is_connect)
+        h2_headers_add(f, STR("content-length"), STR("0"));
     return r->no_body || r->content_length == HTTP_LENGTH_UNKNOWN ||
            h2_headers_add_number(f, STR("content-length"), (uint64_t)r->content_length);
 }

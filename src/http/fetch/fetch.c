@@ -55,6 +55,7 @@ struct fetch {
     struct exchange *x; /* the current exchange; NULL: none */
     uint8_t redirects;
     uint8_t retries;
+    uint32_t goaway_retries;
     bool auto_decode; /* we added Accept-Encoding, not the module */
     bool has_response;
     bool in_callback; /* an owner callback may be running */
@@ -357,8 +358,9 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
     f->x = NULL;
     exchange_detach(x);
     timeout_clear(&f->timer);
-    if (may_retry(f, why)) {
-        f->retries++;
+    const bool was_left_out = why->left_out && f->goaway_retries++ < EXCHANGE_LEFT_OUT_MAX;
+    if (was_left_out || may_retry(f, why)) {
+        f->retries += !was_left_out;
         loop_schedule(f->pool->loop, &f->task);
         return;
     }
@@ -454,6 +456,7 @@ static struct http_client *client_for(struct fetch_pool *p, const struct fetch_u
             .request_memory = RESPONSE_MEMORY + 2 * (size_t)p->options.limits.head_max,
             .connections_max = p->options.connections_max,
             .queue_max = p->options.queue_max,
+            .streams_max = p->options.streams_max,
             .idle_max = p->options.idle_max,
             .resolver = p->options.resolver,
         };
@@ -577,6 +580,8 @@ struct fetch_pool *fetch_pool_create(struct loop *loop, const struct fetch_optio
         .request_memory = RESPONSE_MEMORY + 2 * (size_t)options->limits.head_max,
         .connections_max = options->connections_max,
         .queue_max = options->queue_max,
+        .streams_max = options->streams_max,
+        .sized_streams = true,
         .idle_max = options->idle_max,
         .deny_private = options->deny_private,
         .deny_listeners = options->deny_listeners,

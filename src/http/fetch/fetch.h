@@ -23,6 +23,7 @@ struct fetch_options {
     uint64_t keepalive_ms;       /* idle timeout of a pooled connection */
     uint32_t connections_max;    /* per host and port */
     uint32_t queue_max;          /* fetches that may wait for a connection, per host and port */
+    uint32_t streams_max;        /* long responses outside connections_max, per host and port */
     uint32_t idle_max;           /* idle connections over all hosts */
     bool deny_private;           /* deny addresses that match ip_address_is_private() */
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */

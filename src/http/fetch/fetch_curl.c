@@ -11,13 +11,17 @@
 #include "base/buf.h"
 #include "base/container.h"
 #include "base/mem.h"
+#include "http/client_base/client_failure.h"
+#include "http/client_base/client_stream.h"
 #include "http/exchange_impl.h"
 #include "http/fetch/fetch_curl_dns.h"
 #include "http/fetch/fetch_curl_loop.h"
 #include "http/fetch/fetch_curl_request.h"
+#include "http/fetch/fetch_curl_slots.h"
 #include "http/fetch/fetch_proxy.h"
 #include "io/loop.h"
 #include "io/sock.h"
+#include "io/timeout.h"
 
 struct client {
     struct http_client base;
@@ -27,6 +31,7 @@ struct client {
     CURLSH *sessions; /* TLS session cache */
     bool has_bundle;  /* the CA certificates are in one file, which is read once */
     struct ilist calls;
+    struct fetch_curl_slots slots;
 };
 
 static_assert(offsetof(struct client, base) == 0, "client_stats() relies on it");
@@ -36,6 +41,8 @@ struct call {
     struct ilist_node node; /* in the client's calls */
     struct client *client;
     struct loop_task task;
+    struct fetch_curl_slots_item slot;
+    struct timeout timer;
     CURL *easy;
     struct curl_slist *headers;
     struct str host;
@@ -209,6 +216,8 @@ static void release(struct call *c)
     if (c->started && !c->finished)
         fetch_curl_loop_remove(c->client->transfers, c->easy);
     curl_easy_cleanup(c->easy);
+    fetch_curl_slots_release(&c->client->slots, &c->slot);
+    timeout_finish(&c->timer);
     fetch_curl_dns_finish(&c->dns);
     curl_slist_free_all(c->headers);
     buf_finish(&c->upload);
@@ -307,10 +316,11 @@ static void on_task(struct loop_task *t)
 {
     struct call *c = container_of(t, struct call, task);
     if (!c->started && !fetch_curl_dns_is_pending(&c->dns) && c->abort_reason == NULL &&
-        !c->x.reset_done && c->x.end_sent)
+        !c->x.reset_done && c->x.end_sent && c->slot.state == FETCH_CURL_SLOTS_ACTIVE)
         fetch_curl_dns_resolve(&c->dns, c->connect_timeout_ms);
     if (c->has_head && !c->head_delivered && !c->x.reset_done) {
         c->head_delivered = true;
+        timeout_set(&c->timer, client_stream_is_events(&c->head.head) ? 1 : CLIENT_STREAM_AFTER_MS);
         exchange_impl_head(&c->x, &c->head.head);
     }
     deliver(c);
@@ -369,15 +379,26 @@ static const struct exchange_impl call_impl = {
     .reset = call_reset,
 };
 
-/* Returns true if the host's connections and queue are both full. */
-static bool is_full(const struct client *k, const struct http_client_request *r)
+/* Ends the wait for a slot, or the time after which an open body is a stream. */
+static void on_timer(struct timeout *t)
 {
-    size_t n = 0;
-    ilist_for_each (node, &k->calls) {
-        const struct call *c = container_of(node, struct call, node);
-        n += c->port == r->port && str_eq(c->host, r->host);
+    struct call *c = container_of(t, struct call, timer);
+    if (c->head_delivered)
+        fetch_curl_slots_stream(&c->client->slots, &c->slot);
+    else if (c->slot.state == FETCH_CURL_SLOTS_WAITING)
+        abort_call(c, EXCHANGE_OVERLOADED, CLIENT_FAILURE_POOL_FULL);
+}
+
+static void take_slot(struct call *c)
+{
+    c->slot.task = &c->task;
+    timeout_init(&c->timer, c->client->loop, on_timer);
+    if (!fetch_curl_slots_take(&c->client->slots, c->host, c->port, &c->slot)) {
+        abort_call(c, EXCHANGE_OVERLOADED,
+                   "too many fetches wait for a connection (limits.fetch_queue)");
+    } else if (c->slot.state == FETCH_CURL_SLOTS_WAITING && c->connect_timeout_ms > 0) {
+        timeout_set(&c->timer, c->connect_timeout_ms);
     }
-    return n >= (size_t)k->options.connections_max + k->options.queue_max;
 }
 
 static struct exchange *client_open(struct http_client *client, const struct http_client_request *r)
@@ -400,9 +421,7 @@ static struct exchange *client_open(struct http_client *client, const struct htt
     fetch_curl_dns_init(&c->dns, k->loop, k->options.resolver, on_resolved);
     if (!arena_copy(&c->x.arena, r->host, &c->host))
         abort();
-    if (is_full(k, r))
-        abort_call(c, EXCHANGE_OVERLOADED,
-                   "too many fetches wait for a connection (limits.fetch_queue)");
+    take_slot(c);
     ilist_push(&k->calls, &c->node);
     buf_init(&c->upload, (size_t)r->head->content_length);
     buf_init(&c->text, (size_t)k->options.limits.line_max + k->options.limits.head_max);
@@ -434,6 +453,7 @@ static void client_destroy(struct http_client *client)
         else
             fail(c, EXCHANGE_SHUTDOWN, NULL);
     }
+    hmap_finish(&k->slots.hosts);
     fetch_curl_loop_destroy(k->transfers);
     (void)curl_share_cleanup(k->sessions);
     curl_global_cleanup();
@@ -453,10 +473,10 @@ struct http_client *fetch_curl_create(struct loop *loop, const struct fetch_curl
     k->options = *options;
     k->loop = loop;
     ilist_init(&k->calls);
+    k->slots = (struct fetch_curl_slots){.loop = loop, .options = &k->options};
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
         abort();
-    k->transfers =
-        fetch_curl_loop_create(loop, options->connections_max, options->idle_max, on_finished);
+    k->transfers = fetch_curl_loop_create(loop, options->idle_max, on_finished);
     k->sessions = curl_share_init();
     if (k->sessions == NULL)
         abort();

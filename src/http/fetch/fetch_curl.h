@@ -16,6 +16,7 @@ struct fetch_curl_options {
     size_t request_memory;
     uint32_t connections_max; /* per host and port */
     uint32_t queue_max;       /* waiting requests per host and port */
+    uint32_t streams_max;     /* long responses outside connections_max, per host and port */
     uint32_t idle_max;
     struct resolver *resolver; /* borrowed; must outlive the client */
 };

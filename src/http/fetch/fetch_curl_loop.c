@@ -95,8 +95,8 @@ static int on_timer(CURLM *multi, long ms, void *user)
     return 0;
 }
 
-struct fetch_curl_loop *fetch_curl_loop_create(struct loop *loop, uint32_t connections_max,
-                                               uint32_t idle_max, fetch_curl_loop_fn done)
+struct fetch_curl_loop *fetch_curl_loop_create(struct loop *loop, uint32_t idle_max,
+                                               fetch_curl_loop_fn done)
 {
     struct fetch_curl_loop *l = mem_alloc(sizeof(*l));
     *l = (struct fetch_curl_loop){.loop = loop, .multi = curl_multi_init(), .done = done};
@@ -107,7 +107,6 @@ struct fetch_curl_loop *fetch_curl_loop_create(struct loop *loop, uint32_t conne
     (void)curl_multi_setopt(l->multi, CURLMOPT_SOCKETDATA, l);
     (void)curl_multi_setopt(l->multi, CURLMOPT_TIMERFUNCTION, on_timer);
     (void)curl_multi_setopt(l->multi, CURLMOPT_TIMERDATA, l);
-    (void)curl_multi_setopt(l->multi, CURLMOPT_MAX_HOST_CONNECTIONS, (long)connections_max);
     (void)curl_multi_setopt(l->multi, CURLMOPT_MAXCONNECTS, (long)idle_max);
     return l;
 }

@@ -12,9 +12,9 @@ struct loop;
  * must not call libcurl. */
 typedef void (*fetch_curl_loop_fn)(void *owner, CURLcode result);
 
-/* connections_max is per host; idle_max limits the idle connections. */
-struct fetch_curl_loop *fetch_curl_loop_create(struct loop *loop, uint32_t connections_max,
-                                               uint32_t idle_max, fetch_curl_loop_fn done);
+/* idle_max limits the idle connections. */
+struct fetch_curl_loop *fetch_curl_loop_create(struct loop *loop, uint32_t idle_max,
+                                               fetch_curl_loop_fn done);
 
 /* No transfer may be left. */
 void fetch_curl_loop_destroy(struct fetch_curl_loop *l);

@@ -100,7 +100,7 @@ static void open_stream(struct h2_receive *r, uint32_t id)
     }
     /* Not an error: the client may not know the limit yet. Streams that it reset count until their
      * work has ended. */
-    if (h->open >= H2_SESSION_STREAMS_MAX || h->count >= 2 * H2_SESSION_STREAMS_MAX) {
+    if (h->open >= h->open_max || h->count >= 2 * h->open_max) {
         h2_session_reset(h, id, HTTP2_REFUSED_STREAM);
         count_control(h);
         return;

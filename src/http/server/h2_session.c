@@ -84,6 +84,15 @@ void h2_session_window_update(struct h2_session *h, uint32_t stream, size_t n)
     write_number(h, HTTP2_WINDOW_UPDATE, stream, (uint32_t)n);
 }
 
+void h2_session_widen(struct h2_session *h, uint32_t stream_window)
+{
+    const uint32_t size = 2 * stream_window;
+    if (size <= h->recv_size)
+        return;
+    h2_session_window_update(h, 0, size - h->recv_size);
+    h->recv_size = size;
+}
+
 void h2_session_reset(struct h2_session *h, uint32_t stream, enum http2_error error)
 {
     if (stream > h->dropped_to)
@@ -94,8 +103,8 @@ void h2_session_reset(struct h2_session *h, uint32_t stream, enum http2_error er
 static void write_settings(struct h2_session *h)
 {
     const uint32_t settings[][2] = {
-        {HTTP2_MAX_CONCURRENT_STREAMS, H2_SESSION_STREAMS_MAX},
-        {HTTP2_INITIAL_WINDOW_SIZE, H2_STREAM_WINDOW},
+        {HTTP2_MAX_CONCURRENT_STREAMS, h->open_max},
+        {HTTP2_INITIAL_WINDOW_SIZE, H2_WINDOW_INITIAL},
         {HTTP2_MAX_HEADER_LIST_SIZE, h->conn->shared->options->limits.head_max},
         {HTTP2_ENABLE_CONNECT_PROTOCOL, 1},
         {HTTP2_NO_RFC7540_PRIORITIES, 1},
@@ -110,7 +119,10 @@ static void write_settings(struct h2_session *h)
 
 void h2_session_init(struct h2_session *h, struct http_conn *c)
 {
+    const uint32_t streams = c->shared->options->http2_streams;
     *h = (struct h2_session){.conn = c,
+                             .open_max = streams > 0 ? streams : H2_SESSION_STREAMS_MAX,
+                             .recv_size = H2_STREAM_CONNECTION_WINDOW,
                              .window = HTTP2_FRAME_INITIAL_WINDOW,
                              .initial_window = HTTP2_FRAME_INITIAL_WINDOW};
     ilist_init(&h->all);

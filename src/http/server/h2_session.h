@@ -13,6 +13,7 @@
 struct h2_stream;
 struct http_conn;
 
+/* The default limit of concurrent streams, and the size of their index. */
 enum { H2_SESSION_STREAMS_MAX = 128, H2_SESSION_BUCKETS = 32 };
 
 /* Graceful shutdown states. */
@@ -35,12 +36,14 @@ struct h2_session {
     struct h2_stream *by_id[H2_SESSION_BUCKETS]; /* open streams */
     uint32_t count;                              /* streams in all */
     uint32_t open;                               /* streams in by_id */
-    uint32_t awaiting;                           /* streams with an exchange and no final head */
-    uint32_t responses;                          /* final heads so far; may wrap */
-    uint32_t raised;                             /* streams whose window was raised */
-    uint32_t last;                               /* the last stream id that was not ignored */
+    uint32_t open_max;
+    uint32_t awaiting;   /* streams with an exchange and no final head */
+    uint32_t responses;  /* final heads so far; may wrap */
+    uint32_t raised;     /* streams whose window was raised */
+    uint32_t last;       /* the last stream id that was not ignored */
     uint32_t dropped_to; /* up to this id the client may not know yet that a stream is closed */
 
+    uint32_t recv_size;      /* size of the connection receive window */
     int64_t window;          /* connection send window */
     uint32_t initial_window; /* initial send window of a stream */
     uint64_t sent_ms;        /* when DATA was last sent */
@@ -68,6 +71,10 @@ void h2_session_write(struct h2_session *h, enum http2_frame_type type, unsigned
 
 /* Sends WINDOW_UPDATE. Stream 0 is the connection. */
 void h2_session_window_update(struct h2_session *h, uint32_t stream, size_t n);
+
+/* Grows the connection's receive window, so that it does not hold back a stream window of that
+ * size. */
+void h2_session_widen(struct h2_session *h, uint32_t stream_window);
 
 /* Sends RST_STREAM. Later frames on that stream are dropped. */
 void h2_session_reset(struct h2_session *h, uint32_t stream, enum http2_error error);

@@ -60,12 +60,13 @@ void h2_stream_create(struct h2_session *session, uint32_t id)
     struct h2_stream *s = take_spare(session->conn->shared);
     s->session = session;
     s->id = id;
-    s->recv_window = H2_STREAM_WINDOW;
+    s->recv_window = H2_WINDOW_INITIAL;
+    h2_window_init(&s->upload, h2_session_now_ms(session));
     s->request_left = HTTP_LENGTH_UNKNOWN;
     s->window = session->initial_window;
     s->left = HTTP_LENGTH_UNKNOWN;
     h2_exchange_init(s);
-    buf_init(&s->in, H2_STREAM_WINDOW_MAX);
+    buf_init(&s->in, HTTP2_FRAME_WINDOW_MAX);
     buf_init(&s->out, SIZE_MAX / 8);
     http2_head_begin_request(&s->head, &h2_stream_options(s)->limits, &s->x.arena);
     ilist_push(&session->all, &s->node);
@@ -151,31 +152,67 @@ void h2_stream_begin(struct h2_stream *s, bool ends)
     h2_stream_schedule(s);
 }
 
-/* Sends WINDOW_UPDATE once half of the window is consumed. */
+static bool is_raised(const struct h2_stream *s)
+{
+    return s->upload.size > H2_WINDOW_INITIAL;
+}
+
+/* Add the window to the counts of the session and the server, or remove it. */
+static void count_window(struct h2_stream *s)
+{
+    s->session->raised += is_raised(s);
+    s->session->conn->shared->window_memory += h2_window_cost(&s->upload);
+}
+
+static void uncount_window(struct h2_stream *s)
+{
+    s->session->raised -= is_raised(s);
+    s->session->conn->shared->window_memory -= h2_window_cost(&s->upload);
+}
+
+/* is_delivered: the owner took the bytes. Padding and discarded bytes must not grow the window. */
+static void consume(struct h2_stream *s, size_t n, bool is_delivered)
+{
+    const struct http_server_options *o = h2_stream_options(s);
+    if (s->id == 0 || s->in_ended || n == 0)
+        return;
+    const size_t budget = o->http2_window_memory - s->session->conn->shared->window_memory;
+    const struct h2_window_view view = {
+        .now_ms = h2_stream_now_ms(s),
+        .backlog = s->in.len,
+        .remaining = s->request_left >= 0 ? (uint64_t)s->request_left : UINT64_MAX,
+        .may_raise = is_delivered && s->session->raised < H2_STREAM_RAISED_MAX,
+        .size_max = o->http2_window_max,
+        .budget = is_delivered ? budget : 0,
+    };
+    uncount_window(s);
+    const uint32_t increment = h2_window_consume(&s->upload, n, &view);
+    count_window(s);
+    if (increment == 0)
+        return;
+    h2_session_widen(s->session, s->upload.size);
+    h2_session_window_update(s->session, s->id, increment);
+    s->recv_window += increment;
+}
+
 void h2_stream_consume(struct h2_stream *s, size_t n)
 {
-    s->consumed += (uint32_t)n;
-    if (s->id == 0 || s->in_ended ||
-        s->consumed < (s->raised ? H2_STREAM_WINDOW_MAX : H2_STREAM_WINDOW) / 2)
-        return;
-    h2_session_window_update(s->session, s->id, s->consumed);
-    s->recv_window += s->consumed;
-    s->consumed = 0;
+    consume(s, n, false);
+}
+
+/* Returns the window's budget and memory once no more request bytes can arrive. */
+static void release_window(struct h2_stream *s)
+{
+    uncount_window(s);
+    s->upload.size = H2_WINDOW_INITIAL;
+    buf_finish(&s->in);
 }
 
 static void deliver(struct h2_stream *s, struct str data)
 {
     s->credit -= data.len;
-    s->delivered += data.len;
     exchange_impl_data(&s->x, data);
-    h2_stream_consume(s, data.len);
-    /* A body that is streamed gets a larger window than one that may only be peeked at. */
-    if (s->raised || s->delivered < H2_STREAM_WINDOW / 2 || s->id == 0 ||
-        s->session->raised >= H2_STREAM_RAISED_MAX)
-        return;
-    s->raised = true;
-    s->session->raised++;
-    h2_stream_consume(s, H2_STREAM_WINDOW_MAX - H2_STREAM_WINDOW);
+    consume(s, data.len, true);
 }
 
 static bool can_deliver(const struct h2_stream *s)
@@ -245,11 +282,10 @@ static void destroy(struct h2_stream *s)
     ilist_remove(&s->node);
     ilist_remove(&s->ready);
     s->session->count--;
-    s->session->raised -= s->raised;
+    release_window(s);
     if (s->id != 0)
         close_stream(s);
     arena_finish(&s->x.arena);
-    buf_finish(&s->in);
     buf_finish(&s->out);
     if (MEM_RECYCLE && shared->spare_stream_count < SPARES_MAX) {
         shared->spare_stream_count++;
@@ -301,9 +337,12 @@ static bool step(struct h2_stream *s)
         const size_t n = s->in.len < s->credit ? s->in.len : s->credit;
         deliver(s, str_slice(buf_str(&s->in), 0, n));
         buf_consume(&s->in, n);
+        if (s->in.len == 0 && s->in.cap / 2 > s->upload.size) /* the window has shrunk */
+            buf_finish(&s->in);
         return true;
     }
     if (s->in_ended && s->in.len == 0 && !x->end_received) {
+        release_window(s);
         exchange_impl_end(x, &s->trailers.head.headers);
         return true;
     }

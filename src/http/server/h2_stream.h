@@ -12,19 +12,15 @@
 #include "codec/http/http2_head.h"
 #include "http/exchange.h"
 #include "http/server/body_rate.h"
+#include "http/server/h2_window.h"
 
 struct h2_session;
 struct http_server_options;
 struct http_server_shared;
 
-/* Receive windows: a stream's initial window, its raised window once the owner consumes the body,
- * the number of streams per connection that may have a raised one, and the connection's window. */
-enum {
-    H2_STREAM_WINDOW = 65536,
-    H2_STREAM_WINDOW_MAX = 1 << 19,
-    H2_STREAM_RAISED_MAX = 8,
-    H2_STREAM_CONNECTION_WINDOW = 1 << 20,
-};
+/* The number of streams per connection whose receive window may grow (h2_window.h), and the initial
+ * receive window of the connection. */
+enum { H2_STREAM_RAISED_MAX = 8, H2_STREAM_CONNECTION_WINDOW = 1 << 20 };
 
 struct h2_stream_fault {
     enum exchange_reset_code code;
@@ -54,17 +50,15 @@ struct h2_stream {
     bool out_ending;   /* the response body is complete */
     bool out_ended;    /* the last frame was passed to the wire */
     bool want_writable;
-    bool raised; /* the window was raised */
     bool incremental;
     uint8_t urgency; /* 0 is written first */
     bool has_fault;
     struct h2_stream_fault fault;
-    uint32_t recv_window; /* receive window */
-    uint32_t consumed;    /* bytes consumed but not yet returned by WINDOW_UPDATE */
-    int64_t request_left; /* remaining request Content-Length, or HTTP_LENGTH_UNKNOWN */
-    int64_t window;       /* send window; may be negative */
+    uint32_t recv_window;    /* receive window */
+    struct h2_window upload; /* its size */
+    int64_t request_left;    /* remaining request Content-Length, or HTTP_LENGTH_UNKNOWN */
+    int64_t window;          /* send window; may be negative */
     size_t credit;
-    size_t delivered;     /* request bytes delivered to the owner */
     size_t dropped;       /* request bytes received after the exchange ended */
     int64_t left;         /* remaining response Content-Length, or HTTP_LENGTH_UNKNOWN */
     uint64_t progress_ms; /* when the client last made progress, or the wait for it began */

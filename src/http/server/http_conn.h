@@ -36,9 +36,10 @@ struct http_server_shared {
     size_t spare_count;
     struct ilist spare_streams; /* free list of HTTP/2 streams */
     size_t spare_stream_count;
-    uint32_t limited; /* open connections that the gate rejected */
-    bool retired;     /* close each connection after its next response */
-    bool draining;    /* also close idle connections; implies retired */
+    size_t window_memory; /* the part of options->http2_window_memory that streams hold */
+    uint32_t limited;     /* open connections that the gate rejected */
+    bool retired;         /* close each connection after its next response */
+    bool draining;        /* also close idle connections; implies retired */
     void (*on_closed)(struct http_server_shared *shared); /* a connection was closed */
 };
 

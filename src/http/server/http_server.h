@@ -45,8 +45,11 @@ struct http_server_options {
     /* Require a PROXY header within header_timeout_ms, or close the connection. Its source address
      * becomes the peer. */
     bool proxy_protocol;
-    bool allow_h2c;          /* accept plaintext HTTP/2 with prior knowledge */
-    struct tls_context *tls; /* for http_server_accept_tls(); borrowed; NULL without TLS */
+    uint32_t http2_streams;     /* concurrent streams per connection; 0: 128 */
+    uint32_t http2_window_max;  /* largest receive window of a stream (h2_window.h) */
+    size_t http2_window_memory; /* budget of all streams for windows above the base size */
+    bool allow_h2c;             /* accept plaintext HTTP/2 with prior knowledge */
+    struct tls_context *tls;    /* for http_server_accept_tls(); borrowed; NULL without TLS */
 };
 
 /* Called for each request. The callee becomes the owner of x: it must set x->events and x->user

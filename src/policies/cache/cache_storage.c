@@ -11,6 +11,7 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "catalog/catalog_route.h"
+#include "codec/http/accept_encoding.h"
 #include "node/node_http_cache.h"
 #include "node/node_segment.h"
 #include "policies/cache/cache_state.h"
@@ -91,8 +92,8 @@ bool cache_storage_find(struct proxy_request *r)
     if (c->entry.status == 0 &&
         (!cache_key_vary(r, c->entry.target, &c->key) || !read(r) || c->entry.status == 0))
         return false;
-    c->is_found = true;
-    return true;
+    c->is_found = accept_encoding_allows(&r->headers, &c->entry.fields);
+    return c->is_found;
 }
 
 /* --- locks --- */
@@ -182,7 +183,18 @@ static uint64_t expiry_of(const struct cache_entry *k)
     return (uint64_t)(k->born_ns + (t->fresh + after) * NS_PER_S);
 }
 
-/* Joins the Vary headers in the arena. Returns false at its limit. */
+static bool has_accept_encoding(struct str names)
+{
+    struct str name;
+    while (str_next_item(&names, &name)) {
+        if (str_eq_nocase(name, STR("Accept-Encoding")))
+            return true;
+    }
+    return false;
+}
+
+/* Joins the Vary headers in the arena. Returns false at its limit. An encoded response varies by
+ * Accept-Encoding, even if the upstream does not say so. */
 static bool join_vary(struct proxy_request *r, const struct http_headers *fields, struct str *ret)
 {
     *ret = (struct str){0};
@@ -193,7 +205,9 @@ static bool join_vary(struct proxy_request *r, const struct http_headers *fields
                           ret->len > 0 ? "," : "", STR_ARG(f->value)))
             return false;
     }
-    return true;
+    return http_head_find(fields, HTTP_HEADER_CONTENT_ENCODING) == NULL ||
+           has_accept_encoding(*ret) ||
+           arena_printf(&r->down->arena, ret, "%.*s,Accept-Encoding", STR_ARG(*ret));
 }
 
 static void store_record(struct proxy_request *r, struct str key, struct str record,
@@ -315,6 +329,7 @@ bool cache_storage_begin(struct proxy_request *r)
     release(r, &c->record);
     buf_init(&c->record, max);
     if (r->attempt.up == NULL || r->attempt.ended ||
+        !accept_encoding_allows(&r->headers, &head->headers) ||
         !make_entry(r, &head->headers, head->status, &k) ||
         (length > 0 && ((uint64_t)length > max || (uint64_t)length > copy_limit(r))) ||
         !cache_entry_write(&k, &c->record)) {

@@ -4,10 +4,9 @@
 
 #include "base/container.h"
 #include "base/mem.h"
+#include "codec/http/accept_encoding.h"
 #include "codec/json/json.h"
 #include "model/policies_fields.h"
-
-enum { QUALITY_MAX = 1000 };
 
 struct compress_config *compress_config_create(const json_t *section)
 {
@@ -69,17 +68,24 @@ static bool has_compressible_type(const struct compress_config *c, const struct 
     return found;
 }
 
+/* Returns true if any line of a list header has the item. */
+static bool has_item(const struct http_headers *headers, struct str name, struct str wanted)
+{
+    for (uint32_t i = 0; i < headers->n; i++) {
+        struct str rest = str_eq_nocase(headers->v[i].name, name) ? headers->v[i].value : STR("");
+        struct str item;
+        while (str_next_item(&rest, &item)) {
+            if (str_eq_nocase(item, wanted))
+                return true;
+        }
+    }
+    return false;
+}
+
 static bool forbids_transform(const struct http_head *response)
 {
-    const struct http_header *cache = http_head_find_name(&response->headers, STR("Cache-Control"));
-    struct str rest = cache != NULL ? cache->value : STR("");
-    struct str item;
-    while (str_next_item(&rest, &item)) {
-        if (str_eq_nocase(item, STR("no-transform")))
-            return true;
-    }
-    return http_head_find(&response->headers, HTTP_HEADER_CONTENT_ENCODING) != NULL ||
-           http_head_find_name(&response->headers, STR("Content-Range")) != NULL;
+    return has_item(&response->headers, STR("Cache-Control"), STR("no-transform")) ||
+           http_head_find(&response->headers, HTTP_HEADER_CONTENT_ENCODING) != NULL;
 }
 
 bool compress_config_is_compressible(const struct compress_config *c,
@@ -89,53 +95,35 @@ bool compress_config_is_compressible(const struct compress_config *c,
            response->status != 304 &&
            (response->content_length == HTTP_LENGTH_UNKNOWN ||
             response->content_length >= c->min) &&
-           !forbids_transform(response) && has_compressible_type(c, response);
+           !forbids_transform(response) &&
+           http_head_find_name(&response->headers, STR("Content-Range")) == NULL &&
+           has_compressible_type(c, response);
 }
 
-/* Returns the q-value in thousandths: "q=0.5" is 500. */
-static int quality_of(struct str parameters)
+bool compress_config_refers_to_compressible(const struct compress_config *c,
+                                            const struct http_head *response)
 {
-    const size_t at = str_index(parameters, '=', 0);
-    const struct str text = at < parameters.len ? str_trim(str_skip(parameters, at + 1)) : STR("1");
-    int value = 0;
-    int unit = QUALITY_MAX;
-    for (size_t i = 0; i < text.len && unit > 0; i++) {
-        if (text.p[i] == '.')
-            continue;
-        if (text.p[i] < '0' || text.p[i] > '9')
-            return 0;
-        value += (text.p[i] - '0') * unit;
-        unit /= 10;
-    }
-    return value;
+    if ((response->status != 206 && response->status != 304) || forbids_transform(response))
+        return false;
+    return http_head_find(&response->headers, HTTP_HEADER_CONTENT_TYPE) == NULL ||
+           has_compressible_type(c, response);
 }
 
-/* Returns the q-value of coding in Accept-Encoding, or -1 if it is not listed. */
-static int accepted_quality(struct str accepted, struct str coding)
+bool compress_config_varies(const struct http_head *response)
 {
-    struct str item;
-    int any = -1;
-    while (str_next_item(&accepted, &item)) {
-        const size_t end = str_index(item, ';', 0);
-        const struct str name = str_trim(str_slice(item, 0, end));
-        if (str_eq_nocase(name, coding))
-            return quality_of(str_skip(item, end));
-        if (str_eq(name, STR("*")))
-            any = quality_of(str_skip(item, end));
-    }
-    return any;
+    return has_item(&response->headers, STR("Vary"), STR("Accept-Encoding")) ||
+           has_item(&response->headers, STR("Vary"), STR("*"));
 }
 
 struct str compress_config_negotiate(const struct compress_config *c,
                                      const struct http_head *request)
 {
-    const struct http_header *f = http_head_find(&request->headers, HTTP_HEADER_ACCEPT_ENCODING);
     const size_t n = json_array_size(c->encodings);
     struct str best = {0};
     int quality = 0;
-    for (size_t i = 0; f != NULL && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         const struct str coding = json_text_str(json_array_get(c->encodings, i));
-        const int q = accepted_quality(f->value, coding);
+        const int q = accept_encoding_quality(&request->headers, coding);
         if (q > quality) {
             best = coding;
             quality = q;

@@ -21,6 +21,13 @@ void compress_config_destroy(struct compress_config *c);
 bool compress_config_is_compressible(const struct compress_config *c,
                                      const struct http_head *response);
 
+/* Returns true for a 206 or 304 whose full response may be compressible. */
+bool compress_config_refers_to_compressible(const struct compress_config *c,
+                                            const struct http_head *response);
+
+/* Returns true if the response's Vary already covers Accept-Encoding. */
+bool compress_config_varies(const struct http_head *response);
+
 /* Returns the configured encoding that the client prefers, or an empty string. */
 struct str compress_config_negotiate(const struct compress_config *c,
                                      const struct http_head *request);

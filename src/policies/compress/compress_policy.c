@@ -64,20 +64,47 @@ static bool weaken_tag(struct http_head *head, struct arena *a)
            http_head_set(&head->headers, a, STR("ETag"), weak);
 }
 
+static void remove_digests(struct http_headers *headers)
+{
+    static const char *const names[] = {"Content-Digest", "Repr-Digest", "Digest", "Content-MD5"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        (void)http_head_remove(headers, str_of(names[i]));
+}
+
+static const struct http_headers *on_trailers(struct proxy_request *r,
+                                              const struct http_headers *trailers)
+{
+    struct http_head *copy = arena_alloc(&r->down->arena, sizeof(*copy));
+    if (copy == NULL ||
+        !http_head_copy(&r->down->arena, &(struct http_head){.headers = *trailers}, copy))
+        return NULL;
+    remove_digests(&copy->headers);
+    return &copy->headers;
+}
+
+/* Adjusts the headers that describe the bytes of the uncompressed body. */
+static bool describe_compressed(struct http_head *head, struct arena *a)
+{
+    remove_digests(&head->headers);
+    (void)http_head_remove(&head->headers, STR("Accept-Ranges"));
+    head->content_length = HTTP_LENGTH_UNKNOWN;
+    return weaken_tag(head, a);
+}
+
 static bool begin(struct proxy_request *r, struct http_head *head, struct str coding)
 {
     struct arena *a = &r->down->arena;
     const int64_t length = head->content_length;
-    if (!http_head_add(&head->headers, a, STR("Content-Encoding"), coding) || !weaken_tag(head, a))
+    if (!http_head_add(&head->headers, a, STR("Content-Encoding"), coding) ||
+        !describe_compressed(head, a))
         return false;
-    (void)http_head_remove(&head->headers, STR("Accept-Ranges"));
-    head->content_length = HTTP_LENGTH_UNKNOWN;
     if (head->no_body) /* response to HEAD */
         return true;
     struct compress_filter *c = proxy_policy_state_create(r, POLICY_ID_COMPRESS, sizeof(*c));
     if (c == NULL)
         return false;
-    c->filter = (struct proxy_filter){.write = on_write, .flush = on_flush};
+    c->filter =
+        (struct proxy_filter){.write = on_write, .flush = on_flush, .trailers = on_trailers};
     c->compressor = compressor_create(coding, length);
     c->has_length = length != HTTP_LENGTH_UNKNOWN;
     buf_init(&c->out, OUTPUT_MAX);
@@ -85,17 +112,53 @@ static bool begin(struct proxy_request *r, struct http_head *head, struct str co
     return true;
 }
 
+/* Returns true if the client's copy has the response's strong ETag, and so was not compressed. */
+static bool has_plain_copy(const struct http_head *request, const struct http_head *response)
+{
+    const struct http_header *tag = http_head_find_name(&response->headers, STR("ETag"));
+    const struct http_header *known = http_head_find_name(&request->headers, STR("If-None-Match"));
+    if (tag == NULL || known == NULL || !str_starts(tag->value, STR("\"")))
+        return false;
+    for (size_t at = 0; at < known->value.len; at++) {
+        if (str_starts(str_skip(known->value, at), tag->value) &&
+            !str_ends(str_slice(known->value, 0, at), STR("W/")))
+            return true;
+    }
+    return false;
+}
+
+static bool add_vary(struct http_head *head, struct arena *a)
+{
+    return compress_config_varies(head) ||
+           http_head_add(&head->headers, a, STR("Vary"), STR("Accept-Encoding"));
+}
+
+/* A 206 and a 304 have the Vary of their 200, and a 304 its ETag too (RFC 9110 section 15). */
+static bool match_full_response(struct proxy_request *r, struct http_head *head, struct str coding)
+{
+    struct arena *a = &r->down->arena;
+    if (head->status != 304 || coding.len == 0)
+        return add_vary(head, a);
+    return has_plain_copy(r->down->request, head) ||
+           (add_vary(head, a) && describe_compressed(head, a));
+}
+
+static struct str coding_for(const struct compress_config *c, const struct http_head *request)
+{
+    return request->version != HTTP_1_0 ? compress_config_negotiate(c, request) : (struct str){0};
+}
+
 static bool negotiate(struct proxy_request *r, const void *config, struct http_head *head)
 {
     const struct compress_config *c = config;
-    const struct http_head *request = r->down->request;
-    const bool ends = head->ends_message && !head->no_body;
-    if (ends || r->grpc.kind != GRPC_NONE || request->version == HTTP_1_0 ||
-        !compress_config_is_compressible(c, head))
+    if (r->grpc.kind != GRPC_NONE)
         return true;
-    const struct str coding = compress_config_negotiate(c, request);
-    return http_head_add(&head->headers, &r->down->arena, STR("Vary"), STR("Accept-Encoding")) &&
-           (coding.len == 0 || begin(r, head, coding));
+    if (compress_config_refers_to_compressible(c, head))
+        return match_full_response(r, head, coding_for(c, r->down->request));
+    if ((head->ends_message && !head->no_body) || !compress_config_is_compressible(c, head))
+        return true;
+    const struct str coding = coding_for(c, r->down->request);
+    return add_vary(head, &r->down->arena) && (coding.len == 0 || begin(r, head, coding));
 }
 
 static void finish(struct proxy_request *r, void *state)

@@ -69,10 +69,12 @@ static bool make_location(const struct redirect_config *c, const struct proxy_re
 static enum proxy_action redirect(struct proxy_request *r, const void *config)
 {
     const struct redirect_config *c = config;
+    struct http_headers own = {0};
     struct http_headers fields;
     struct str location;
-    if (!proxy_headers_local_response(r, NULL, &fields) || !make_location(c, r, &location) ||
-        !http_head_add(&fields, &r->down->arena, STR("Location"), location))
+    if (!make_location(c, r, &location) ||
+        !http_head_add(&own, &r->down->arena, STR("Location"), location) ||
+        !proxy_headers_local_response(r, &own, &fields))
         return proxy_error_out_of_memory(r);
     return proxy_response_send_local(r, c->status, &fields, (struct str){0}, (struct str){0});
 }

@@ -38,6 +38,7 @@ static const struct policies_field fields[] = {
      .required = true,
      .max = POLICIES_STRING_MAX,
      .check = check_location,
+     .has_variables = true,
      .doc = "target path or URL, with variables; if it has no query, the request's query is "
             "appended"},
     {.path = "redirect.status",

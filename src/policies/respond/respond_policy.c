@@ -68,13 +68,16 @@ static bool add_retry_after(const struct respond_config *c, struct arena *a,
 static enum proxy_action respond(struct proxy_request *r, const void *config)
 {
     const struct respond_config *c = config;
+    struct arena *a = &r->down->arena;
+    struct http_headers own = {0};
     struct http_headers fields;
     if (is_exempt(c, client_ip_address(r)))
         return PROXY_NEXT;
-    if (!proxy_headers_local_response(r, NULL, &fields) ||
-        !add_retry_after(c, &r->down->arena, &fields))
+    if ((c->content_type.len > 0 &&
+         !http_head_add(&own, a, STR("Content-Type"), c->content_type)) ||
+        !add_retry_after(c, a, &own) || !proxy_headers_local_response(r, &own, &fields))
         return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, c->status, &fields, c->content_type, buf_str(&c->body));
+    return proxy_response_send_local(r, c->status, &fields, (struct str){0}, buf_str(&c->body));
 }
 
 const struct policy_type respond_policy = {

@@ -105,7 +105,7 @@ enum rewrite_config_result rewrite_config_apply(const struct rewrite_config *w,
         struct str normalized = {0};
         if (!policy_template_expand_as(&w->path, POLICY_TEMPLATE_TARGET, find, user, memory, &path))
             return REWRITE_CONFIG_NO_MEMORY;
-        if (url_path_normalize(path, 0, memory, &normalized) != URL_PATH_OK ||
+        if (url_path_normalize(path, t->path_flags, memory, &normalized) != URL_PATH_OK ||
             !str_eq(path, normalized) || url_path_has_hidden_dot_segment(path))
             return REWRITE_CONFIG_INVALID_PATH;
         t->path = path;

@@ -17,7 +17,8 @@ struct rewrite_config_target {
     struct str path;
     struct str query; /* without "?" */
     bool has_query;
-    struct str host; /* empty: unchanged */
+    struct str host;     /* empty: unchanged */
+    unsigned path_flags; /* input: url_path_flags that the new path may rely on */
 };
 
 enum rewrite_config_result {

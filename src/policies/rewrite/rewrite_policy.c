@@ -17,7 +17,12 @@ static void destroy(void *config)
 
 static enum proxy_action rewrite(struct proxy_request *r, const void *config)
 {
-    struct rewrite_config_target t = {r->upstream_path, r->query, r->has_query, {0}};
+    struct rewrite_config_target t = {
+        .path = r->upstream_path,
+        .query = r->query,
+        .has_query = r->has_query,
+        .path_flags = proxy_options_path_flags(&r->proxy->options) & URL_PATH_BACKSLASH,
+    };
     switch (rewrite_config_apply(config, proxy_policy_variable, r, &r->down->arena, &t)) {
     case REWRITE_CONFIG_INVALID_PATH:
         return proxy_error_reject(r, PROXY_CODE_INVALID_PATH, "the path is not valid",

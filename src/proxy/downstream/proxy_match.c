@@ -9,6 +9,7 @@
 #include "catalog/catalog_service.h"
 #include "codec/url.h"
 #include "policy/policy.h"
+#include "proxy/downstream/proxy_raw_path.h"
 #include "proxy/forward/proxy_hops.h"
 #include "proxy/observe/proxy_series.h"
 #include "proxy/proxy_error.h"
@@ -22,7 +23,7 @@ static const struct str no_detail;
 enum proxy_action proxy_match_path(struct proxy_request *r)
 {
     struct str raw;
-    const unsigned flags = r->proxy->options.merge_slashes ? URL_PATH_MERGE_SLASHES : 0;
+    const unsigned flags = proxy_options_path_flags(&r->proxy->options);
     url_split_target(r->down->request->target, &raw, &r->query, &r->has_query);
     switch (url_path_normalize(raw, flags, &r->down->arena, &r->path)) {
     case URL_PATH_OK:
@@ -104,7 +105,8 @@ static struct str wildcard_of(const struct router_match *m)
     return (struct str){0};
 }
 
-static enum proxy_action bind_route(struct proxy_request *r, const struct router_match *m)
+static enum proxy_action bind_route(struct proxy_request *r, struct str method,
+                                    const struct router_match *m)
 {
     r->route = catalog_route_ref(m->target);
     if (r->route->has_policy)
@@ -125,7 +127,7 @@ static enum proxy_action bind_route(struct proxy_request *r, const struct router
     r->stripped_prefix = str_slice(r->path, 0, r->path.len - r->upstream_path.len);
     if (!copy_params(r, m))
         return proxy_error_out_of_memory(r);
-    return PROXY_NEXT;
+    return r->route->model->raw_path ? proxy_raw_path_apply(r, method, m) : PROXY_NEXT;
 }
 
 enum proxy_action proxy_match_route(struct proxy_request *r)
@@ -140,7 +142,7 @@ enum proxy_action proxy_match_route(struct proxy_request *r)
         r->policy = policy_ref(r->ns->policy);
     switch (result) {
     case ROUTER_FOUND:
-        action = bind_route(r, &m);
+        action = bind_route(r, method, &m);
         break;
     case ROUTER_NO_PATH:
         action =

@@ -42,6 +42,12 @@ enum proxy_action proxy_response_head(struct proxy_request *r)
             r, PROXY_CODE_UPSTREAM_PROTOCOL_ERROR,
             "upstream failed: it switched to a protocol that the client did not offer", no_detail);
     }
+    if (head->status == 101 && !proxy_upload_may_switch(r)) {
+        proxy_attempt_cancel(r);
+        return proxy_error_raise(
+            r, PROXY_CODE_UPSTREAM_PROTOCOL_ERROR,
+            "upstream failed: it switched protocols before the end of the request body", no_detail);
+    }
     const int64_t max = r->service_model->max_response_body;
     if (max > 0 && !head->no_body && head->content_length > max) {
         (void)!proxy_attempt_receive(r, (size_t)head->content_length);
@@ -129,8 +135,8 @@ enum proxy_action proxy_response_from_module(struct proxy_request *r)
                                         .skip_error_handler = true};
         return module_error_fail(r, &f);
     }
-    if (!proxy_headers_local_response(r, &response->head.headers, &headers) ||
-        !add_challenge(r, response->head.status, &headers))
+    if (!add_challenge(r, response->head.status, &response->head.headers) ||
+        !proxy_headers_local_response(r, &response->head.headers, &headers))
         return proxy_error_out_of_memory(r);
     response->head.headers = headers;
     send_continue(r);
@@ -163,8 +169,8 @@ enum proxy_action proxy_response_send_local(struct proxy_request *r, uint16_t st
                                             struct str body)
 {
     struct exchange *x = r->down;
-    const bool typed =
-        type.len == 0 || http_head_add(headers, &x->arena, STR("Content-Type"), type);
+    const bool typed = type.len == 0 || http_head_find(headers, HTTP_HEADER_CONTENT_TYPE) != NULL ||
+                       http_head_add(headers, &x->arena, STR("Content-Type"), type);
     const struct http_head head = {
         .status = status,
         .reason = http_head_reason(status),
@@ -183,6 +189,21 @@ enum proxy_action proxy_response_send_local(struct proxy_request *r, uint16_t st
     return proxy_request_jump(r, PROXY_CLOSED);
 }
 
+/* Builds the headers of an error response. Policies and global headers may replace any of them. */
+static bool error_headers(struct proxy_request *r, struct http_headers *ret)
+{
+    const struct proxy_failure *f = &r->failure;
+    struct arena *a = &r->down->arena;
+    struct http_headers own = {0};
+    struct str seconds = {0};
+    return (f->allow.len == 0 || http_head_add(&own, a, STR("Allow"), f->allow)) &&
+           (f->challenge.len == 0 ||
+            http_head_add(&own, a, STR("WWW-Authenticate"), f->challenge)) &&
+           (f->retry_after_s == 0 || (arena_printf(a, &seconds, "%u", (unsigned)f->retry_after_s) &&
+                                      http_head_add(&own, a, STR("Retry-After"), seconds))) &&
+           proxy_headers_local_response(r, &own, ret);
+}
+
 enum proxy_action proxy_response_error(struct proxy_request *r)
 {
     const struct proxy_failure *f = &r->failure;
@@ -194,20 +215,10 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
 
     struct http_headers headers;
     proxy_policy_find(r);
-    if (!proxy_headers_local_response(r, NULL, &headers))
+    if (!error_headers(r, &headers))
         headers = (struct http_headers){0};
-    if (f->allow.len > 0 && !http_head_add(&headers, &r->down->arena, STR("Allow"), f->allow))
-        headers.n = 0;
-    if (f->challenge.len > 0 &&
-        !http_head_add(&headers, &r->down->arena, STR("WWW-Authenticate"), f->challenge))
-        headers.n = 0;
     if (proxy_grpc_fail(r, &headers))
         return proxy_request_jump(r, PROXY_CLOSED);
-    char seconds[12];
-    (void)snprintf(seconds, sizeof(seconds), "%u", (unsigned)f->retry_after_s);
-    if (f->retry_after_s > 0 &&
-        !http_head_add(&headers, &r->down->arena, STR("Retry-After"), str_of(seconds)))
-        headers.n = 0;
     /* Messages come from the gateway and the ID is a token, so nothing needs escaping. */
     char body[ERROR_MAX];
     int n = snprintf(body, sizeof(body),

@@ -4,6 +4,7 @@
 
 #include "base/container.h"
 #include "base/log.h"
+#include "base/time_units.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "http/client/http_client.h"
@@ -189,6 +190,8 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
     if ((r->grpc.kind != GRPC_NONE || r->proxy->options.upstream_http2) &&
         request.protocol == HTTP_CLIENT_HTTP1)
         request.protocol = HTTP_CLIENT_EITHER;
+    if (request.protocol == HTTP_CLIENT_HTTP2 && !head.no_body)
+        head.upgrade = (struct str){0}; /* an extended CONNECT has no request body */
     proxy_pin_set(r, PROXY_PIN_SERVICE, a->url->text, &request);
     a->up = http_client_open(client_for(r), &request);
     proxy_upload_begin(r);
@@ -283,6 +286,14 @@ static enum proxy_action retry(struct proxy_request *r, struct str failed)
     return proxy_request_jump(r, PROXY_BACKOFF);
 }
 
+/* Returns true if a GOAWAY left the request out, and it has time left for another connection. */
+static bool follows_goaway(const struct proxy_request *r)
+{
+    const uint64_t timeout_ms = head_timeout_ms(r);
+    return r->attempt.reset.left_out && r->attempt.goaway_retries < EXCHANGE_LEFT_OUT_MAX &&
+           (timeout_ms == 0 || r->times.upstream_ns / NS_PER_MS < timeout_ms);
+}
+
 static enum proxy_action on_failure(struct proxy_request *r)
 {
     struct proxy_attempt *a = &r->attempt;
@@ -291,6 +302,10 @@ static enum proxy_action on_failure(struct proxy_request *r)
     if (retries > r->proxy->options.retries_max)
         retries = r->proxy->options.retries_max;
     proxy_request_timer_clear(r);
+    if (follows_goaway(r) && is_safe_to_retry(r)) {
+        a->goaway_retries++;
+        return proxy_request_jump(r, PROXY_ATTEMPT);
+    }
     if (a->reset.stale && a->stale_retries < STALE_RETRIES_MAX && is_safe_to_retry(r)) {
         a->stale_retries++;
         return proxy_request_jump(r, PROXY_ATTEMPT);
@@ -358,20 +373,31 @@ static enum proxy_code code_of_reset(enum exchange_reset_code reset)
     return PROXY_CODE_UPSTREAM_CANCELED;
 }
 
-enum proxy_action proxy_attempt_raise(struct proxy_request *r)
+static const char *message_of(const struct proxy_attempt *a)
 {
     static const char *const messages[] = {
 #define X(name, text, status, http2) [EXCHANGE_##name] = "upstream failed: " text,
         EXCHANGE_RESETS(X)
 #undef X
     };
-    const struct proxy_attempt *a = &r->attempt;
     assert(a->failed && a->reset.code < ARRAY_LEN(messages));
+    if (a->timed_out)
+        return "upstream failed: timed out waiting for the response";
+    if (a->too_large)
+        return "upstream failed: response body exceeds maxResponseBody";
+    if (a->reset.code != EXCHANGE_OVERLOADED)
+        return messages[a->reset.code];
+    return a->delayed ? "upstream connection pool is full (limits.upstream_connections)"
+                      : "upstream connection pool and its queue are full "
+                        "(limits.upstream_connections, limits.upstream_queue)";
+}
+
+enum proxy_action proxy_attempt_raise(struct proxy_request *r)
+{
+    const struct proxy_attempt *a = &r->attempt;
+    const char *text = message_of(a);
     if (r->policy != NULL && proxy_policy_upstream_error(r))
         return PROXY_JUMP;
-    const char *text = a->timed_out   ? "upstream failed: timed out waiting for the response"
-                       : a->too_large ? "upstream failed: response body exceeds maxResponseBody"
-                                      : messages[a->reset.code];
     struct str detail = {0};
     if (!arena_printf(&r->down->arena, &detail, "%s%s%s (%.*s)", text,
                       a->reset.detail != NULL ? ": " : "",

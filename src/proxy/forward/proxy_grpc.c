@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "catalog/catalog_route.h"
+#include "catalog/catalog_service.h"
 #include "codec/base64.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
@@ -57,6 +58,29 @@ enum proxy_action proxy_grpc_begin(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
+/* Returns true if the request can only go out over plaintext HTTP/1.1, which has no gRPC. */
+static bool has_only_http1(const struct proxy_request *r)
+{
+    const struct catalog_service *s = r->service;
+    if (s->model->http2_only ||
+        (r->program != NULL &&
+         ((script_program_functions(r->program) >> SCRIPT_FETCH_UPSTREAM) & 1) != 0))
+        return false;
+    for (size_t i = 0; i < s->url_count; i++) {
+        if (s->urls[i].secure || s->urls[i].http2)
+            return false;
+    }
+    return true;
+}
+
+enum proxy_action proxy_grpc_select_web_mode(struct proxy_request *r)
+{
+    const int64_t mode = r->service != NULL ? r->service_model->grpc_web : MODEL_GRPC_WEB_TRANSLATE;
+    r->grpc.passes_web =
+        mode == MODEL_GRPC_WEB_PASS || (mode == MODEL_GRPC_WEB_AUTO && has_only_http1(r));
+    return PROXY_NEXT;
+}
+
 /* Changes a gRPC Content-Type to that of another kind, keeping its suffix. */
 static bool set_content_type(struct proxy_request *r, struct http_headers *headers,
                              enum grpc_kind kind)
@@ -73,7 +97,7 @@ static bool set_content_type(struct proxy_request *r, struct http_headers *heade
 
 bool proxy_grpc_rewrite_request(struct proxy_request *r, struct http_head *head)
 {
-    if (r->grpc.kind == GRPC_NONE)
+    if (r->grpc.kind == GRPC_NONE || r->grpc.passes_web)
         return true;
     head->te_trailers = true;
     if (r->grpc.kind == GRPC_PLAIN)
@@ -86,7 +110,7 @@ bool proxy_grpc_rewrite_request(struct proxy_request *r, struct http_head *head)
 bool proxy_grpc_receive(struct proxy_request *r, struct str *data)
 {
     struct buf *text = &r->grpc.decoded;
-    if (r->grpc.kind != GRPC_WEB_TEXT)
+    if (r->grpc.kind != GRPC_WEB_TEXT || r->grpc.passes_web)
         return true;
     buf_clear(text);
     const bool ok = grpc_text_decode(&r->grpc.decoder, *data, text);
@@ -143,6 +167,12 @@ bool proxy_grpc_rewrite_response(struct proxy_request *r, struct http_head *head
         record_status(r, &head->headers);
     if (r->grpc.kind < GRPC_WEB || kind_of(head, &suffix) == GRPC_NONE)
         return true;
+    if (r->grpc.passes_web) {
+        if (http_head_find(&head->headers, HTTP_HEADER_CONTENT_ENCODING) == NULL)
+            r->grpc.scanned = kind_of(head, &suffix);
+        return true;
+    }
+    r->grpc.scanned = GRPC_WEB;
     r->grpc.trailers_in_body = true;
     head->ends_message = false;
     head->no_body = false;
@@ -167,8 +197,29 @@ static void send_base64(struct proxy_request *r, struct str data)
     buf_finish(&text);
 }
 
+/* Follows the frames of a gRPC-Web response, for its status and for proxy_grpc_abort(). */
+static void scan(struct proxy_request *r, struct str data)
+{
+    struct proxy_grpc *g = &r->grpc;
+    struct buf plain;
+    buf_init(&plain, SIZE_MAX / 4);
+    if (g->scanned != GRPC_WEB_TEXT)
+        grpc_frames_scan(&g->frames, data);
+    else if (grpc_text_decode(&g->response_decoder, data, &plain))
+        grpc_frames_scan(&g->frames, buf_str(&plain));
+    else
+        g->scanned = GRPC_NONE;
+    buf_finish(&plain);
+    if (g->frames.has_status) {
+        g->has_status = true;
+        g->status = g->frames.status;
+    }
+}
+
 void proxy_grpc_send(struct proxy_request *r, struct str data)
 {
+    if (r->grpc.scanned != GRPC_NONE)
+        scan(r, data);
     if (r->grpc.trailers_in_body && r->grpc.kind == GRPC_WEB_TEXT)
         send_base64(r, data);
     else
@@ -226,7 +277,7 @@ bool proxy_grpc_fail(struct proxy_request *r, struct http_headers *headers)
     r->grpc.trailers_in_body = r->grpc.kind != GRPC_PLAIN;
     r->grpc.trailers = (struct http_headers){0};
     if (!add_status(r, r->grpc.trailers_in_body ? &r->grpc.trailers : headers) ||
-        !http_head_add(headers, &r->down->arena, STR("Content-Type"),
+        !http_head_set(headers, &r->down->arena, STR("Content-Type"),
                        grpc_kind_content_type(r->grpc.kind)))
         return false;
     record_status(r, r->grpc.trailers_in_body ? &r->grpc.trailers : headers);
@@ -237,5 +288,58 @@ bool proxy_grpc_fail(struct proxy_request *r, struct http_headers *headers)
         return true;
     exchange_send_head(r->down, &head);
     proxy_grpc_end(r, NULL);
+    return true;
+}
+
+/* Returns the status that a client would get if it had the upstream's connection itself. */
+static unsigned status_of_abort(const struct proxy_request *r)
+{
+    const struct proxy_attempt *a = &r->attempt;
+    if (r->grpc.expired)
+        return r->grpc.uses_client_deadline ? GRPC_DEADLINE_EXCEEDED : GRPC_UNAVAILABLE;
+    if (!a->failed)
+        return GRPC_INTERNAL;
+    if (a->too_large || a->reset.peer_code == HTTP2_ENHANCE_YOUR_CALM)
+        return GRPC_RESOURCE_EXHAUSTED;
+    if (a->reset.peer_code == HTTP2_CANCEL)
+        return GRPC_CANCELLED;
+    return a->reset.peer_code == 0 || a->reset.peer_code == HTTP2_REFUSED_STREAM ? GRPC_UNAVAILABLE
+                                                                                 : GRPC_INTERNAL;
+}
+
+static bool may_end_early(const struct proxy_request *r)
+{
+    const struct proxy_grpc *g = &r->grpc;
+    const struct exchange *x = r->down;
+    const struct http_head *head = &r->response.head;
+    if (g->kind == GRPC_NONE || !x->head_sent || x->end_sent || x->reset_done ||
+        head->status != 200 || head->no_body || head->content_length != HTTP_LENGTH_UNKNOWN)
+        return false;
+    if (g->kind == GRPC_PLAIN)
+        return x->request->version == HTTP_2;
+    return g->scanned >= GRPC_WEB && grpc_frames_may_end(&g->frames) &&
+           grpc_text_is_complete(&g->response_decoder);
+}
+
+bool proxy_grpc_abort(struct proxy_request *r)
+{
+    struct arena *a = &r->down->arena;
+    struct http_headers trailers = {0};
+    struct str status = {0};
+    struct str message = {0};
+    if (!may_end_early(r))
+        return false;
+    const char *why = r->grpc.expired ? "deadline exceeded" : exchange_reset_text(r->abort_code);
+    if (!arena_printf(a, &status, "%u", status_of_abort(r)) ||
+        !arena_printf(a, &message, "upstream stream aborted: %s", why) ||
+        !http_head_add(&trailers, a, STR("grpc-status"), status) ||
+        !http_head_add(&trailers, a, STR("grpc-message"), message))
+        return false;
+    if (r->grpc.passes_web) { /* the trailer frame is ours, in the encoding of the response */
+        r->grpc.kind = r->grpc.scanned;
+        r->grpc.trailers_in_body = true;
+    }
+    r->grpc.scanned = GRPC_NONE;
+    proxy_grpc_end(r, &trailers);
     return true;
 }

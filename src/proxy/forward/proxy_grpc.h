@@ -9,6 +9,9 @@
 /* Step GRPC: detects a gRPC call and applies its grpc-timeout. */
 enum proxy_action proxy_grpc_begin(struct proxy_request *r);
 
+/* Step GRPC_WEB: decides whether the selected service gets gRPC-Web or gRPC. */
+enum proxy_action proxy_grpc_select_web_mode(struct proxy_request *r);
+
 /* Returns the idle timeout of a gRPC call, or 0 for other requests. */
 uint64_t proxy_grpc_idle_timeout_ms(const struct proxy_request *r);
 
@@ -42,5 +45,9 @@ void proxy_grpc_count(struct proxy_request *r);
  * false, and sends nothing, if the request is not gRPC or the arena is exhausted. */
 bool proxy_grpc_fail(struct proxy_request *r, struct http_headers *headers)
     __attribute__((warn_unused_result));
+
+/* Ends a response that has begun with an error status for r->abort_code. Returns false, and sends
+ * nothing, if it is not a gRPC stream or trailers cannot follow at this point. */
+bool proxy_grpc_abort(struct proxy_request *r) __attribute__((warn_unused_result));
 
 #endif

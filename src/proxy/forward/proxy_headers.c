@@ -316,18 +316,24 @@ static bool copy_response(const struct proxy_request *r, const struct http_heade
     const struct proxy *p = r->proxy;
     bool globals = r->service != NULL && p->global_headers.n > 0;
     bool has_date = globals && http_head_find(&p->global_headers, HTTP_HEADER_DATE) != NULL;
+    const bool keeps_id = r->service != NULL && r->service_model->keep_request_id;
+    bool has_id = globals && http_head_find(&p->global_headers, HTTP_HEADER_X_REQUEST_ID) != NULL;
     uint32_t n = from != NULL ? from->n : 0;
     if (!reserve(ret, &r->down->arena, n + p->global_headers.n + 4))
         return false;
     for (uint32_t i = 0; i < n; i++) {
         const struct http_header *f = &from->v[i];
         has_date = has_date || f->id == HTTP_HEADER_DATE;
-        if (!dropped_from_responses[f->id] && !(globals && has(&p->global_headers, f)))
+        const bool is_own_id = keeps_id && f->id == HTTP_HEADER_X_REQUEST_ID;
+        has_id = has_id || is_own_id;
+        if ((!dropped_from_responses[f->id] || is_own_id) &&
+            !(globals && has(&p->global_headers, f)))
             ret->v[ret->n++] = *f;
     }
     if (!has_date) /* RFC 9110 section 6.6.1 */
         ret->v[ret->n++] = (struct http_header){STR("Date"), exchange_date(), HTTP_HEADER_DATE};
-    ret->v[ret->n++] = request_id(r);
+    if (!has_id)
+        ret->v[ret->n++] = request_id(r);
     return (!globals || add_all(ret, &r->down->arena, &p->global_headers)) &&
            (r->policy == NULL || proxy_policy_response_headers(r, ret));
 }
@@ -394,10 +400,10 @@ struct str proxy_headers_upgrade(const struct http_head *request)
 {
     struct str rest = request->upgrade;
     struct str protocol;
-    if (!request->no_body)
-        return (struct str){0};
-    while (str_next_item(&rest, &protocol))
-        if (is_http(protocol))
+    while (str_next_item(&rest, &protocol)) {
+        /* A WebSocket handshake has no body (RFC 6455 section 4.1). */
+        if (is_http(protocol) || (!request->no_body && str_eq_nocase(protocol, STR("websocket"))))
             return (struct str){0};
+    }
     return request->upgrade;
 }

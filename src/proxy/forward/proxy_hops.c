@@ -35,6 +35,8 @@ static enum proxy_action respond(struct proxy_request *r, struct str allow, stru
         return proxy_error_out_of_memory(r);
     if (headers.n > HEADERS_MAX)
         headers.n = HEADERS_MAX;
+    if (http_head_find(&headers, HTTP_HEADER_CONTENT_TYPE) != NULL) /* a policy has set it */
+        type = no_detail;
     r->response.status = 200;
     exchange_respond(r->down, 200, &headers, type, body);
     return proxy_request_jump(r, PROXY_CLOSED);

@@ -55,6 +55,19 @@ static uint16_t split(struct str authority, bool secure, struct str *host)
     return secure ? 443 : 80;
 }
 
+/* Returns true if an authority is the upstream's host with the default port of another scheme. An
+ * application at http://app that honors X-Forwarded-Proto redirects to https://app. */
+static bool differs_in_scheme(const struct proxy_request *r, struct str authority)
+{
+    const struct upstream_url *url = r->attempt.url;
+    struct str host;
+    uint16_t port = 0;
+    /* Under the client's own host name, a redirect to HTTPS is meant for the client. */
+    return url->port == (url->secure ? 443 : 80) && url_split_authority(authority, &host, &port) &&
+           port == 0 && str_eq_nocase(host, url->host) &&
+           !str_eq_nocase(host, r->down->request->host);
+}
+
 /* Returns true if an authority names the upstream: its port with either its host or, under
  * preserveHost, the client's host. */
 static bool is_upstream(const struct proxy_request *r, struct str authority, bool secure)
@@ -62,7 +75,7 @@ static bool is_upstream(const struct proxy_request *r, struct str authority, boo
     const struct upstream_url *url = r->attempt.url;
     struct str host;
     if (split(authority, secure, &host) != url->port)
-        return false;
+        return differs_in_scheme(r, authority);
     if (str_eq_nocase(host, url->host))
         return true;
     struct str client_host;

@@ -115,6 +115,14 @@ void proxy_upload_end(struct proxy_request *r, const struct http_headers *traile
         proxy_policy_request_sent(r);
 }
 
+/* Returns true if the body must stay chunked on a retry: a signature may cover the header. */
+static bool is_chunked(const struct proxy_request *r)
+{
+    const struct http_head *received = r->down->request;
+    return received->content_length == HTTP_LENGTH_UNKNOWN && received->version != HTTP_2 &&
+           !r->upload.buffered;
+}
+
 void proxy_upload_set_framing(const struct proxy_request *r, struct http_head *head)
 {
     const struct proxy_upload *u = &r->upload;
@@ -124,10 +132,12 @@ void proxy_upload_set_framing(const struct proxy_request *r, struct http_head *h
     if (u->replaced) {
         head->content_length = (int64_t)u->replacement.len;
         head->no_body = u->replacement.len == 0;
-    } else if (u->ended && u->trailers == NULL && u->replayable) {
+    } else if (u->ended && u->trailers == NULL && u->replayable && !is_chunked(r)) {
         head->content_length = (int64_t)u->buffer.len;
     }
     head->expect_continue = received->expect_continue && !u->may_send && !u->replaced;
+    head->has_length = received->has_length;
+    head->has_expect = received->has_expect && !u->replaced && (!u->buffered || head->no_body);
     head->te_trailers = received->te_trailers;
     head->has_trailers = !u->replaced && (u->ended ? u->trailers != NULL : received->has_trailers);
 }
@@ -158,7 +168,10 @@ static void send_end(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
     bool has_body = u->replaced ? u->replacement.len > 0 : !r->down->request->no_body;
-    if (u->end_sent || (!has_body && !r->response.tunnel))
+    /* After a 101, an end would half-close the tunnel that is about to open. */
+    const bool is_switching =
+        !r->response.tunnel && r->attempt.head != NULL && r->attempt.head->status == 101;
+    if (u->end_sent || is_switching || (!has_body && !r->response.tunnel))
         return;
     u->end_sent = true;
     exchange_send_end(r->attempt.up, u->replaced ? NULL : u->trailers);
@@ -196,9 +209,19 @@ void proxy_upload_continue(struct proxy_request *r)
     proxy_upload_pump(r);
 }
 
+bool proxy_upload_may_switch(const struct proxy_request *r)
+{
+    const struct proxy_upload *u = &r->upload;
+    if (u->replaced)
+        return u->ended;
+    return u->end_sent || r->down->request->content_length != HTTP_LENGTH_UNKNOWN;
+}
+
 void proxy_upload_tunnel(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
+    if (r->attempt.up != NULL && u->sent < source(u).len)
+        exchange_send_data(r->attempt.up, str_skip(source(u), u->sent));
     buf_finish(&u->buffer);
     u->sent = 0;
     u->replayable = false;

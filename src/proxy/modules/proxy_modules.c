@@ -77,8 +77,9 @@ static bool begin_run(struct proxy_request *r)
     x->trace = proxy_trace_id(r);
     x->method = head->method;
     x->path = r->path;
-    x->stripped = stripped_length(r);
+    x->stripped = r->route->model->raw_path ? 0 : stripped_length(r);
     x->merge_slashes = r->proxy->options.merge_slashes;
+    x->allow_encoded_backslash = r->proxy->options.allow_encoded_backslash;
     x->query = r->query;
     x->host = head->authority;
     x->secure = client_ip_secure(r);

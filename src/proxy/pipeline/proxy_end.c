@@ -60,7 +60,8 @@ void proxy_end_reset(struct proxy_request *r, enum exchange_reset_code why)
 enum proxy_action proxy_end_abort(struct proxy_request *r)
 {
     r->truncated = r->down->head_sent;
-    exchange_reset(r->down, r->abort_code);
+    if (!proxy_grpc_abort(r))
+        exchange_reset(r->down, r->abort_code);
     proxy_end_reset(r, r->abort_code);
     return PROXY_SUSPEND;
 }

@@ -128,7 +128,8 @@ static const char *write_path(struct script_exchange *x, struct str path)
     struct str normal = {NULL, 0};
     if (str_index(path, '?', 0) < path.len || str_index(path, '#', 0) < path.len)
         return "is not a path: it has a query or a fragment";
-    const unsigned flags = x->merge_slashes ? URL_PATH_MERGE_SLASHES : 0;
+    const unsigned flags = (x->merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
+                           (x->allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U);
     const enum url_path_error error = url_path_normalize(path, flags, x->arena, &normal);
     if (error == URL_PATH_TOO_LARGE)
         return "is too large (limits.module_request_memory)";

@@ -35,7 +35,7 @@ async function withHttp2(options, onStream, fn) {
 }
 
 describe('upstream isolation', () => {
-    const gateway = new Gateway({ workers: 1, limits: { upstream_connections: 2 } });
+    const gateway = new Gateway({ workers: 1, limits: { upstream_connections: 2, upstream_streams: 0 } });
     let count = 0;
     before(async () => {
         await gateway.start();

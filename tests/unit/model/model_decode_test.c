@@ -310,7 +310,7 @@ static void invalid_input(void **state)
          "got an integer|paths[4]: must not contain control"},
         {MODEL_ROUTE, "{\"paths\":[\"/a\",\"/b\",\"/a\"]}",
          "paths[2]: is listed twice, first at [0]"},
-        {MODEL_ROUTE, "{\"methods\":[\"GET\",\"FETCH\"]}", "methods[1]: must be one of GET, POST"},
+        {MODEL_ROUTE, "{\"methods\":[\"GET\",\"GET IT\"]}", "methods[1]: must be one method name"},
         {MODEL_ROUTE, "{\"methods\":[\"get\",\"GET\"]}", "methods[1]: is listed twice"},
         {MODEL_ROUTE, "{\"methods\":[\"GET\",\"*\"]}",
          "methods[1]: \"*\" must be the only element"},

@@ -46,7 +46,7 @@ static void test_targets(void **state)
         json_t *section = json_text_parse(str_of(rows[i].section), NULL);
         struct rewrite_config *w = rewrite_config_create(section);
         struct rewrite_config_target t = {
-            STR("/p"), str_of(rows[i].query), rows[i].query[0] != '\0', {0}};
+            STR("/p"), str_of(rows[i].query), rows[i].query[0] != '\0', {0}, 0};
         arena_init(&memory, 4096);
         buf_init(&got, 1024);
         assert_int_equal(rewrite_config_apply(w, value_of, NULL, &memory, &t), rows[i].result);

@@ -133,12 +133,29 @@ static void test_off(void **state)
                ARRAY_LEN(rows));
 }
 
+static void test_other_scheme(void **state)
+{
+    static const struct row rows[] = {
+        {PLAIN, "/a", "Location: https://app/x", "/x"},
+        {PLAIN, "/a", "Location: http://app/x", "/x"},
+        {STRIPPED, "/files/a", "Location: https://APP/x", "/files/x"},
+        {PLAIN, "/a", "Location: https://app:8443/x", "https://app:8443/x"},
+        {PLAIN, "/a", "Location: https://app.example/x", "https://app.example/x"},
+        {PRESERVED, "/a", "Location: https://gate.example/x", "https://gate.example/x"},
+    };
+    static const struct row same_host = {PLAIN, "/a", "Location: https://gate.example/a",
+                                         "https://gate.example/a"};
+    (void)state;
+    check_rows("{'name':'s','urls':['http://app']}", rows, ARRAY_LEN(rows));
+    check_rows("{'name':'s','urls':['https://app']}", rows, 3);
+    check_rows("{'name':'s','urls':['http://gate.example']}", &same_host, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_host),
-        cmocka_unit_test(test_base_path),
-        cmocka_unit_test(test_paths),
+        cmocka_unit_test(test_host),      cmocka_unit_test(test_other_scheme),
+        cmocka_unit_test(test_base_path), cmocka_unit_test(test_paths),
         cmocka_unit_test(test_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

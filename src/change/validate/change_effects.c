@@ -1,0 +1,128 @@
+#include "change/validate/change_effects.h"
+
+#include <stdio.h>
+
+#include "change/validate/change_check.h"
+#include "codec/json/json.h"
+#include "model/checks.h"
+#include "model/policies.h"
+#include "model/policies_variables.h"
+#include "route/path_pattern.h"
+
+/* One policy field of a part. */
+struct place {
+    const struct change_hosts_request *request;
+    const struct change_part *part;
+    char field[POLICIES_PATH_SIZE];
+};
+
+static void warn(const struct place *at, const char *text)
+{
+    change_check_problem(&at->request->result->warnings, at->part->path, at->field, "%s: %s: %s",
+                         at->part->label.p, at->field, text);
+}
+
+static void check_new(const struct place *at, const struct policies_field *f, const json_t *value)
+{
+    const struct change_part *part = at->part;
+    struct err e;
+    if (f->check_new(json_text_str(value), &e) == ERR_OK)
+        return;
+    const json_t *before =
+        part->before != NULL ? policies_value_at(*policies_of(part->before), f->path) : NULL;
+    if (at->request->is_config || part->resource->was_stored || json_equal(value, before))
+        warn(at, e.msg);
+    else
+        change_check_problem(&at->request->result->problems, part->path, at->field, "%s", e.msg);
+}
+
+static bool has_parameter(const struct model_route *route, struct str name)
+{
+    bool found = false;
+    for (size_t i = 0; !found && i < route->paths.n; i++) {
+        struct path_pattern *p = NULL;
+        size_t n = 0;
+        if (path_pattern_create(str_of(route->paths.v[i]), &p, NULL) != ERR_OK)
+            continue;
+        const struct path_pattern_part *parts = path_pattern_parts(p, &n);
+        for (size_t k = 0; !found && k < n; k++)
+            found = parts[k].kind != PATH_PATTERN_LITERAL && str_eq(parts[k].name, name);
+        path_pattern_unref(p);
+    }
+    return found;
+}
+
+/* Reports only the first unknown variable of a value. */
+static void check_template(const struct place *at, struct str rest)
+{
+    struct str literal;
+    struct str name;
+    struct err e;
+    while (policies_variables_next(&rest, &literal, &name)) {
+        if (policies_variables_is_builtin(name) || has_parameter(&at->part->resource->route, name))
+            continue;
+        (void)err_set(&e, ERR_INVALID,
+                      "unknown variable {%.*s} is always empty; use a parameter of the route's "
+                      "paths, {client}, {caller} or {claims.NAME}",
+                      STR_ARG(name));
+        warn(at, e.msg);
+        return;
+    }
+}
+
+static void check_variables(struct place *at, const struct policies_field *f, json_t *value)
+{
+    const char *key = NULL;
+    json_t *member = NULL;
+    if (json_is_string(value))
+        check_template(at, json_text_str(value));
+    json_object_foreach(value, key, member)
+    {
+        (void)snprintf(at->field, sizeof(at->field), "policies.%s.%s", f->path, key);
+        check_template(at, json_text_str(member));
+    }
+}
+
+static void check_policies(struct place *at, const json_t *policies)
+{
+    const struct policies_table table = policies_fields();
+    for (size_t i = 0; i < table.n && json_object_size(policies) > 0; i++) {
+        const struct policies_field *f = &table.v[i];
+        json_t *value =
+            f->check_new != NULL || f->has_variables ? policies_value_at(policies, f->path) : NULL;
+        if (value == NULL)
+            continue;
+        (void)snprintf(at->field, sizeof(at->field), "policies.%s", f->path);
+        if (f->check_new != NULL)
+            check_new(at, f, value);
+        /* A namespace's templates may use the parameters of routes that are created later. */
+        if (f->has_variables && at->part->ref.kind == MODEL_ROUTE)
+            check_variables(at, f, value);
+    }
+}
+
+static void check_methods(struct place *at, const struct model_strings *methods)
+{
+    for (size_t i = 0; i < methods->n; i++) {
+        struct err e;
+        if (checks_method_is_known(str_of(methods->v[i])))
+            continue;
+        (void)snprintf(at->field, sizeof(at->field), "methods[%zu]", i);
+        (void)err_set(&e, ERR_INVALID, "%s is not a registered HTTP method; check the spelling",
+                      methods->v[i]);
+        warn(at, e.msg);
+    }
+}
+
+void change_effects_check(const struct change_hosts_request *r)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        const struct change_part *part = &r->parts[i];
+        if (part->command != CHANGE_PUT || policies_of(part->resource) == NULL)
+            continue;
+        struct place at = {.request = r, .part = part};
+        check_policies(&at, *policies_of(part->resource));
+        if (part->ref.kind == MODEL_ROUTE)
+            check_methods(&at, &part->resource->route.methods);
+    }
+}

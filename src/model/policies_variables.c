@@ -1,0 +1,36 @@
+#include "model/policies_variables.h"
+
+static bool is_name(struct str text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        const char c = text.p[i];
+        const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        if (!letter && (c < '0' || c > '9') && c != '_' && c != '-' && c != '.' && c != '*')
+            return false;
+    }
+    return text.len > 0;
+}
+
+bool policies_variables_next(struct str *rest, struct str *literal, struct str *name)
+{
+    const struct str text = *rest;
+    for (size_t open = str_index(text, '{', 0); open < text.len;
+         open = str_index(text, '{', open + 1)) {
+        const size_t close = str_index(text, '}', open);
+        if (close == text.len)
+            break;
+        if (!is_name(str_slice(text, open + 1, close)))
+            continue;
+        *literal = str_slice(text, 0, open);
+        *name = str_slice(text, open + 1, close);
+        *rest = str_skip(text, close + 1);
+        return true;
+    }
+    return false;
+}
+
+bool policies_variables_is_builtin(struct str name)
+{
+    return str_eq(name, STR("client")) || str_eq(name, STR("caller")) ||
+           str_starts(name, STR("claims."));
+}

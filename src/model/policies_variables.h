@@ -1,0 +1,15 @@
+/* Policy variables: finds the names in braces in a template, such as "/movies/{id}". Braces around
+ * anything but a name are literal. */
+#ifndef MODEL_POLICIES_VARIABLES_H
+#define MODEL_POLICIES_VARIABLES_H
+
+#include "base/str.h"
+
+/* Consumes *rest up to and including its next variable, and sets the text before it and its name.
+ * Returns false, with no change, if there is none. */
+bool policies_variables_next(struct str *rest, struct str *literal, struct str *name);
+
+/* Returns true for the variables that every route has: client, caller and claims.NAME. */
+bool policies_variables_is_builtin(struct str name);
+
+#endif

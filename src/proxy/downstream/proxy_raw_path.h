@@ -1,0 +1,12 @@
+/* Raw path forwarding (rawPath): sends the path as received, if no reading of it leaves the route.
+ * See docs/internals/decisions/0037-raw-paths.md. */
+#ifndef PROXY_DOWNSTREAM_PROXY_RAW_PATH_H
+#define PROXY_DOWNSTREAM_PROXY_RAW_PATH_H
+
+#include "proxy/proxy_request.h"
+
+/* Sets r->upstream_path, or rejects the request. m is the match of method and r->path. */
+enum proxy_action proxy_raw_path_apply(struct proxy_request *r, struct str method,
+                                       const struct router_match *m);
+
+#endif

@@ -1,0 +1,18 @@
+#include <stdlib.h>
+
+#include "codec/http/accept_encoding.h"
+
+/* Fuzzes Accept-Encoding: a coding is allowed exactly if its quality is above zero. */
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct http_header accepted = {
+        STR("Accept-Encoding"), {(const char *)data, size}, HTTP_HEADER_ACCEPT_ENCODING};
+    struct http_header coding = {STR("Content-Encoding"), STR("gzip"),
+                                 HTTP_HEADER_CONTENT_ENCODING};
+    const struct http_headers request = {.v = &accepted, .n = 1};
+    const struct http_headers response = {.v = &coding, .n = 1};
+    if (accept_encoding_allows(&request, &response) !=
+        (accept_encoding_quality(&request, STR("x-gzip")) > 0))
+        abort();
+    return 0;
+}
