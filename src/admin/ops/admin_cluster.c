@@ -108,6 +108,12 @@ void admin_cluster_remove(struct admin_request *rq)
         order(rq, ADMIN_CLUSTER_REMOVE, rq->parts[0]);
 }
 
+void admin_cluster_rotate(struct admin_request *rq)
+{
+    if (has_cluster(rq))
+        order(rq, ADMIN_CLUSTER_ROTATE, STR(""));
+}
+
 static void run_from_body(struct admin_request *rq, enum admin_cluster_operation operation,
                           const char *field, const char *meaning)
 {

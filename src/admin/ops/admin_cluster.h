@@ -13,6 +13,7 @@ void admin_cluster_status(struct admin_request *rq);
 void admin_cluster_join(struct admin_request *rq);
 void admin_cluster_members(struct admin_request *rq);
 void admin_cluster_remove(struct admin_request *rq);
+void admin_cluster_rotate(struct admin_request *rq);
 void admin_cluster_transfer(struct admin_request *rq);
 void admin_cluster_recover(struct admin_request *rq);
 void admin_cluster_join_other(struct admin_request *rq);

@@ -133,6 +133,7 @@ static const struct fixed_path server_paths[] = {
       .authorize = admin_cluster_may_join,
       .changes_nothing = true,
       .body = BODY_JOIN}},
+    {"/api/v1/cluster/rotate", {.post = admin_cluster_rotate}},
     {"/api/v1/cluster/transfer", {.post = admin_cluster_transfer, .needs_no_quorum = true}},
     {"/api/v1/cluster/recover", {.post = admin_cluster_recover, .needs_no_quorum = true}},
     {"/api/v1/cluster/found-again", {.post = admin_cluster_recover, .needs_no_quorum = true}},

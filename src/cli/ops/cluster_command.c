@@ -8,6 +8,7 @@
 #include "cli/apply/restore_command.h"
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
+#include "cli/ops/cluster_rotation.h"
 #include "cli/ops/cluster_table.h"
 #include "cli/term/diag.h"
 #include "cli/term/terminal.h"
@@ -22,7 +23,8 @@ static const struct usage USAGE = {
     .summary = "show and manage the cluster",
     .text = "status (the default) shows the nodes, the leader and which nodes are down. compare "
             "checks that all nodes have the same state. join ADDRESS adds this server to the "
-            "cluster at ADDRESS. remove NODE removes a member that is permanently lost. promote "
+            "cluster at ADDRESS. remove NODE removes a node and revokes its access. rotate "
+            "replaces the cluster CA and all node certificates. promote "
             "NODE makes a non-voting node a voter. transfer NODE transfers leadership. snapshot "
             "FILE saves every change that any node has acknowledged, and restore FILE restores "
             "that state on all nodes. recover NODE (alias: found-again) makes the last surviving "
@@ -101,9 +103,34 @@ static enum exit_status remove_node(struct client *c, const struct global_option
 {
     (void)g;
     const enum exit_status status = send_member_request(c, "DELETE", node);
-    if (status == EXIT_STATUS_OK)
-        diag_note("%s was removed from the cluster", node);
+    if (status != EXIT_STATUS_OK)
+        return status;
+    diag_note("%s was removed from the cluster", node);
+    if (cluster_rotation_wait(c))
+        diag_note("the CA was rotated: the certificate of %s is no longer accepted", node);
+    else
+        diag_note("the certificate of %s is accepted until a CA rotation is complete", node);
+    diag_note("%s still knows cluster.token, the admin credentials and all secrets: change them",
+              node);
     return status;
+}
+
+static enum exit_status rotate(struct client *c, const struct global_options *g, const char *unused)
+{
+    struct client_response response = {0};
+    const struct client_request post = {.method = "POST", .path = "/api/v1/cluster/rotate"};
+    const enum exit_status status = api_call_send(c, &post, &response);
+    (void)g;
+    (void)unused;
+    client_response_finish(&response);
+    if (status != EXIT_STATUS_OK)
+        return status;
+    if (!cluster_rotation_wait(c)) {
+        diag_error("the rotation is not complete");
+        return EXIT_STATUS_FAILED;
+    }
+    diag_note("the CA and all node certificates were replaced");
+    return EXIT_STATUS_OK;
 }
 
 static enum exit_status promote(struct client *c, const struct global_options *g, const char *node)
@@ -209,12 +236,13 @@ static const struct {
     const char *name;
     enum exit_status (*run)(struct client *c, const struct global_options *g, const char *operand);
     const char *operand; /* NULL: takes no operand */
+    bool is_read_only;   /* a protected context does not prompt */
 } actions[] = {
-    {"status", show, NULL},           {"join", join, "ADDRESS"},
-    {"remove", remove_node, "NODE"},  {"promote", promote, "NODE"},
-    {"transfer", transfer, "NODE"},   {"compare", compare, NULL},
-    {"snapshot", snapshot, "FILE"},   {"recover", recover, "NODE"},
-    {"found-again", recover, "NODE"},
+    {"status", show, NULL, true},           {"join", join, "ADDRESS", false},
+    {"remove", remove_node, "NODE", false}, {"rotate", rotate, NULL, false},
+    {"promote", promote, "NODE", false},    {"transfer", transfer, "NODE", false},
+    {"compare", compare, NULL, true},       {"snapshot", snapshot, "FILE", true},
+    {"recover", recover, "NODE", false},    {"found-again", recover, "NODE", false},
 };
 
 static enum exit_status run_subcommand(const struct global_options *g, struct target *t,
@@ -233,6 +261,8 @@ static enum exit_status run_subcommand(const struct global_options *g, struct ta
     enum exit_status status = command_check_operands(a, wanted);
     if (status == EXIT_STATUS_OK && a->operands.n < wanted)
         status = diag_usage("cluster %s: missing %s", word, actions[i].operand);
+    if (status == EXIT_STATUS_OK && !actions[i].is_read_only)
+        status = target_confirm_change(t, g);
     if (status != EXIT_STATUS_OK)
         return status;
     struct client *c = client_create(t, g->verbose);

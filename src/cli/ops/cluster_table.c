@@ -1,6 +1,7 @@
 #include "cli/ops/cluster_table.h"
 
 #include "base/container.h"
+#include "cli/ops/cluster_rotation.h"
 #include "cli/term/diag.h"
 #include "cli/term/table.h"
 #include "cli/term/terminal.h"
@@ -49,6 +50,7 @@ void cluster_table_print(const json_t *status)
     }
     table_print(t, terminal_width());
     table_destroy(t);
+    cluster_rotation_print(status);
     const struct str problem = text_of(status, "problem");
     const struct str node = text_of(status, "node_id");
     if (problem.len > 0)

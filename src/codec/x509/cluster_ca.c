@@ -1,15 +1,17 @@
 #include "codec/x509/cluster_ca.h"
 
 #include <limits.h>
-#include <openssl/err.h>
 #include <openssl/pem.h>
+/* cms.h declares its PEM functions only after pem.h. */
+#include <openssl/cms.h>
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "base/time_units.h"
 #include "codec/ip_address.h"
+#include "codec/x509/certificate_pem.h"
 
 enum { ALT_NAMES_SIZE = 4096, SERIAL_BITS = 127 };
 
@@ -32,7 +34,8 @@ static bool add_extension(X509 *x, X509 *issuer, int what, const char *value)
     return added;
 }
 
-/* Sets serial number, validity and subject. Validity starts a day early, to tolerate clock skew. */
+/* Sets serial number, validity and subject. Validity starts in 1970, so that a node whose clock is
+ * ahead issues nothing that the others reject. */
 static bool init_certificate(X509 *x, const char *name, uint32_t days)
 {
     X509_NAME *subject = X509_get_subject_name(x);
@@ -42,7 +45,7 @@ static bool init_certificate(X509 *x, const char *name, uint32_t days)
         BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(x)) != NULL;
     BN_free(serial);
     return has_serial && X509_set_version(x, X509_VERSION_3) == 1 &&
-           X509_gmtime_adj(X509_getm_notBefore(x), -S_PER_DAY) != NULL &&
+           ASN1_TIME_set(X509_getm_notBefore(x), 0) != NULL &&
            X509_time_adj_ex(X509_getm_notAfter(x), (int)days, 0, NULL) != NULL &&
            X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_UTF8,
                                       (const unsigned char *)"DGate cluster", -1, -1, 0) == 1 &&
@@ -118,6 +121,102 @@ static EVP_PKEY *read_key(struct str text)
     return key;
 }
 
+/* Returns the first CA in bundle that has key, or that signed cert. Either may be NULL. */
+static X509 *find_ca(struct str bundle, const EVP_PKEY *key, X509 *cert)
+{
+    BIO *b = certificate_pem_open(bundle);
+    X509 *x = NULL;
+    while ((x = PEM_read_bio_X509(b, NULL, NULL, NULL)) != NULL) {
+        if ((key != NULL && X509_check_private_key(x, key) == 1) ||
+            (cert != NULL && X509_verify(cert, X509_get0_pubkey(x)) == 1))
+            break;
+        X509_free(x);
+    }
+    (void)BIO_free(b);
+    ERR_clear_error();
+    return x;
+}
+
+/* Frees x, which may be NULL. */
+static char *take_pem(X509 *x)
+{
+    if (x == NULL)
+        return NULL;
+    BIO *text = BIO_new(BIO_s_mem());
+    (void)PEM_write_bio_X509(text, x);
+    X509_free(x);
+    return bio_to_string(text);
+}
+
+char *cluster_ca_find_issuer(struct str bundle, struct str cert)
+{
+    X509 *x = read_cert(cert);
+    char *pem = take_pem(find_ca(bundle, NULL, x));
+    X509_free(x);
+    return pem;
+}
+
+char *cluster_ca_find_by_key(struct str bundle, struct str key)
+{
+    EVP_PKEY *pair = read_key(key);
+    char *pem = take_pem(find_ca(bundle, pair, NULL));
+    EVP_PKEY_free(pair);
+    return pem;
+}
+
+struct cluster_ca_fingerprint cluster_ca_fingerprint(struct str cert)
+{
+    struct cluster_ca_fingerprint f = {""};
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+    X509 *x = read_cert(cert);
+    if (x != NULL && X509_digest(x, EVP_sha256(), digest, &len) == 1) {
+        for (size_t i = 0; i < len; i++)
+            (void)snprintf(f.text + 2 * i, sizeof(f.text) - 2 * i, "%02x", digest[i]);
+    }
+    X509_free(x);
+    ERR_clear_error();
+    return f;
+}
+
+/* Frees b. Returns its text if ok, and otherwise NULL. */
+static char *take_text(BIO *b, bool ok)
+{
+    ERR_clear_error();
+    if (ok && BIO_pending(b) > 0)
+        return bio_to_string(b);
+    (void)BIO_free(b);
+    return NULL;
+}
+
+char *cluster_ca_seal(struct str cert, struct str secret)
+{
+    X509 *x = read_cert(cert);
+    BIO *in = certificate_pem_open(secret);
+    BIO *out = BIO_new(BIO_s_mem());
+    CMS_ContentInfo *cms = CMS_encrypt(NULL, NULL, EVP_aes_256_gcm(), CMS_BINARY | CMS_PARTIAL);
+    const bool ok = x != NULL && cms != NULL && CMS_add1_recipient_cert(cms, x, 0) != NULL &&
+                    CMS_final(cms, in, NULL, CMS_BINARY) == 1 && PEM_write_bio_CMS(out, cms) == 1;
+    CMS_ContentInfo_free(cms);
+    (void)BIO_free(in);
+    X509_free(x);
+    return take_text(out, ok);
+}
+
+char *cluster_ca_unseal(struct str key, struct str sealed)
+{
+    EVP_PKEY *pair = read_key(key);
+    BIO *in = certificate_pem_open(sealed);
+    BIO *out = BIO_new(BIO_s_mem());
+    CMS_ContentInfo *cms = PEM_read_bio_CMS(in, NULL, NULL, NULL);
+    const bool ok =
+        pair != NULL && cms != NULL && CMS_decrypt(cms, pair, NULL, NULL, out, CMS_BINARY) == 1;
+    CMS_ContentInfo_free(cms);
+    (void)BIO_free(in);
+    EVP_PKEY_free(pair);
+    return take_text(out, ok);
+}
+
 /* Returns the public key of a CSR, if its signature shows possession of the private key. */
 static EVP_PKEY *verified_request_key(struct str request)
 {
@@ -154,8 +253,8 @@ enum err_code cluster_ca_sign(const struct cluster_ca_pem *ca, struct str reques
     EVP_PKEY *key = verified_request_key(request);
     if (key == NULL)
         return fail(e, "invalid certificate signing request");
-    X509 *issuer = read_cert(ca->cert);
     EVP_PKEY *signer = read_key(ca->key);
+    X509 *issuer = find_ca(ca->cert, signer, NULL);
     X509 *x = X509_new();
     BIO *text = BIO_new(BIO_s_mem());
     const bool ok = issuer != NULL && signer != NULL &&

@@ -10,7 +10,7 @@
 
 /* The certificate and key of a CA. */
 struct cluster_ca_pem {
-    struct str cert; /* both PEM */
+    struct str cert; /* both PEM; cert may be a bundle that contains the key's certificate */
     struct str key;
 };
 
@@ -30,5 +30,21 @@ struct cluster_ca_subject {
 enum err_code cluster_ca_sign(const struct cluster_ca_pem *ca, struct str request,
                               const struct cluster_ca_subject *subject, char **cert, struct err *e)
     __attribute__((warn_unused_result));
+
+/* Return the CA in bundle that signed cert, or that belongs to key, as malloc()ed PEM. NULL: none
+ * does. */
+char *cluster_ca_find_issuer(struct str bundle, struct str cert);
+char *cluster_ca_find_by_key(struct str bundle, struct str key);
+
+/* The SHA-256 of a certificate, in hexadecimal; "" for invalid PEM. */
+struct cluster_ca_fingerprint {
+    char text[65];
+};
+struct cluster_ca_fingerprint cluster_ca_fingerprint(struct str cert);
+
+/* Encrypts secret so that only the key of cert can read it (CMS, RFC 5652 and 5083, with ECDH and
+ * AES-256-GCM), and decrypts that. Both return malloc()ed text, or NULL for invalid input. */
+char *cluster_ca_seal(struct str cert, struct str secret);
+char *cluster_ca_unseal(struct str key, struct str sealed);
 
 #endif

@@ -26,9 +26,10 @@
 #include "io/signals.h"
 #include "process/launch.h"
 #include "server/cluster/cluster_internal.h"
-#include "server/cluster/cluster_key.h"
 #include "server/cluster/external_etcd.h"
 #include "server/cluster/join_client.h"
+#include "server/cluster/node_certs.h"
+#include "server/cluster/revocation.h"
 
 static void write_url(char to[CLUSTER_URL_SIZE], const char *host, int64_t port)
 {
@@ -120,6 +121,22 @@ static void on_removed(void *user)
               "this node serves its last state and rejects changes; to rejoin, stop this server, "
               "remove %s and start it",
               c->files.dir);
+}
+
+/* The registry, or a member, says that an operator removed this node. */
+static void on_revoked(struct cluster *c)
+{
+    etcd_join_cancel(c->join);
+    c->join = NULL;
+    if (c->force_new == NULL) {
+        etcd_process_destroy(c->process);
+        c->process = NULL;
+    }
+    if (!c->is_removed && c->members != NULL) {
+        log_error("cluster", "this node was removed from the cluster");
+        on_removed(c);
+    }
+    wake(c);
 }
 
 static enum err_code start_etcd(struct cluster *c, const char *members, bool joins, struct err *e)
@@ -242,7 +259,10 @@ static enum err_code open_managed(struct cluster *c, struct err *e)
     open_client(c, &(struct tls_client_config_source){.ca_pem = str_of(c->files.ca_cert),
                                                       .cert = str_of(c->files.cert),
                                                       .key = str_of(c->files.key)});
-    code = run_etcd(c, e);
+    if (is_non_voting(c))
+        cluster_files_drop_ca_key(&c->files); /* earlier versions gave it to every node */
+    c->certs = node_certs_create(c, on_revoked);
+    code = c->files.is_revoked ? ERR_OK : run_etcd(c, e);
     if (code != ERR_OK)
         return code;
     c->members =
@@ -251,7 +271,8 @@ static enum err_code open_managed(struct cluster *c, struct err *e)
                                                            .own_url = str_of(c->client_url),
                                                            .on_voters = on_voters,
                                                            .user = c});
-    c->ca_key = cluster_key_share(c->options.loop, c->client, &c->files, c->config->name);
+    if (c->files.is_revoked)
+        on_revoked(c);
     return ERR_OK;
 }
 
@@ -292,8 +313,9 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
     write_url(c->peer_url, c->config->host, c->config->peer_port);
     const enum err_code code =
         c->config->endpoints[0] != '\0' ? open_external(c, e) : open_managed(c, e);
+    const char *first_ca = c->files.first_ca != NULL ? c->files.first_ca : c->files.ca_cert;
     (void)snprintf(c->log_name, sizeof(c->log_name), "%s %llx", c->config->name,
-                   (unsigned long long)str_hash(str_of(c->files.ca_cert)));
+                   (unsigned long long)str_hash(str_of(first_ca)));
     if (code == ERR_OK)
         *ret = c;
     else
@@ -337,8 +359,9 @@ static void finish(struct cluster *c)
     etcd_join_cancel(c->join);
     etcd_move_leader_cancel(c->move_leader);
     etcd_force_new_cancel(c->force_new);
-    cluster_key_destroy(c->ca_key);
+    node_certs_destroy(c->certs);
     etcd_members_destroy(c->members);
+    revocation_destroy(c->removal);
     etcd_client_destroy(c->client);
     cluster_files_finish(&c->next);
     etcd_binary_finish(&c->program);
@@ -375,8 +398,8 @@ void cluster_close(struct cluster *c, void (*closed)(void *user), void *user)
     c->join = NULL;
     etcd_force_new_cancel(c->force_new);
     c->force_new = NULL;
-    cluster_key_destroy(c->ca_key);
-    c->ca_key = NULL;
+    node_certs_destroy(c->certs);
+    c->certs = NULL;
     etcd_members_destroy(c->members);
     c->members = NULL;
     if (c->process == NULL) {
@@ -401,7 +424,8 @@ void cluster_destroy(struct cluster *c)
 
 const char *cluster_access_problem(const struct cluster *c)
 {
-    return etcd_client_access_problem(c->client);
+    const char *problem = node_certs_problem(c->certs);
+    return problem != NULL ? problem : etcd_client_access_problem(c->client);
 }
 
 const char *cluster_rejection_reason(const struct cluster *c)

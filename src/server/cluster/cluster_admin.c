@@ -45,6 +45,7 @@ static void on_command(void *user, enum admin_cluster_operation what, const char
         [ADMIN_CLUSTER_TRANSFER] = cluster_membership_transfer,
         [ADMIN_CLUSTER_RECOVER] = cluster_membership_recover,
         [ADMIN_CLUSTER_JOIN] = cluster_membership_join,
+        [ADMIN_CLUSTER_ROTATE] = cluster_membership_rotate,
     };
     const struct cluster_admin *a = user;
     struct err e = {0};

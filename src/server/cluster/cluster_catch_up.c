@@ -25,8 +25,9 @@ static void on_timer(struct timeout *t)
     const bool is_current = engine.writable && status.position.count >= c->goal;
     const bool awaits_etcd =
         now - c->since_ms <= TIMEOUT_MS && cluster_is_etcd_unresponsive(c->cluster);
-    const bool serves_without_quorum =
-        now - c->quorum_seen_ms > TIMEOUT_MS && engine.revision > 0 && engine.has_state;
+    const bool has_given_up =
+        now - c->quorum_seen_ms > TIMEOUT_MS || cluster_rejection_reason(c->cluster) != NULL;
+    const bool serves_without_quorum = has_given_up && engine.revision > 0 && engine.has_state;
     if (is_current ? !awaits_etcd : serves_without_quorum) {
         c->done(c->user, is_current);
         return;

@@ -11,11 +11,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/private_file.h"
+#include "codec/json/json.h"
 #include "codec/x509/certificate_request.h"
 #include "codec/x509/cluster_ca.h"
 
-/* Certificates last ten years, because they are never renewed. */
-enum { DAYS = 3650, TEXT_MAX = 64 * 1024, DIR_MODE = 0700, NFTW_FDS_MAX = 16 };
+enum { TEXT_MAX = 64 * 1024, DIR_MODE = 0700, NFTW_FDS_MAX = 16 };
 
 static char *path_of(const char *dir, const char *name)
 {
@@ -57,6 +57,49 @@ static enum err_code write_file(const struct cluster_files *f, const char *name,
                         strerror(errno));
 }
 
+static bool has_file(const char *dir, const char *name)
+{
+    char *path = path_of(dir, name);
+    const bool exists = access(path, F_OK) == 0;
+    free(path);
+    return exists;
+}
+
+static void delete_file(const struct cluster_files *f, const char *name)
+{
+    char *path = path_of(f->dir, name);
+    if (unlink(path) != 0 && errno != ENOENT)
+        log_warn("cluster", "cannot remove %s: %s", path, strerror(errno));
+    free(path);
+}
+
+/* Writes the files that the journal "replacement" lists, {NAME: TEXT}, and deletes it. */
+static enum err_code apply_replacement(struct cluster_files *f, struct err *e)
+{
+    static const char *const names[] = {"ca.pem", "node.key", "node.pem"};
+    char **const texts[] = {&f->ca_cert, &f->key, &f->cert};
+    char *journal = read_file(f->dir, "replacement");
+    if (journal == NULL)
+        return ERR_OK;
+    json_t *files = json_text_parse(str_of(journal), NULL);
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < ARRAY_LEN(names) && code == ERR_OK; i++) {
+        const struct str text = json_text_str(json_object_get(files, names[i]));
+        if (text.len > 0 && !str_eq(text, str_of(*texts[i])))
+            code = write_file(f, names[i], text, e);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(names) && code == ERR_OK && files != NULL; i++) {
+        const struct str text = json_text_str(json_object_get(files, names[i]));
+        free(*texts[i]);
+        *texts[i] = text.len > 0 ? mem_dup(text.p, text.len) : NULL;
+    }
+    if (code == ERR_OK)
+        delete_file(f, "replacement");
+    json_decref(files);
+    free(journal);
+    return code;
+}
+
 static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, const char *name,
                               struct err *e)
 {
@@ -79,11 +122,14 @@ static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, 
                                 .cert = read_file(dir, "node.pem"),
                                 .key = read_file(dir, "node.key"),
                                 .members = read_file(dir, "others"),
+                                .first_ca = read_file(dir, "first-ca.pem"),
+                                .is_joining = has_file(dir, "joining"),
+                                .is_revoked = has_file(dir, "revoked"),
                                 .has_data = access(data, F_OK) == 0};
     free(data);
     if (f->members == NULL)
         f->members = mem_strdup("");
-    return ERR_OK;
+    return apply_replacement(f, e);
 }
 
 enum err_code cluster_files_open(struct cluster_files *f, const char *storage_dir, struct err *e)
@@ -111,7 +157,7 @@ enum err_code cluster_files_open_next(struct cluster_files *f, const char *stora
 
 void cluster_files_finish(struct cluster_files *f)
 {
-    char *const all[] = {f->dir, f->ca_cert, f->ca_key, f->cert, f->key, f->members};
+    char *const all[] = {f->dir, f->ca_cert, f->ca_key, f->cert, f->key, f->members, f->first_ca};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         free(all[i]);
     *f = (struct cluster_files){0};
@@ -160,11 +206,14 @@ enum err_code cluster_files_sign(const struct cluster_files *f, struct str csr, 
 {
     const struct cluster_ca_pem ca = {str_of(f->ca_cert), str_of(f->ca_key)};
     const char *const hosts[] = {host, "localhost", "127.0.0.1", "::1"};
-    const struct cluster_ca_subject subject = {
-        .name = node, .hosts = hosts, .host_count = ARRAY_LEN(hosts), .days = DAYS};
+    const struct cluster_ca_subject subject = {.name = node,
+                                               .hosts = hosts,
+                                               .host_count = ARRAY_LEN(hosts),
+                                               .days = CLUSTER_FILES_NODE_DAYS};
     if (f->ca_key == NULL)
         return err_set(e, ERR_UNAVAILABLE,
-                       "this node has only just joined and has no CA key yet: try again");
+                       "this node has no CA key, because it is non-voting or has only just "
+                       "joined: use another member, or try again");
     return cluster_ca_sign(&ca, csr, &subject, cert, e);
 }
 
@@ -185,6 +234,10 @@ enum err_code cluster_files_save_admission(struct cluster_files *f, struct str c
                                            struct str cert, struct str members, struct err *e)
 {
     enum err_code code = write_file(f, "node.key", str_of(f->key), e);
+    if (code == ERR_OK && f->cert == NULL) {
+        code = write_file(f, "joining", STR(""), e);
+        f->is_joining = true;
+    }
     if (code == ERR_OK)
         code = write_file(f, "ca.pem", ca_cert, e);
     if (code == ERR_OK)
@@ -215,6 +268,48 @@ enum err_code cluster_files_save_ca_key(struct cluster_files *f, struct str ca_k
     return code;
 }
 
+void cluster_files_drop_ca_key(struct cluster_files *f)
+{
+    delete_file(f, "ca.key");
+    free(f->ca_key);
+    f->ca_key = NULL;
+}
+
+enum err_code cluster_files_replace(struct cluster_files *f, const char *ca_cert, const char *cert,
+                                    const char *key, struct err *e)
+{
+    struct buf journal;
+    if (f->first_ca == NULL && strcmp(ca_cert, f->ca_cert) != 0) {
+        if (write_file(f, "first-ca.pem", str_of(f->ca_cert), e) != ERR_OK)
+            return e->code;
+        f->first_ca = mem_strdup(f->ca_cert);
+    }
+    json_t *files =
+        json_pack("{s:s, s:s, s:s}", "ca.pem", ca_cert, "node.pem", cert, "node.key", key);
+    buf_init(&journal, TEXT_MAX);
+    const enum err_code code = files != NULL && json_text_write(&journal, files)
+                                   ? write_file(f, "replacement", buf_str(&journal), e)
+                                   : err_set(e, ERR_INVALID, "the certificates are too large");
+    buf_finish(&journal);
+    json_decref(files);
+    return code == ERR_OK ? apply_replacement(f, e) : code;
+}
+
+void cluster_files_end_joining(struct cluster_files *f)
+{
+    delete_file(f, "joining");
+    f->is_joining = false;
+}
+
+void cluster_files_revoke(struct cluster_files *f)
+{
+    struct err e = {0};
+    f->is_revoked = true;
+    cluster_files_drop_ca_key(f);
+    if (write_file(f, "revoked", STR(""), &e) != ERR_OK)
+        log_warn("cluster", "%s", e.msg);
+}
+
 enum err_code cluster_files_bootstrap(struct cluster_files *f, const char *cluster,
                                       const char *node, const char *host, struct err *e)
 {
@@ -224,7 +319,7 @@ enum err_code cluster_files_bootstrap(struct cluster_files *f, const char *clust
     buf_init(&csr, TEXT_MAX);
     free(f->ca_cert);
     f->ca_cert = NULL;
-    enum err_code code = cluster_ca_generate(cluster, DAYS, &f->ca_cert, &key, e);
+    enum err_code code = cluster_ca_generate(cluster, CLUSTER_FILES_CA_DAYS, &f->ca_cert, &key, e);
     if (code == ERR_OK)
         code = cluster_files_save_ca_key(f, str_of(key), e);
     if (code == ERR_OK)

@@ -7,14 +7,19 @@
 #include "base/err.h"
 #include "base/str.h"
 
+enum { CLUSTER_FILES_CA_DAYS = 3650, CLUSTER_FILES_NODE_DAYS = 365 };
+
 struct cluster_files {
     char *dir;
-    char *ca_cert; /* PEM, like the next three; NULL: none yet */
-    char *ca_key;  /* NULL: not received yet */
+    char *ca_cert; /* PEM, like the next three; NULL: none yet; two CAs during a rotation */
+    char *ca_key;  /* NULL: not received yet, or the node does not vote */
     char *cert;
     char *key;
-    char *members; /* member addresses; "": this node bootstrapped the cluster */
-    bool has_data; /* etcd has run here before */
+    char *members;   /* member addresses; "": this node bootstrapped the cluster */
+    bool has_data;   /* etcd has run here before */
+    char *first_ca;  /* ca_cert before its first change; NULL: unchanged */
+    bool is_joining; /* admitted as a new node, and not yet in the CA registry */
+    bool is_revoked; /* the cluster has removed this node */
 };
 
 /* Creates the directory if needed and reads the existing files. */
@@ -57,5 +62,20 @@ enum err_code cluster_files_save_members(struct cluster_files *f, struct str mem
 /* Saves the CA key, which a new member receives from the others. */
 enum err_code cluster_files_save_ca_key(struct cluster_files *f, struct str ca_key, struct err *e)
     __attribute__((warn_unused_result));
+
+/* Deletes the CA key. */
+void cluster_files_drop_ca_key(struct cluster_files *f);
+
+/* Replaces the CA bundle, the certificate and its key: after a crash, all of them or none. The
+ * arguments may be members of f. */
+enum err_code cluster_files_replace(struct cluster_files *f, const char *ca_cert, const char *cert,
+                                    const char *key, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Clears is_joining. */
+void cluster_files_end_joining(struct cluster_files *f);
+
+/* Sets is_revoked, and deletes the CA key. */
+void cluster_files_revoke(struct cluster_files *f);
 
 #endif

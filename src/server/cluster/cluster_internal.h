@@ -1,4 +1,4 @@
-/* Cluster node internals, shared by cluster.c (which owns them) and cluster_membership.c. */
+/* Cluster node internals, shared by cluster.c, which owns them, and its parts. */
 #ifndef SERVER_CLUSTER_CLUSTER_INTERNAL_H
 #define SERVER_CLUSTER_CLUSTER_INTERNAL_H
 
@@ -28,7 +28,8 @@ struct cluster {
     struct err error;
     bool waiting; /* cluster_open() is running the loop */
 
-    struct cluster_key *ca_key;
+    struct node_certs *certs; /* NULL: etcd is external */
+    struct revocation *removal;
     bool is_removed; /* another member removed this node */
     struct etcd_force_new *force_new;
     cluster_done_fn done; /* completes a recovery, or a move to another cluster */

@@ -7,8 +7,12 @@
 #include "config/address.h"
 #include "etcd/managed/etcd_force_new.h"
 #include "etcd/managed/etcd_members.h"
+#include "server/cluster/ca_registry.h"
 #include "server/cluster/cluster_internal.h"
 #include "server/cluster/join_client.h"
+#include "server/cluster/node_certs.h"
+#include "server/cluster/readmission.h"
+#include "server/cluster/revocation.h"
 
 /* Returns true if this node manages etcd's membership; otherwise sets e. */
 static bool manages_members(const struct cluster *c, struct err *e)
@@ -60,6 +64,10 @@ json_t *cluster_membership_admit(struct cluster *c, const json_t *request, bool 
         (void)err_set(e, ERR_UNAVAILABLE, "this node is not in the cluster yet: try again");
     }
     buf_finish(&urls);
+    if (response != NULL && readmission_is_request(request)) {
+        return readmission_respond(c, ca_registry_view(node_certs_registry(c->certs)), request,
+                                   response, e);
+    }
     if (response != NULL && validate_new_member(c, request, e) != ERR_OK) {
         json_decref(response);
         return NULL;
@@ -91,7 +99,18 @@ void cluster_membership_remove(struct cluster *c, const char *node, cluster_done
 {
     struct err e = {0};
     if (manages_members(c, &e))
-        etcd_members_remove(c->members, str_of(node), done, user);
+        revocation_remove(c, node, done, user);
+    else
+        done(user, &e);
+}
+
+void cluster_membership_rotate(struct cluster *c, const char *unused, cluster_done_fn done,
+                               void *user)
+{
+    struct err e = {0};
+    (void)unused;
+    if (manages_members(c, &e))
+        revocation_rotate(c, done, user);
     else
         done(user, &e);
 }

@@ -20,6 +20,10 @@ void cluster_membership_remove(struct cluster *c, const char *node, cluster_done
 void cluster_membership_transfer(struct cluster *c, const char *node, cluster_done_fn done,
                                  void *user);
 
+/* Requests a rotation of the CA. */
+void cluster_membership_rotate(struct cluster *c, const char *unused, cluster_done_fn done,
+                               void *user);
+
 /* Recovers from a permanent loss of quorum by making this node the only member. node must name this
  * node. Fails with CONFLICT if a quorum still responds. */
 void cluster_membership_recover(struct cluster *c, const char *node, cluster_done_fn done,

@@ -7,6 +7,7 @@
 #include "process/version.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_membership.h"
+#include "server/cluster/revocation.h"
 
 static void set(json_t *object, const char *name, json_t *value)
 {
@@ -62,6 +63,7 @@ json_t *cluster_status_get(const struct cluster *c, const struct engine *g)
     if (cluster_rejection_reason(c) != NULL)
         set(all, "state", json_string("removed"));
     set(all, "members", cluster_status_members(c, g));
+    set(all, "certificates", revocation_status(c));
     return all;
 }
 
@@ -148,7 +150,7 @@ bool cluster_status_write(const struct cluster *c, const struct engine *g, struc
         {"dgate_cluster_behind_batches", "Batches of changes that this node has not applied yet.",
          r.log.last.count > r.position.count ? r.log.last.count - r.position.count : 0},
     };
-    bool ok = true;
+    bool ok = revocation_write_metrics(c, out);
     for (size_t i = 0; ok && i < ARRAY_LEN(all); i++) {
         ok = prometheus_family(out, all[i].name, PROMETHEUS_GAUGE, all[i].help) &&
              prometheus_sample(out, all[i].name, NULL, all[i].value);

@@ -59,6 +59,20 @@ static bool verify(const struct join_messages *self, const json_t *object,
     return secret_hmac_verify(str_of(self->token), c->parts, c->n, string_member(object, "proof"));
 }
 
+void join_messages_sign_response(const struct join_messages *self, const json_t *request,
+                                 json_t *response)
+{
+    const struct hmac_input hmac_input = response_hmac_input(response, request);
+    sign(self, response, &hmac_input);
+}
+
+bool join_messages_verify_response(const struct join_messages *self, const json_t *request,
+                                   const json_t *response)
+{
+    const struct hmac_input hmac_input = response_hmac_input(response, request);
+    return verify(self, response, &hmac_input);
+}
+
 json_t *join_messages_create_request(const struct join_messages *self, struct str csr)
 {
     struct buf text;
@@ -117,8 +131,7 @@ json_t *join_messages_create_response(const struct join_messages *self,
     } else if (cluster_files_sign(files, buf_str(&csr), node.p, host.p, &cert, e) == ERR_OK) {
         response = json_pack("{s:s, s:s, s:o}", "authority", files->ca_cert, "certificate", cert,
                              "members", json_text_string(members));
-        const struct hmac_input hmac_input = response_hmac_input(response, request);
-        sign(self, response, &hmac_input);
+        join_messages_sign_response(self, request, response);
     }
     buf_finish(&csr);
     free(cert);
@@ -129,8 +142,7 @@ enum err_code join_messages_read_response(const struct join_messages *self,
                                           struct cluster_files *files, const json_t *request,
                                           const json_t *response, struct err *e)
 {
-    const struct hmac_input hmac_input = response_hmac_input(response, request);
-    if (!verify(self, response, &hmac_input))
+    if (!join_messages_verify_response(self, request, response))
         return err_set(e, ERR_FORBIDDEN,
                        "cannot authenticate the join response: cluster.token does not match");
     return cluster_files_save_admission(files, string_member(response, "authority"),

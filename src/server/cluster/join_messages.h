@@ -30,6 +30,12 @@ json_t *join_messages_create_response(const struct join_messages *self,
                                       const json_t *request, bool is_local, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Add and verify the HMAC of a response. */
+void join_messages_sign_response(const struct join_messages *self, const json_t *request,
+                                 json_t *response);
+bool join_messages_verify_response(const struct join_messages *self, const json_t *request,
+                                   const json_t *response) __attribute__((warn_unused_result));
+
 /* Verifies the response to request and saves its contents in files. */
 enum err_code join_messages_read_response(const struct join_messages *self,
                                           struct cluster_files *files, const json_t *request,

@@ -84,6 +84,7 @@ const EXPECTED = {
     'PUT /api/v1/cluster/members/{name}': { needs: 'globalAdmin', status: 400 },
     'DELETE /api/v1/cluster/members/{name}': { needs: 'globalAdmin', status: 400 },
     'POST /api/v1/cluster/enter': { needs: 'globalAdmin', status: 400 },
+    'POST /api/v1/cluster/rotate': { needs: 'globalAdmin', status: 400 },
     'POST /api/v1/cluster/transfer': { needs: 'globalAdmin', status: 400 },
     'POST /api/v1/cluster/found-again': { needs: 'globalAdmin', status: 400 },
     'POST /api/v1/cluster/recover': { needs: 'globalAdmin', status: 400 },

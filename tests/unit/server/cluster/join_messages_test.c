@@ -32,7 +32,8 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    static const char *const names[] = {"ca.pem", "ca.key", "node.pem", "node.key", "others", ""};
+    static const char *const names[] = {"ca.pem", "ca.key",  "node.pem", "node.key",
+                                        "others", "joining", ""};
     char path[64];
     (void)state;
     cluster_files_finish(&member);
