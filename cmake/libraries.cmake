@@ -24,6 +24,7 @@ set(DGATE_LIBS_codec PkgConfig::JANSSON PkgConfig::YAML PkgConfig::ZLIB PkgConfi
     PkgConfig::CRYPTO)
 set(DGATE_LIBS_auth PkgConfig::CRYPT PkgConfig::CRYPTO)
 set(DGATE_LIBS_http PkgConfig::SSL PkgConfig::NGHTTP2 PkgConfig::CURL)
+set(DGATE_LIBS_encryption PkgConfig::CRYPTO)
 set(DGATE_LIBS_store PkgConfig::LMDB)
 set(DGATE_LIBS_model PkgConfig::JANSSON)
 set(DGATE_LIBS_route PkgConfig::PCRE2)

@@ -7,6 +7,7 @@ export interface LogLine {
     time: string;
     level: 'debug' | 'info' | 'warn' | 'error';
     text: string;
+    node?: string;
     module?: string;
     route?: string;
     line?: number;

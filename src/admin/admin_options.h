@@ -68,6 +68,19 @@ struct admin_cluster_host {
     void *user;
 };
 
+/* This node, as the functions that other nodes call see it (admin/admin_node_call.h). They run even
+ * if the admin API is disabled. All is borrowed. */
+struct admin_node_env {
+    const char *name; /* NULL: standalone */
+    struct store *store;
+    struct node_segment *node;
+    struct journal *journal; /* may be NULL */
+    const char *wanted_key;  /* id of the configured encryption key; "": none */
+    /* Returns true if all processes of this node have the same encryption keys. */
+    bool (*are_keys_settled)(void *user);
+    void *user;
+};
+
 /* Per-route detail in /metrics. */
 enum admin_metrics_routes {
     ADMIN_METRICS_NO_ROUTES,
@@ -106,6 +119,7 @@ struct admin_options {
     /* Adds members that span all namespaces to the server's statistics. May be NULL. */
     void (*add_stats)(void *user, json_t *row);
     struct admin_cluster_host cluster;
+    const struct admin_node_env *local; /* borrowed */
     /* Calls done, possibly at once, when all nodes serve this node's current revision
      * (change/kv/apply_barrier.h). NULL: there are no other nodes. */
     void (*when_everywhere)(void *user, void (*done)(void *done_user, const json_t *behind),

@@ -42,6 +42,7 @@ struct admin {
     uint32_t event_count;
     const char *events_end_reason; /* why event streams are ended; NULL: they are not */
     uint32_t stats_waiting;        /* delayed responses of admin_stats.c */
+    uint32_t node_calls;           /* requests that wait for other nodes */
 };
 
 /* Query parameters. */

@@ -22,6 +22,7 @@
 #include "cluster/snapshot_maker.h"
 #include "cluster/stage_sweep.h"
 #include "codec/json/json.h"
+#include "engine/active_key.h"
 #include "engine/commit_notify.h"
 #include "engine/store_init.h"
 #include "io/loop.h"
@@ -133,6 +134,9 @@ static void notify_applied(struct replicated *r, const struct log_applier_batch 
         if (!o->applied)
             continue;
         r->revision = o->result.revision;
+        if (record->proposals.v[i].op_count == 1 &&
+            active_key_is_changed_by(record->proposals.v[i].ops))
+            r->snapshot_bytes = 0; /* drops the batches that the new key does not cover */
         commit_notify_change(&r->engine, &record->proposals.v[i], o, others);
     }
 }

@@ -8,6 +8,7 @@
 #include "codec/compressor.h"
 #include "codec/content_coding.h"
 #include "io/ipc.h"
+#include "store/store_encryption.h"
 
 enum {
     VERSION = 1,
@@ -58,6 +59,7 @@ enum err_code snapshot_writer_create(struct store *store, struct snapshot_writer
     if (code != ERR_OK)
         return code;
     struct snapshot_writer *w = mem_alloc(sizeof(*w));
+    store_read_keep_encrypted(read);
     w->read = read;
     w->compressor = compressor_create(STR("gzip"), -1);
     buf_init(&w->record, RECORD_MAX);
@@ -236,6 +238,8 @@ enum err_code snapshot_load(struct store *store, const struct buf *chunks, size_
     code = clear(w, e);
     if (code == ERR_OK)
         code = load_chunks(w, chunks, n, e);
+    if (code == ERR_OK)
+        code = store_encryption_check(w, e);
     if (code == ERR_OK && has_clock)
         code = store_put(w, STORE_META, CLOCK_KEY, (struct str){clock, value.len}, e);
     if (code == ERR_OK)

@@ -197,6 +197,11 @@ struct config {
 
     enum config_storage storage;
     char *storage_dir;
+    struct {
+        char *key_file; /* "": none */
+        char *keys;     /* as for keyring_parse(), also if they come from the file; "": none */
+        bool decrypt;
+    } encryption;
 
     struct {
         struct model_strings hosts; /* IP addresses, at least one */

@@ -112,6 +112,29 @@ static const struct keys_key *find_suggestion(const char *map, struct str name)
     return elsewhere.distance == 0 ? far : NULL;
 }
 
+static bool mentions_encryption(struct str name)
+{
+    for (size_t i = 0; i < name.len; i++) {
+        if (str_starts_nocase(str_skip(name, i), STR("encr")) ||
+            str_starts_nocase(str_skip(name, i), STR("cryption")))
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if an unknown key, or one directly inside it, seems meant to turn on encryption at
+ * rest. */
+static bool is_meant_to_encrypt(const char *map, struct str name, json_t *value)
+{
+    const struct keys_key *suggested = find_suggestion(map, name);
+    bool found = mentions_encryption(name) ||
+                 (suggested != NULL && mentions_encryption(str_of(suggested->path))) ||
+                 (strcmp(map, "storage") == 0 && str_contains(name, STR("key")));
+    for (void *it = json_object_iter(value); it != NULL; it = json_object_iter_next(value, it))
+        found = found || mentions_encryption(str_of(json_object_iter_key(it)));
+    return found;
+}
+
 static void report_unknown(const char *map, const char *path, struct str name, struct report *r)
 {
     const struct keys_key *suggested = find_suggestion(map, name);
@@ -140,8 +163,15 @@ static void check_map(const char *map, json_t *object, struct report *r)
         bool whole = key_names_join(path, map, name);
         if (*map == '\0' && str_eq(name, STR("$schema"))) /* for editors */
             continue;
-        if (!whole || keys_find(str_of(path)) == NULL)
+        if (whole && keys_find(str_of(path)) != NULL)
+            continue;
+        if (is_meant_to_encrypt(map, name, json_object_iter_value(it))) {
+            report_problem(r, path,
+                           "unknown key; did you mean storage.encryption_key_file? Ignoring it "
+                           "would leave secrets unencrypted");
+        } else {
             report_unknown(map, path, name, r);
+        }
     }
 }
 

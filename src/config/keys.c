@@ -6,6 +6,7 @@
 #include "config/address.h"
 #include "config/config.h"
 #include "config/text_checks.h"
+#include "encryption/keyring.h"
 #include "model/checks.h"
 #include "model/rate.h"
 
@@ -132,6 +133,12 @@ const struct keys_key keys_all[] = {
         .check = text_checks_dir,
         .doc = "data directory for type file, created if missing; relative to the working "
                "directory"),
+    KEY("storage.encryption_key_file", KEYS_STRING, encryption.key_file, .max = PATH_BYTES,
+        .doc = "file with the keys for encryption at rest, one per line; the first one encrypts"),
+    KEY("storage.encryption_key", KEYS_STRING, encryption.keys, .max = KEYRING_TEXT_MAX,
+        .doc = "the keys themselves, separated by commas, for use with an environment variable"),
+    KEY("storage.decrypt", KEYS_BOOL, encryption.decrypt,
+        .doc = "turn encryption at rest off: use the keys to convert the store to plaintext"),
 
     MAP("proxy", "proxy listener"),
     KEY("proxy.host", KEYS_HOSTS, proxy.hosts, .default_text = "0.0.0.0", .max = MODEL_NAME_MAX,

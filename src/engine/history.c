@@ -32,11 +32,11 @@ static struct str wrote_key(uint64_t revision, char out[WROTE_KEY_SIZE])
     return (struct str){out, WROTE_KEY_SIZE};
 }
 
-/* Sets and set memberships are metadata without history. */
+/* Sets, set memberships and the active key are metadata without history. */
 static bool has_history(const struct engine_op *op)
 {
     return op->table == STORE_RESOURCES && !str_starts(op->key, STR("member\0")) &&
-           !str_starts(op->key, STR("set\0"));
+           !str_starts(op->key, STR("set\0")) && !str_eq(op->key, STORE_ENCRYPTION_RECORD);
 }
 
 /* --- writing --- */

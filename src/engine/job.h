@@ -10,6 +10,8 @@
 
 #include "base/str.h"
 
+struct admin_cluster_host;
+struct admin_node_env;
 struct broadcast;
 struct buf;
 struct change_sink;
@@ -47,6 +49,8 @@ struct job_env {
     struct journal *journal;    /* NULL: there is neither an admin API nor a collector */
     struct http_client *client; /* keeps no idle connections; obeys proxy.disable_private_ips */
     const struct fetch_options *fetch;
+    const struct admin_cluster_host *cluster; /* with local, for admin/admin_node_call.h */
+    const struct admin_node_env *local;
 };
 
 enum job_start {

@@ -266,7 +266,7 @@ static bool update_max_format(void *user, struct str key, struct str value)
     return g->found < g->upper_bound;
 }
 
-static enum err_code write_format(struct state_machine *r, struct err *e)
+enum err_code state_machine_write_format(struct state_machine *r, struct err *e)
 {
     if (r->format_may_fall) {
         struct max_format g = {.found = STORE_FORMAT_FIRST, .upper_bound = r->format};
@@ -289,7 +289,7 @@ enum err_code state_machine_end(struct state_machine *r, const struct state_mach
     if (code == ERR_OK)
         code = store_put_number(r->w, STR("kept"), r->revision, e);
     if (code == ERR_OK)
-        code = write_format(r, e);
+        code = state_machine_write_format(r, e);
     if (code == ERR_OK)
         code = store_clock_record(r->w, clock, e);
     if (code == ERR_OK)

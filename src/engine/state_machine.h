@@ -74,6 +74,10 @@ enum err_code state_machine_end(struct state_machine *r, const struct state_mach
                                 const struct store_clock *clock, struct err *e)
     __attribute__((warn_unused_result));
 
+/* The part of state_machine_end() that records the format. */
+enum err_code state_machine_write_format(struct state_machine *r, struct err *e)
+    __attribute__((warn_unused_result));
+
 /* Returns the revision of the proposal with that id, or 0 if it is unknown. */
 uint64_t state_machine_find_id(struct store_read *read, struct str id);
 

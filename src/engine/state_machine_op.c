@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "engine/set_members.h"
+#include "store/store_encryption.h"
 
 /* Returns false if the key would be too long, which no range of the model is. */
 static bool range_key(enum store_table table, struct str prefix, struct buf *out)
@@ -56,13 +57,13 @@ static enum err_code touch_ranges(struct state_machine *r, const struct engine_o
 static enum err_code write_value(struct state_machine *r, const struct engine_op *op, struct err *e)
 {
     if (op->table == STORE_META)
-        return store_put(r->w, op->table, op->key, op->value, e);
+        return store_encryption_put(r->w, op->table, op->key, op->value, e);
     char *bytes = mem_alloc(STORE_U64_SIZE + op->value.len);
     store_u64_key(r->revision, bytes);
     if (op->value.len > 0)
         memcpy(bytes + STORE_U64_SIZE, op->value.p, op->value.len);
-    enum err_code code =
-        store_put(r->w, op->table, op->key, (struct str){bytes, STORE_U64_SIZE + op->value.len}, e);
+    enum err_code code = store_encryption_put(
+        r->w, op->table, op->key, (struct str){bytes, STORE_U64_SIZE + op->value.len}, e);
     free(bytes);
     return code;
 }
@@ -110,6 +111,8 @@ enum err_code state_machine_op_write(struct state_machine *r, const struct engin
         code = store_delete_range(r->w, op->table, op->key, STR(""), &removed, e);
         break;
     }
+    if (code == ERR_OK && op->table == STORE_RESOURCES && str_eq(op->key, STORE_ENCRYPTION_RECORD))
+        code = store_encryption_rewrite(r->w, e);
     if (code == ERR_OK)
         code = set_members_remove(r->w, op, e);
     if (code == ERR_OK)

@@ -52,8 +52,11 @@ struct scoreboard_worker {
 };
 
 struct scoreboard {
-    _Atomic uint64_t revision;         /* latest applied revision (control) */
-    _Atomic uint32_t control_ready;    /* init_resources are applied; links are open */
+    _Atomic uint64_t revision;      /* latest applied revision (control) */
+    _Atomic uint32_t control_ready; /* init_resources are applied; links are open */
+    /* server_keys_fingerprint() of the settings that all processes have; 0: they may differ
+     * (supervisor). It fills what is padding in earlier releases. */
+    _Atomic uint32_t settled_keys;
     _Atomic int64_t started_ms;        /* Unix time (supervisor) */
     _Atomic uint64_t control_restarts; /* (supervisor) */
     uint32_t layout;                   /* identifies this version's layout */

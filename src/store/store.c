@@ -27,7 +27,10 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/vec.h"
+#include "encryption/keyring.h"
 #include "store/store_dir.h"
+#include "store/store_payload.h"
 #include "store/store_view.h"
 
 enum {
@@ -57,11 +60,17 @@ struct store {
     /* writer of a view: descriptor for store_view_has_external_readers(); else -1 */
     int external_fd;
     struct store_read *pinned; /* pins pages for external readers */
+    struct keyring keys;       /* set once, so the mutex is not needed */
+    store_secret_fn holds_secret;
 };
 
 struct store_read {
     struct store *store;
     MDB_txn *txn; /* NULL after a failed renewal */
+    bool decrypts;
+    struct {
+        VEC_OF(struct str);
+    } plaintexts; /* decrypted values that were handed out; owned */
 };
 
 struct store_write {
@@ -237,6 +246,7 @@ static void release(struct store *s)
 {
     if (s->external_fd >= 0)
         (void)close(s->external_fd);
+    explicit_bzero(&s->keys, sizeof(s->keys));
     free(s->path);
     free(s->dir);
     free(s);
@@ -279,10 +289,47 @@ void store_close(struct store *s)
     release(s);
 }
 
+void store_set_keys(struct store *s, const struct keyring *keys, store_secret_fn holds_secret)
+{
+    s->keys = *keys;
+    s->holds_secret = holds_secret;
+}
+
+const struct keyring *store_keys(const struct store *s)
+{
+    return &s->keys;
+}
+
+bool store_holds_secret(const struct store *s, struct str key, struct str text)
+{
+    return s->keys.n > 0 && s->holds_secret(key, text);
+}
+
+void store_read_keep_encrypted(struct store_read *r)
+{
+    r->decrypts = false;
+}
+
+struct store *store_of_write(struct store_write *w)
+{
+    return w->store;
+}
+
+static bool is_encrypted(struct store *s)
+{
+    struct store_read *r = NULL;
+    struct str record = {0};
+    const bool found = store_read_begin(s, &r, NULL) == ERR_OK &&
+                       store_get(r, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &record);
+    store_read_end(r);
+    return found;
+}
+
 static int copy_to(struct store *s, int fd)
 {
+    const unsigned flags = is_encrypted(s) ? MDB_CP_COMPACT : 0;
     (void)pthread_mutex_lock(&s->mutex);
-    const int rc = s->env != NULL ? mdb_env_copyfd(s->env, fd) : EIO;
+    const int rc = s->env != NULL ? mdb_env_copyfd2(s->env, fd, flags) : EIO;
     (void)pthread_mutex_unlock(&s->mutex);
     return rc == 0 && fsync(fd) != 0 ? errno : rc;
 }
@@ -388,13 +435,21 @@ enum err_code store_read_begin(struct store *s, struct store_read **ret, struct 
     if (code != ERR_OK)
         return code;
     struct store_read *r = mem_alloc(sizeof(*r));
-    *r = (struct store_read){.store = s, .txn = txn};
+    *r = (struct store_read){.store = s, .txn = txn, .decrypts = s->keys.n > 0};
     *ret = r;
     return ERR_OK;
 }
 
+static void free_plaintexts(struct store_read *r)
+{
+    for (size_t i = 0; i < r->plaintexts.n; i++)
+        str_free(r->plaintexts.v[i]);
+    vec_finish(&r->plaintexts);
+}
+
 enum err_code store_read_renew(struct store_read *r, struct err *e)
 {
+    free_plaintexts(r);
     if (r->txn != NULL) {
         mdb_txn_reset(r->txn);
         int rc = mdb_txn_renew(r->txn);
@@ -415,6 +470,7 @@ void store_read_end(struct store_read *r)
         mdb_txn_abort(r->txn);
         leave(r->store, 0);
     }
+    free_plaintexts(r);
     free(r);
 }
 
@@ -437,9 +493,34 @@ static bool get(struct store *s, MDB_txn *txn, enum store_table t, struct str ke
     return true;
 }
 
+/* Returns value, or its plaintext, which r owns. */
+static struct str decrypt(struct store_read *r, enum store_table t, struct str key,
+                          struct str value)
+{
+    struct store_payload p;
+    struct buf plain;
+    if (!store_payload_split(t, key, value, true, &p) || keyring_id_of(p.bytes).len == 0)
+        return value;
+    struct err e = {0};
+    buf_init(&plain, value.len);
+    if (buf_add(&plain, p.head) &&
+        keyring_decrypt(&r->store->keys, p.owner, p.bytes, &plain, &e) == ERR_OK) {
+        value.p = buf_take(&plain, &value.len);
+        vec_push(&r->plaintexts, value);
+    } else {
+        store_payload_log_error(&p, &e);
+    }
+    buf_finish(&plain);
+    return value;
+}
+
 bool store_get(struct store_read *r, enum store_table t, struct str key, struct str *value)
 {
-    return get(r->store, r->txn, t, key, value);
+    if (!get(r->store, r->txn, t, key, value))
+        return false;
+    if (r->decrypts)
+        *value = decrypt(r, t, key, *value);
+    return true;
 }
 
 uint64_t store_format(struct store_read *r)
@@ -482,10 +563,27 @@ static void each(const struct store *s, MDB_txn *txn, enum store_table t, const 
     log_cursor_error(s, t, rc);
 }
 
+struct decrypting {
+    struct store_read *read;
+    enum store_table table;
+    store_each_fn fn;
+    void *user;
+};
+
+static bool call_decrypted(void *user, struct str key, struct str value)
+{
+    const struct decrypting *d = user;
+    return d->fn(d->user, key, decrypt(d->read, d->table, key, value));
+}
+
 void store_each(struct store_read *r, enum store_table t, struct str prefix, struct str from,
                 store_each_fn fn, void *user)
 {
-    each(r->store, r->txn, t, &(struct range){prefix, from}, fn, user);
+    const struct range range = {prefix, from};
+    if (r->decrypts)
+        each(r->store, r->txn, t, &range, call_decrypted, &(struct decrypting){r, t, fn, user});
+    else
+        each(r->store, r->txn, t, &range, fn, user);
 }
 
 void store_write_each(struct store_write *w, enum store_table t, struct str prefix,
@@ -526,7 +624,7 @@ size_t store_count(struct store_read *r, enum store_table t, struct str prefix)
     MDB_stat all = {0};
     if (prefix.len == 0 && r->txn != NULL && mdb_stat(r->txn, r->store->tables[t], &all) == 0)
         return all.ms_entries;
-    store_each(r, t, prefix, STR(""), count_one, &n);
+    each(r->store, r->txn, t, &(struct range){prefix, STR("")}, count_one, &n);
     return n;
 }
 

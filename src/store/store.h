@@ -27,6 +27,7 @@ enum store_table {
         STORE_TABLE_COUNT,
 };
 
+struct keyring;
 struct store;
 struct store_read;
 struct store_write;
@@ -35,6 +36,9 @@ struct store_write;
  * store's format rises only when it holds data that needs the higher one. A release whose resources
  * can hold something new must raise STORE_FORMAT. */
 enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT = 6 };
+
+/* The RESOURCES key of the record that names the active encryption key. */
+#define STORE_ENCRYPTION_RECORD STR("encryption\0\0key")
 
 enum store_mode { STORE_READ_WRITE, STORE_READ_ONLY };
 
@@ -52,11 +56,24 @@ enum err_code store_open(const char *dir, enum store_mode mode, size_t map_bytes
                          struct store **ret, struct err *e) __attribute__((warn_unused_result));
 void store_close(struct store *s);
 
+/* Encryption at rest (store/store_encryption.h). Copies the keys; call it before other threads use
+ * s. Snapshots then return decrypted values, and write transactions the stored bytes. A value that
+ * does not decrypt is logged and returned as it is, so it is not valid JSON. */
+typedef bool (*store_secret_fn)(struct str key, struct str text);
+void store_set_keys(struct store *s, const struct keyring *keys, store_secret_fn holds_secret);
+const struct keyring *store_keys(const struct store *s);
+/* Returns true if s has keys, and that plaintext must be encrypted. */
+bool store_holds_secret(const struct store *s, struct str key, struct str text);
+/* Makes the snapshot return the stored bytes. */
+void store_read_keep_encrypted(struct store_read *r);
+struct store *store_of_write(struct store_write *w);
+
 /* Returns the store's current format. */
 uint64_t store_format(struct store_read *r);
 
 /* Writes a consistent, durable copy into the existing directory dir. Returns CONFLICT if dir
- * already has a store. A failure leaves no copy. */
+ * already has a store. A failure leaves no copy. The copy of an encrypted store omits the free pages,
+ * which may hold old plaintext. */
 enum err_code store_copy(struct store *s, const char *dir, struct err *e)
     __attribute__((warn_unused_result));
 
@@ -84,7 +101,7 @@ typedef bool (*store_each_fn)(void *user, struct str key, struct str value);
 void store_each(struct store_read *r, enum store_table t, struct str prefix, struct str from,
                 store_each_fn fn, void *user);
 
-/* Iterates over a whole table in reverse order, until fn returns false. */
+/* Iterates over a whole table in reverse order, until fn returns false. Does not decrypt. */
 void store_each_reverse(struct store_read *r, enum store_table t, store_each_fn fn, void *user);
 
 /* Counts the keys that start with prefix. Takes linear time unless prefix is empty. */

@@ -11,6 +11,35 @@
 #include "node/node_segment.h"
 #include "store/store.h"
 
+static void invalidate(struct node_segment *node, struct str ns, struct str route)
+{
+    node_http_cache_invalidate(node_segment_http_cache(node),
+                               node_segment_http_cache_key(node, ns, route));
+}
+
+json_t *admin_cache_purge(const struct admin_node_env *env, const json_t *args, struct err *e)
+{
+    (void)e;
+    invalidate(env->node, json_text_str(json_object_get(args, "namespace")),
+               json_text_str(json_object_get(args, "route")));
+    return json_object();
+}
+
+static void reply(struct admin_request *rq, const struct admin_node_call_result *result)
+{
+    json_t *body = json_pack("{s:n, s:i, s:b}", "data", "status_code", 200, "success", 1);
+    admin_node_call_report(body, result, "the cache is not purged on");
+    if (rq->hold_response != NULL) { /* consistency=all: there is nothing more to wait for */
+        json_t *behind = json_array();
+        for (size_t i = 0; i < json_array_size(result->missing); i++)
+            (void)json_array_append(behind,
+                                    json_object_get(json_array_get(result->missing, i), "node"));
+        (void)json_object_set_new(body, "behind", behind);
+        rq->hold_response = NULL;
+    }
+    admin_response_json(rq, 200, NULL, body);
+}
+
 void admin_cache_delete(struct admin_request *rq)
 {
     struct model_ref ref;
@@ -26,11 +55,11 @@ void admin_cache_delete(struct admin_request *rq)
         admin_stored_reply_not_found(rq, &ref);
         return;
     }
-    struct node_segment *node = rq->admin->options.node;
-    node_http_cache_invalidate(node_segment_http_cache(node),
-                               node_segment_http_cache_key(node, ref.ns, ref.name));
+    invalidate(rq->admin->options.node, ref.ns, ref.name);
     const struct str caller = rq->author.len > 0 ? rq->author : str_of(rq->x->peer.address);
     log_info("admin", "the cache of route %.*s/%.*s was purged by %.*s", STR_ARG(ref.ns),
              STR_ARG(ref.name), STR_ARG(caller));
-    admin_response_data(rq, 200, json_null());
+    json_t *args = json_pack("{s:o, s:o}", "namespace", json_text_string(ref.ns), "route",
+                             json_text_string(ref.name));
+    admin_node_call_for(rq, &(struct admin_node_call_spec){.name = "purge", .args = args}, reply);
 }

@@ -2,9 +2,12 @@
 #ifndef ADMIN_OPS_ADMIN_CACHE_H
 #define ADMIN_OPS_ADMIN_CACHE_H
 
-struct admin_request;
+#include "admin/admin_node_call.h"
 
 /* Purges all cached responses of the route, for all workers at once. */
 void admin_cache_delete(struct admin_request *rq);
+
+/* The node function "purge". */
+json_t *admin_cache_purge(const struct admin_node_env *env, const json_t *args, struct err *e);
 
 #endif

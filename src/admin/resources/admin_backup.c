@@ -8,7 +8,10 @@
  * omitted and compiled again on restore, unless it comes from an earlier compiler. "members"
  * records set membership, and "storage" holds the modules' stored values. "history" is the tail of
  * the change log, for information only. "digest" is the SHA-256 of everything before it, so that a
- * truncated or modified file restores nothing. */
+ * truncated or modified file restores nothing.
+ *
+ * The backup of an encrypted store has format 2 and an "encryptionKeyId"; see
+ * admin_backup_secrets.h. */
 #include "admin/resources/admin_backup.h"
 
 #include <openssl/sha.h>
@@ -20,6 +23,7 @@
 #include "admin/admin_authz.h"
 #include "admin/admin_request.h"
 #include "admin/admin_response.h"
+#include "admin/resources/admin_backup_secrets.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "change/apply/change_members.h"
@@ -28,6 +32,7 @@
 #include "codec/json/json.h"
 #include "io/loop.h"
 #include "store/store.h"
+#include "store/store_encryption.h"
 
 enum {
     LIST_NAME_SIZE = 32,
@@ -48,7 +53,8 @@ struct admin_backup {
     struct store *store;
     char *version;
     const char *compiler;
-    pthread_mutex_t read_lock; /* held while the thread reads the store */
+    const struct keyring_key *key; /* the store's; NULL: it is not encrypted */
+    pthread_mutex_t read_lock;     /* held while the thread reads the store */
     atomic_bool is_canceled;
     struct buf text;
     struct err error;
@@ -115,7 +121,9 @@ static bool on_stored(void *user, struct str key, struct str value)
     const json_t *compiled_by = json_object_get(json_object_get(resource, "compiled"), "compiler");
     if (str_eq(json_text_str(compiled_by), str_of(l->backup->compiler)))
         (void)json_object_del(resource, "compiled");
-    const bool more = on_item(l->backup, resource);
+    json_t *entry = admin_backup_secrets_encrypt(l->backup->key, &ref, resource);
+    const bool more = on_item(l->backup, entry);
+    json_decref(entry);
     json_decref(resource);
     model_destroy(r);
     return more;
@@ -169,8 +177,13 @@ static void write_state(struct admin_backup *b, struct store_read *read)
 {
     char time[NOW_RFC3339_SIZE];
     now_rfc3339(now_wall_ms(), time);
-    json_t *head = json_pack("{s:i, s:s, s:I, s:s}", "dgateBackup", ADMIN_BACKUP_FORMAT, "version",
-                             b->version, "revision", (json_int_t)revision_of(read), "time", time);
+    const struct keyring_id active = store_encryption_active(read);
+    b->key = keyring_find(store_keys(b->store), str_of(active.text));
+    json_t *head =
+        json_pack("{s:i, s:s, s:I, s:s, s:s*}", "dgateBackup",
+                  b->key != NULL ? ADMIN_BACKUP_FORMAT_ENCRYPTED : ADMIN_BACKUP_FORMAT, "version",
+                  b->version, "revision", (json_int_t)revision_of(read), "time", time,
+                  "encryptionKeyId", b->key != NULL ? b->key->id.text : NULL);
     if (check_fits(b, json_text_write(&b->text, head)))
         b->text.len--; /* remove the closing brace */
     json_decref(head);

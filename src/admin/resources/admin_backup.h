@@ -9,6 +9,7 @@ struct admin_request;
 
 enum {
     ADMIN_BACKUP_FORMAT = 1,
+    ADMIN_BACKUP_FORMAT_ENCRYPTED = 2,
     ADMIN_BACKUP_DIGEST_SIZE = 65,
     ADMIN_BACKUP_MAX = 256 * 1024 * 1024, /* maximum file size, in bytes */
     /* without the digest */

@@ -8,12 +8,14 @@
 #include "admin/admin_response.h"
 #include "admin/resources/admin_apply.h"
 #include "admin/resources/admin_backup.h"
+#include "admin/resources/admin_backup_secrets.h"
 #include "auth/password_hash.h"
 #include "base/mem.h"
 #include "change/apply/change_apply.h"
 #include "codec/json/json.h"
 #include "codec/json/json_limit.h"
 #include "io/loop.h"
+#include "store/store.h"
 
 enum { PATH_SIZE = 64 };
 
@@ -23,6 +25,8 @@ struct restore {
     struct buf text;
     json_t *body;
     struct change_apply_request request; /* points into body */
+    struct keyring own_keys;
+    struct keyring given_keys;
     struct model_problems problems;
     struct err error;
 };
@@ -64,7 +68,9 @@ static bool validate_backup(json_t *file, struct model_problems *problems)
     const json_t *format = json_object_get(file, "dgateBackup");
     if (!json_is_integer(format)) {
         model_problems_add(problems, "", "the file is not a DGate backup");
-    } else if (json_integer_value(format) != ADMIN_BACKUP_FORMAT) {
+    } else if (json_integer_value(format) != (json_object_get(file, "encryptionKeyId") != NULL
+                                                  ? ADMIN_BACKUP_FORMAT_ENCRYPTED
+                                                  : ADMIN_BACKUP_FORMAT)) {
         model_problems_add(problems, "dgateBackup", "a newer version of DGate made this backup");
     } else if (!verify_digest(file)) {
         model_problems_add(problems, "digest", "the backup is truncated or modified");
@@ -94,7 +100,18 @@ static void read_option(struct change_apply_request *r, const char *name, json_t
         read_flag(name, value, &r->allow_empty, problems);
     else
         model_problems_add_as(problems, MODEL_PROBLEM_UNKNOWN_FIELD, name,
-                              "unknown key; expected file, plan, dryRun or allowEmpty");
+                              "unknown key; expected file, plan, dryRun, allowEmpty or "
+                              "encryptionKeys");
+}
+
+/* Reads the option "encryptionKeys", and removes it from the body. */
+static void take_keys(struct restore *r)
+{
+    struct err e = {0};
+    const json_t *text = json_object_get(r->body, "encryptionKeys");
+    if (text != NULL && keyring_parse(json_text_str(text), &r->given_keys, &e) != ERR_OK)
+        model_problems_add(&r->problems, "encryptionKeys", "%s", e.msg);
+    (void)json_object_del(r->body, "encryptionKeys");
 }
 
 static void on_work(void *user)
@@ -108,6 +125,7 @@ static void on_work(void *user)
     buf_finish(&r->text);
     if (r->body == NULL)
         return;
+    take_keys(r);
     if (json_object_get(r->body, "file") == NULL)
         r->request.lists = r->body; /* the body is the backup itself */
     else
@@ -115,6 +133,8 @@ static void on_work(void *user)
             read_option(&r->request, name, value, &r->problems);
     admin_apply_check_alias(r->body, "dryRun", "onlyPlan", &r->problems);
     if (r->problems.n == 0 && validate_backup(r->request.lists, &r->problems))
+        admin_backup_secrets_decrypt(r->request.lists, &r->own_keys, &r->given_keys, &r->problems);
+    if (r->problems.n == 0)
         check_accounts(r->request.lists, &r->problems);
 }
 
@@ -147,6 +167,7 @@ void admin_restore(struct admin_request *rq)
     }
     struct restore *r = mem_alloc(sizeof(*r));
     *r = (struct restore){.rq = rq, .request = {.is_restore = true, .source = STR("restore")}};
+    r->own_keys = *store_keys(rq->admin->options.store);
     admin_request_take_body(rq, &r->text);
     rq->admin->is_restoring = true;
     admin_request_begin_change(rq);

@@ -18,6 +18,7 @@
 #include "admin/ops/admin_cluster.h"
 #include "admin/ops/admin_console.h"
 #include "admin/ops/admin_disabled_routes.h"
+#include "admin/ops/admin_encryption.h"
 #include "admin/ops/admin_openapi.h"
 #include "admin/ops/admin_workbench.h"
 #include "admin/resources/admin_apply.h"
@@ -127,6 +128,7 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/credential",
      {.post = admin_credential_create, .authorize = admin_authz_any_editor, .idempotent = true}},
     {"/api/v1/backup", {.get = admin_backup_create, .checks_access = true}},
+    {"/api/v1/encryption", {.get = admin_encryption_get}},
     {"/api/v1/cluster/status", {.get = admin_cluster_status}},
     {"/api/v1/cluster/join",
      {.post = admin_cluster_join,

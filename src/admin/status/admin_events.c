@@ -9,6 +9,8 @@
 #include "admin/admin_sse.h"
 #include "admin/auth/admin_account_cache.h"
 #include "admin/status/admin_log_filter.h"
+#include "admin/status/admin_log_poll.h"
+#include "admin/status/admin_node_logs.h"
 #include "base/container.h"
 #include "base/fair_pool.h"
 #include "base/log.h"
@@ -68,9 +70,11 @@ struct admin_events {
     int64_t expires_ms; /* when the reader's token expires; 0: never */
     struct timeout expiry;
     struct journal_follower follower;
-    uint64_t grep_window;    /* the second that filter.grep_ns is counted for */
-    bool is_in_batch;        /* a batch of journal lines is in progress */
-    uint64_t others_grep_ns; /* of the account's other streams, when the batch began */
+    bool is_local;               /* no logs of other nodes */
+    struct admin_log_poll *poll; /* for those logs; NULL: none */
+    uint64_t grep_window;        /* the second that filter.grep_ns is counted for */
+    bool is_in_batch;            /* a batch of journal lines is in progress */
+    uint64_t others_grep_ns;     /* of the account's other streams, when the batch began */
     uint64_t line;
     uint64_t revision;
 };
@@ -97,6 +101,20 @@ static void send_event(struct admin_events *e, bool is_backlog, const char *name
     else
         admin_sse_event(e->stream, write_id(e, id), name, data);
     json_decref(data);
+}
+
+static json_t *line_json(const struct admin_events *e, const struct node_logs_line *line)
+{
+    const struct admin_node_env *local = e->admin->options.local;
+    json_t *json = journal_json(line);
+    if (local != NULL && local->name != NULL)
+        (void)json_object_set_new(json, "node", json_string(local->name));
+    return json;
+}
+
+static void send_polled(void *user, const char *name, json_t *data)
+{
+    send_event(user, false, name, json_incref(data));
 }
 
 static void begin_batch(struct admin_events *e)
@@ -128,7 +146,7 @@ static void on_line(struct journal_follower *f, const struct node_logs_line *lin
     if (!matches)
         return;
     e->line = line->number;
-    send_event(e, false, "log", journal_json(line));
+    send_event(e, false, "log", line_json(e, line));
 }
 
 static void on_lost(struct journal_follower *f, uint64_t lines)
@@ -147,7 +165,7 @@ static void on_backlog_line(void *user, const struct node_logs_line *line)
 {
     struct admin_events *e = user;
     e->line = line->number;
-    send_event(e, true, "log", journal_json(line));
+    send_event(e, true, "log", line_json(e, line));
 }
 
 /* How changes are sent: at once while the stream opens, live, or as fast as a lagging reader
@@ -351,6 +369,7 @@ static void cleanup(struct admin_request *rq)
     rq->events = NULL;
     if (!e->is_evicted)
         e->admin->event_count--;
+    admin_log_poll_destroy(e->poll);
     timeout_finish(&e->next_slice);
     ilist_remove(&e->node);
     ilist_remove(&e->follower.node);
@@ -362,6 +381,19 @@ static void cleanup(struct admin_request *rq)
 }
 
 static const struct admin_request_hooks hooks = {.on_writable = on_writable, .cleanup = cleanup};
+
+/* An event id has no position for other nodes, so a reconnecting reader gets only their new lines. */
+static void poll_other_nodes(struct admin_request *rq, struct admin_events *e, size_t limit)
+{
+    if (e->is_local || rq->admin->options.cluster.query == NULL)
+        return;
+    e->poll = admin_log_poll_create(
+        &(struct admin_log_poll_options){.admin = rq->admin,
+                                         .stream = e->stream,
+                                         .args = admin_node_logs_args(rq, &e->filter, limit),
+                                         .send = send_polled,
+                                         .user = e});
+}
 
 static void start(struct admin_request *rq, struct admin_events *e, const struct resumption *from,
                   size_t limit)
@@ -385,6 +417,7 @@ static void start(struct admin_request *rq, struct admin_events *e, const struct
     if ((e->topics & 1U << TOPIC_CHANGES) != 0 && from->given)
         send_changes(e, DELIVERY_OPENING);
     if ((e->topics & 1U << TOPIC_LOGS) != 0) {
+        poll_other_nodes(rq, e, from->given ? 0 : limit);
         send_backlog(e, from, limit);
         journal_follow(rq->admin->options.journal, &e->follower);
     }
@@ -452,9 +485,10 @@ void admin_events_open(struct admin_request *rq)
     size_t limit = 0;
     const bool ok =
         admin_request_allow_params(rq, ADMIN_LOG_FILTER_PARAMS | ADMIN_REQUEST_BIT(TOPICS) |
-                                           ADMIN_REQUEST_BIT(LIMIT)) &&
-        read_topics(rq, &e->topics) && read_resumption(rq, &from) &&
-        read_limit(rq, &from, &limit) && admin_log_filter_read(rq, &e->filter);
+                                           ADMIN_REQUEST_BIT(LIMIT) | ADMIN_REQUEST_BIT(NODES)) &&
+        admin_node_logs_read_scope(rq, &e->is_local) && read_topics(rq, &e->topics) &&
+        read_resumption(rq, &from) && read_limit(rq, &from, &limit) &&
+        admin_log_filter_read(rq, &e->filter);
     if (ok && reserve_slot(rq->admin, rq->author)) {
         start(rq, e, &from, limit);
         return;

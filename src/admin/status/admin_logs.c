@@ -3,6 +3,7 @@
 #include "admin/admin_authz.h"
 #include "admin/admin_response.h"
 #include "admin/status/admin_log_filter.h"
+#include "admin/status/admin_node_logs.h"
 #include "codec/json/json.h"
 #include "codec/json/json_scan.h"
 #include "journal/journal.h"
@@ -45,24 +46,21 @@ static bool on_module(void *user, struct str key, struct str value)
     return !s->found;
 }
 
-static void on_any(void *user, const struct node_logs_line *line)
+static bool has_logged_elsewhere(const struct admin_node_call_result *others, const char *module)
 {
-    (void)line;
-    *(bool *)user = true;
-}
-
-/* Returns true if module i of the filter has logged any line, ignoring all other criteria but the
- * namespace. */
-static bool has_logged(const struct admin_request *rq, const struct journal_filter *filter,
-                       size_t i)
-{
-    struct journal_filter f = {.ns = filter->ns, .modules = {.v = &filter->modules.v[i], .n = 1}};
-    bool found = false;
-    return journal_find(rq->admin->options.journal, &f, 1, on_any, &found) && found;
+    const char *node = NULL;
+    json_t *one = NULL;
+    json_object_foreach(others->results, node, one)
+    {
+        if (json_object_get(json_object_get(one, "known"), module) != NULL)
+            return true;
+    }
+    return false;
 }
 
 /* Returns the requested modules that neither exist nor have logged: they may be misspelled. */
-static json_t *find_unknown(const struct admin_request *rq, const struct journal_filter *f)
+static json_t *find_unknown(const struct admin_request *rq, const struct journal_filter *f,
+                            const struct admin_node_call_result *others)
 {
     struct store_read *read = NULL;
     struct err e = {0};
@@ -72,14 +70,42 @@ static json_t *find_unknown(const struct admin_request *rq, const struct journal
     for (size_t i = 0; i < f->modules.n; i++) {
         struct search s = {.rq = rq, .ns = str_of(f->ns), .name = str_of(f->modules.v[i])};
         store_each(read, STORE_RESOURCES, STR("module\0"), STR(""), on_module, &s);
-        if (!s.found && !has_logged(rq, f, i))
+        if (!s.found && !admin_node_logs_has_logged(rq->admin->options.journal, f, i) &&
+            !has_logged_elsewhere(others, f->modules.v[i]))
             (void)json_array_append_new(unknown, json_text_string(s.name));
     }
     store_read_end(read);
     return unknown;
 }
 
-static void reply(struct admin_request *rq, struct journal_filter *f, size_t limit)
+/* Adds the other nodes' lines to a response, and keeps the newest limit. */
+static void add_others(json_t *body, size_t limit, const struct admin_node_call_result *others)
+{
+    const char *node = NULL;
+    json_t *one = NULL;
+    json_t *lines = json_object_get(body, "data");
+    json_t *dropped = json_object_get(body, "dropped");
+    const uint64_t omitted = admin_node_logs_merge(lines, others);
+    while (json_array_size(lines) > limit)
+        (void)json_array_remove(lines, 0);
+    (void)json_integer_set(json_object_get(body, "count"), (json_int_t)json_array_size(lines));
+    json_object_foreach(others->results, node, one)
+    {
+        (void)json_integer_set(dropped, json_integer_value(dropped) +
+                                            json_integer_value(json_object_get(one, "dropped")));
+    }
+    if (omitted > 0) {
+        (void)json_object_set_new(
+            body, "warnings",
+            json_pack("[o]", json_sprintf("%llu older lines of other nodes are omitted: narrow the "
+                                          "search, or query each node with nodes=local",
+                                          (unsigned long long)omitted)));
+    }
+    admin_node_call_report(body, others, "module logs are missing from");
+}
+
+static void reply(struct admin_request *rq, struct journal_filter *f, size_t limit,
+                  const struct admin_node_call_result *others)
 {
     struct journal *j = rq->admin->options.journal;
     json_t *lines = json_array();
@@ -94,19 +120,41 @@ static void reply(struct admin_request *rq, struct journal_filter *f, size_t lim
     json_t *body = json_pack("{s:o, s:I, s:I, s:i, s:b}", "data", lines, "count",
                              (json_int_t)json_array_size(lines), "dropped",
                              (json_int_t)journal_lost(j), "status_code", 200, "success", 1);
-    json_t *unknown = find_unknown(rq, f);
+    add_others(body, limit, others);
+    json_t *unknown = find_unknown(rq, f, others);
     if (json_array_size(unknown) > 0)
         (void)json_object_set(body, "unknown", unknown);
     json_decref(unknown);
     admin_response_json(rq, 200, NULL, body);
 }
 
-void admin_logs_list(struct admin_request *rq)
+/* Responds, or calls the other nodes first if others is NULL. */
+static void with_filter(struct admin_request *rq, const struct admin_node_call_result *others);
+
+static void call_others(struct admin_request *rq, const struct journal_filter *f, size_t limit)
+{
+    const struct admin_node_call_spec spec = {
+        .name = "logs", .args = admin_node_logs_args(rq, f, limit), .is_optional = true};
+    admin_node_call_for(rq, &spec, with_filter);
+}
+
+static void with_filter(struct admin_request *rq, const struct admin_node_call_result *others)
 {
     struct journal_filter f = {0};
     struct admin_request_page page;
-    if (admin_request_allow_params(rq, ADMIN_LOG_FILTER_PARAMS | ADMIN_REQUEST_BIT(LIMIT)) &&
-        admin_request_page(rq, &page) && admin_log_filter_read(rq, &f))
-        reply(rq, &f, (size_t)page.limit);
+    const bool ok = admin_request_page(rq, &page) && admin_log_filter_read(rq, &f);
+    if (ok && others == NULL)
+        call_others(rq, &f, (size_t)page.limit);
+    else if (ok)
+        reply(rq, &f, (size_t)page.limit, others);
     journal_filter_finish(&f);
+}
+
+void admin_logs_list(struct admin_request *rq)
+{
+    bool is_local = false;
+    if (admin_request_allow_params(rq, ADMIN_LOG_FILTER_PARAMS | ADMIN_REQUEST_BIT(LIMIT) |
+                                           ADMIN_REQUEST_BIT(NODES)) &&
+        admin_node_logs_read_scope(rq, &is_local))
+        with_filter(rq, is_local ? &(struct admin_node_call_result){0} : NULL);
 }

@@ -7,6 +7,7 @@
 #include "change/kv/kv_value.h"
 #include "codec/json/json.h"
 #include "store/store_clock.h"
+#include "store/store_encryption.h"
 
 enum { VALUE_MAX = 1024 * 1024 };
 
@@ -86,18 +87,21 @@ void system_entries_write(struct engine *engine, struct store *store,
     struct buf key;
     struct buf json;
     struct buf value;
+    struct str encrypted = {0};
     buf_init(&key, STORE_KEY_MAX);
     buf_init(&json, VALUE_MAX);
     buf_init(&value, VALUE_MAX);
     const bool fits =
         system_entries_key(&key, w->kind, w->name) &&
         (w->value == NULL || (json_text_write(&json, w->value) &&
-                              kv_value_write(&value, expiry(store, w->ttl_ms), buf_str(&json))));
+                              kv_value_write(&value, expiry(store, w->ttl_ms), buf_str(&json)))) &&
+        store_encryption_prepare(store, STORE_ENTRIES, buf_str(&key), buf_str(&value), &encrypted,
+                                 NULL) == ERR_OK;
     change_log_new_id(id);
     const struct engine_op op = {.type = w->value != NULL ? ENGINE_PUT : ENGINE_DELETE,
                                  .table = STORE_ENTRIES,
                                  .key = fits ? buf_str(&key) : STR(""), /* gets rejected */
-                                 .value = buf_str(&value)};
+                                 .value = encrypted.len > 0 ? encrypted : buf_str(&value)};
     const struct engine_guard guard = {.type = ENGINE_GUARD_REVISION,
                                        .table = STORE_ENTRIES,
                                        .key = op.key,
@@ -108,6 +112,7 @@ void system_entries_write(struct engine *engine, struct store *store,
                                       .guards = &guard,
                                       .guard_count = w->guarded ? 1 : 0};
     engine_propose(engine, &p, done != NULL ? done : ignore, user);
+    str_free(encrypted);
     buf_finish(&value);
     buf_finish(&json);
     buf_finish(&key);

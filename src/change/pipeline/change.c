@@ -252,6 +252,7 @@ static enum err_code make_plan(struct change *c)
 {
     struct store_read *read = change_view_read(c->view);
     struct change_plan_input input = {
+        .store = c->sink->store,
         .parts = c->parts.v,
         .n = c->parts.n,
         .meta = c->parts.meta,

@@ -18,6 +18,7 @@
 #include "change/validate/change_set.h"
 #include "codec/json/json.h"
 #include "engine/staged.h"
+#include "store/store_encryption.h"
 
 /* One part's operations: its own, deleting a deleted namespace's module storage, and its set
  * membership. */
@@ -48,6 +49,9 @@ struct change_plan {
     bool members_change;
     bool is_logged; /* false: only an idempotency record is written */
     struct ops ops;
+    struct {
+        VEC_OF(struct str);
+    } ciphertexts; /* values of ops; owned */
     struct guards guards;
     struct parts parts; /* staged parts; none if one proposal suffices */
     char id[CHANGE_LOG_ID_SIZE];
@@ -171,6 +175,21 @@ static void add_extra_ops(struct change_plan *p)
                                               .key = buf_str(&p->set_key),
                                               .value = STR("{}")}));
     }
+}
+
+static enum err_code encrypt_secrets(struct change_plan *p, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < p->ops.n && code == ERR_OK; i++) {
+        struct engine_op *op = &p->ops.v[i];
+        struct str value = {0};
+        code = store_encryption_prepare(p->in.store, op->table, op->key, op->value, &value, e);
+        if (value.len > 0) {
+            op->value = value;
+            vec_push(&p->ciphertexts, value);
+        }
+    }
+    return code;
 }
 
 /* --- guards --- */
@@ -306,11 +325,14 @@ enum err_code change_plan_create(const struct change_plan_input *input, struct c
     p->steps = mem_calloc(input->n > 0 ? input->n : 1, sizeof(p->steps[0]));
     for (size_t i = 0; i < input->n && code == ERR_OK; i++)
         code = make_step(p, i, e);
+    if (code == ERR_OK) {
+        add_extra_ops(p);
+        code = encrypt_secrets(p, e);
+    }
     if (code != ERR_OK) {
         change_plan_destroy(p);
         return code;
     }
-    add_extra_ops(p);
     collect_guards(p);
     if (p->ops.n > 0 && !try_single_proposal(p))
         make_parts(p);
@@ -329,6 +351,9 @@ void change_plan_destroy(struct change_plan *p)
     }
     for (size_t i = 0; i < p->parts.n; i++)
         buf_finish(&p->parts.v[i]);
+    for (size_t i = 0; i < p->ciphertexts.n; i++)
+        str_free(p->ciphertexts.v[i]);
+    vec_finish(&p->ciphertexts);
     free(p->steps);
     free(p->log);
     free(p->part_keys);

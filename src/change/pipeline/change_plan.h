@@ -11,6 +11,7 @@ struct change_plan;
 
 /* The pointers are borrowed for the plan's lifetime. */
 struct change_plan_input {
+    struct store *store;       /* has the encryption keys */
     struct change_part *parts; /* in apply order; all valid */
     size_t n;
     const struct engine_op *meta; /* additional META writes */

@@ -24,8 +24,10 @@ static enum exit_status save(const struct client_response *response, const char 
         if (fwrite(text.p, 1, text.len, stdout) == text.len && fflush(stdout) == 0)
             return EXIT_STATUS_OK;
     } else if (private_file_write(path, text)) {
-        diag_note("revision %lld saved in %s",
-                  (long long)json_integer_value(json_object_get(response->json, "revision")), path);
+        const char *key = json_string_value(json_object_get(response->json, "encryptionKeyId"));
+        diag_note("revision %lld saved in %s%s%s",
+                  (long long)json_integer_value(json_object_get(response->json, "revision")), path,
+                  key != NULL ? ", encrypted with the key " : "", key != NULL ? key : "");
         return EXIT_STATUS_OK;
     }
     diag_error("cannot write %s: %s", path, strerror_r(errno, why, sizeof(why)));

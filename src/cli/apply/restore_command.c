@@ -10,12 +10,14 @@
 #include "codec/json/json.h"
 #include "config/file_text.h"
 
-enum { ALLOW_EMPTY, DELETES, FILE_MAX = 256 * 1024 * 1024 };
+enum { ALLOW_EMPTY, DELETES, KEY_FILE, FILE_MAX = 256 * 1024 * 1024, KEYS_MAX = 16 * 1024 };
 
 static const struct usage_option OPTIONS[] = {
     [ALLOW_EMPTY] = {"--allow-empty", NULL, NULL,
                      "delete everything if the backup contains no resources"},
     [DELETES] = PLAN_INPUT_MAX_DELETES,
+    [KEY_FILE] = {"--key-file", NULL, "FILE",
+                  "file with the backup's encryption key, if the server no longer has it"},
 };
 
 static const struct usage USAGE = {
@@ -51,8 +53,19 @@ static json_t *read_backup(const char *path)
     return file;
 }
 
+static enum exit_status add_keys(json_t *body, const char *path)
+{
+    struct err e = {0};
+    struct buf text;
+    buf_init(&text, KEYS_MAX);
+    const bool ok = file_text_read_utf8(path, &text, &e) == ERR_OK;
+    (void)json_object_set_new(body, "encryptionKeys", json_text_string(buf_str(&text)));
+    buf_finish(&text);
+    return ok ? EXIT_STATUS_OK : diag_usage("%s: %s", path, e.msg);
+}
+
 static enum exit_status restore(const struct global_options *g, const char *path, bool allow_empty,
-                                uint64_t max_deletes)
+                                uint64_t max_deletes, const char *key_file)
 {
     json_t *file = read_backup(path);
     if (file == NULL)
@@ -65,7 +78,9 @@ static enum exit_status restore(const struct global_options *g, const char *path
                                .body = body,
                                .max_deletes = max_deletes,
                                .all_namespaces = true};
-    const enum exit_status status = plan_run(&r);
+    enum exit_status status = key_file != NULL ? add_keys(body, key_file) : EXIT_STATUS_OK;
+    if (status == EXIT_STATUS_OK)
+        status = plan_run(&r);
     json_decref(body);
     return status;
 }
@@ -75,12 +90,15 @@ static enum exit_status run(struct global_options *g, char **args)
     struct arguments a;
     int option = 0;
     bool allow_empty = false;
+    const char *key_file = NULL;
     uint64_t max_deletes = PLAN_INPUT_DELETES_DEFAULT;
     enum exit_status status = EXIT_STATUS_OK;
     arguments_init(&a, &USAGE, args);
     a.common = &global_options_usage;
     while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0) {
         allow_empty = allow_empty || option == ALLOW_EMPTY;
+        if (option == KEY_FILE)
+            key_file = a.value;
         if (option == DELETES && !arguments_number(&a, option, 0, INT64_MAX, &max_deletes))
             status = EXIT_STATUS_USAGE;
     }
@@ -89,7 +107,7 @@ static enum exit_status run(struct global_options *g, char **args)
         status = option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
     if (status == EXIT_STATUS_OK && !help_shown) {
         status = a.operands.n == 1
-                     ? restore(g, a.operands.v[0], allow_empty, max_deletes)
+                     ? restore(g, a.operands.v[0], allow_empty, max_deletes, key_file)
                      : diag_usage("missing backup file; usage: dgate-cli restore FILE");
     }
     arguments_finish(&a);

@@ -51,8 +51,17 @@ void log_print_event(enum global_options_format format, const char *name, const 
         print(TERMINAL_PLAIN, &b);
     else if (strcmp(name, "dropped") == 0)
         log_print_dropped(data);
+    else if (strcmp(name, "nodes") == 0)
+        log_print_missing_nodes(data);
     json_decref(event);
     buf_finish(&b);
+}
+
+void log_print_missing_nodes(const json_t *data)
+{
+    const json_t *warnings = json_object_get(data, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        diag_note("warning: %s", json_string_value(json_array_get(warnings, i)));
 }
 
 void log_print_dropped(const json_t *data)

@@ -19,4 +19,7 @@ void log_print_event(enum global_options_format format, const char *name, const 
 /* Reports that events were dropped. */
 void log_print_dropped(const json_t *data);
 
+/* Prints the warnings of a "nodes" event. */
+void log_print_missing_nodes(const json_t *data);
+
 #endif

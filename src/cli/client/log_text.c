@@ -70,7 +70,9 @@ static bool add_request(struct buf *b, const json_t *line)
 
 static bool add_line(struct buf *b, const json_t *line, const char *source)
 {
+    const struct str node = text_of(line, "node");
     return add_time(b, text_of(line, "time")) &&
+           (node.len == 0 || buf_addf(b, " [%.*s]", STR_ARG(node))) &&
            (source != NULL || buf_addf(b, " %-5.*s", STR_ARG(text_of(line, "level")))) &&
            add_location(b, line, source) && buf_add(b, STR(" ")) &&
            buf_add(b, text_of(line, "text")) && add_request(b, line);

@@ -12,7 +12,7 @@
 #include "codec/url.h"
 
 /* The first FILTERS options are sent as query parameters of the same name. */
-enum { LEVEL, ROUTE, REQUEST, SINCE, GREP, FILTERS, LIMIT = FILTERS, FOLLOW };
+enum { LEVEL, ROUTE, REQUEST, SINCE, GREP, NODES, FILTERS, LIMIT = FILTERS, FOLLOW };
 
 enum { PATH_MAX_BYTES = 65536, LIMIT_DEFAULT = 100, LIMIT_MAX = 1000 };
 
@@ -25,6 +25,7 @@ static const struct usage_option OPTIONS[] = {
                "show only lines newer than a duration (10m) or time (2026-12-23T01:00:00Z)"},
     [GREP] = {"--grep", NULL, "PATTERN",
               "show only lines that match this case-insensitive regular expression"},
+    [NODES] = {"--nodes", NULL, "WHICH", "in a cluster: all (default), or local for one node"},
     [LIMIT] = {"--limit", NULL, "NUMBER", "number of recent lines to show (default: 100)"},
     [FOLLOW] = {"--follow", "-f", NULL, "stream new lines as they are logged"},
 };
@@ -71,6 +72,8 @@ static void on_event(void *user, const char *name, json_t *data)
         log_print_line(g->format, data);
     else if (strcmp(name, "dropped") == 0)
         log_print_dropped(data);
+    else if (strcmp(name, "nodes") == 0)
+        log_print_missing_nodes(data);
 }
 
 /* Reports modules that do not exist and have no recent logs. */

@@ -10,6 +10,7 @@
 #include "config/file_text.h"
 #include "config/key_names.h"
 #include "config/legacy_keys.h"
+#include "config/load/encryption_keys.h"
 #include "config/load/file_tree.h"
 #include "config/load/legacy_cluster.h"
 #include "config/load/tls_files.h"
@@ -47,6 +48,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     free(dir);
     tls_files_read(c, r);
     etcd_login_check(&c->cluster, r);
+    encryption_keys_read(tree, c, r);
     return c;
 }
 

@@ -9,6 +9,7 @@
 #include "server/cluster/cluster_membership.h"
 #include "server/cluster/cluster_queries.h"
 #include "server/cluster/cluster_status.h"
+#include "server/cluster/join_keys.h"
 
 enum { ANNOUNCE_INTERVAL_MS = 2000 };
 
@@ -28,6 +29,8 @@ static json_t *on_status(void *user)
 static json_t *on_join(void *user, const json_t *request, bool is_local, struct err *e)
 {
     const struct cluster_admin *a = user;
+    if (join_keys_check(a->queries.store, request, e) != ERR_OK)
+        return NULL;
     return cluster_membership_admit(a->cluster, request, is_local, e);
 }
 
@@ -131,6 +134,7 @@ struct cluster_admin *cluster_admin_create(const struct cluster_admin_options *o
         .cluster = o->cluster,
         .engine = o->engine,
         .queries = {.loop = o->loop, .store = o->store, .node = o->node, .cluster = o->cluster}};
+    a->queries.local = o->local;
     ilist_init(&a->queries.jobs);
     if (a->cluster == NULL)
         return a;

@@ -18,6 +18,7 @@ struct cluster_admin_options {
     struct loop *loop;
     struct store *store;
     struct node_segment *node;
+    const struct admin_node_env *local;
     struct cluster *cluster; /* NULL: standalone */
     struct engine *engine;   /* a replicated engine if there is a cluster */
 };

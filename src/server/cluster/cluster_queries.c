@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/router/admin_node_functions.h"
 #include "admin/status/admin_stats_merge.h"
 #include "base/container.h"
 #include "base/mem.h"
@@ -108,9 +109,22 @@ static enum err_code promote(struct cluster_queries *a, const json_t *query, str
     return code;
 }
 
+static enum err_code serve_call(struct cluster_queries *a, admin_node_call_fn fn,
+                                const json_t *query, struct err *e)
+{
+    json_t *response = admin_node_call_serve(a->local, fn, query, e);
+    if (response == NULL)
+        return e->code;
+    node_query_respond(a->node_query, query, response);
+    return ERR_OK;
+}
+
 static enum err_code dispatch(struct cluster_queries *a, json_t *query, struct err *e)
 {
     const struct str what = json_text_str(json_object_get(query, "for"));
+    const admin_node_call_fn fn = admin_node_functions_find(what);
+    if (fn != NULL)
+        return serve_call(a, fn, query, e);
     if (str_eq(what, STR("vote")))
         return promote(a, query, e);
     if (a->job_count == JOBS_MAX)

@@ -3,13 +3,16 @@
  *
  *   "digest"                                -> see engine/store_digest.h
  *   "stats" ("kind", "namespace", "seconds") -> {"series": see admin/status/admin_stats_merge.h}
- *   "vote" ("node" to promote)              -> {} */
+ *   "vote" ("node" to promote)              -> {}
+ *
+ * All other names are node calls (admin/admin_node_call.h). */
 #ifndef SERVER_CLUSTER_CLUSTER_QUERIES_H
 #define SERVER_CLUSTER_CLUSTER_QUERIES_H
 
 #include "base/ilist.h"
 #include "cluster/node_query.h"
 
+struct admin_node_env;
 struct cluster;
 struct node_segment;
 
@@ -18,6 +21,7 @@ struct cluster_queries {
     struct loop *loop;
     struct store *store;
     struct node_segment *node;
+    const struct admin_node_env *local;
     struct cluster *cluster;
     struct node_query *node_query;
     struct ilist jobs; /* asynchronous responses in progress */

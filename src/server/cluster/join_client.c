@@ -8,6 +8,7 @@
 #include "common/http_setup.h"
 #include "http/client/http_client.h"
 #include "io/timeout.h"
+#include "server/cluster/join_keys.h"
 #include "server/cluster/join_request.h"
 #include "server/cluster/own_address.h"
 
@@ -102,6 +103,7 @@ static enum err_code prepare(struct join_client *a, struct err *e)
         const struct http_client_options http =
             http_setup_client(&server->config->limits, server->resolver);
         a->request_body = join_messages_create_request(&a->options.self, buf_str(&csr));
+        join_keys_add(a->request_body, server->config);
         a->http = http_client_create(server->loop, &http);
         log_info("cluster", "requesting to join via %s", a->options.addresses);
     }

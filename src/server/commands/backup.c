@@ -6,6 +6,7 @@
 #include "store/store.h"
 #include "store/store_check.h"
 #include "store/store_dir.h"
+#include "store/store_encryption.h"
 
 static enum err_code open_state(const struct config *c, struct store **ret, struct err *e)
 {
@@ -18,8 +19,8 @@ static enum err_code open_state(const struct config *c, struct store **ret, stru
     return rc;
 }
 
-static enum err_code read_revision(const struct config *c, const char *dir, uint64_t *ret,
-                                   struct err *e)
+static enum err_code read_info(const struct config *c, const char *dir, struct backup_info *ret,
+                               struct err *e)
 {
     struct store *s = NULL;
     struct store_read *r = NULL;
@@ -28,14 +29,16 @@ static enum err_code read_revision(const struct config *c, const char *dir, uint
         store_open(dir, STORE_READ_ONLY, (size_t)c->limits.store_map_mb * 1024 * 1024, &s, e);
     if (rc == ERR_OK)
         rc = store_read_begin(s, &r, e);
-    if (rc == ERR_OK)
-        *ret = store_get(r, STORE_META, STR("revision"), &value) ? store_u64_of(value) : 0;
+    if (rc == ERR_OK) {
+        ret->revision = store_get(r, STORE_META, STR("revision"), &value) ? store_u64_of(value) : 0;
+        ret->key_id = store_encryption_active(r);
+    }
     store_read_end(r);
     store_close(s);
     return rc;
 }
 
-enum err_code backup_write(const struct config *c, const char *dir, uint64_t *revision,
+enum err_code backup_write(const struct config *c, const char *dir, struct backup_info *ret,
                            struct err *e)
 {
     struct store *s = NULL;
@@ -49,5 +52,5 @@ enum err_code backup_write(const struct config *c, const char *dir, uint64_t *re
     store_close(s);
     if (rc == ERR_OK)
         rc = store_check(dir, e);
-    return rc == ERR_OK ? read_revision(c, dir, revision, e) : rc;
+    return rc == ERR_OK ? read_info(c, dir, ret, e) : rc;
 }

@@ -14,6 +14,7 @@
 #include "server/control/compile_pool.h"
 #include "server/control/compile_setup.h"
 #include "server/control/init_resources.h"
+#include "server/server_keys.h"
 #include "store/store_check.h"
 
 struct dry_run {
@@ -142,6 +143,8 @@ static enum err_code open_all(struct dry_run *r, struct err *e)
     if (rc != ERR_OK)
         return rc;
     rc = store_open(r->dir.path, STORE_READ_WRITE, map_bytes(r->config), &r->store, e);
+    if (rc == ERR_OK)
+        rc = server_keys_attach(r->config, r->store, e);
     if (rc != ERR_OK)
         return rc;
     const struct config_limits *limits = &r->config->limits;

@@ -117,13 +117,16 @@ static int check(struct config *c)
 
 static int back_up(struct config *c, const char *dir)
 {
-    uint64_t revision = 0;
+    struct backup_info copy = {0};
     struct err e = {0};
-    const bool ok = backup_write(c, dir, &revision, &e) == ERR_OK;
-    if (ok)
-        (void)printf("%s: a copy of %s at revision %" PRIu64 "\n", dir, c->storage_dir, revision);
-    else
+    const bool ok = backup_write(c, dir, &copy, &e) == ERR_OK;
+    if (ok) {
+        (void)printf("%s: a copy of %s at revision %" PRIu64 "%s%s\n", dir, c->storage_dir,
+                     copy.revision, copy.key_id.text[0] != '\0' ? ", encrypted with the key " : "",
+                     copy.key_id.text);
+    } else {
         (void)fprintf(stderr, "dgate-server: backup failed: %s\n", e.msg);
+    }
     config_destroy(c);
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -42,9 +42,11 @@
 #include "server/control/compile_setup.h"
 #include "server/control/control_admin.h"
 #include "server/control/control_internal.h"
+#include "server/control/control_keys.h"
 #include "server/control/control_listeners.h"
 #include "server/control/init_node.h"
 #include "server/control/init_resources.h"
+#include "server/control/init_retry.h"
 #include "server/control/job_runner.h"
 #include "server/control/jobs.h"
 #include "server/control/test_server.h"
@@ -156,6 +158,7 @@ static void destroy_subsystems(struct control *c)
     compile_pool_destroy(c->validators);
     kv_store_destroy(c->entries);
     change_destroy(c->changes);
+    init_retry_destroy(c->init_retry);
     job_runner_stop(c->jobs, JOB_STOP_AFTER_CHANGES);
 }
 
@@ -295,8 +298,24 @@ static bool can_defer_init(const struct control *c, const struct err *e)
     struct engine_status status = {0};
     engine_status_get(c->engine, &status);
     return c->cluster != NULL && status.revision > 0 && !scoreboard_any_serving(c->scoreboard) &&
-           (e->code == ERR_UNAVAILABLE || e->code == ERR_UNKNOWN_OUTCOME ||
-            e->code == ERR_NO_SPACE);
+           init_retry_is_transient(e);
+}
+
+static struct init_node init_node_of(struct control *c)
+{
+    return (struct init_node){.sink = c->changes,
+                              .store = c->store,
+                              .engine = c->engine,
+                              .config = c->launch->config,
+                              .node_id = cluster_node_id(c->cluster),
+                              .bootstraps = cluster_is_bootstrap_node(c->cluster),
+                              .is_stopping = &c->stopping};
+}
+
+static void defer_init(struct control *c)
+{
+    const struct init_node node = init_node_of(c);
+    c->init_retry = init_retry_start(c->loop, &node);
 }
 
 /* During a reload the next control process continues the admin API, so retire gracefully: accepted
@@ -316,7 +335,9 @@ static void on_initialized(void *user, const struct err *e)
     if (c->stopping)
         return;
     if (e != NULL && can_defer_init(c, e)) {
-        log_error("state", "proxy.init_resources is deferred to the next start: %s", e->msg);
+        log_error("state", "proxy.init_resources is deferred until the cluster accepts changes: %s",
+                  e->msg);
+        defer_init(c);
     } else if (e != NULL) {
         log_error("state", "proxy.init_resources was rejected: %s", e->msg);
         reject_config(c);
@@ -361,7 +382,8 @@ static bool open_state(struct control *c, struct err *e)
 {
     const struct config_limits *limits = &c->launch->config->limits;
     const size_t map = (size_t)limits->store_map_mb * 1024 * 1024;
-    if (store_open(c->launch->store_dir, STORE_READ_WRITE, map, &c->store, e) != ERR_OK)
+    if (store_open(c->launch->store_dir, STORE_READ_WRITE, map, &c->store, e) != ERR_OK ||
+        control_keys_open(c, e) != ERR_OK)
         return false;
     return (c->cluster != NULL ? open_replicated(c, e) : open_local(c, e)) == ERR_OK;
 }
@@ -404,6 +426,7 @@ static void open_changes(struct control *c)
     c->cluster_admin = cluster_admin_create(&(struct cluster_admin_options){.loop = c->loop,
                                                                             .store = c->store,
                                                                             .node = c->node,
+                                                                            .local = &c->local,
                                                                             .cluster = c->cluster,
                                                                             .engine = c->engine});
     if (c->cluster != NULL) {
@@ -447,6 +470,11 @@ static void open_journal(struct control *c)
 
 static void start_jobs(struct control *c)
 {
+    c->local.name = c->cluster != NULL ? cluster_node_id(c->cluster) : NULL;
+    c->local.store = c->store;
+    c->local.node = c->node;
+    c->local.journal = c->journal;
+    c->cluster_host = cluster_admin_host(c->cluster_admin);
     c->fetch = http_setup_fetch(c->launch->config, c->resolver);
     c->job_env = (struct job_env){.loop = c->loop,
                                   .config = c->launch->config,
@@ -460,6 +488,8 @@ static void start_jobs(struct control *c)
                                   .links = c->links,
                                   .journal = c->journal,
                                   .client = c->client,
+                                  .cluster = &c->cluster_host,
+                                  .local = &c->local,
                                   .fetch = &c->fetch};
     job_runner_start(c->jobs, JOB_START_STORE_OPEN, &c->job_env);
 }
@@ -470,13 +500,7 @@ static void initialize(struct control *c)
         init_resources_apply(c->changes, c->store, c->launch->config, on_initialized, c);
         return;
     }
-    const struct init_node node = {.sink = c->changes,
-                                   .store = c->store,
-                                   .engine = c->engine,
-                                   .config = c->launch->config,
-                                   .node_id = cluster_node_id(c->cluster),
-                                   .bootstraps = cluster_is_bootstrap_node(c->cluster),
-                                   .is_stopping = &c->stopping};
+    const struct init_node node = init_node_of(c);
     init_node_apply(&node, on_initialized, c);
 }
 
@@ -493,9 +517,11 @@ static void on_current(void *user)
 static void on_caught_up(void *user, bool is_current)
 {
     struct control *c = user;
-    if (!is_current)
+    if (!is_current) {
         log_warn("cluster", "no quorum: serving this node's last state; changes to "
-                            "proxy.init_resources are deferred to its next start");
+                            "proxy.init_resources are deferred until it returns");
+        defer_init(c);
+    }
     if (is_current && !c->stopping)
         initialize(c);
     else

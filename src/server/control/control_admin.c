@@ -119,6 +119,7 @@ static void open_admin_api(struct control *c)
         .metrics_routes = route_metrics(config),
         .add_stats = add_stats,
         .cluster = cluster_admin_host(c->cluster_admin),
+        .local = &c->local,
         .when_everywhere = c->barrier != NULL ? when_everywhere : NULL,
         .user = c,
     };

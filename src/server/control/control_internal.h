@@ -2,6 +2,8 @@
 #ifndef SERVER_CONTROL_CONTROL_INTERNAL_H
 #define SERVER_CONTROL_CONTROL_INTERNAL_H
 
+#include "admin/admin_options.h"
+#include "encryption/keyring.h"
 #include "engine/job.h"
 #include "http/fetch/fetch.h"
 #include "io/timeout.h"
@@ -21,6 +23,10 @@ struct control {
     struct cluster *cluster;       /* NULL: standalone */
     struct apply_barrier *barrier; /* NULL: standalone */
     struct cluster_admin *cluster_admin;
+    struct admin_cluster_host cluster_host;
+    struct admin_node_env local;
+    struct keyring_id wanted_key;
+    struct init_retry *init_retry; /* NULL: proxy.init_resources was not deferred */
     struct cluster_catch_up catch_up;
     struct engine *engine;
     struct change_sink *changes;

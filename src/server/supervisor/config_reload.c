@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "config/reloadable.h"
+#include "server/server_keys.h"
 #include "server/supervisor/config_file.h"
 #include "server/supervisor/self_signed.h"
 
@@ -76,7 +77,8 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
         log_error("config", "%s", e.msg);
         return CONFIG_RELOAD_INVALID;
     }
-    if (self_signed_fill(merged, l->store_dir, &e) != ERR_OK) {
+    if (server_keys_check(merged, l->store_dir, &e) != ERR_OK ||
+        self_signed_fill(merged, l->store_dir, &e) != ERR_OK) {
         log_error("config", "%s", e.msg);
         config_destroy(merged);
         return CONFIG_RELOAD_INVALID;

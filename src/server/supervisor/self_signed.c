@@ -14,6 +14,7 @@
 #include "base/time_units.h"
 #include "codec/x509/certificate.h"
 #include "config/file_text.h"
+#include "server/server_keys.h"
 
 /* Browsers reject longer lifetimes. The certificate is replaced DAYS_LEFT before it expires. */
 enum { DAYS = 397, DAYS_LEFT = 14, PEM_MAX = 64 * 1024 };
@@ -38,6 +39,12 @@ static bool read_file(const char *dir, const char *name, struct buf *text)
     struct err e = {0};
     const int n = snprintf(path, sizeof(path), "%s%s", dir, name);
     return n > 0 && (size_t)n < sizeof(path) && file_text_read(path, text, &e) == ERR_OK;
+}
+
+static bool key_path(const char *dir, char path[PATH_MAX])
+{
+    const int n = snprintf(path, PATH_MAX, "%s" KEY, dir);
+    return n > 0 && n < PATH_MAX;
 }
 
 /* Adds the hosts, except wildcard addresses. */
@@ -68,15 +75,19 @@ static bool covers_names(const struct certificate *c, const struct names *names)
     return true;
 }
 
-static bool load_saved(struct config_tls *t, const char *dir, const struct names *names)
+static bool load_saved(const struct config *c, struct config_tls *t, const char *dir,
+                       const struct names *names)
 {
     struct buf cert;
     struct buf key;
+    char path[PATH_MAX];
+    struct err e = {0};
     struct certificate *saved = NULL;
     buf_init(&cert, PEM_MAX);
     buf_init(&key, PEM_MAX);
     const bool usable =
-        read_file(dir, CERTIFICATE, &cert) && read_file(dir, KEY, &key) &&
+        read_file(dir, CERTIFICATE, &cert) && key_path(dir, path) &&
+        server_keys_read_file(c, path, &key, &e) == ERR_OK &&
         certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
         certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY &&
         covers_names(saved, names);
@@ -99,8 +110,8 @@ static enum err_code write_file(const char *dir, const char *name, const char *t
     return err_set(e, err_from_errno(errno), "cannot write %s: %s", path, strerror(errno));
 }
 
-static enum err_code generate(struct config_tls *t, const char *dir, const struct names *names,
-                              struct err *e)
+static enum err_code generate(const struct config *c, struct config_tls *t, const char *dir,
+                              const struct names *names, struct err *e)
 {
     char *cert = NULL;
     char *key = NULL;
@@ -109,7 +120,8 @@ static enum err_code generate(struct config_tls *t, const char *dir, const struc
         return rc;
     config_set_certificate(t, cert, key);
     struct err saved = {0};
-    if (write_file(dir, KEY, key, &saved) != ERR_OK ||
+    char path[PATH_MAX];
+    if ((key_path(dir, path) && server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
         write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK)
         log_warn("server", "cannot save the generated certificate: %s", saved.msg);
     free(cert);
@@ -124,7 +136,7 @@ static enum err_code fill(const struct config *c, struct config_tls *t, const ch
     if (!t->enabled || !t->auto_generate || t->cert[0] != '\0')
         return ERR_OK;
     collect_names(c, &names);
-    return load_saved(t, dir, &names) ? ERR_OK : generate(t, dir, &names, e);
+    return load_saved(c, t, dir, &names) ? ERR_OK : generate(c, t, dir, &names, e);
 }
 
 enum err_code self_signed_fill(struct config *c, const char *temporary, struct err *e)

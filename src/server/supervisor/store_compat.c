@@ -2,6 +2,7 @@
 
 #include "model/model.h"
 #include "store/store.h"
+#include "store/store_encryption.h"
 
 enum { NAMED_MAX = 5 };
 
@@ -34,6 +35,11 @@ enum err_code store_compat_check(const char *path, size_t map_bytes, uint64_t re
     enum err_code rc = store_open(path, STORE_READ_ONLY, map_bytes, &s, e);
     if (rc == ERR_OK)
         rc = store_read_begin(s, &r, e);
+    if (rc == ERR_OK && readable < STORE_ENCRYPTION_FORMAT &&
+        store_encryption_active(r).text[0] != '\0') {
+        rc = err_set(e, ERR_CONFLICT,
+                     "this version cannot read an encrypted store: set storage.decrypt first");
+    }
     if (rc == ERR_OK && store_format(r) > readable) {
         struct unsupported n = {.readable = readable};
         buf_init(&n.names, (size_t)NAMED_MAX * MODEL_LABEL_SIZE);

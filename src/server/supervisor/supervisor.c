@@ -32,6 +32,7 @@
 #include "process/version.h"
 #include "script/jsc/executable_memory.h"
 #include "script/script.h"
+#include "server/server_keys.h"
 #include "server/supervisor/config_reload.h"
 #include "server/supervisor/cpu_count.h"
 #include "server/supervisor/handover.h"
@@ -260,6 +261,15 @@ static void announce(struct supervisor *sv)
     systemd_notify_ready(text);
 }
 
+/* The active key must not change while a process may lack the new one, or a reload may roll back. */
+static void publish_settled_keys(struct supervisor *sv)
+{
+    const struct reconfigure *r = &sv->reconfigure;
+    const bool settled = !r->rolling.active && !rolling_restart_is_draining(&r->rolling);
+    atomic_store(&sv->scoreboard->settled_keys,
+                 settled ? server_keys_fingerprint(sv->launch.config) : 0);
+}
+
 static void on_watch(struct timeout *t)
 {
     struct supervisor *sv = container_of(t, struct supervisor, watch);
@@ -271,6 +281,7 @@ static void on_watch(struct timeout *t)
     }
     if (!sv->shared.stopping)
         reconfigure_step(&sv->reconfigure);
+    publish_settled_keys(sv);
     if (sv->reconfiguring && !sv->shared.stopping && reconfigure_is_idle(&sv->reconfigure)) {
         sv->reconfiguring = false;
         notify_ready(sv);
@@ -332,6 +343,7 @@ static bool prepare(struct supervisor *sv, struct err *e)
     l->workers = worker_count(l->config);
     config_reload_fit_fd_limit(l->config, l->workers, NULL);
     if (storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK ||
+        server_keys_check(l->config, sv->storage.path, e) != ERR_OK ||
         sockets_bind(&sv->sockets, l, e) != ERR_OK)
         return false;
     l->store_dir = sv->storage.path;
@@ -522,6 +534,7 @@ int supervisor_run(const struct supervisor_options *options)
     open_ready(&sv);
     if (!takes_over) {
         init_slots(&sv);
+        publish_settled_keys(&sv);
         start_all(&sv);
     }
     timeout_set(&sv.watch, START_WATCH_MS);

@@ -22,6 +22,7 @@
 #include "node/node_breakers.h"
 #include "node/node_segment.h"
 #include "process/messages.h"
+#include "server/server_keys.h"
 #include "server/worker/state_reads.h"
 #include "store/store.h"
 
@@ -130,8 +131,15 @@ static uint64_t stored_revision(struct replica *r)
 static bool open_store(struct replica *r, struct err *e)
 {
     const size_t map = (size_t)r->options.launch->config->limits.store_map_mb * 1024 * 1024;
-    return r->store != NULL ||
-           store_open(r->options.launch->store_dir, STORE_READ_ONLY, map, &r->store, e) == ERR_OK;
+    if (r->store != NULL)
+        return true;
+    if (store_open(r->options.launch->store_dir, STORE_READ_ONLY, map, &r->store, e) != ERR_OK)
+        return false;
+    if (server_keys_attach(r->options.launch->config, r->store, e) == ERR_OK)
+        return true;
+    store_close(r->store);
+    r->store = NULL;
+    return false;
 }
 
 /* Opens the store, or advances the snapshot to the latest state. */

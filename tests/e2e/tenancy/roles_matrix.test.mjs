@@ -79,6 +79,7 @@ const EXPECTED = {
     'POST /api/v1/module-check': { needs: 'editor', query: IN_TEAM, body: {}, status: 400 },
     'POST /api/v1/module-run': { needs: 'editor', query: IN_TEAM, body: {}, status: 400 },
     'GET /api/v1/cluster/status': { needs: 'globalViewer' },
+    'GET /api/v1/encryption': { needs: 'globalViewer' },
     'GET /api/v1/cluster/members': { needs: 'globalViewer' },
     'GET /api/v1/cluster/compare': { needs: 'globalViewer', status: 400 },
     'PUT /api/v1/cluster/members/{name}': { needs: 'globalAdmin', status: 400 },

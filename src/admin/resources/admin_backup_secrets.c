@@ -1,0 +1,90 @@
+#include "admin/resources/admin_backup_secrets.h"
+
+#include <stdio.h>
+
+#include "change/change_secrets.h"
+#include "codec/json/json.h"
+#include "store/store.h"
+
+enum { TEXT_MAX = 16 * 1024 * 1024, PATH_SIZE = 64 };
+
+json_t *admin_backup_secrets_encrypt(const struct keyring_key *key, const struct model_ref *ref,
+                                     json_t *resource)
+{
+    struct buf context;
+    struct buf plain;
+    struct buf text;
+    if (key == NULL || !change_secrets_in_resource(ref->kind, resource))
+        return json_incref(resource);
+    buf_init(&context, STORE_KEY_MAX);
+    buf_init(&plain, TEXT_MAX);
+    buf_init(&text, 2 * (size_t)TEXT_MAX);
+    const bool fits = model_key(&context, ref) && json_text_write(&plain, resource) &&
+                      keyring_encrypt_text(key, buf_str(&context), buf_str(&plain), &text);
+    assert(fits); /* it was stored */
+    json_t *entry = json_pack("{s:o, s:o*, s:o}", "name", json_text_string(ref->name), "namespace",
+                              ref->ns.len > 0 ? json_text_string(ref->ns) : NULL, "encrypted",
+                              json_text_string(buf_str(&text)));
+    buf_finish(&context);
+    buf_finish(&plain);
+    buf_finish(&text);
+    return entry;
+}
+
+/* Returns the resource, or NULL with e set. */
+static json_t *decrypt(const struct keyring *keys, enum model_kind kind, const json_t *entry,
+                       struct err *e)
+{
+    struct buf context;
+    struct buf plain;
+    json_t *resource = NULL;
+    const struct str text = json_text_str(json_object_get(entry, "encrypted"));
+    const struct model_ref ref = {.kind = kind,
+                                  .ns = json_text_str(json_object_get(entry, "namespace")),
+                                  .name = json_text_str(json_object_get(entry, "name"))};
+    buf_init(&context, STORE_KEY_MAX);
+    buf_init(&plain, TEXT_MAX);
+    if (!model_key(&context, &ref))
+        (void)err_set(e, ERR_INVALID, "the name is too long");
+    else if (keyring_decrypt_text(keys, buf_str(&context), text, &plain, e) == ERR_OK)
+        resource = json_text_parse(buf_str(&plain), e);
+    buf_finish(&context);
+    buf_finish(&plain);
+    return resource;
+}
+
+static void decrypt_list(json_t *file, enum model_kind kind, const struct keyring *keys,
+                         struct model_problems *problems)
+{
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof(path), "%ss", model_kind_name(kind));
+    json_t *list = json_object_get(file, path);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        struct err e = {0};
+        if (json_object_get(json_array_get(list, i), "encrypted") == NULL)
+            continue;
+        if (json_array_set_new(list, i, decrypt(keys, kind, json_array_get(list, i), &e)) != 0) {
+            (void)snprintf(path, sizeof(path), "%ss[%zu].encrypted", model_kind_name(kind), i);
+            model_problems_add(problems, path, "%s", e.msg);
+        }
+    }
+}
+
+void admin_backup_secrets_decrypt(json_t *file, const struct keyring *own,
+                                  const struct keyring *given, struct model_problems *problems)
+{
+    const struct str id = json_text_str(json_object_get(file, "encryptionKeyId"));
+    const struct keyring *keys = keyring_find(given, id) != NULL ? given : own;
+    if (id.len == 0)
+        return;
+    if (keyring_find(keys, id) == NULL) {
+        model_problems_add(problems, "encryptionKeyId",
+                           "the backup is encrypted with the key %.*s, which this server lacks: "
+                           "pass it with dgate-cli restore --key-file",
+                           STR_ARG(id));
+        return;
+    }
+    for (enum model_kind kind = 0; kind < MODEL_ALL_COUNT; kind++)
+        decrypt_list(file, kind, keys, problems);
+    (void)json_object_del(file, "encryptionKeyId");
+}

@@ -1,0 +1,25 @@
+#include "admin/router/admin_node_functions.h"
+
+#include "admin/ops/admin_cache.h"
+#include "admin/ops/admin_encryption.h"
+#include "admin/status/admin_node_logs.h"
+#include "base/container.h"
+
+/* The names are part of the protocol between releases. */
+static const struct {
+    const char *name;
+    admin_node_call_fn fn;
+} FUNCTIONS[] = {
+    {"encryption", admin_encryption_describe},
+    {"logs", admin_node_logs_find},
+    {"purge", admin_cache_purge},
+};
+
+admin_node_call_fn admin_node_functions_find(struct str name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(FUNCTIONS); i++) {
+        if (str_eq(name, str_of(FUNCTIONS[i].name)))
+            return FUNCTIONS[i].fn;
+    }
+    return NULL;
+}

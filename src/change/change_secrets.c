@@ -1,0 +1,55 @@
+#include "change/change_secrets.h"
+
+#include "codec/json/json.h"
+#include "model/fields.h"
+
+#define SYSTEM_ENTRY STR("entry\0\0")
+#define INIT_HASH    STR("init\0")
+
+/* Returns the field's value; "group.name" is inside an object. */
+static const json_t *value_of(const json_t *resource, const char *name)
+{
+    const char *dot = strchr(name, '.');
+    return dot == NULL
+               ? json_object_get(resource, name)
+               : json_object_get(json_object_getn(resource, name, (size_t)(dot - name)), dot + 1);
+}
+
+/* With resource NULL, returns true if the kind has a secret field at all. */
+static bool has_secret_field(enum model_kind kind, const json_t *resource)
+{
+    const struct fields_table table = fields_of(kind);
+    for (size_t i = 0; i < table.n; i++) {
+        if (table.v[i].output != FIELDS_REDACTED)
+            continue;
+        const json_t *value = value_of(resource, table.v[i].name);
+        const bool is_empty = json_is_string(value) && json_string_length(value) == 0;
+        if (resource == NULL || (value != NULL && !is_empty))
+            return true;
+    }
+    return false;
+}
+
+bool change_secrets_in_resource(enum model_kind kind, const json_t *resource)
+{
+    return has_secret_field(kind, resource);
+}
+
+bool change_secrets_in_value(struct str key, struct str text)
+{
+    struct model_ref ref;
+    /* All system entries, so that a new kind is covered without being listed. */
+    if (str_starts(key, SYSTEM_ENTRY))
+        return true;
+    /* The hash of an entry of init_resources would confirm a guessed secret. */
+    if (str_starts(key, INIT_HASH)) {
+        return model_key_parse_all(str_skip(key, INIT_HASH.len), &ref) &&
+               has_secret_field(ref.kind, NULL);
+    }
+    if (!model_key_parse_all(key, &ref) || !has_secret_field(ref.kind, NULL))
+        return false;
+    json_t *resource = json_text_parse(text, NULL);
+    const bool found = has_secret_field(ref.kind, resource);
+    json_decref(resource);
+    return found;
+}

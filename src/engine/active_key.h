@@ -1,0 +1,21 @@
+/* Active key: changes the key that the store's secrets are encrypted with
+ * (store/store_encryption.h). An empty id turns encryption off. */
+#ifndef ENGINE_ACTIVE_KEY_H
+#define ENGINE_ACTIVE_KEY_H
+
+#include "encryption/keyring.h"
+#include "engine/engine.h"
+
+/* Proposes the change, guarded by the record's revision. change_id is as in engine_proposal. */
+void active_key_propose(struct engine *g, const struct keyring_id *id, uint64_t revision,
+                        const char *change_id, engine_done_fn done, void *user);
+
+/* Changes the key without a revision. Only for a store that has no commit engine and follows no
+ * cluster log. */
+enum err_code active_key_set(struct store *s, const struct keyring_id *id, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Returns true if op changes the active key. */
+bool active_key_is_changed_by(const struct engine_op *op);
+
+#endif

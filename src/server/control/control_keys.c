@@ -1,0 +1,45 @@
+#include "server/control/control_keys.h"
+
+#include "base/log.h"
+#include "cluster/log_applier.h"
+#include "engine/active_key.h"
+#include "process/launch.h"
+#include "process/scoreboard.h"
+#include "server/cluster/cluster.h"
+#include "server/control/control_internal.h"
+#include "server/server_keys.h"
+#include "store/store_encryption.h"
+
+static bool are_keys_settled(void *user)
+{
+    const struct control *c = user;
+    return atomic_load(&c->scoreboard->settled_keys) == server_keys_fingerprint(c->launch->config);
+}
+
+static bool may_switch_now(struct control *c)
+{
+    struct store_read *read = NULL;
+    struct shared_log_position position;
+    if (!are_keys_settled(c) || store_read_begin(c->store, &read, NULL) != ERR_OK)
+        return false;
+    const bool differs = strcmp(store_encryption_active(read).text, c->wanted_key.text) != 0;
+    const bool is_own = c->cluster == NULL || (cluster_is_bootstrap_node(c->cluster) &&
+                                               !log_applier_position(read, &position));
+    store_read_end(read);
+    return differs && is_own;
+}
+
+enum err_code control_keys_open(struct control *c, struct err *e)
+{
+    struct err why = {0};
+    c->wanted_key = server_keys_wanted(c->launch->config);
+    c->local.wanted_key = c->wanted_key.text;
+    c->local.are_keys_settled = are_keys_settled;
+    c->local.user = c;
+    const enum err_code code = server_keys_attach(c->launch->config, c->store, e);
+    /* The job in key_rotation.c retries. */
+    if (code == ERR_OK && may_switch_now(c) &&
+        active_key_set(c->store, &c->wanted_key, &why) != ERR_OK)
+        log_error("encryption", "cannot change the key: %s", why.msg);
+    return code;
+}

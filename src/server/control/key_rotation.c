@@ -1,0 +1,166 @@
+/* Key rotation: makes the configured key the active one (store/store_encryption.h), once every
+ * process of every member wants it. This also turns encryption on and off. */
+#include <stdlib.h>
+
+#include "admin/ops/admin_encryption.h"
+#include "base/container.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "change/change_log.h"
+#include "codec/prometheus.h"
+#include "engine/active_key.h"
+#include "engine/job.h"
+#include "io/timeout.h"
+#include "server/server_keys.h"
+#include "store/store_encryption.h"
+
+/* Each attempt writes to the cluster log, so a long wait slows down. */
+enum { FAST_MS = 500, FAST_ATTEMPTS = 60, SLOW_MS = 5000 };
+
+struct key_rotation {
+    struct engine *engine;
+    const struct admin_node_env *local;
+    const struct admin_cluster_host *cluster;
+    struct keyring_id wanted;
+    struct keyring_id active;
+    uint64_t revision; /* of the record that names the active key */
+    struct admin_node_call *call;
+    bool is_busy; /* a call or a proposal is in progress */
+    unsigned attempts;
+    struct err reported; /* why it waits, as last logged */
+    struct timeout timer;
+};
+
+static bool is_pending(const struct key_rotation *k)
+{
+    return strcmp(k->active.text, k->wanted.text) != 0;
+}
+
+static void read_active(struct key_rotation *k)
+{
+    struct store_read *read = NULL;
+    struct str value = {0};
+    if (store_read_begin(k->local->store, &read, NULL) != ERR_OK)
+        return;
+    k->active = store_encryption_active(read);
+    k->revision = store_get(read, STORE_RESOURCES, STORE_ENCRYPTION_RECORD, &value)
+                      ? store_value_revision(value)
+                      : 0;
+    store_read_end(read);
+}
+
+static void log_active(const struct key_rotation *k)
+{
+    if (k->active.text[0] != '\0')
+        log_info("encryption", "secrets are encrypted with the key %s", k->active.text);
+    else
+        log_warn("encryption", "secrets are not encrypted%s", is_pending(k) ? " yet" : "");
+}
+
+/* why is NULL if there is nothing to report. */
+static void retry(struct key_rotation *k, const char *why)
+{
+    if (why != NULL && strcmp(why, k->reported.msg) != 0) {
+        log_warn("encryption", "cannot change the key yet: %s", why);
+        (void)err_set(&k->reported, ERR_UNAVAILABLE, "%s", why);
+    }
+    k->is_busy = false;
+    timeout_set(&k->timer, k->attempts++ < FAST_ATTEMPTS ? FAST_MS : SLOW_MS);
+}
+
+static void on_proposed(void *user, const struct engine_result *result)
+{
+    retry(user, result->outcome == ENGINE_COMMITTED ? NULL : result->error.msg);
+}
+
+static void on_described(void *user, const struct admin_node_call_result *result)
+{
+    char id[CHANGE_LOG_ID_SIZE];
+    struct key_rotation *k = user;
+    json_t *blockers = admin_encryption_blockers(k->local, result);
+    k->call = NULL;
+    if (json_array_size(blockers) > 0 || !is_pending(k)) {
+        retry(k, json_string_value(json_array_get(blockers, 0)));
+    } else {
+        change_log_new_id(id);
+        active_key_propose(k->engine, &k->wanted, k->revision, id, on_proposed, k);
+    }
+    json_decref(blockers);
+}
+
+static void on_timer(struct timeout *t)
+{
+    struct key_rotation *k = container_of(t, struct key_rotation, timer);
+    struct engine_status status = {0};
+    if (!is_pending(k) || k->is_busy)
+        return;
+    engine_status_get(k->engine, &status);
+    if (!status.is_coordinator || !k->local->are_keys_settled(k->local->user)) {
+        timeout_set(t, FAST_MS);
+        return;
+    }
+    const struct admin_node_call_spec spec = {.name = "encryption", .args = json_object()};
+    k->is_busy = true;
+    k->call = admin_node_call_start(k->cluster, k->local->store, &spec, on_described, k);
+}
+
+static void on_applied(void *job, const struct engine_applied *applied)
+{
+    struct key_rotation *k = job;
+    const struct keyring_id before = k->active;
+    if (!applied->reset &&
+        (applied->key_count != 1 || !str_eq(applied->keys[0].key, STORE_ENCRYPTION_RECORD)))
+        return;
+    read_active(k);
+    if (strcmp(before.text, k->active.text) != 0)
+        log_active(k);
+    timeout_set(&k->timer, FAST_MS);
+}
+
+static bool write_gauge(struct buf *out, const char *name, const char *help, bool value)
+{
+    return prometheus_family(out, name, PROMETHEUS_GAUGE, help) &&
+           prometheus_sample(out, name, NULL, value ? 1 : 0);
+}
+
+static bool write_metrics(const void *job, struct buf *out)
+{
+    const struct key_rotation *k = job;
+    return write_gauge(out, "dgate_encryption_active", "1 if stored secrets are encrypted.",
+                       k->active.text[0] != '\0') &&
+           write_gauge(out, "dgate_encryption_pending",
+                       "1 if this node's first key is not the active one yet.", is_pending(k));
+}
+
+static void *create_job(const struct job_env *env)
+{
+    if (store_keys(env->store)->n == 0)
+        return NULL;
+    struct key_rotation *k = mem_alloc(sizeof(*k));
+    *k = (struct key_rotation){.engine = env->engine,
+                               .local = env->local,
+                               .cluster = env->cluster,
+                               .wanted = server_keys_wanted(env->config)};
+    read_active(k);
+    log_active(k);
+    timeout_init(&k->timer, env->loop, on_timer);
+    timeout_set(&k->timer, 0);
+    return k;
+}
+
+static void destroy_job(void *job)
+{
+    struct key_rotation *k = job;
+    admin_node_call_cancel(k->call);
+    timeout_finish(&k->timer);
+    free(k);
+}
+
+const struct job_type key_rotation_job = {
+    .name = "key_rotation",
+    .stop_when = JOB_STOP_AFTER_CHANGES,
+    .create = create_job,
+    .applied = on_applied,
+    .write_metrics = write_metrics,
+    .destroy = destroy_job,
+};

@@ -1,0 +1,23 @@
+/* Store payload: the part of a stored value that encryption at rest may cover. Revisions and expiry
+ * times stay readable. Internal to store/. */
+#ifndef STORE_STORE_PAYLOAD_H
+#define STORE_STORE_PAYLOAD_H
+
+#include "store/store.h"
+
+struct store_payload {
+    struct str head; /* what precedes it in the value */
+    struct str bytes;
+    /* The key that a ciphertext is bound to. For a resource's history it is the resource's key. */
+    struct str owner;
+};
+
+/* Splits a value. has_revision is false for the value of a proposal. Returns false if values under
+ * that key are never encrypted. */
+bool store_payload_split(enum store_table t, struct str key, struct str value, bool has_revision,
+                         struct store_payload *ret) __attribute__((warn_unused_result));
+
+/* Logs that the payload does not decrypt. */
+void store_payload_log_error(const struct store_payload *p, const struct err *e);
+
+#endif
