@@ -15,6 +15,9 @@ else()
     list(APPEND DGATE_WARNINGS
         -Wcomma -Wextra-semi-stmt -Wunreachable-code -Wassign-enum -Wconditional-uninitialized
         -Wthread-safety -Wnewline-eof -Wframe-larger-than=16384)
+    # Integer constants are enumerators here. C gives them the type int, so arithmetic with a double
+    # is exact; only C++ deprecates it.
+    list(APPEND DGATE_WARNINGS -Wno-enum-float-conversion)
 endif()
 if(DGATE_WERROR)
     list(APPEND DGATE_WARNINGS -Werror)
