@@ -14,7 +14,8 @@ enum {
     UNMASKED_MAX = 24, /* longer "dg_" tokens are masked */
 };
 
-#define PREFIX "dg_"
+#define PREFIX     "dg_"
+#define JWT_PREFIX "eyJ" /* the start of a JSON object in base64 */
 
 /* Writes prefix, then bytes in unpadded base64url. */
 static struct str encode(const char *prefix, struct str bytes, char *out, size_t size)
@@ -57,18 +58,36 @@ static bool is_base64url(char c)
            c == '_';
 }
 
-/* Returns the start of the next key and sets *end, or returns text.len. Also matches truncated
- * keys, which are nearly as sensitive. */
+/* Returns the end of the JWT at the start of text, or 0 if there is none. *scanned is the end of
+ * the characters that a JWT can have. */
+static size_t end_of_jwt(struct str text, size_t *scanned)
+{
+    size_t dots = 0;
+    size_t end = 0;
+    for (; end < text.len && (is_base64url(text.p[end]) || text.p[end] == '.'); end++)
+        dots += text.p[end] == '.' ? 1 : 0;
+    *scanned = end;
+    return dots >= 2 ? end : 0;
+}
+
+/* Returns the start of the next key or JWT and sets *end, or returns text.len. Also matches
+ * truncated keys, which are nearly as sensitive. */
 static size_t find_key(struct str text, size_t from, size_t *end)
 {
-    for (size_t at = str_index(text, PREFIX[0], from); at < text.len;
-         at = str_index(text, PREFIX[0], at + 1)) {
-        if (!str_starts(str_skip(text, at), STR(PREFIX)))
-            continue;
-        *end = at;
-        while (*end < text.len && is_base64url(text.p[*end]))
-            (*end)++;
-        if (*end - at > UNMASKED_MAX)
+    size_t no_jwt_before = 0; /* keeps the search linear */
+    for (size_t at = from; at + UNMASKED_MAX < text.len; at++) {
+        const struct str rest = str_skip(text, at);
+        size_t len = 0;
+        if (rest.p[0] == PREFIX[0] && str_starts(rest, STR(PREFIX))) {
+            while (len < rest.len && is_base64url(rest.p[len]))
+                len++;
+        } else if (rest.p[0] == JWT_PREFIX[0] && at >= no_jwt_before &&
+                   str_starts(rest, STR(JWT_PREFIX))) {
+            len = end_of_jwt(rest, &no_jwt_before);
+            no_jwt_before += at;
+        }
+        *end = at + len;
+        if (len > UNMASKED_MAX)
             return at;
     }
     return text.len;

@@ -8,6 +8,7 @@
 /* Document ID prefixes. */
 #define CREDENTIAL_KEY  "key:"
 #define CREDENTIAL_USER "user:"
+#define CREDENTIAL_JWT  "jwt:"
 
 enum { CREDENTIAL_KEY_SIZE = 64, CREDENTIAL_ID_SIZE = 64 };
 
@@ -17,8 +18,8 @@ void credential_generate(char out[CREDENTIAL_KEY_SIZE]);
 /* Writes the key's document ID to out, NUL-terminated, and returns it. */
 struct str credential_id(struct str key, char out[CREDENTIAL_ID_SIZE]);
 
-/* Replaces everything that looks like a key with "***". The result is in the arena, or is text
- * itself. It is empty if the arena's limit is exceeded. */
+/* Replaces everything that looks like a key or a JWT with "***". The result is in the arena, or is
+ * text itself. It is empty if the arena's limit is exceeded. */
 struct str credential_mask(struct str text, struct arena *memory);
 
 #endif

@@ -7,7 +7,9 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/param_build.h>
+#include <openssl/pem.h>
 #include <openssl/rsa.h>
+#include <openssl/x509.h>
 #include <stdlib.h>
 
 #include "base/container.h"
@@ -16,7 +18,7 @@
 
 /* Verification time grows with the square of the modulus size, times the exponent size. */
 enum { RSA_BITS_MIN = 2048, RSA_BITS_MAX = 8192, RSA_EXPONENT_BITS_MAX = 64 };
-enum { PART_MAX = 2048, POINT_MAX = 1 + 2 * 66, DER_MAX = 256 };
+enum { PART_MAX = 2048, POINT_MAX = 1 + 2 * 66, DER_MAX = 256, ENCODED_MAX = 65536 };
 
 struct curve {
     const char *name;  /* JWK name */
@@ -112,6 +114,91 @@ struct signature_key *signature_key_ed25519(struct str x)
     return create(
         EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, (const unsigned char *)x.p, x.len),
         JWS_ALGORITHM_ED25519, NULL);
+}
+
+/* Returns a number of the key in big-endian form, padded to size bytes. Empty if it is too large. */
+static struct str read_number(const EVP_PKEY *key, const char *name, char *out, size_t size)
+{
+    BIGNUM *n = NULL;
+    const bool ok = EVP_PKEY_get_bn_param(key, name, &n) == 1 &&
+                    BN_bn2binpad(n, (unsigned char *)out, (int)size) > 0;
+    BN_free(n);
+    return (struct str){out, ok ? size : 0};
+}
+
+static const struct curve *curve_of(const EVP_PKEY *key)
+{
+    char name[64];
+    if (!EVP_PKEY_is_a(key, "EC") || EVP_PKEY_get_group_name(key, name, sizeof(name), NULL) != 1)
+        return NULL;
+    const struct str nist = str_of(EC_curve_nid2nist(OBJ_sn2nid(name)));
+    for (size_t i = 0; i < ARRAY_LEN(curves); i++) {
+        if (str_eq(nist, str_of(curves[i].name)))
+            return &curves[i];
+    }
+    return NULL;
+}
+
+/* Rebuilds the key from its parameters, so that the checks of the constructors apply. key may be
+ * NULL. */
+static struct signature_key *rebuild(const EVP_PKEY *key)
+{
+    char a[PART_MAX];
+    char b[PART_MAX];
+    size_t len = sizeof(a);
+    struct signature_key *k = NULL;
+    const struct curve *c = key != NULL ? curve_of(key) : NULL;
+    if (c != NULL) {
+        k = signature_key_ec(str_of(c->name),
+                             read_number(key, OSSL_PKEY_PARAM_EC_PUB_X, a, c->bytes),
+                             read_number(key, OSSL_PKEY_PARAM_EC_PUB_Y, b, c->bytes));
+    } else if (key != NULL && EVP_PKEY_is_a(key, "RSA")) {
+        k = signature_key_rsa(read_number(key, OSSL_PKEY_PARAM_RSA_N, a, sizeof(a)),
+                              read_number(key, OSSL_PKEY_PARAM_RSA_E, b, sizeof(b)));
+    } else if (key != NULL && EVP_PKEY_is_a(key, "ED25519") &&
+               EVP_PKEY_get_raw_public_key(key, (unsigned char *)a, &len) == 1) {
+        k = signature_key_ed25519((struct str){a, len});
+    }
+    ERR_clear_error();
+    return k;
+}
+
+struct signature_key *signature_key_from_certificate(struct str der)
+{
+    const unsigned char *p = (const unsigned char *)der.p;
+    X509 *x = der.len > 0 && der.len <= ENCODED_MAX ? d2i_X509(NULL, &p, (long)der.len) : NULL;
+    struct signature_key *k = rebuild(x != NULL ? X509_get0_pubkey(x) : NULL);
+    X509_free(x);
+    return k;
+}
+
+/* PEM_read_bio() decrypts nothing, so OpenSSL never asks for a passphrase. */
+struct signature_key *signature_key_from_pem(struct str pem)
+{
+    BIO *in = pem.len > 0 && pem.len <= ENCODED_MAX ? BIO_new_mem_buf(pem.p, (int)pem.len) : NULL;
+    char *label = NULL;
+    char *header = NULL;
+    unsigned char *der = NULL;
+    long len = 0;
+    EVP_PKEY *key = NULL;
+    struct signature_key *k = NULL;
+    if (in != NULL && PEM_read_bio(in, &label, &header, &der, &len) == 1) {
+        const unsigned char *p = der;
+        if (str_eq(str_of(label), STR("CERTIFICATE")))
+            k = signature_key_from_certificate((struct str){(const char *)der, (size_t)len});
+        else if (str_eq(str_of(label), STR("PUBLIC KEY")))
+            key = d2i_PUBKEY(NULL, &p, len);
+        else if (str_eq(str_of(label), STR("RSA PUBLIC KEY")))
+            key = d2i_PublicKey(EVP_PKEY_RSA, NULL, &p, len);
+    }
+    if (k == NULL)
+        k = rebuild(key);
+    EVP_PKEY_free(key);
+    OPENSSL_free(der);
+    OPENSSL_free(header);
+    OPENSSL_free(label);
+    BIO_free(in);
+    return k;
 }
 
 void signature_key_destroy(struct signature_key *k)

@@ -12,6 +12,11 @@ struct signature_key;
 struct signature_key *signature_key_rsa(struct str modulus, struct str exponent);
 struct signature_key *signature_key_ec(struct str curve, struct str x, struct str y);
 struct signature_key *signature_key_ed25519(struct str x);
+
+/* The key of a DER certificate, and a PEM public key or certificate, with the same limits. */
+struct signature_key *signature_key_from_certificate(struct str der);
+struct signature_key *signature_key_from_pem(struct str pem);
+
 void signature_key_destroy(struct signature_key *k);
 
 /* Returns true if the key has the type and curve that the algorithm needs. */

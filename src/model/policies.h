@@ -38,6 +38,8 @@ struct policies_field {
     enum model_kind kind;
     /* Checks the resource that the field refers to; may be NULL. */
     enum err_code (*check_target)(const struct model_resource *target, struct err *e);
+    /* Older releases lacked check_target, so it only warns about references that they stored. */
+    bool is_target_check_new;
     /* SECTION: the script compiler turns it into the module at policies_module(). At most one
      * row has this flag. */
     bool is_compiled;

@@ -3,6 +3,7 @@
 #include "codec/http/http_head.h"
 #include "codec/ip_address.h"
 #include "codec/url.h"
+#include "codec/x509/certificate.h"
 
 enum err_code policies_checks_header_name(struct str text, struct err *e)
 {
@@ -55,6 +56,35 @@ enum err_code policies_checks_url(struct str text, struct err *e)
     if (!str_eq_nocase(url.scheme, STR("https")) && !str_eq_nocase(url.scheme, STR("http")))
         return err_set(e, ERR_INVALID, "the scheme must be https or http");
     return ERR_OK;
+}
+
+enum err_code policies_checks_location(struct str text, struct err *e)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        const unsigned char c = (unsigned char)text.p[i];
+        if (c <= ' ' || c >= 0x7f || c == '\\' || c == '#')
+            return err_set(e, ERR_INVALID, "must be visible ASCII without \"\\\" and \"#\"");
+    }
+    return str_starts(text, STR("/")) && !str_starts(text, STR("//"))
+               ? ERR_OK
+               : policies_checks_url(text, e);
+}
+
+enum err_code policies_checks_base_url(struct str text, struct err *e)
+{
+    if (str_contains(text, STR("?")) || str_has_control(text))
+        return err_set(e, ERR_INVALID, "must be a URL without a query");
+    return policies_checks_url(text, e);
+}
+
+enum err_code policies_checks_ca_bundle(struct str text, struct err *e)
+{
+    struct x509_store_st *store = NULL;
+    if (str_contains(text, STR("PRIVATE KEY-----")))
+        return err_set(e, ERR_INVALID, "must not contain a private key");
+    const enum err_code rc = certificate_read_ca_bundle(text, &store, e);
+    certificate_free_ca_bundle(store);
+    return rc;
 }
 
 enum err_code policies_checks_name_value(struct str text, struct err *e)

@@ -18,6 +18,16 @@ enum err_code policies_checks_parameter(struct str text, struct err *e);
 /* An absolute http or https URL. */
 enum err_code policies_checks_url(struct str text, struct err *e);
 
+/* A redirect target without a fragment: such a URL, or a path on the same host. */
+enum err_code policies_checks_location(struct str text, struct err *e);
+
+/* Such a URL without a query. */
+enum err_code policies_checks_base_url(struct str text, struct err *e);
+
+/* PEM certificates, without a private key. */
+enum { POLICIES_CHECKS_CA_MAX = 16 * 1024 };
+enum err_code policies_checks_ca_bundle(struct str text, struct err *e);
+
 /* NAME or NAME=VALUE, where the name is a token. */
 enum err_code policies_checks_name_value(struct str text, struct err *e);
 

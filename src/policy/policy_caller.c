@@ -69,6 +69,7 @@ struct policy_caller *policy_caller_from_document(struct str by, struct str id, 
                json_incref(json_object_get(data, "groups")), claims);
     c->expires_ms = expiry_of(data);
     c->rate_limit = rate_limit_of(data);
+    c->limit_key = json_text_str(json_object_get(claims, "limitKey"));
     json_decref(document);
     return c;
 }
@@ -125,12 +126,13 @@ struct policy_caller *policy_caller_from_claims(struct str by, json_t *claims,
 }
 
 struct policy_caller *policy_caller_from_forward_auth(json_t *claims, struct str name,
-                                                      const char *group_header, struct str client)
+                                                      const char *group_header, char separator,
+                                                      struct str client)
 {
     const json_t *groups = group_header != NULL ? json_object_get(claims, group_header) : NULL;
     json_t *id = json_sprintf("forward:%.*s", STR_ARG(name.len > 0 ? name : client));
     struct policy_caller *c = create(STR("forward"), json_text_str(id), json_text_string(name),
-                                     split(json_text_str(groups), ','), claims);
+                                     split(json_text_str(groups), separator), claims);
     json_decref(id);
     return c;
 }
@@ -147,6 +149,7 @@ void policy_caller_unref(struct policy_caller *c)
     if (c == NULL || --c->refs > 0)
         return;
     json_decref(c->json);
+    json_decref(c->access_token);
     free(c);
 }
 
@@ -183,6 +186,19 @@ struct str policy_caller_claim(const struct policy_caller *c, struct str name, s
     return json_is_string(value) ? json_text_str(value) : write_json(value, a);
 }
 
+static bool add_group(struct buf *b, struct str group)
+{
+    bool fits = b->len == 0 || buf_add(b, STR(","));
+    for (size_t i = 0; fits && i < group.len; i++) {
+        const unsigned char c = (unsigned char)group.p[i];
+        const bool is_trimmed = c == ' ' && (i == 0 || i + 1 == group.len);
+        fits = c == ',' || c == '%' || c < ' ' || c == 0x7f || is_trimmed
+                   ? buf_addf(b, "%%%02X", c)
+                   : buf_add(b, str_slice(group, i, i + 1));
+    }
+    return fits;
+}
+
 struct str policy_caller_groups(const struct policy_caller *c, struct arena *a)
 {
     struct buf b;
@@ -190,9 +206,9 @@ struct str policy_caller_groups(const struct policy_caller *c, struct arena *a)
     buf_init(&b, TEXT_MAX);
     for (size_t i = 0; i < json_array_size(c->groups); i++) {
         const struct str group = json_text_str(json_array_get(c->groups, i));
-        if (group.len > 0 && str_index(group, ',', 0) == group.len && http_head_is_value(group) &&
-            (b.len == 0 || buf_add(&b, STR(","))))
-            (void)!buf_add(&b, group);
+        const size_t before = b.len;
+        if (group.len > 0 && !add_group(&b, group))
+            b.len = before; /* a part of a name could be another group */
     }
     if (b.len > 0 && !arena_copy(a, buf_str(&b), &text))
         text = (struct str){0};

@@ -19,6 +19,9 @@ struct policy_caller {
     int64_t expires_ms; /* wall clock; INT64_MAX: never */
     /* Requests per ratePeriod; overrides the route's rateLimit. 0: no override. */
     int64_t rate_limit;
+    /* Callers with the same one share the counters of limitBy: caller. Empty: only id counts. */
+    struct str limit_key;
+    json_t *access_token; /* of an OIDC session, for the upstream; owned; NULL: none */
 };
 
 /* Creates the caller of a credential. id is the document's id, and text is the stored document.
@@ -32,10 +35,11 @@ struct policy_caller *policy_caller_from_claims(struct str by, json_t *claims,
                                                 const char *group_claim);
 
 /* Creates the caller of a forward authentication response. claims holds the response headers; the
- * function takes ownership of it. group_header may be NULL. If name is empty, the client address
- * identifies the caller. */
+ * function takes ownership of it. group_header may be NULL; separator splits its value. If name is
+ * empty, the client address identifies the caller. */
 struct policy_caller *policy_caller_from_forward_auth(json_t *claims, struct str name,
-                                                      const char *group_header, struct str client);
+                                                      const char *group_header, char separator,
+                                                      struct str client);
 
 struct policy_caller *policy_caller_ref(struct policy_caller *c);
 void policy_caller_unref(struct policy_caller *c); /* c may be NULL */
@@ -48,8 +52,8 @@ bool policy_caller_in_groups(const struct policy_caller *c, const json_t *groups
  * id. The result is borrowed or allocated in a. */
 struct str policy_caller_claim(const struct policy_caller *c, struct str name, struct arena *a);
 
-/* Returns the groups as "gold,silver", allocated in a. Omits names that an upstream would misread:
- * those with a comma, and those that are not valid header values, such as " admin". */
+/* Returns the groups as "gold,silver", allocated in a. Percent-encodes what an upstream would
+ * misread: commas, "%", control characters, and spaces at either end of a name. */
 struct str policy_caller_groups(const struct policy_caller *c, struct arena *a);
 
 /* Returns the caller as JSON, allocated in a. */

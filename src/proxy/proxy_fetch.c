@@ -32,6 +32,7 @@ void proxy_fetch_start(struct proxy_fetch *f, struct proxy_request *r,
         .url = q->url,
         .authorization = q->authorization,
         .form = q->form,
+        .ca_pem = q->ca_pem,
         .timeout_ms = fetch_json_timeout_ms(p->options.fetch),
     };
     f->fetch = fetch_json_start(p->loop, p->fetch_pool, &request, on_response, f);

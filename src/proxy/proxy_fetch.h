@@ -21,6 +21,7 @@ struct proxy_fetch_request {
     struct str url;
     struct str authorization; /* empty: none */
     struct str form;          /* application/x-www-form-urlencoded body of a POST; empty: GET */
+    struct str ca_pem;        /* empty: the system's CA bundle */
 };
 
 /* Starts the fetch and discards any previous result. The request's step runs again when the fetch

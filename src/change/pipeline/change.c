@@ -42,6 +42,7 @@
 #include "change/validate/change_effects.h"
 #include "change/validate/change_hosts.h"
 #include "change/validate/change_parts.h"
+#include "change/validate/change_policies.h"
 #include "change/validate/change_schema.h"
 #include "change/validate/change_set.h"
 #include "change/validate/validation_cache.h"
@@ -305,6 +306,8 @@ static void check_hosts(struct change *c)
         change_certificates_check(&request);
     if (c->result.error.code == ERR_OK)
         change_effects_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_policies_check_new_targets(&request);
 }
 
 /* Validates the request. The result is an error, problems, or a plan. */

@@ -45,7 +45,8 @@ static void check_reference(void *user, enum model_kind kind, const char *name, 
     if (r == NULL) {
         CHANGE_CHECK_PROBLEM_AS(l->problems, MODEL_PROBLEM_REFERENCE_NOT_FOUND, e->path, field,
                                 "%s not found: %s", model_kind_name(kind), name);
-    } else if (row->check_target != NULL && row->check_target(r, &why) != ERR_OK) {
+    } else if (row->check_target != NULL && !row->is_target_check_new &&
+               row->check_target(r, &why) != ERR_OK) {
         change_check_problem(l->problems, e->path, field, "%s", why.msg);
     }
     model_destroy(stored);
@@ -56,6 +57,52 @@ void change_policies_check(struct change_view *v, const struct change_part *e,
 {
     struct reference_check l = {v, e, problems};
     policies_each_reference(*policies_of(e->resource), check_reference, &l);
+}
+
+struct target_check {
+    const struct change_hosts_request *request;
+    const struct change_part *part;
+};
+
+/* Returns false for a start, restore or rollback, and for a reference that is already stored. */
+static bool is_new_reference(const struct target_check *c, const char *path)
+{
+    const struct change_part *e = c->part;
+    return !c->request->is_config && !c->request->is_restore && !e->resource->was_stored &&
+           (e->before == NULL || !json_equal(policies_value_at(*policies_of(e->before), path),
+                                             policies_value_at(*policies_of(e->resource), path)));
+}
+
+static void check_new_target(void *user, enum model_kind kind, const char *name, const char *path)
+{
+    const struct target_check *c = user;
+    const struct change_part *e = c->part;
+    const struct policies_field *row = policies_field_at(path);
+    if (!row->is_target_check_new)
+        return;
+    const struct model_ref ref = {.kind = kind,
+                                  .ns = e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns,
+                                  .name = str_of(name)};
+    struct change_result *result = c->request->result;
+    struct model_resource *stored = NULL;
+    struct err why;
+    char field[PATH_SIZE];
+    const struct model_resource *r = find(c->request->view, &ref, &stored);
+    (void)snprintf(field, sizeof(field), "policies.%s", path);
+    if (r != NULL && row->check_target(r, &why) != ERR_OK) {
+        change_check_problem(is_new_reference(c, path) ? &result->problems : &result->warnings,
+                             e->path, field, "%s", why.msg);
+    }
+    model_destroy(stored);
+}
+
+void change_policies_check_new_targets(const struct change_hosts_request *r)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        struct target_check c = {r, &r->parts[i]};
+        if (c.part->command == CHANGE_PUT && policies_of(c.part->resource) != NULL)
+            policies_each_reference(*policies_of(c.part->resource), check_new_target, &c);
+    }
 }
 
 json_t *change_policies_of(struct change_view *v, struct str ns)

@@ -3,11 +3,15 @@
 #ifndef CHANGE_VALIDATE_CHANGE_POLICIES_H
 #define CHANGE_VALIDATE_CHANGE_POLICIES_H
 
+#include "change/validate/change_hosts.h"
 #include "change/validate/change_view.h"
 
 /* Checks the policies of a route or namespace that the request puts. */
 void change_policies_check(struct change_view *v, const struct change_part *e,
                            struct model_problems *problems);
+
+/* Runs the checks with policies_field.is_target_check_new. Adds problems and warnings. */
+void change_policies_check_new_targets(const struct change_hosts_request *r);
 
 /* Returns a new reference to the namespace's policies after the change, or NULL. */
 json_t *change_policies_of(struct change_view *v, struct str ns);

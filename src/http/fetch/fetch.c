@@ -15,6 +15,7 @@
 #include "http/fetch/fetch_curl.h"
 #include "http/fetch/fetch_proxy.h"
 #include "http/fetch/fetch_url.h"
+#include "http/tls/tls_client_config.h"
 #include "io/loop.h"
 #include "io/timeout.h"
 
@@ -486,11 +487,13 @@ static void begin_exchange(struct fetch *f)
         .content_length = (int64_t)f->body.len,
         .no_body = !q->has_body,
     };
+    const struct tls_client_config_source tls = {.ca_pem = q->ca_pem};
     const struct http_client_request request = {
         .host = f->url.host,
         .port = f->url.port,
         .tenant = q->tenant,
         .security = f->url.secure ? HTTP_CLIENT_VERIFIED : HTTP_CLIENT_PLAIN,
+        .tls_config = f->url.secure ? tls_client_config_create(&tls) : NULL,
         .protocol = HTTP_CLIENT_EITHER,
         .head = &head,
         .connect_timeout_ms = o->connect_timeout_ms,
@@ -498,6 +501,7 @@ static void begin_exchange(struct fetch *f)
         .user = f,
     };
     f->x = http_client_open(client_for(f->pool, &f->url), &request);
+    tls_client_config_release(request.tls_config);
     if (q->has_body) {
         exchange_send_data(f->x, buf_str(&f->body));
         exchange_send_end(f->x, NULL);

@@ -39,6 +39,7 @@ struct fetch_request {
     struct http_headers fields; /* framing and hop-by-hop headers are ignored */
     bool has_body;              /* the body is in fetch_body() */
     enum fetch_redirect redirect;
+    struct str ca_pem;      /* replaces the system's CA bundle; may be empty */
     bool forbids_downgrade; /* a redirect from https to http fails */
 };
 

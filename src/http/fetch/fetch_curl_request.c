@@ -9,6 +9,7 @@
 #include "base/time_units.h"
 #include "codec/http/http_auth.h"
 #include "http/fetch/fetch_curl.h"
+#include "http/tls/tls_client_config.h"
 
 /* LIFETIME_S limits how long a connection outlives a DNS change. */
 enum { LINE_MAX_BYTES = 128 * 1024, HOST_MAX_BYTES = 300, LIFETIME_S = 60 };
@@ -128,8 +129,17 @@ static void set_limits(struct request *q, const struct http_client_request *r)
 }
 
 /* SSL_CERT_FILE replaces the system's CA bundle, as in OpenSSL and the curl command. */
-static bool set_ca_bundle(const struct request *q)
+static bool set_ca_bundle(const struct request *q, const struct tls_client_config *tls)
 {
+    if (tls != NULL && tls_client_config_has_ca(tls)) {
+        char *pem = mem_strdup(tls_client_config_ca_pem(tls));
+        struct curl_blob blob = {.data = pem, .len = strlen(pem), .flags = CURL_BLOB_COPY};
+        const bool ok = curl_easy_setopt(q->easy, CURLOPT_CAINFO_BLOB, &blob) == CURLE_OK &&
+                        curl_easy_setopt(q->easy, CURLOPT_CAINFO, NULL) == CURLE_OK &&
+                        curl_easy_setopt(q->easy, CURLOPT_CAPATH, NULL) == CURLE_OK;
+        free(pem);
+        return ok;
+    }
     const char *path = getenv("SSL_CERT_FILE");
     return path == NULL || path[0] == '\0' ||
            curl_easy_setopt(q->easy, CURLOPT_CAINFO, path) == CURLE_OK;
@@ -140,7 +150,7 @@ bool fetch_curl_request_set(CURL *easy, const struct http_client_request *r,
 {
     struct request q = {.easy = easy, .options = o};
     const bool ok = set_url(&q, r) && set_headers(&q, r->head) && set_method(&q, r->head) &&
-                    set_ca_bundle(&q) &&
+                    set_ca_bundle(&q, r->tls_config) &&
                     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
                     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, q.fields) == CURLE_OK;
     set_limits(&q, r);

@@ -109,6 +109,7 @@ static bool build(const struct fetch_json_request *q, struct fetch *f, struct fe
     ret->forbids_downgrade = true;
     ret->has_body = q->form.len > 0;
     return arena_copy(a, q->url, &ret->url) && buf_add(fetch_body(f), q->form) &&
+           arena_copy(a, q->ca_pem, &ret->ca_pem) &&
            arena_copy(a, q->authorization, &authorization) &&
            http_head_add(&ret->fields, a, STR("Accept"),
                          q->accept.len > 0 ? q->accept : STR("application/json")) &&

@@ -21,6 +21,7 @@ struct fetch_json_request {
     struct str accept;        /* "": application/json */
     struct str authorization; /* "": none */
     struct str form;          /* POST body, application/x-www-form-urlencoded; "": GET */
+    struct str ca_pem;        /* "": the system's CA bundle */
     bool follows_redirects;   /* but never from https to http */
     uint64_t timeout_ms;      /* for the whole fetch */
 };

@@ -101,6 +101,12 @@ bool tls_client_config_has_ca(const struct tls_client_config *t)
     return t->has_ca;
 }
 
+const char *tls_client_config_ca_pem(const struct tls_client_config *t)
+{
+    assert(t->ca_pem != NULL);
+    return t->ca_pem;
+}
+
 static void parse_source(struct tls_client_config *t)
 {
     enum err_code rc = ERR_OK;

@@ -33,6 +33,9 @@ const char *tls_client_config_name(const struct tls_client_config *t);
 /* Returns true if it has its own CA bundle. */
 bool tls_client_config_has_ca(const struct tls_client_config *t);
 
+/* Returns the CA bundle for another TLS stack, or "". The settings must never have been applied. */
+const char *tls_client_config_ca_pem(const struct tls_client_config *t);
+
 /* Applies the settings to a connection before its handshake. The error describes invalid PEM
  * input. */
 enum err_code tls_client_config_apply(struct tls_client_config *t, struct ssl_st *s, struct err *e)

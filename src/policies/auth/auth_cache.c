@@ -16,7 +16,7 @@
 enum {
     CACHE_BYTES = 32 * 1024 * 1024,
     ENTRY_BYTES = 4096, /* added to the size of each caller */
-    KEY_SIZE = CREDENTIAL_ID_SIZE + sizeof(uint64_t),
+    KEY_SIZE = CREDENTIAL_ID_SIZE + sizeof(uint64_t) + 1,
 };
 
 struct entry {
@@ -58,13 +58,16 @@ void auth_cache_destroy(struct auth_cache *c)
 }
 
 /* Builds the key from the credential's hash, so the credential itself is not stored, and the
- * policy's serial, so policies never share entries. */
-static struct str key_of(const struct proxy_request *r, struct str credential, char key[KEY_SIZE])
+ * policy's serial, so policies never share entries. The kind keeps a credential from skipping the
+ * checks of its own method. */
+static struct str key_of(const struct proxy_request *r, enum auth_config_kind kind,
+                         struct str credential, char key[KEY_SIZE])
 {
     const uint64_t serial = auth_state_config(r)->serial;
     const struct str id = credential_id(credential, key);
     memcpy(key + id.len, &serial, sizeof(serial));
-    return (struct str){key, id.len + sizeof(serial)};
+    key[id.len + sizeof(serial)] = (char)kind;
+    return (struct str){key, id.len + sizeof(serial) + 1};
 }
 
 static uint64_t revision_of(const struct proxy_request *r)
@@ -73,13 +76,14 @@ static uint64_t revision_of(const struct proxy_request *r)
     return o->revision != NULL ? o->revision(o->store_user) : 0;
 }
 
-struct policy_caller *auth_cache_get(const struct proxy_request *r, struct str credential)
+struct policy_caller *auth_cache_get(const struct proxy_request *r, enum auth_config_kind kind,
+                                     struct str credential)
 {
     struct auth_cache *c = auth_state_worker(r->proxy)->callers;
     char key[KEY_SIZE];
     if (c == NULL || c->revision != revision_of(r))
         return NULL;
-    struct hmap_node *n = hmap_get(&c->entries, key_of(r, credential, key));
+    struct hmap_node *n = hmap_get(&c->entries, key_of(r, kind, credential, key));
     if (n == NULL)
         return NULL;
     struct entry *m = container_of(n, struct entry, node);
@@ -91,8 +95,8 @@ struct policy_caller *auth_cache_get(const struct proxy_request *r, struct str c
     return NULL;
 }
 
-void auth_cache_put(struct proxy_request *r, struct str credential, struct policy_caller *caller,
-                    int64_t until_ms)
+void auth_cache_put(struct proxy_request *r, enum auth_config_kind kind, struct str credential,
+                    struct policy_caller *caller, int64_t until_ms)
 {
     struct auth_worker *w = auth_state_worker(r->proxy);
     const uint64_t revision = revision_of(r);
@@ -105,7 +109,7 @@ void auth_cache_put(struct proxy_request *r, struct str credential, struct polic
         clear(c);
     c->revision = revision;
     struct entry *m = mem_alloc(sizeof(*m));
-    const struct str key = key_of(r, credential, m->key);
+    const struct str key = key_of(r, kind, credential, m->key);
     struct hmap_node *old = hmap_get(&c->entries, key);
     if (old != NULL)
         remove_entry(c, container_of(old, struct entry, node));
@@ -113,7 +117,8 @@ void auth_cache_put(struct proxy_request *r, struct str credential, struct polic
     m->until_ms = until_ms;
     hmap_add(&c->entries, &m->node, key);
     fair_pool_add(&c->pool, &m->item, str_of(auth_state_config(r)->ns),
-                  ENTRY_BYTES + json_size_estimate(caller->json));
+                  ENTRY_BYTES + json_size_estimate(caller->json) +
+                      json_string_length(caller->access_token));
     struct fair_pool_item *victim = NULL;
     while ((victim = fair_pool_victim(&c->pool)) != NULL)
         remove_entry(c, container_of(victim, struct entry, item));

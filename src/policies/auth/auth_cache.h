@@ -4,6 +4,7 @@
 #ifndef POLICIES_AUTH_AUTH_CACHE_H
 #define POLICIES_AUTH_AUTH_CACHE_H
 
+#include "policies/auth/auth_config.h"
 #include "proxy/proxy_request.h"
 
 struct policy_caller;
@@ -13,11 +14,12 @@ struct auth_cache;
 void auth_cache_destroy(struct auth_cache *c);
 
 /* Returns a new reference to the caller that presented this credential to the same policy, or NULL
- * on a miss. */
-struct policy_caller *auth_cache_get(const struct proxy_request *r, struct str credential);
+ * on a miss. The kind of a session cookie is AUTH_CONFIG_NONE. */
+struct policy_caller *auth_cache_get(const struct proxy_request *r, enum auth_config_kind kind,
+                                     struct str credential);
 
 /* Caches the caller until until_ms (wall clock). */
-void auth_cache_put(struct proxy_request *r, struct str credential, struct policy_caller *caller,
-                    int64_t until_ms);
+void auth_cache_put(struct proxy_request *r, enum auth_config_kind kind, struct str credential,
+                    struct policy_caller *caller, int64_t until_ms);
 
 #endif

@@ -7,14 +7,16 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "codec/base64.h"
+#include "codec/http/cookie.h"
 #include "codec/json/json.h"
 #include "codec/url.h"
 #include "model/model.h"
 #include "model/policies_fields.h"
 #include "policies/auth/forward_auth_config.h"
+#include "policies/auth/jwks_source.h"
 #include "policy/header_names.h"
 
-enum { CHALLENGE_MAX = 4096, CREDENTIAL_MAX = 8192 };
+enum { CHALLENGE_MAX = 4096, CREDENTIAL_MAX = 8192, PARAMETER_MAX = 64 * 1024 };
 
 /* Builds the WWW-Authenticate value, which every 401 needs (RFC 9110 section 11.6.1). */
 static char *make_challenge(const struct auth_config *a, struct str fallback)
@@ -36,41 +38,62 @@ static char *make_challenge(const struct auth_config *a, struct str fallback)
     return buf_take(&b, NULL);
 }
 
-static char *source_of(const json_t *section, struct str issuer)
+static void add_issuer(struct auth_config_jwt *j, const json_t *section, const json_t *value)
 {
-    struct buf b;
-    const struct str url = json_text_str(json_object_get(section, "jwks"));
-    buf_init(&b, CHALLENGE_MAX);
-    const bool fits = url.len > 0 ? buf_add(&b, url)
-                                  : buf_add(&b, STR(AUTH_CONFIG_ISSUER)) && buf_add(&b, issuer);
-    assert(fits);
-    return buf_take(&b, NULL);
+    const struct str name = json_text_str(value);
+    const bool uses_jwks = j->secret.len == 0 && j->key_claim == NULL;
+    if (name.len > 0) {
+        j->issuers[j->issuer_count++] =
+            (struct auth_config_issuer){name, uses_jwks ? jwks_source_create(section, name) : NULL};
+    }
 }
 
 static struct auth_config_jwt *create_jwt(const json_t *section)
 {
     struct auth_config_jwt *j = mem_alloc(sizeof(*j));
-
-    const int64_t tolerance_ns = policies_fields_duration_ns(section, "auth.jwt.tolerance");
-
+    const json_t *issuers = json_object_get(section, "issuers");
     j->rules = (struct jwt_rules){
-        .issuer = json_text_str(json_object_get(section, "issuer")),
         .audience = json_text_str(json_object_get(section, "audience")),
-        .tolerance_s = tolerance_ns / NS_PER_S,
+        .tolerance_s = policies_fields_duration_ns(section, "auth.jwt.tolerance") / NS_PER_S,
+        .audiences = json_object_get(section, "audiences"),
+        .audience_claims = json_object_get(section, "audienceClaims"),
+        .allows_any_audience = policies_fields_bool(section, "auth.jwt.allowAnyAudience"),
+        .allows_no_expiry = policies_fields_bool(section, "auth.jwt.allowNoExpiry"),
+        .expires_in_max_s =
+            policies_fields_duration_ns(section, "auth.jwt.maxExpiresIn") / NS_PER_S,
     };
     j->secret = json_text_str(json_object_get(section, "secret"));
-    if (j->secret.len == 0)
-        j->source = source_of(section, j->rules.issuer);
+    j->secret_is_base64 = policies_fields_bool(section, "auth.jwt.secretIsBase64");
+    j->key_claim = json_string_value(json_object_get(section, "keyClaim"));
+    j->issuers = mem_calloc(json_array_size(issuers) + 1, sizeof(*j->issuers));
+    add_issuer(j, section, json_object_get(section, "issuer"));
+    for (size_t i = 0; i < json_array_size(issuers); i++)
+        add_issuer(j, section, json_array_get(issuers, i));
+    j->query = json_text_str(json_object_get(section, "query"));
+    j->cookie = json_text_str(json_object_get(section, "cookie"));
+    j->origins = json_object_get(section, "cookieOrigins");
     j->algorithms = json_object_get(section, "algorithms");
     j->scopes = json_object_get(section, "scopes");
     j->groups = policies_fields_string(section, "auth.jwt.groups").p;
     return j;
 }
 
+static void destroy_jwt(struct auth_config_jwt *j)
+{
+    if (j == NULL)
+        return;
+    for (size_t i = 0; i < j->issuer_count; i++)
+        free(j->issuers[i].source);
+    free(j->issuers);
+    free(j);
+}
+
 bool auth_config_allows_algorithm(const struct auth_config_jwt *j, struct str algorithm)
 {
     static const char *const defaults[] = {"RS256", "PS256", "ES256", "EdDSA"};
     bool found = false;
+    if (j->algorithms == NULL && j->key_claim != NULL)
+        return true; /* each credential has its algorithm */
     if (j->algorithms == NULL && j->secret.len > 0)
         return str_eq(algorithm, STR("HS256"));
     for (size_t i = 0; j->algorithms == NULL && !found && i < ARRAY_LEN(defaults); i++)
@@ -138,9 +161,7 @@ void auth_config_destroy(struct auth_config *a)
 {
     if (a == NULL)
         return;
-    if (a->jwt != NULL)
-        free(a->jwt->source);
-    free(a->jwt);
+    destroy_jwt(a->jwt);
     forward_auth_config_destroy(a->forward);
     free(a->fields);
     free(a->ns);
@@ -148,11 +169,13 @@ void auth_config_destroy(struct auth_config *a)
     free(a);
 }
 
-/* Records a credential found in the request. A second one makes the result ambiguous. */
+/* Records a credential found in the request. A different one makes the result ambiguous. */
 static void add_credential(struct auth_config_credential *s, enum auth_config_kind kind,
                            struct str text)
 {
-    const bool first = s->kind == AUTH_CONFIG_NONE;
+    const bool is_repeated = (kind == AUTH_CONFIG_KEY || kind == AUTH_CONFIG_TOKEN) &&
+                             s->kind == kind && str_eq(s->text, text);
+    const bool first = s->kind == AUTH_CONFIG_NONE || is_repeated;
     *s =
         (struct auth_config_credential){.kind = first ? kind : AUTH_CONFIG_AMBIGUOUS, .text = text};
 }
@@ -183,9 +206,18 @@ static void add_basic_credential(struct auth_config_credential *s, struct str en
         s->password = str_skip(user_pass, colon + 1);
 }
 
-static bool is_api_key(const struct auth_config *a, const struct url_param *param)
+static bool reads_query(const struct auth_config *a)
 {
-    return param->has_value && str_eq(param->name, a->key_query);
+    return a->key_query.len > 0 || (a->jwt != NULL && a->jwt->query.len > 0);
+}
+
+static enum auth_config_kind kind_of(const struct auth_config *a, const struct url_param *param)
+{
+    if (!param->has_value || param->name.len == 0)
+        return AUTH_CONFIG_NONE;
+    if (a->jwt != NULL && str_eq(param->name, a->jwt->query))
+        return AUTH_CONFIG_TOKEN;
+    return str_eq(param->name, a->key_query) ? AUTH_CONFIG_KEY : AUTH_CONFIG_NONE;
 }
 
 static void scan_query(const struct auth_config *a, struct str query, struct arena *memory,
@@ -193,15 +225,16 @@ static void scan_query(const struct auth_config *a, struct str query, struct are
 {
     struct url_param param;
     while (url_next_param(&query, &param)) {
-        if (!is_api_key(a, &param))
+        const enum auth_config_kind kind = kind_of(a, &param);
+        if (kind == AUTH_CONFIG_NONE)
             continue;
         struct buf b;
         struct str key = {0};
-        buf_init(&b, CREDENTIAL_MAX);
+        buf_init(&b, kind == AUTH_CONFIG_TOKEN ? PARAMETER_MAX : CREDENTIAL_MAX);
         const bool decoded =
             url_decode(&b, param.value, true) && arena_copy(memory, buf_str(&b), &key);
         buf_finish(&b);
-        add_credential(s, decoded ? AUTH_CONFIG_KEY : AUTH_CONFIG_INVALID, key);
+        add_credential(s, decoded ? kind : AUTH_CONFIG_INVALID, key);
     }
 }
 
@@ -228,8 +261,14 @@ struct auth_config_credential auth_config_find_credential(const struct auth_conf
     struct auth_config_credential s = {.kind = AUTH_CONFIG_NONE};
     for (uint32_t i = 0; i < head->headers.n; i++)
         scan_header(a, &head->headers.v[i], memory, &s);
-    if (a->key_query.len > 0)
+    if (reads_query(a))
         scan_query(a, query, memory, &s);
+    /* A cookie may be left from an earlier visit, so it yields to any other credential. */
+    if (s.kind == AUTH_CONFIG_NONE && a->jwt != NULL && a->jwt->cookie.len > 0 &&
+        cookie_find(&head->headers, a->jwt->cookie, &s.text) && s.text.len > 0) {
+        s.kind = AUTH_CONFIG_TOKEN;
+        s.is_cookie = true;
+    }
     return s;
 }
 
@@ -237,7 +276,7 @@ struct str auth_config_mask(const struct auth_config *a, struct str target, stru
 {
     const struct str mask = STR("***");
     const size_t at = str_index(target, '?', 0);
-    if (a->key_query.len == 0 || at == target.len)
+    if (!reads_query(a) || at == target.len)
         return target;
     struct buf b;
     struct str text = {0};
@@ -247,7 +286,7 @@ struct str auth_config_mask(const struct auth_config *a, struct str target, stru
     size_t copied = 0;
     bool fits = true;
     while (fits && url_next_param(&query, &param)) {
-        if (!is_api_key(a, &param))
+        if (kind_of(a, &param) == AUTH_CONFIG_NONE)
             continue;
         const size_t value_at = (size_t)(param.value.p - target.p);
         fits = buf_add(&b, str_slice(target, copied, value_at)) && buf_add(&b, mask);

@@ -18,17 +18,24 @@ struct auth_config_header {
     struct str claim;
 };
 
-/* A JWKS source is either a URL, or this prefix followed by an issuer (OpenID Connect
- * Discovery). */
-#define AUTH_CONFIG_ISSUER "issuer "
-
 /* Maximum age of the last successfully fetched JWKS. */
 #define AUTH_CONFIG_JWKS_MAX_AGE_MS INT64_C(86400000)
 
+struct auth_config_issuer {
+    struct str name;
+    char *source; /* policies/auth/jwks_source.h; NULL: the policy uses no JWKS */
+};
+
 /* JWT authentication settings. */
 struct auth_config_jwt {
-    struct jwt_rules rules;
-    char *source;             /* JWKS source; NULL if secret is set */
+    struct jwt_rules rules; /* without the issuer */
+    struct auth_config_issuer *issuers;
+    size_t issuer_count;   /* 0: any issuer; only with key_claim */
+    const char *key_claim; /* names the stored credential that has the key; NULL: none */
+    bool secret_is_base64;
+    struct str query; /* other places for the token; may be empty */
+    struct str cookie;
+    const json_t *origins;    /* other origins that may use the cookie; NULL: none */
     struct str secret;        /* name of the secret with the HMAC key */
     const json_t *algorithms; /* NULL: the defaults */
     const json_t *scopes;     /* all are required; NULL: none */
@@ -52,6 +59,7 @@ struct auth_config {
     bool is_optional;
     bool allows_unverified_email;
     struct log_limit email_log; /* written by the proxy */
+    struct log_limit key_log;   /* likewise */
     int64_t failures;           /* wrong passwords allowed per client and minute */
     struct auth_config_header *fields;
     size_t field_count;
@@ -80,6 +88,7 @@ struct auth_config_credential {
     enum auth_config_kind kind;
     struct str text; /* API key, token or user name */
     struct str password;
+    bool is_cookie; /* a browser sends it by itself, also for other sites */
 };
 
 /* Extracts the request's credential. The strings are in the arena or borrowed from the request. */
@@ -90,7 +99,7 @@ struct auth_config_credential auth_config_find_credential(const struct auth_conf
 /* Returns true if tokens may be signed with the algorithm. */
 bool auth_config_allows_algorithm(const struct auth_config_jwt *j, struct str algorithm);
 
-/* Returns target with the API keys in its query replaced by "***", in the arena or borrowed.
+/* Returns target with the credentials in its query replaced by "***", in the arena or borrowed.
  * Returns an empty string at the arena's limit. */
 struct str auth_config_mask(const struct auth_config *a, struct str target, struct arena *memory);
 

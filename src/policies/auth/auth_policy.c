@@ -145,7 +145,10 @@ static bool caller_key(const struct proxy_request *r, const void *config, policy
 {
     const struct auth_config *a = config;
     const struct http_headers *sent = &r->down->request->headers;
-    bool fits = true;
+    const struct auth_request *s = proxy_policy_state(r, POLICY_ID_AUTH);
+    /* Tokens of one subject can differ in scope, and a rewrite may drop them from the query. */
+    bool fits =
+        s == NULL || s->credential.kind != AUTH_CONFIG_TOKEN || put(key, s->credential.text);
     for (size_t i = 0; fits && i < a->field_count; i++)
         fits = put(key, policy_caller_claim(r->caller, a->fields[i].claim, &r->down->arena));
     if (a->forward == NULL || r->caller->name.len > 0)

@@ -4,6 +4,7 @@
 #include "codec/http/http_head.h"
 #include "codec/json/json.h"
 #include "codec/jws_algorithm.h"
+#include "codec/url.h"
 #include "model/checks.h"
 #include "model/model.h"
 #include "model/policies_checks.h"
@@ -33,6 +34,39 @@ static enum err_code check_private(const struct model_resource *target, struct e
         return ERR_OK;
     return err_set(e, ERR_INVALID, "collection %s is public: credentials need a private one",
                    target->collection.name);
+}
+
+/* Anyone could sign tokens with the text of a public key (RFC 8725 section 2.1). */
+static enum err_code check_hmac_secret(const struct model_resource *target, struct err *e)
+{
+    const struct str data = str_of(target->secret.data);
+    if (!str_contains(data, STR("PUBLIC KEY-----")) && !str_contains(data, STR("CERTIFICATE-----")))
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "secret %s is a public key or certificate, not an HMAC key: use jwksUri, or "
+                   "keyClaim with a stored publicKey",
+                   target->secret.name);
+}
+
+static enum err_code check_cookie(struct str text, struct err *e)
+{
+    return http_head_is_token(text) ? ERR_OK : err_set(e, ERR_INVALID, "must be a cookie name");
+}
+
+static enum err_code check_origin(struct str text, struct err *e)
+{
+    struct url url = {0};
+    if (policies_checks_url(text, e) == ERR_OK && url_parse(text, &url, e) == ERR_OK &&
+        url.path.len == 0 && !url.has_query && !str_contains(text, STR("*")))
+        return ERR_OK;
+    return err_set(e, ERR_INVALID, "must be an origin such as https://app.example");
+}
+
+static enum err_code check_separator(struct str text, struct err *e)
+{
+    return text.p[0] >= ' ' && text.p[0] < 0x7f
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "must be one printable ASCII character");
 }
 
 static const struct policies_field fields[] = {
@@ -103,14 +137,38 @@ static const struct policies_field fields[] = {
      .doc = "JWT bearer token authentication (RFC 7519)"},
     {.path = "auth.jwt.issuer",
      .type = POLICIES_STRING,
-     .required = true,
      .max = POLICIES_STRING_MAX,
-     .doc = "expected iss claim"},
+     .doc = "expected iss claim; required unless issuers or keyClaim is set"},
+    {.path = "auth.jwt.issuers",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_STRING_MAX,
+     .since = 6,
+     .doc = "further accepted iss claims; each issuer has its own keys, unless jwksUri or secret "
+            "is set"},
     {.path = "auth.jwt.audience",
      .type = POLICIES_STRING,
-     .required = true,
      .max = POLICIES_STRING_MAX,
-     .doc = "value that the aud claim must contain"},
+     .doc = "value that the aud claim must contain; required unless audiences or allowAnyAudience "
+            "is set"},
+    {.path = "auth.jwt.audiences",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_STRING_MAX,
+     .since = 6,
+     .doc = "further accepted audiences; the token needs one of them"},
+    {.path = "auth.jwt.audienceClaims",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_NAME_MAX,
+     .check = checks_name,
+     .default_text = "aud",
+     .since = 6,
+     .doc = "claims that can hold the audience, such as aud and client_id; the first one that the "
+            "token has counts"},
+    {.path = "auth.jwt.allowAnyAudience",
+     .type = POLICIES_BOOL,
+     .default_value = "false",
+     .since = 6,
+     .doc = "do not check the audience; tokens for the issuer's other applications are then "
+            "accepted too"},
     {.path = "auth.jwt.jwks",
      .alias = "jwksUri",
      .type = POLICIES_STRING,
@@ -118,13 +176,74 @@ static const struct policies_field fields[] = {
      .check = policies_checks_url,
      .default_text = "from OIDC discovery",
      .doc = "URL of the issuer's JWKS"},
+    {.path = "auth.jwt.internalUrl",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = policies_checks_base_url,
+     .default_text = "the issuer",
+     .since = 6,
+     .doc = "URL at which the gateway reaches the issuer, if that differs from the public one"},
+    {.path = "auth.jwt.tlsCa",
+     .type = POLICIES_STRING,
+     .max = POLICIES_CHECKS_CA_MAX,
+     .check = policies_checks_ca_bundle,
+     .default_text = "the system's CAs",
+     .since = 6,
+     .doc = "CA bundle (PEM) that verifies the issuer's certificate"},
     {.path = "auth.jwt.secret",
      .type = POLICIES_STRING,
      .max = MODEL_NAME_MAX,
      .check = checks_name,
      .is_reference = true,
      .kind = MODEL_SECRET,
+     .check_target = check_hmac_secret,
+     .is_target_check_new = true,
      .doc = "name of the secret that holds the HMAC key, instead of a JWKS"},
+    {.path = "auth.jwt.secretIsBase64",
+     .type = POLICIES_BOOL,
+     .default_value = "false",
+     .since = 6,
+     .doc = "decode HMAC keys from base64 or base64url"},
+    {.path = "auth.jwt.keyClaim",
+     .type = POLICIES_STRING,
+     .max = POLICIES_NAME_MAX,
+     .check = checks_name,
+     .since = 6,
+     .doc = "claim or JWT header, such as iss or kid, that names the stored credential with the "
+            "caller's own key"},
+    {.path = "auth.jwt.query",
+     .type = POLICIES_STRING,
+     .max = POLICIES_NAME_MAX,
+     .check = policies_checks_parameter,
+     .default_text = "none",
+     .since = 6,
+     .doc = "query parameter that may carry the token; hidden in logs and spans"},
+    {.path = "auth.jwt.cookie",
+     .type = POLICIES_STRING,
+     .max = POLICIES_NAME_MAX,
+     .check = check_cookie,
+     .default_text = "none",
+     .since = 6,
+     .doc = "cookie that carries the token if the request has no other credential"},
+    {.path = "auth.jwt.cookieOrigins",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_STRING_MAX,
+     .check = check_origin,
+     .default_text = "none",
+     .since = 6,
+     .doc = "other origins whose pages may use the cookie for unsafe methods and WebSockets"},
+    {.path = "auth.jwt.allowNoExpiry",
+     .type = POLICIES_BOOL,
+     .default_value = "false",
+     .since = 6,
+     .doc = "also accept tokens without exp, which stay valid as long as their key"},
+    {.path = "auth.jwt.maxExpiresIn",
+     .type = POLICIES_DURATION,
+     .min = NS_PER_S,
+     .max = 365 * NS_PER_DAY,
+     .default_text = "no limit",
+     .since = 6,
+     .doc = "reject tokens whose exp is further in the future"},
     {.path = "auth.jwt.algorithms",
      .type = POLICIES_STRINGS,
      .max = POLICIES_NAME_MAX,
@@ -180,7 +299,28 @@ static const struct policies_field fields[] = {
      .max = POLICIES_NAME_MAX,
      .check = policies_checks_settable_header,
      .default_text = "none",
-     .doc = "the one of responseHeaders that lists the caller's groups, comma-separated"},
+     .doc = "the one of responseHeaders that lists the caller's groups"},
+    {.path = "auth.forward.groupSeparator",
+     .type = POLICIES_STRING,
+     .max = 1,
+     .check = check_separator,
+     .default_value = ",",
+     .since = 6,
+     .doc = "character between the groups in that header"},
+    {.path = "auth.forward.signInUrl",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = policies_checks_location,
+     .default_text = "none",
+     .since = 6,
+     .doc = "URL or path to which page loads are redirected when the auth service responds 401"},
+    {.path = "auth.forward.signInParam",
+     .type = POLICIES_STRING,
+     .max = POLICIES_NAME_MAX,
+     .check = policies_checks_parameter,
+     .default_value = "rd",
+     .since = 6,
+     .doc = "query parameter of signInUrl that gets the page's URL"},
     {.path = "auth.forward.timeout",
      .type = POLICIES_DURATION,
      .min = 1000000,
@@ -193,7 +333,7 @@ static void check_algorithms(struct policies_rules *r, const json_t *jwt)
 {
     const json_t *list = json_object_get(jwt, "algorithms");
     const bool has_secret = json_object_get(jwt, "secret") != NULL;
-    for (size_t i = 0; i < json_array_size(list); i++) {
+    for (size_t i = 0; json_object_get(jwt, "keyClaim") == NULL && i < json_array_size(list); i++) {
         const struct str name = json_text_str(json_array_get(list, i));
         if (str_starts(name, STR("HS")) == has_secret)
             continue;
@@ -203,19 +343,97 @@ static void check_algorithms(struct policies_rules *r, const json_t *jwt)
     }
 }
 
+static bool is_set(const struct policies_rules *r, const char *path)
+{
+    const json_t *value = policies_value_at(r->policies, path);
+    return value != NULL && !json_is_false(value);
+}
+
+/* Rejects fields that need or exclude another one. */
+static void check_pairs(struct policies_rules *r)
+{
+    static const struct {
+        const char *path;
+        const char *other;
+        bool needs_other;
+        const char *text;
+    } rows[] = {
+        {"auth.jwt.secret", "auth.jwt.jwks", false, "cannot be combined with jwksUri"},
+        {"auth.jwt.keyClaim", "auth.jwt.jwks", false, "cannot be combined with jwksUri"},
+        {"auth.jwt.keyClaim", "auth.jwt.secret", false, "cannot be combined with secret"},
+        {"auth.jwt.keyClaim", "auth.credentials", true, "needs auth.credentials"},
+        {"auth.jwt.groups", "auth.jwt.keyClaim", false,
+         "has no effect with keyClaim: the credential has the groups"},
+        {"auth.jwt.allowAnyAudience", "auth.jwt.audience", false,
+         "cannot be combined with audience"},
+        {"auth.jwt.allowAnyAudience", "auth.jwt.audiences", false,
+         "cannot be combined with audiences"},
+        {"auth.jwt.allowAnyAudience", "auth.jwt.audienceClaims", false,
+         "cannot be combined with audienceClaims"},
+        {"auth.jwt.allowNoExpiry", "auth.jwt.maxExpiresIn", false,
+         "cannot be combined with maxExpiresIn"},
+        {"auth.jwt.internalUrl", "auth.jwt.jwks", false, "has no effect with jwksUri"},
+        {"auth.jwt.internalUrl", "auth.jwt.issuers", false, "cannot be combined with issuers"},
+        {"auth.jwt.cookieOrigins", "auth.jwt.cookie", true, "has no effect without cookie"},
+        {"auth.forward.groupSeparator", "auth.forward.groups", true,
+         "has no effect without groups"},
+        {"auth.forward.signInParam", "auth.forward.signInUrl", true,
+         "has no effect without signInUrl"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        if (is_set(r, rows[i].path) && is_set(r, rows[i].other) != rows[i].needs_other)
+            policies_rules_reject(r, rows[i].path, rows[i].text);
+    }
+}
+
+static void require(struct policies_rules *r, const char *path, const char *text)
+{
+    policies_rules_reject(r, path, text);
+    model_problems_set_code(r->in->problems, MODEL_PROBLEM_REQUIRED);
+}
+
+static void check_discovery(struct policies_rules *r, const char *path, const json_t *issuer)
+{
+    struct err e;
+    if (issuer != NULL && policies_checks_url(json_text_str(issuer), &e) != ERR_OK)
+        policies_rules_reject(r, path,
+                              "must be a URL for OIDC discovery, unless jwksUri or secret is set");
+}
+
+static void check_key_source(struct policies_rules *r, const json_t *jwt)
+{
+    static const char *const of_jwks[] = {"auth.jwt.internalUrl", "auth.jwt.tlsCa"};
+    const json_t *issuers = json_object_get(jwt, "issuers");
+    if (is_set(r, "auth.jwt.secret") || is_set(r, "auth.jwt.keyClaim")) {
+        for (size_t i = 0; i < ARRAY_LEN(of_jwks); i++) {
+            if (is_set(r, of_jwks[i]))
+                policies_rules_reject(r, of_jwks[i], "has no effect with secret or keyClaim");
+        }
+        return;
+    }
+    if (is_set(r, "auth.jwt.secretIsBase64"))
+        policies_rules_reject(r, "auth.jwt.secretIsBase64",
+                              "has no effect without secret or keyClaim");
+    if (is_set(r, "auth.jwt.jwks"))
+        return;
+    check_discovery(r, "auth.jwt.issuer", json_object_get(jwt, "issuer"));
+    for (size_t i = 0; i < json_array_size(issuers); i++)
+        check_discovery(r, "auth.jwt.issuers", json_array_get(issuers, i));
+}
+
 static void check_jwt(struct policies_rules *r, const json_t *jwt)
 {
-    const json_t *secret = json_object_get(jwt, "secret");
-    const json_t *jwks = json_object_get(jwt, "jwks");
-    struct err e;
     if (jwt == NULL)
         return;
-    if (secret != NULL && jwks != NULL)
-        policies_rules_reject(r, "auth.jwt.secret", "cannot be combined with jwksUri");
-    if (secret == NULL && jwks == NULL &&
-        policies_checks_url(json_text_str(json_object_get(jwt, "issuer")), &e) != ERR_OK)
-        policies_rules_reject(r, "auth.jwt.issuer",
-                              "must be a URL for OIDC discovery, unless jwksUri or secret is set");
+    if (!is_set(r, "auth.jwt.issuer") && !is_set(r, "auth.jwt.issuers") &&
+        !is_set(r, "auth.jwt.keyClaim"))
+        require(r, "auth.jwt.issuer", "is required: expected iss claim");
+    if (!is_set(r, "auth.jwt.audience") && !is_set(r, "auth.jwt.audiences") &&
+        !is_set(r, "auth.jwt.allowAnyAudience"))
+        require(r, "auth.jwt.audience", "is required: value that the aud claim must contain");
+    if (json_equal(json_object_get(jwt, "query"), policies_value_at(r->policies, "auth.key.query")))
+        policies_rules_reject(r, "auth.jwt.query", "must differ from auth.key.query");
+    check_key_source(r, jwt);
     check_algorithms(r, jwt);
 }
 
@@ -258,6 +476,7 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
     if (json_is_true(json_object_get(auth, "allowUnverifiedEmail")) && jwt == NULL &&
         json_object_get(auth, "login") == NULL)
         policies_rules_reject(r, "auth.allowUnverifiedEmail", "has no effect without jwt or oidc");
+    check_pairs(r);
     check_jwt(r, jwt);
     check_forward(r, auth);
 }

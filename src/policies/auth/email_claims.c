@@ -25,6 +25,11 @@ bool email_claims_has_unverified_email(const json_t *claims)
     return claim(claims, EMAIL) != NULL && is_marked_unverified(claims);
 }
 
+bool email_claims_is_verified(const json_t *claims)
+{
+    return claim(claims, VERIFIED) != NULL && !is_marked_unverified(claims);
+}
+
 /* Returns true if the flag in source can refer to the address in claims. */
 static bool has_same_email(const json_t *claims, const json_t *source)
 {

@@ -11,6 +11,9 @@
  * count: Entra ID and most access tokens never have one. */
 bool email_claims_has_unverified_email(const json_t *claims);
 
+/* Returns true if the issuer marks the email claim as verified. */
+bool email_claims_is_verified(const json_t *claims);
+
 /* Adds the claims of older that claims does not have. older may be NULL. */
 void email_claims_inherit(json_t *claims, json_t *older);
 

@@ -2,14 +2,17 @@
  * with the client's headers and the original target in X-Forwarded-*.
  *
  * 2xx allows the request, and the service's cookies are added to the response. Redirects and 4xx go
- * to the client unchanged. Any other status, a failure or a timeout gives 503.
+ * to the client unchanged, except that a page load with 401 goes to signInUrl. Any other status, a
+ * failure or a timeout gives 503.
  */
 #include "catalog/catalog_route.h"
+#include "codec/url.h"
 #include "http/client/buffered_request.h"
 #include "model/model.h"
 #include "policies/auth/auth_config.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
+#include "policies/auth/browser_request.h"
 #include "policies/auth/forward_auth_config.h"
 #include "proxy/client_ip.h"
 #include "proxy/downstream/proxy_response.h"
@@ -231,6 +234,49 @@ static enum proxy_action relay_response(struct proxy_request *r, const struct fo
     return proxy_response_send_local(r, status, &fields, no_detail, buf_str(&f->body));
 }
 
+static bool copy_cookies(const struct forward_auth *f, struct arena *a, struct http_headers *fields)
+{
+    bool fits = true;
+    for (uint32_t i = 0; fits && i < f->response.headers.n; i++) {
+        const struct http_header *field = &f->response.headers.v[i];
+        if (field->id == HTTP_HEADER_SET_COOKIE)
+            fits = http_head_add(fields, a, field->name, field->value);
+    }
+    return fits;
+}
+
+/* Builds the sign-in URL, with the URL of the page as a parameter. */
+static bool write_sign_in_url(struct proxy_request *r, const struct forward_auth *f,
+                              struct str *ret)
+{
+    const struct forward_auth_config *policy = auth_state_config(r)->forward;
+    const struct str url = policy->sign_in_url;
+    const struct http_header *page =
+        http_head_find_name(&f->auth_request.headers, STR("X-Original-URL"));
+    struct buf b;
+    buf_init(&b, url.len + policy->sign_in_param.len + 3 * page->value.len + sizeof("?="));
+    const bool fits = buf_add(&b, url) &&
+                      buf_add(&b, str_contains(url, STR("?")) ? STR("&") : STR("?")) &&
+                      buf_add(&b, policy->sign_in_param) && buf_add(&b, STR("=")) &&
+                      url_encode(&b, page->value) && arena_copy(&r->down->arena, buf_str(&b), ret);
+    buf_finish(&b);
+    return fits;
+}
+
+/* Keeps the cookies of the 401, which may clear an expired session. */
+static enum proxy_action redirect_to_sign_in(struct proxy_request *r, const struct forward_auth *f)
+{
+    struct arena *a = &r->down->arena;
+    struct http_headers own = {0};
+    struct http_headers fields;
+    struct str url;
+    if (!write_sign_in_url(r, f, &url) || !http_head_add(&own, a, STR("Location"), url) ||
+        !http_head_add(&own, a, STR("Cache-Control"), STR("no-store")) ||
+        !copy_cookies(f, a, &own) || !proxy_headers_local_response(r, &own, &fields))
+        return proxy_error_out_of_memory(r);
+    return proxy_response_send_local(r, 302, &fields, no_detail, no_detail);
+}
+
 static enum proxy_action check_response(struct proxy_request *r, struct forward_auth *f,
                                         struct policy_caller **caller)
 {
@@ -251,18 +297,10 @@ static enum proxy_action check_response(struct proxy_request *r, struct forward_
     }
     if (status >= 500 || status < 300 || status == 304)
         return fail(r, "unexpected response status");
+    if (status == 401 && auth_state_config(r)->forward->sign_in_url.len > 0 &&
+        browser_request_is_navigation(r->down->request))
+        return redirect_to_sign_in(r, f);
     return relay_response(r, f);
-}
-
-static bool copy_cookies(const struct forward_auth *f, struct arena *a, struct http_headers *fields)
-{
-    bool fits = true;
-    for (uint32_t i = 0; f != NULL && is_allowed(f) && fits && i < f->response.headers.n; i++) {
-        const struct http_header *field = &f->response.headers.v[i];
-        if (field->id == HTTP_HEADER_SET_COOKIE)
-            fits = http_head_add(fields, a, field->name, field->value);
-    }
-    return fits;
 }
 
 static void release(struct forward_auth *f)
@@ -291,7 +329,7 @@ static bool response_headers(const struct proxy_request *r, const void *state,
                              struct http_headers *fields)
 {
     struct forward_auth *const *f = state;
-    return copy_cookies(*f, &r->down->arena, fields);
+    return *f == NULL || !is_allowed(*f) || copy_cookies(*f, &r->down->arena, fields);
 }
 
 static void finish(void *state)

@@ -20,6 +20,9 @@ struct forward_auth_config *forward_auth_config_create(const json_t *section)
     f->send = json_object_get(section, "send");
     f->take = json_object_get(section, "take");
     f->groups = json_string_value(json_object_get(section, "groups"));
+    f->group_separator = policies_fields_string(section, "auth.forward.groupSeparator").p[0];
+    f->sign_in_url = json_text_str(json_object_get(section, "signInUrl"));
+    f->sign_in_param = policies_fields_string(section, "auth.forward.signInParam");
     f->timeout_ms = model_ns_to_ms(timeout_ns);
     return f;
 }
@@ -47,14 +50,14 @@ bool forward_auth_config_sends(const struct forward_auth_config *f, struct str n
 
 /* Joins all values of the header (RFC 9110 section 5.3). Returns NULL if there is none, or if the
  * result is too long. */
-static json_t *value_of(const struct http_headers *response, struct str name)
+static json_t *value_of(const struct http_headers *response, struct str name, struct str joint)
 {
     struct buf b;
     bool fits = true;
     buf_init(&b, VALUE_MAX);
     for (uint32_t i = 0; fits && i < response->n; i++) {
         if (str_eq_nocase(response->v[i].name, name))
-            fits = (b.len == 0 || buf_add(&b, STR(", "))) && buf_add(&b, response->v[i].value);
+            fits = (b.len == 0 || buf_add(&b, joint)) && buf_add(&b, response->v[i].value);
     }
     json_t *value = fits && b.len > 0 ? json_text_string(buf_str(&b)) : NULL;
     buf_finish(&b);
@@ -69,11 +72,15 @@ struct policy_caller *forward_auth_config_caller(const struct forward_auth_confi
     struct str name = {0};
     for (size_t i = 0; i < json_array_size(f->take); i++) {
         const char *header = json_string_value(json_array_get(f->take, i));
-        json_t *value = value_of(response, str_of(header));
+        const bool has_own_separator =
+            f->group_separator != ',' && str_eq(str_of(header), str_of(f->groups));
+        json_t *value =
+            value_of(response, str_of(header),
+                     has_own_separator ? (struct str){&f->group_separator, 1} : STR(", "));
         if (value != NULL)
             (void)json_object_set_new(claims, header, value);
         if (i == 0)
             name = json_text_str(value);
     }
-    return policy_caller_from_forward_auth(claims, name, f->groups, client);
+    return policy_caller_from_forward_auth(claims, name, f->groups, f->group_separator, client);
 }

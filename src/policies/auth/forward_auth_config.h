@@ -15,6 +15,9 @@ struct forward_auth_config {
     const json_t *send; /* request headers for the auth service; NULL: all */
     const json_t *take; /* response headers to copy upstream; NULL: none */
     const char *groups; /* the one that lists the caller's groups; NULL: none */
+    char group_separator;
+    struct str sign_in_url; /* for page loads that get 401; empty: none */
+    struct str sign_in_param;
     uint64_t timeout_ms;
 };
 

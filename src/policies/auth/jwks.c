@@ -3,6 +3,7 @@
 #include "auth/signature.h"
 #include "base/container.h"
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "base/vec.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
@@ -11,7 +12,8 @@
 enum {
     KEYS_MAX = 256,
     TRIES_MAX = 8, /* signature verifications per token */
-    PART_MAX = 4096,
+    PART_MAX = 16 * 1024,
+    ID_SHOWN_MAX = 100,
     PARSED_KEY_BYTES = 4096, /* estimated size in OpenSSL */
     CALL_MAX = 256 * 1024,
 };
@@ -27,30 +29,53 @@ struct jwks {
     VEC_OF(struct key);
 };
 
-/* Decodes a base64url member of the JWK. Returns an empty string if it is missing or invalid. */
-static struct str read_part(const json_t *jwk, const char *name, struct buf *out)
+/* Decodes a member of the JWK. Issuers also send padding and the standard alphabet. Returns an empty
+ * string if it is missing or invalid. */
+static struct str read_part(const json_t *value, struct buf *out)
 {
     buf_init(out, PART_MAX);
-    return base64_decode_url(out, json_text_str(json_object_get(jwk, name))) ? buf_str(out)
-                                                                             : (struct str){0};
+    return base64_decode_forgiving(out, json_text_str(value), true) ? buf_str(out)
+                                                                    : (struct str){0};
 }
 
-static struct signature_key *read_key(const json_t *jwk)
+/* Returns the certificate if the key is only in x5c, else NULL. */
+static json_t *only_certificate(const json_t *jwk)
+{
+    return json_string_length(json_object_get(jwk, "n")) +
+                       json_string_length(json_object_get(jwk, "x")) ==
+                   0
+               ? json_array_get(json_object_get(jwk, "x5c"), 0)
+               : NULL;
+}
+
+/* Returns NULL, and the reason in *why, if the key is not usable. */
+static struct signature_key *read_key(const json_t *jwk, const char **why)
 {
     const struct str type = json_text_str(json_object_get(jwk, "kty"));
     const struct str curve = json_text_str(json_object_get(jwk, "crv"));
+    const json_t *certificate = only_certificate(jwk);
     struct signature_key *key = NULL;
     struct buf a;
     struct buf b;
     const bool is_rsa = str_eq(type, STR("RSA"));
-    const struct str first = read_part(jwk, is_rsa ? "n" : "x", &a);
-    const struct str second = read_part(jwk, is_rsa ? "e" : "y", &b);
-    if (is_rsa)
+    const struct str first =
+        read_part(certificate != NULL ? certificate : json_object_get(jwk, is_rsa ? "n" : "x"), &a);
+    const struct str second = read_part(json_object_get(jwk, is_rsa ? "e" : "y"), &b);
+    *why = "kty must be RSA, EC or OKP";
+    if (certificate != NULL) {
+        key = signature_key_from_certificate(first);
+        *why =
+            "x5c must be a certificate for RSA (2048 to 8192 bits), P-256, P-384, P-521 or Ed25519";
+    } else if (is_rsa) {
         key = signature_key_rsa(first, second);
-    else if (str_eq(type, STR("EC")))
+        *why = "n must be base64 of 2048 to 8192 bits, and e of at most 64 bits";
+    } else if (str_eq(type, STR("EC"))) {
         key = signature_key_ec(curve, first, second);
-    else if (str_eq(type, STR("OKP")) && str_eq(curve, STR("Ed25519")))
-        key = signature_key_ed25519(first);
+        *why = "x and y must be base64 of a point on P-256, P-384 or P-521";
+    } else if (str_eq(type, STR("OKP"))) {
+        key = str_eq(curve, STR("Ed25519")) ? signature_key_ed25519(first) : NULL;
+        *why = "x must be base64 of an Ed25519 key";
+    }
     buf_finish(&a);
     buf_finish(&b);
     return key;
@@ -62,25 +87,39 @@ static bool is_for_signatures(const json_t *jwk)
     return use.len == 0 || str_eq(use, STR("sig"));
 }
 
-/* Copies the members that this file reads. Returns NULL if the key is not usable. */
+/* Returns the reason why no token can be verified with the key, or NULL. */
+static const char *check_key(const json_t *jwk)
+{
+    const struct str algorithm = json_text_str(json_object_get(jwk, "alg"));
+    const char *why = NULL;
+    struct signature_key *key = read_key(jwk, &why);
+    if (key != NULL) {
+        why = algorithm.len == 0 || signature_key_supports(key, algorithm)
+                  ? NULL
+                  : "alg must be a signature algorithm for its key type";
+    }
+    signature_key_destroy(key);
+    return why;
+}
+
+/* Copies the members that this file reads. */
 static json_t *trim_key(const json_t *jwk)
 {
     static const char *const names[] = {"kty", "kid", "alg", "crv", "n", "e", "x", "y"};
-    struct signature_key *key = read_key(jwk);
-    json_t *trimmed = key != NULL ? json_object() : NULL;
-    signature_key_destroy(key);
-    for (size_t i = 0; trimmed != NULL && i < ARRAY_LEN(names); i++) {
+    json_t *trimmed = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         json_t *value = json_object_get(jwk, names[i]);
         if (json_is_string(value))
             (void)json_object_set(trimmed, names[i], value);
     }
+    if (only_certificate(jwk) != NULL)
+        (void)json_object_set_new(trimmed, "x5c", json_pack("[O]", only_certificate(jwk)));
     return trimmed;
 }
 
-json_t *jwks_trim(const json_t *set, size_t *ignored)
+json_t *jwks_trim(const json_t *set, json_t *ignored)
 {
     const json_t *list = json_object_get(set, "keys");
-    *ignored = 0;
     if (!json_is_array(list))
         return NULL;
     json_t *keys = json_array();
@@ -88,11 +127,15 @@ json_t *jwks_trim(const json_t *set, size_t *ignored)
         const json_t *jwk = json_array_get(list, i);
         if (!is_for_signatures(jwk))
             continue;
-        json_t *key = i < KEYS_MAX ? trim_key(jwk) : NULL;
-        if (key != NULL)
-            (void)json_array_append_new(keys, key);
-        else
-            (*ignored)++;
+        const char *why = i < KEYS_MAX ? check_key(jwk) : "only the first 256 keys are used";
+        const struct str id = utf8_cut(json_text_str(json_object_get(jwk, "kid")), ID_SHOWN_MAX);
+        if (why == NULL) {
+            (void)json_array_append_new(keys, trim_key(jwk));
+        } else if (ignored != NULL) {
+            (void)json_array_append_new(
+                ignored,
+                json_sprintf("key %zu (kid \"%.*s\") is ignored: %s", i + 1, STR_ARG(id), why));
+        }
     }
     return keys;
 }
@@ -109,8 +152,9 @@ struct jwks *jwks_create(const json_t *set)
         const json_t *jwk = json_array_get(list, i);
         struct key key = {.id = json_text_str(json_object_get(jwk, "kid")),
                           .algorithm = json_text_str(json_object_get(jwk, "alg"))};
+        const char *why = NULL;
         if (is_for_signatures(jwk))
-            key.key = read_key(jwk);
+            key.key = read_key(jwk, &why);
         if (key.key != NULL)
             vec_push(k, key);
     }

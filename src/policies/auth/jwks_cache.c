@@ -11,6 +11,7 @@
 #include "policies/auth/auth_config.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/jwks.h"
+#include "policies/auth/jwks_source.h"
 #include "process/messages.h"
 
 enum {
@@ -19,7 +20,7 @@ enum {
     CACHE_BYTES = 32 * 1024 * 1024,
     ENTRY_BYTES = 4096, /* added to the size of each JWKS */
     CALL_SLOTS = 256,   /* concurrent calls to control */
-    KEY_MAX = 8192,
+    KEY_MAX = 2 * JWKS_SOURCE_MAX,
 };
 
 struct fetch;
@@ -182,8 +183,8 @@ static bool may_fetch(const struct proxy *p, const struct source *s)
     const bool has_slot = fair_pool_admits(&auth_state_worker(p)->keys->calls, ns);
     if (!has_slot && log_limit_allows(&auth_state_worker(p)->keys->full_log)) {
         log_warn("proxy",
-                 "cannot fetch JWKS of %s: namespace %.*s has too many JWKS requests running",
-                 s->name, STR_ARG(ns));
+                 "cannot fetch JWKS of %.*s: namespace %.*s has too many JWKS requests running",
+                 STR_ARG(jwks_source_name(str_of(s->name))), STR_ARG(ns));
     }
     return has_slot;
 }

@@ -1,4 +1,4 @@
-/* JWKS cache: a worker's key sets, by source (policies/auth/auth_config.h). Requests that need a
+/* JWKS cache: a worker's key sets, by source (policies/auth/jwks_source.h). Requests that need a
  * missing key share one call to control. */
 #ifndef POLICIES_AUTH_JWKS_CACHE_H
 #define POLICIES_AUTH_JWKS_CACHE_H

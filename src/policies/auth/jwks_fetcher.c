@@ -32,12 +32,16 @@ enum {
     FETCH_SLOTS = 256,
     CALL_SLOTS = 2048, /* calls of workers that wait for a fetch */
     STATUS_OK = 200,
+    IGNORED_LOGGED_MAX = 32, /* keys of one JWKS */
 };
 
 /* The cached JWKS of a source. */
 struct key_set {
     struct hmap_node node; /* by source */
     char *source;
+    struct jwks_source parts; /* of source */
+    struct str name;          /* for the log */
+    uint64_t ignored_hash;    /* of the last messages about unusable keys */
     struct jwks_fetcher *owner;
     struct hmap users;
     json_t *keys;     /* an array; NULL: none yet */
@@ -167,14 +171,6 @@ static void reply_all(struct key_set *s)
 
 /* --- the store --- */
 
-/* Returns the source's issuer, or an empty string if the source is a JWKS URL. */
-static struct str issuer_of(const struct key_set *s)
-{
-    const struct str source = str_of(s->source);
-    const struct str prefix = STR(AUTH_CONFIG_ISSUER);
-    return str_starts(source, prefix) ? str_skip(source, prefix.len) : (struct str){0};
-}
-
 static void save(struct key_set *s)
 {
     char name[CREDENTIAL_ID_SIZE];
@@ -204,9 +200,9 @@ static void set_provider(struct key_set *s, const json_t *metadata)
 {
     struct err e = {0};
     json_decref(s->provider);
-    s->provider = oidc_discovery_trim(issuer_of(s), metadata, &e);
+    s->provider = oidc_discovery_trim(&s->parts, metadata, &e);
     if (e.code != ERR_OK)
-        log_warn("server", "discovery document of %s: %s", s->source, e.msg);
+        log_warn("server", "discovery document of %.*s: %s", STR_ARG(s->name), e.msg);
 }
 
 static void load(struct key_set *s)
@@ -219,8 +215,7 @@ static void load(struct key_set *s)
     json_t *stored =
         system_entries_get(read, SYSTEM_ENTRIES_JWKS, credential_id(str_of(s->source), name), NULL);
     store_read_end(read);
-    size_t ignored = 0;
-    s->keys = jwks_trim(stored, &ignored);
+    s->keys = jwks_trim(stored, NULL);
     s->fetched_ms = json_integer_value(json_object_get(stored, "fetchedAt"));
     if (json_object_get(stored, "provider") != NULL)
         set_provider(s, json_object_get(stored, "provider"));
@@ -260,6 +255,8 @@ static struct key_set *set_of(struct jwks_fetcher *k, struct str source)
     struct key_set *s = mem_alloc(sizeof(*s));
     s->owner = k;
     s->source = mem_dup(source.p, source.len);
+    s->parts = jwks_source_parse(str_of(s->source));
+    s->name = jwks_source_name(str_of(s->source));
     ilist_init(&s->waiting);
     hmap_add(&k->sets, &s->node, (struct str){s->source, source.len});
     load(s);
@@ -285,7 +282,7 @@ static void add_user(struct key_set *s, struct str ns)
 static void end_fetch(struct key_set *s, const char *error_text)
 {
     if (error_text != NULL)
-        log_warn("server", "cannot fetch JWKS of %s: %s", s->source, error_text);
+        log_warn("server", "cannot fetch JWKS of %.*s: %s", STR_ARG(s->name), error_text);
     fair_pool_remove(&s->slot);
     s->fetch = NULL;
     s->is_from_store = false;
@@ -297,8 +294,11 @@ static void end_fetch(struct key_set *s, const char *error_text)
 static void start_request(struct key_set *s, struct str url, fetch_json_fn done)
 {
     const struct jwks_fetcher *k = s->owner;
-    const struct fetch_json_request request = {
-        .url = url, .accept = STR("*/*"), .follows_redirects = true, .timeout_ms = k->timeout_ms};
+    const struct fetch_json_request request = {.url = url,
+                                               .accept = STR("*/*"),
+                                               .ca_pem = s->parts.ca_pem,
+                                               .follows_redirects = true,
+                                               .timeout_ms = k->timeout_ms};
     s->fetch = fetch_json_start(k->loop, k->pool, &request, done, s);
 }
 
@@ -312,18 +312,32 @@ static const char *failure_of(const struct fetch_json_response *response)
     return response->json == NULL ? "response is not JSON" : NULL;
 }
 
+/* Logs the unusable keys, unless they are those of the last fetch. */
+static void log_ignored(struct key_set *s, const json_t *ignored)
+{
+    const size_t n = json_array_size(ignored);
+    uint64_t hash = 0;
+    for (size_t i = 0; i < n; i++)
+        hash ^= str_hash(json_text_str(json_array_get(ignored, i)));
+    if (hash == s->ignored_hash)
+        return;
+    s->ignored_hash = hash;
+    for (size_t i = 0; i < n && i < IGNORED_LOGGED_MAX; i++) {
+        log_warn("server", "JWKS of %.*s: %s", STR_ARG(s->name),
+                 json_string_value(json_array_get(ignored, i)));
+    }
+    if (n > 1)
+        log_warn("server", "JWKS of %.*s: %zu ignored keys in total", STR_ARG(s->name), n);
+}
+
 static const char *set_keys(struct key_set *s, const json_t *set)
 {
-    size_t ignored = 0;
-    json_t *keys = jwks_trim(set, &ignored);
+    json_t *ignored = json_array();
+    json_t *keys = jwks_trim(set, ignored);
+    log_ignored(s, ignored);
+    json_decref(ignored);
     if (keys == NULL)
         return "response is not a JWKS";
-    if (ignored > 0 && !json_equal(keys, s->keys)) {
-        log_warn("server",
-                 "JWKS of %s: %zu ignored; only the first 256 keys are used, and they must be RSA "
-                 "(2048 to 8192 bits, exponent up to 64 bits), P-256, P-384, P-521 or Ed25519",
-                 s->source, ignored);
-    }
     json_decref(s->keys);
     s->keys = keys;
     s->fetched_ms = now_wall_ms();
@@ -342,14 +356,16 @@ static void on_keys(void *user, const struct fetch_json_response *response)
 static const char *follow_discovery(struct key_set *s, const json_t *metadata)
 {
     const struct str url = json_text_str(json_object_get(metadata, "jwks_uri"));
-    if (!str_eq(json_text_str(json_object_get(metadata, "issuer")), issuer_of(s)))
+    if (!str_eq(json_text_str(json_object_get(metadata, "issuer")), s->parts.issuer))
         return "discovery document is for another issuer";
     if (url.len == 0)
         return "discovery document has no jwks_uri";
-    if (!oidc_discovery_is_endpoint(issuer_of(s), url))
+    json_t *reachable = oidc_discovery_back_channel(&s->parts, url);
+    if (reachable == NULL)
         return "jwks_uri must be a URL, and https if the issuer is";
     set_provider(s, metadata);
-    start_request(s, url, on_keys);
+    start_request(s, json_text_str(reachable), on_keys);
+    json_decref(reachable);
     return NULL;
 }
 
@@ -367,8 +383,8 @@ static bool has_slot(struct key_set *s, const struct fair_pool *slots, struct st
     const bool admits = fair_pool_admits(slots, ns);
     if (!admits && log_limit_allows(&s->owner->full_log)) {
         log_warn("server",
-                 "cannot fetch JWKS of %s: namespace %.*s has too many JWKS requests running",
-                 s->source, STR_ARG(ns));
+                 "cannot fetch JWKS of %.*s: namespace %.*s has too many JWKS requests running",
+                 STR_ARG(s->name), STR_ARG(ns));
     }
     return admits;
 }
@@ -376,19 +392,21 @@ static bool has_slot(struct key_set *s, const struct fair_pool *slots, struct st
 /* Starts a fetch unless one is running, the last one is too recent, or ns has no slot. */
 static void fetch(struct key_set *s, struct str ns, int64_t now)
 {
-    struct str issuer = issuer_of(s);
+    struct str issuer = s->parts.issuer;
     if (s->fetch != NULL || now - s->tried_ms < RETRY_MS || !has_slot(s, &s->owner->fetches, ns))
         return;
     fair_pool_add(&s->owner->fetches, &s->slot, ns, 1);
     s->tried_ms = now;
     if (issuer.len == 0) {
-        start_request(s, str_of(s->source), on_keys);
+        start_request(s, s->parts.jwks_uri, on_keys);
         return;
     }
     if (str_ends(issuer, STR("/")))
         issuer = str_slice(issuer, 0, issuer.len - 1);
     json_t *url = json_sprintf("%.*s/.well-known/openid-configuration", STR_ARG(issuer));
-    start_request(s, json_text_str(url), on_discovery);
+    json_t *reachable = jwks_source_internal_url(&s->parts, json_text_str(url));
+    start_request(s, json_text_str(reachable), on_discovery);
+    json_decref(reachable);
     json_decref(url);
 }
 

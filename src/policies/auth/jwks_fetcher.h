@@ -23,8 +23,8 @@ struct jwks_fetcher *jwks_fetcher_create(struct loop *loop, struct store *store,
                                          const struct fetch_options *options);
 void jwks_fetcher_destroy(struct jwks_fetcher *k);
 
-/* Handles a worker's call. args is {"namespace", "source", "kid"}. source is a JWKS URL, or "issuer
- * " followed by an issuer for OIDC discovery.
+/* Handles a worker's call. args is {"namespace", "source", "kid"}. source is described in
+ * policies/auth/jwks_source.h.
  *
  * The reply is {"keys": [...], "provider": {...}, "fetchedAt": ms, "nextAt": ms}. Another call
  * before nextAt returns the same. provider has the discovered endpoints that logins need. */

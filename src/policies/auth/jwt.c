@@ -58,6 +58,20 @@ static bool contains(const json_t *value, struct str wanted)
     return found;
 }
 
+static bool has_audience(const struct jwt *t, const struct jwt_rules *rules)
+{
+    const json_t *names = rules->audience_claims;
+    const json_t *value = names == NULL ? json_object_get(t->claims, "aud") : NULL;
+    for (size_t i = 0; value == NULL && i < json_array_size(names); i++)
+        value = json_object_get(t->claims, json_string_value(json_array_get(names, i)));
+    bool found = rules->audience.len > 0 && contains(value, rules->audience);
+    for (size_t i = 0; !found && i < json_array_size(rules->audiences); i++)
+        found = contains(value, json_text_str(json_array_get(rules->audiences, i)));
+    return found;
+}
+
+static const struct jwt_error expires_too_late = {PROXY_CODE_TOKEN_INVALID,
+                                                  "token expires too late"};
 static const struct jwt_error wrong_issuer = {PROXY_CODE_TOKEN_WRONG_ISSUER,
                                               "token has the wrong issuer"};
 static const struct jwt_error wrong_audience = {PROXY_CODE_TOKEN_WRONG_AUDIENCE,
@@ -72,14 +86,18 @@ const struct jwt_error *jwt_check_claims(const struct jwt *t, const struct jwt_r
 {
     const json_t *expires = json_object_get(t->claims, "exp");
     const json_t *not_before = json_object_get(t->claims, "nbf");
-    if (!str_eq(json_text_str(json_object_get(t->claims, "iss")), rules->issuer))
+    if (rules->issuer.len > 0 &&
+        !str_eq(json_text_str(json_object_get(t->claims, "iss")), rules->issuer))
         return &wrong_issuer;
-    if (!contains(json_object_get(t->claims, "aud"), rules->audience))
+    if (!rules->allows_any_audience && !has_audience(t, rules))
         return &wrong_audience;
-    if (!json_is_number(expires))
+    if (expires != NULL ? !json_is_number(expires) : !rules->allows_no_expiry)
         return &no_expiry;
-    if (json_number_value(expires) + (double)rules->tolerance_s <= (double)now_s)
+    if (expires != NULL && json_number_value(expires) + (double)rules->tolerance_s <= (double)now_s)
         return &expired;
+    if (rules->expires_in_max_s > 0 &&
+        json_number_value(expires) > (double)(now_s + rules->expires_in_max_s + rules->tolerance_s))
+        return &expires_too_late;
     if (not_before != NULL &&
         (!json_is_number(not_before) ||
          json_number_value(not_before) - (double)rules->tolerance_s > (double)now_s))
@@ -89,9 +107,9 @@ const struct jwt_error *jwt_check_claims(const struct jwt *t, const struct jwt_r
 
 int64_t jwt_expiry(const struct jwt *t, const struct jwt_rules *rules)
 {
-    const double end =
-        json_number_value(json_object_get(t->claims, "exp")) + (double)rules->tolerance_s;
-    return end < EXPIRY_MAX ? (int64_t)end : EXPIRY_MAX;
+    const json_t *expires = json_object_get(t->claims, "exp");
+    const double end = json_number_value(expires) + (double)rules->tolerance_s;
+    return expires != NULL && end < EXPIRY_MAX ? (int64_t)end : EXPIRY_MAX;
 }
 
 /* value is a space-separated string or an array. */

@@ -25,9 +25,14 @@ void jwt_finish(struct jwt *t);
 
 /* Expected claims. */
 struct jwt_rules {
-    struct str issuer;
-    struct str audience;
-    int64_t tolerance_s; /* allowed clock skew */
+    struct str issuer;             /* empty: not checked */
+    struct str audience;           /* may be empty if there are audiences */
+    int64_t tolerance_s;           /* allowed clock skew */
+    const json_t *audiences;       /* accepted besides audience; may be NULL */
+    const json_t *audience_claims; /* the first one that the token has counts; NULL: aud */
+    bool allows_any_audience;
+    bool allows_no_expiry;
+    int64_t expires_in_max_s; /* 0: no limit */
 };
 
 /* A failed claim check. Instances are static. */

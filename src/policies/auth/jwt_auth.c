@@ -1,17 +1,17 @@
 /* JWT bearer authentication: checks the claims (jwt.c), the signature and the scopes of a token. */
 #include "auth/password_verifier.h"
-#include "auth/signature.h"
-#include "base/log.h"
-#include "base/log_limit.h"
 #include "base/now.h"
 #include "base/time_units.h"
 #include "model/model.h"
 #include "policies/auth/auth_cache.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
+#include "policies/auth/browser_request.h"
 #include "policies/auth/claims_identity.h"
 #include "policies/auth/jwks_cache.h"
+#include "policies/auth/jwt_key.h"
 #include "policy/policy_caller.h"
+#include "proxy/client_ip.h"
 #include "proxy/proxy_error.h"
 
 struct jwt_auth {
@@ -19,50 +19,38 @@ struct jwt_auth {
     bool has_waited;
 };
 
-/* Returns true, and logs, if the secret is a public key or certificate in PEM. Anyone could sign
- * tokens with its text (RFC 8725 section 2.1). */
-static bool is_public(const struct auth_config *c, struct str secret)
+/* Returns the policy's entry for the token's issuer. Without one, it returns the first, which the
+ * claim check then rejects. */
+static struct auth_config_issuer issuer_of(const struct auth_config_jwt *j, const struct jwt *t)
 {
-    static struct log_limit limit;
-    if (!str_contains(secret, STR("PUBLIC KEY-----")) &&
-        !str_contains(secret, STR("CERTIFICATE-----")))
-        return false;
-    if (log_limit_allows(&limit)) {
-        log_warn("auth",
-                 "secret %s/%.*s is a public key or certificate, not an HMAC secret: publish the "
-                 "key as a JWKS and set auth.jwt.jwksUri",
-                 c->ns, STR_ARG(c->jwt->secret));
+    const struct str name = json_text_str(json_object_get(t->claims, "iss"));
+    for (size_t i = 1; i < j->issuer_count; i++) {
+        if (str_eq(j->issuers[i].name, name))
+            return j->issuers[i];
     }
-    return true;
+    return j->issuer_count > 0 ? j->issuers[0] : (struct auth_config_issuer){0};
 }
 
-/* Signature verification is the most expensive step, so valid signatures are cached for a while. */
+/* Signature verification is the most expensive step, so valid signatures are cached for a while.
+ * Sets *caller if the key is that of a stored credential. */
 static enum jwks_cache_result check_signature(struct proxy_request *r, struct jwt_auth *s,
-                                              const struct jwt *t)
+                                              const struct jwt *t, struct policy_caller **caller)
 {
     const struct auth_config_jwt *j = auth_state_config(r)->jwt;
-    struct buf stored;
-    json_t *json = NULL;
-    if (j->source != NULL) {
-        if (password_verifier_is_cached(authenticator_verifier(r), str_of(j->source), t->text))
-            return JWKS_CACHE_OK;
-        const enum jwks_cache_result result =
-            jwks_cache_verify(r, j->source, t, s->has_waited, &s->waiter);
-        if (result == JWKS_CACHE_OK)
-            password_verifier_cache_for(authenticator_verifier(r), str_of(auth_state_config(r)->ns),
-                                        str_of(j->source), t->text);
-        return result;
+    const char *source = issuer_of(j, t).source;
+    if (j->key_claim != NULL)
+        return jwt_key_verify_credential(r, t, caller);
+    if (source == NULL)
+        return jwt_key_verify_secret(r, j->secret, t);
+    if (password_verifier_is_cached(authenticator_verifier(r), str_of(source), t->text))
+        return JWKS_CACHE_OK;
+    const enum jwks_cache_result result =
+        jwks_cache_verify(r, source, t, s->has_waited, &s->waiter);
+    if (result == JWKS_CACHE_OK) {
+        password_verifier_cache_for(authenticator_verifier(r), str_of(auth_state_config(r)->ns),
+                                    str_of(source), t->text);
     }
-    const bool found =
-        authenticator_read_stored(r, MODEL_SECRET, (struct str){0}, j->secret, &stored);
-    const struct str secret =
-        found ? policy_caller_read_secret(buf_str(&stored), &json) : (struct str){0};
-    const bool is_usable = found && !is_public(auth_state_config(r), secret);
-    const bool is_valid = is_usable && signature_verify_hmac(secret, t->algorithm, t->signed_part,
-                                                             buf_str(&t->signature));
-    json_decref(json);
-    buf_finish(&stored);
-    return is_valid ? JWKS_CACHE_OK : is_usable ? JWKS_CACHE_INVALID : JWKS_CACHE_UNAVAILABLE;
+    return result;
 }
 
 /* Returns the token's expiry, capped because the issuer may revoke a key. */
@@ -77,7 +65,10 @@ static enum proxy_action verify_token(struct proxy_request *r, struct jwt_auth *
                                       const struct jwt *t)
 {
     const struct auth_config_jwt *j = auth_state_config(r)->jwt;
-    const struct jwt_error *error = jwt_check_claims(t, &j->rules, now_wall_ms() / MS_PER_S);
+    struct policy_caller *caller = NULL;
+    struct jwt_rules rules = j->rules;
+    rules.issuer = issuer_of(j, t).name;
+    const struct jwt_error *error = jwt_check_claims(t, &rules, now_wall_ms() / MS_PER_S);
     if (error != NULL)
         return authenticator_reject_token(r, error->code, error->text, "invalid_token");
     if (!auth_config_allows_algorithm(j, t->algorithm)) {
@@ -85,7 +76,7 @@ static enum proxy_action verify_token(struct proxy_request *r, struct jwt_auth *
                                           "token signature algorithm is not allowed",
                                           "invalid_token");
     }
-    switch (check_signature(r, s, t)) {
+    switch (check_signature(r, s, t, &caller)) {
     case JWKS_CACHE_WAIT:
         return PROXY_SUSPEND;
     case JWKS_CACHE_UNAVAILABLE:
@@ -98,11 +89,16 @@ static enum proxy_action verify_token(struct proxy_request *r, struct jwt_auth *
     case JWKS_CACHE_OK:
         break;
     }
-    if (!jwt_has_scopes(t, j->scopes))
+    if (!jwt_has_scopes(t, j->scopes)) {
+        policy_caller_unref(caller);
         return authenticator_reject_token(r, PROXY_CODE_SCOPE_REQUIRED,
                                           "token lacks a required scope", "insufficient_scope");
-    struct policy_caller *caller = claims_identity_of_claims(r, STR("jwt"), t->claims, j->groups);
-    auth_cache_put(r, t->text, caller, cache_until(t, &j->rules));
+    }
+    if (caller == NULL)
+        caller = claims_identity_of_claims(r, STR("jwt"), t->claims, j->groups);
+    const int64_t until_ms = cache_until(t, &rules);
+    auth_cache_put(r, AUTH_CONFIG_TOKEN, t->text, caller,
+                   until_ms < caller->expires_ms ? until_ms : caller->expires_ms);
     return authenticator_admit(r, caller);
 }
 
@@ -123,7 +119,14 @@ static enum proxy_action authenticate(struct proxy_request *r,
     struct jwt_auth *s = state;
     if (ilist_linked(&s->waiter.node))
         return PROXY_SUSPEND;
-    struct policy_caller *cached = auth_cache_get(r, credential->text);
+    if (credential->is_cookie &&
+        browser_request_is_cross_origin(r->down->request, client_ip_secure(r), client_ip_host(r),
+                                        auth_state_config(r)->jwt->origins)) {
+        return proxy_error_reject(r, PROXY_CODE_TOKEN_CROSS_ORIGIN,
+                                  "the token cookie is not accepted from another origin",
+                                  (struct str){0});
+    }
+    struct policy_caller *cached = auth_cache_get(r, AUTH_CONFIG_TOKEN, credential->text);
     if (cached != NULL)
         return authenticator_admit(r, cached);
     const enum proxy_action action = check_token(r, s, credential->text);

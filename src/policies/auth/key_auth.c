@@ -16,14 +16,14 @@ static enum proxy_action check_key(struct proxy_request *r, struct str key)
     buf_finish(&document);
     if (caller == NULL)
         return authenticator_reject(r, PROXY_CODE_KEY_INVALID, "invalid API key");
-    auth_cache_put(r, key, caller, caller->expires_ms);
+    auth_cache_put(r, AUTH_CONFIG_KEY, key, caller, caller->expires_ms);
     return authenticator_admit(r, caller);
 }
 
 static enum proxy_action authenticate(struct proxy_request *r,
                                       const struct auth_config_credential *credential, void *state)
 {
-    struct policy_caller *cached = auth_cache_get(r, credential->text);
+    struct policy_caller *cached = auth_cache_get(r, AUTH_CONFIG_KEY, credential->text);
     (void)state;
     return cached != NULL ? authenticator_admit(r, cached) : check_key(r, credential->text);
 }

@@ -13,7 +13,8 @@ static bool has_scheme(struct str url, struct str scheme)
     return url.len > scheme.len && str_starts_nocase(url, scheme);
 }
 
-bool oidc_discovery_is_endpoint(struct str issuer, struct str url)
+/* Returns true if url is http or https, in visible ASCII. An https issuer needs https. */
+static bool is_endpoint(struct str issuer, struct str url)
 {
     for (size_t i = 0; i < url.len; i++) {
         const unsigned char c = (unsigned char)url.p[i];
@@ -23,6 +24,12 @@ bool oidc_discovery_is_endpoint(struct str issuer, struct str url)
     return url.len <= URL_MAX &&
            (has_scheme(url, STR("https://")) ||
             (has_scheme(url, STR("http://")) && !has_scheme(issuer, STR("https://"))));
+}
+
+json_t *oidc_discovery_back_channel(const struct jwks_source *s, struct str url)
+{
+    const struct str base = jwks_source_is_internal(s, url) ? s->internal_url : s->issuer;
+    return is_endpoint(base, url) ? jwks_source_internal_url(s, url) : NULL;
 }
 
 /* The gateway only looks for client_secret_basic in the list. */
@@ -35,19 +42,29 @@ static json_t *trim_methods(const json_t *methods)
     return json_array();
 }
 
-json_t *oidc_discovery_trim(struct str issuer, const json_t *metadata, struct err *e)
+json_t *oidc_discovery_trim(const struct jwks_source *s, const json_t *metadata, struct err *e)
 {
-    static const char *const endpoints[] = {"end_session_endpoint", "userinfo_endpoint",
-                                            "token_endpoint", "authorization_endpoint"};
+    static const struct {
+        const char *name;
+        bool is_for_browsers;
+    } endpoints[] = {{"end_session_endpoint", true},
+                     {"userinfo_endpoint", false},
+                     {"token_endpoint", false},
+                     {"authorization_endpoint", true}};
     json_t *provider = json_object();
     for (size_t i = 0; i < ARRAY_LEN(endpoints); i++) {
-        json_t *url = json_object_get(metadata, endpoints[i]);
-        if (oidc_discovery_is_endpoint(issuer, json_text_str(url))) {
-            (void)json_object_set(provider, endpoints[i], url);
-        } else if (json_string_length(url) > 0) {
+        const struct str url = json_text_str(json_object_get(metadata, endpoints[i].name));
+        json_t *usable = NULL;
+        if (!endpoints[i].is_for_browsers)
+            usable = oidc_discovery_back_channel(s, url);
+        else if (is_endpoint(s->issuer, url))
+            usable = json_text_string(url);
+        if (usable != NULL) {
+            (void)json_object_set_new(provider, endpoints[i].name, usable);
+        } else if (url.len > 0) {
             (void)err_set(e, ERR_INVALID,
                           "%s is ignored: it must be a URL, and https if the issuer is",
-                          endpoints[i]);
+                          endpoints[i].name);
         }
     }
     const json_t *methods = json_object_get(metadata, AUTH_METHODS);

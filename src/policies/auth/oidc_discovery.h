@@ -8,14 +8,16 @@
 
 #include "base/err.h"
 #include "base/str.h"
+#include "policies/auth/jwks_source.h"
 
-/* Returns true if url is a usable endpoint of the issuer: http or https, in visible ASCII. An https
- * issuer needs https endpoints. */
-bool oidc_discovery_is_endpoint(struct str issuer, struct str url);
+/* Returns, as a new string, the URL at which the gateway itself calls an endpoint of the issuer.
+ * Returns NULL unless url is http or https, in visible ASCII. An https issuer needs https
+ * endpoints, except at its internal URL. */
+json_t *oidc_discovery_back_channel(const struct jwks_source *s, struct str url);
 
 /* Returns the metadata that logins need, as a new object of bounded size. Unusable endpoints are
  * left out; e then names the last one. */
-json_t *oidc_discovery_trim(struct str issuer, const json_t *metadata, struct err *e);
+json_t *oidc_discovery_trim(const struct jwks_source *s, const json_t *metadata, struct err *e);
 
 /* Returns true if the provider has the authorization and token endpoints. */
 bool oidc_discovery_has_login(const json_t *provider);

@@ -314,7 +314,7 @@ static void count(struct proxy_request *r)
     const enum cache_result result = cache_state_of(r)->result;
     if (cache_state_of(r)->is_background)
         return;
-    proxy_request_count(r, PROXY_COUNTER_CACHE_BYPASS + (int)result);
+    proxy_request_count(r, (enum proxy_counter)(PROXY_COUNTER_CACHE_BYPASS + (int)result));
     if (s == NULL || result == CACHE_RESULT_BYPASS || result == CACHE_RESULT_MISS)
         return;
     node_series_count(s, r->series.route, NODE_SERIES_CACHED);

@@ -55,7 +55,8 @@ static enum proxy_action exchange_code(struct proxy_request *r, struct oidc_call
         fits && oidc_client_auth_add(r, c->login, c->provider, &form, &authorization);
     const struct proxy_fetch_request q = {.url = string_member(c->provider, "token_endpoint"),
                                           .authorization = buf_str(&authorization),
-                                          .form = buf_str(&form)};
+                                          .form = buf_str(&form),
+                                          .ca_pem = c->login->ca_pem};
     if (has_client_auth)
         proxy_fetch_start(&c->fetch, r, &q);
     buf_finish(&authorization);
@@ -135,7 +136,8 @@ static bool request_userinfo(struct proxy_request *r, struct oidc_callback *c)
     const bool fits = url.len > 0 && token.len > 0 && buf_add(&authorization, STR("Bearer ")) &&
                       buf_add(&authorization, token);
     if (fits) {
-        const struct proxy_fetch_request q = {.url = url, .authorization = buf_str(&authorization)};
+        const struct proxy_fetch_request q = {
+            .url = url, .authorization = buf_str(&authorization), .ca_pem = c->login->ca_pem};
         proxy_fetch_start(&c->fetch, r, &q);
     }
     buf_finish(&authorization);

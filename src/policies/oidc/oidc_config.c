@@ -9,13 +9,16 @@
 #include "codec/url.h"
 #include "model/model.h"
 #include "model/policies_fields.h"
-#include "policies/auth/auth_config.h"
+#include "model/policies_rules.h"
+#include "policies/auth/email_claims.h"
+#include "policies/auth/jwks_source.h"
 
 enum { TEXT_MAX = 8192, SUFFIX_LEN = 8 /* hash characters in a cookie name */ };
 
-#define TOLERANCE_S  30
-#define SESSION_PART "session-"
-#define ATTEMPT_PART "login-"
+#define TOLERANCE_S   30
+#define SESSION_PART  "session-"
+#define ATTEMPT_PART  "login-"
+#define GOOGLE_ISSUER "accounts.google.com"
 
 /* Hashes a label and two strings. The lengths are included, so the input is unambiguous. */
 static void hash(const char *label, struct str a, struct str b, char out[CREDENTIAL_ID_SIZE])
@@ -54,7 +57,6 @@ struct oidc_config *oidc_config_create(const json_t *section, struct str ns)
     const int64_t session_ns = policies_fields_duration_ns(section, "auth.login.session");
     const int64_t refresh_ns = policies_fields_duration_ns(section, "auth.login.refresh");
     char provider[CREDENTIAL_ID_SIZE];
-    struct buf source;
     l->rules = (struct jwt_rules){
         .issuer = json_text_str(json_object_get(section, "issuer")),
         .audience = json_text_str(json_object_get(section, "clientId")),
@@ -68,11 +70,13 @@ struct oidc_config *oidc_config_create(const json_t *section, struct str ns)
     l->groups = policies_fields_string(section, "auth.login.groups").p;
     l->session_ms = model_ns_to_ms(session_ns);
     l->refresh_ms = model_ns_to_ms(refresh_ns);
-    buf_init(&source, TEXT_MAX);
-    const bool fits =
-        buf_add(&source, STR(AUTH_CONFIG_ISSUER)) && buf_add(&source, l->rules.issuer);
-    assert(fits);
-    l->source = buf_take(&source, NULL);
+    l->auth_params = json_object_get(section, "authParams");
+    l->email_domains = json_object_get(section, "emailDomains");
+    l->access_token_header = json_text_str(json_object_get(section, "accessTokenHeader"));
+    l->post_logout_redirect = json_text_str(json_object_get(section, "postLogoutRedirect"));
+    l->provider_logout_url = json_text_str(json_object_get(section, "providerLogoutUrl"));
+    l->ca_pem = json_text_str(json_object_get(section, "tlsCa"));
+    l->source = jwks_source_create(section, l->rules.issuer);
     hash("provider", l->rules.issuer, l->rules.audience, provider);
     hash("login", ns, str_of(provider), l->id);
     return l;
@@ -147,6 +151,16 @@ static bool add_scopes(const struct oidc_config *l, struct buf *out)
     return fits;
 }
 
+static bool add_parameters(const struct oidc_config *l, struct buf *out)
+{
+    const char *name = NULL;
+    const json_t *value = NULL;
+    bool fits = true;
+    json_object_foreach(l->auth_params, name, value) fits =
+        fits && add(out, name, json_text_str(value));
+    return fits;
+}
+
 bool oidc_config_write_auth_query(const struct oidc_config *l, const struct oidc_config_attempt *a,
                                   struct str callback_url, struct buf *out)
 {
@@ -154,41 +168,52 @@ bool oidc_config_write_auth_query(const struct oidc_config *l, const struct oidc
            add(out, "redirect_uri", callback_url) && add_scopes(l, out) &&
            add(out, "state", str_of(a->state)) && add(out, "nonce", str_of(a->nonce)) &&
            add(out, "code_challenge", str_of(a->challenge)) &&
-           buf_add(out, STR("&code_challenge_method=S256"));
+           buf_add(out, STR("&code_challenge_method=S256")) && add_parameters(l, out);
 }
 
 bool oidc_config_is_local_target(struct str target)
 {
+    const size_t query = str_index(target, '?', 0);
     for (size_t i = 0; i < target.len; i++) {
         const unsigned char c = (unsigned char)target.p[i];
-        if (c <= ' ' || c >= 0x7f || c == '\\')
+        if (c <= ' ' || c >= 0x7f || (c == '\\' && i < query))
             return false;
     }
     return str_starts(target, STR("/")) && !str_starts(target, STR("//"));
 }
 
-static struct str value_of(const struct http_head *head, struct str name)
+bool oidc_config_may_need_consent(const struct oidc_config *l)
 {
-    const struct http_header *f = http_head_find_name(&head->headers, name);
-    return f != NULL ? f->value : (struct str){0};
+    return policies_rules_contains(l->scopes, STR("offline_access")) &&
+           json_object_get(l->auth_params, "prompt") == NULL;
 }
 
-bool oidc_config_is_navigation(const struct http_head *head)
+bool oidc_config_allows_email(const struct oidc_config *l, const json_t *claims,
+                              bool allows_unverified)
 {
-    const struct str mode = value_of(head, STR("Sec-Fetch-Mode"));
-    if (!str_eq(head->method, STR("GET")) && !str_eq(head->method, STR("HEAD")))
+    if (l->email_domains == NULL)
+        return true;
+    const struct str email = json_text_str(json_object_get(claims, "email"));
+    const size_t at = str_index(email, '@', 0); /* with a second one, no domain matches */
+    if (at == 0 || at == email.len || !(allows_unverified || email_claims_is_verified(claims)))
         return false;
-    if (mode.len > 0)
-        return str_eq(mode, STR("navigate"));
-    /* Browsers send Sec-Fetch-Mode only over HTTPS and to localhost. */
-    return str_contains(value_of(head, STR("Accept")), STR("text/html")) &&
-           value_of(head, STR("X-Requested-With")).len == 0;
+    for (size_t i = 0; i < json_array_size(l->email_domains); i++) {
+        if (str_eq_nocase(str_skip(email, at + 1),
+                          json_text_str(json_array_get(l->email_domains, i))))
+            return true;
+    }
+    return false;
 }
 
 const char *oidc_config_check_id_token(const struct oidc_config *l, const struct jwt *t,
                                        struct str nonce, int64_t now_s)
 {
-    const struct jwt_error *error = jwt_check_claims(t, &l->rules, now_s);
+    struct jwt_rules rules = l->rules;
+    const struct str issuer = json_text_str(json_object_get(t->claims, "iss"));
+    /* Google documents both spellings. */
+    if (str_eq(rules.issuer, STR("https://" GOOGLE_ISSUER)) && str_eq(issuer, STR(GOOGLE_ISSUER)))
+        rules.issuer = issuer;
+    const struct jwt_error *error = jwt_check_claims(t, &rules, now_s);
     const char *why = error != NULL ? error->text : NULL;
     const json_t *party = json_object_get(t->claims, "azp");
     if (why != NULL)

@@ -20,9 +20,15 @@ struct oidc_config {
     struct str secret;      /* name of the secret with the client secret; empty: none */
     struct str callback;    /* paths */
     struct str logout;
-    char *ns;           /* namespace of the policy and its secret */
-    json_t *scopes;     /* in addition to openid */
-    const char *groups; /* name of the groups claim */
+    char *ns;                       /* namespace of the policy and its secret */
+    json_t *scopes;                 /* in addition to openid */
+    const char *groups;             /* name of the groups claim */
+    json_t *auth_params;            /* NULL: none; points into the section */
+    const json_t *email_domains;    /* NULL: all users */
+    struct str access_token_header; /* may be empty, like the next three */
+    struct str post_logout_redirect;
+    struct str provider_logout_url;
+    struct str ca_pem;
     uint64_t session_ms;
     uint64_t refresh_ms;         /* token refresh interval; 0: never */
     char *source;                /* source of the JWKS and the provider metadata */
@@ -44,7 +50,11 @@ size_t oidc_config_paths(const json_t *section, struct str paths[POLICY_RESERVED
 #define OIDC_CONFIG_COOKIE      "dgate-"
 #define OIDC_CONFIG_COOKIE_HOST "__Host-"
 
-enum { OIDC_CONFIG_NAME_SIZE = 64 };
+enum {
+    OIDC_CONFIG_NAME_SIZE = 64,
+    /* Longest wait for the provider, except in the callback. It keeps the delay below 2 s. */
+    OIDC_CONFIG_WAIT_MS = 1800,
+};
 
 /* Return the name of the session cookie, and of the cookie of the attempt with that state. */
 struct str oidc_config_session_name(const struct oidc_config *l, bool secure,
@@ -72,12 +82,18 @@ bool oidc_config_write_auth_query(const struct oidc_config *l, const struct oidc
                                   struct str callback_url, struct buf *out)
     __attribute__((warn_unused_result));
 
-/* Returns true if target is a safe redirect on the same host. Rejects "//", backslashes and control
- * characters, which browsers can resolve to another host. */
+/* Returns true if target is a safe redirect on the same host. Rejects "//", backslashes in the path
+ * and control characters, which browsers can resolve to another host. */
 bool oidc_config_is_local_target(struct str target);
 
-/* Returns true for a browser's page load. Other requests cannot follow a redirect to the login. */
-bool oidc_config_is_navigation(const struct http_head *head);
+/* Returns true if prompt=consent may be needed for a refresh token (OpenID Connect Core section 11):
+ * the scopes have offline_access, and authParams has no prompt. */
+bool oidc_config_may_need_consent(const struct oidc_config *l);
+
+/* Returns true if the email claim meets emailDomains. The provider must mark the address as
+ * verified, unless allows_unverified is set. */
+bool oidc_config_allows_email(const struct oidc_config *l, const json_t *claims,
+                              bool allows_unverified);
 
 /* Validates the claims of an ID token at now_s, but not its signature. Returns the reason for
  * rejection, or NULL. */

@@ -34,6 +34,7 @@ struct refresh {
     struct fair_pool_item slot;
     struct oidc_worker *owner; /* NULL: the proxy is gone */
     struct ilist waiting;      /* struct oidc_cookie_change */
+    uint64_t began_ms;
     char id[CREDENTIAL_ID_SIZE];
 };
 
@@ -129,18 +130,20 @@ struct policy_caller *oidc_cookie_caller(struct proxy_request *r, bool *is_due)
     struct str secret;
     if (!find_secret(r, l, &secret))
         return NULL;
-    struct policy_caller *caller = auth_cache_get(r, secret);
+    struct policy_caller *caller = auth_cache_get(r, AUTH_CONFIG_NONE, secret);
     if (caller != NULL || !read(r, l, secret, &s))
         return caller;
     const bool needs_refresh = s.refresh_due_ms <= now_ms;
-    if (is_due != NULL && needs_refresh) {
+    const bool is_usable = s.usable_until_ms > now_ms;
+    if (is_usable && is_due != NULL && needs_refresh) {
         *is_due = true;
-    } else {
+    } else if (is_usable) {
         /* After a failed refresh, cache the caller only until the next retry. */
         caller = claims_identity_of_claims(r, STR("login"), s.claims, l->groups);
+        caller->access_token = json_incref(s.access_token);
         auth_cache_put(
-            r, secret, caller,
-            earlier(s.expires_ms, needs_refresh ? retry_time(&s, now_ms) : s.refresh_due_ms));
+            r, AUTH_CONFIG_NONE, secret, caller,
+            earlier(s.usable_until_ms, needs_refresh ? retry_time(&s, now_ms) : s.refresh_due_ms));
     }
     oidc_session_finish(&s);
     return caller;
@@ -205,10 +208,12 @@ static bool start_refresh(struct proxy_request *r, struct str secret, const json
                                                .ns = l->ns,
                                                .authorization = buf_str(&authorization),
                                                .form = buf_str(&form),
-                                               .provider = provider};
+                                               .provider = provider,
+                                               .ca_pem = l->ca_pem};
         struct refresh *f = mem_alloc(sizeof(*f));
         struct buf args;
         f->owner = s;
+        f->began_ms = first->began_ms;
         ilist_init(&f->waiting);
         ilist_push(&f->waiting, &first->node);
         hmap_add(&s->refreshes, &f->node, credential_id(secret, f->id));
@@ -234,7 +239,9 @@ struct oidc_cookie_change *oidc_cookie_refresh(struct proxy_request *r, const js
     struct hmap_node *running =
         hmap_get(&worker_of(r->proxy)->refreshes, credential_id(secret, id));
     c->request = r;
+    c->began_ms = loop_now_ms(r->proxy->loop);
     if (running != NULL) {
+        c->began_ms = container_of(running, struct refresh, node)->began_ms;
         ilist_push(&container_of(running, struct refresh, node)->waiting, &c->node);
     } else if (!start_refresh(r, secret, provider, c)) {
         if (log_limit_allows(&l->refresh_log)) {

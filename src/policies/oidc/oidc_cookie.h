@@ -35,6 +35,7 @@ struct policy_caller *oidc_cookie_caller(struct proxy_request *r, bool *is_due);
 struct oidc_cookie_change {
     struct proxy_request *request; /* NULL: the request has ended */
     struct ilist_node node;        /* among the requests that wait for one refresh */
+    uint64_t began_ms;             /* of the refresh, on the loop's clock */
     bool done;
     bool failed;
 };

@@ -5,7 +5,8 @@
  *   GET /_logout          delete the session, 302 to the provider's logout
  *
  * A callback without its attempt cookie, or with another state, gets 400 and causes no request to
- * the provider. No response redirects to a foreign host other than the provider's. */
+ * the provider. No response redirects to a foreign host, other than the provider's and those in the
+ * policy. */
 #include "policies/oidc/oidc_login.h"
 
 #include "auth/credential.h"
@@ -18,13 +19,16 @@
 #include "codec/json/json.h"
 #include "codec/url.h"
 #include "policies/auth/auth_config.h"
+#include "policies/auth/browser_request.h"
 #include "policies/auth/jwks_cache.h"
 #include "policies/auth/oidc_discovery.h"
 #include "policies/oidc/oidc_callback.h"
 #include "policies/oidc/oidc_config.h"
 #include "policies/oidc/oidc_cookie.h"
+#include "policies/oidc/oidc_logout.h"
 #include "policies/oidc/oidc_session.h"
 #include "policies/oidc/oidc_state.h"
+#include "policies/oidc/oidc_target.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
 #include "proxy/downstream/proxy_response.h"
@@ -35,28 +39,34 @@
 enum {
     ATTEMPT_S = 3600, /* time allowed for a login */
     ATTEMPTS_MAX = 8, /* attempt cookies per browser */
-    TARGET_MAX = 2000,
     URL_MAX = 16 * 1024,
-    PARAMETER_MAX = 8192,
-    HEADERS_MAX = 5,
+    PARAMETER_MAX = 32 * 1024,
+    PAGE_MAX = 256 * 1024,
+    HEADERS_MAX = 5, /* more go to the arena */
 };
+
+#define CONSENT_MARK "!" /* precedes the packed target of an attempt with prompt=consent */
 
 static const struct str no_detail;
 
 struct oidc_login {
     enum proxy_action (*run)(struct proxy_request *r);
     const struct oidc_config *policy;
-    struct str target; /* where to redirect after the login */
-    struct str secret; /* of the attempt, or of the session */
+    struct str target;        /* where to redirect after the login */
+    struct str packed_target; /* as the callback received it (oidc_target.h) */
+    struct str secret;        /* of the attempt, or of the session */
     struct oidc_config_attempt attempt;
     json_t *provider;                /* provider metadata; NULL: not fetched yet */
     struct jwks_cache_waiter waiter; /* linked while the metadata is fetched */
     bool has_waited;
+    bool is_provider_slow; /* the wait for the metadata timed out */
+    bool asks_consent;     /* the attempt has prompt=consent */
     struct oidc_callback claims;
     struct oidc_cookie_change *change;
     struct str id_token;        /* of the session that ends */
     struct fair_pool_item slot; /* while the code is exchanged */
     bool keeps_refresh_token;   /* a policy that accepts this session has refresh */
+    bool keeps_access_token;    /* or accessTokenHeader */
     bool shares_callback;       /* with a login at another issuer */
 };
 
@@ -100,16 +110,19 @@ static bool add_cookie(struct proxy_request *r, struct response *a, struct str n
 
 /* Sends a 302 to location, or a 200 with text if location is empty. */
 static enum proxy_action reply(struct proxy_request *r, struct response *a, struct str location,
-                               struct str text)
+                               struct str type, struct str text)
 {
     struct http_headers fields;
     if (!add(r, a, STR("Cache-Control"), STR("no-store")) ||
         (location.len > 0 && !add(r, a, STR("Location"), location)) ||
         !proxy_headers_local_response(r, &a->fields, &fields))
         return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, location.len > 0 ? 302 : 200, &fields,
-                                     text.len > 0 ? STR("text/plain; charset=utf-8") : no_detail,
-                                     text);
+    return proxy_response_send_local(r, location.len > 0 ? 302 : 200, &fields, type, text);
+}
+
+static enum proxy_action redirect(struct proxy_request *r, struct response *a, struct str location)
+{
+    return reply(r, a, location, no_detail, no_detail);
 }
 
 /* Gets the provider metadata. Returns true if the request has to wait for it. */
@@ -126,22 +139,54 @@ static bool awaits_provider(struct proxy_request *r)
     return waits;
 }
 
-static enum proxy_action find_provider(struct proxy_request *r)
+/* The same, for at most OIDC_CONFIG_WAIT_MS. The fetch goes on after that. */
+static bool briefly_awaits_provider(struct proxy_request *r)
 {
-    if (awaits_provider(r))
-        return PROXY_SUSPEND;
+    struct oidc_login *l = login_of(r);
+    const bool had_waited = l->has_waited;
+    if (r->timer_fired && ilist_linked(&l->waiter.node)) {
+        ilist_remove(&l->waiter.node);
+        l->is_provider_slow = true;
+    }
+    const bool waits = awaits_provider(r);
+    if (waits && !had_waited)
+        proxy_request_timer_set(r, OIDC_CONFIG_WAIT_MS);
+    else if (!waits && had_waited)
+        proxy_request_timer_clear(r);
+    return waits;
+}
+
+bool oidc_login_response_headers(const struct proxy_request *r, const void *config,
+                                 struct http_headers *fields)
+{
+    const struct oidc_login *l = login_of(r);
+    (void)config;
+    return l == NULL || !l->is_provider_slow || l->provider != NULL ||
+           str_eq(r->path, l->policy->logout) ||
+           http_head_add(fields, &r->down->arena, STR("Refresh"), STR("2"));
+}
+
+static enum proxy_action check_provider(struct proxy_request *r)
+{
     return oidc_discovery_has_login(login_of(r)->provider)
                ? PROXY_NEXT
                : proxy_error_reject(r, PROXY_CODE_IDENTITY_PROVIDER_UNAVAILABLE,
                                     "identity provider unavailable", no_detail);
 }
 
-/* Builds the redirect URI. */
-static bool write_redirect_uri(struct proxy_request *r, struct str *ret)
+/* Builds the URL of a path on the request's host. */
+static bool write_own_url(struct proxy_request *r, struct str path, struct str *ret)
 {
     return arena_printf(&r->down->arena, ret, "%s://%.*s%.*s",
                         client_ip_secure(r) ? "https" : "http", STR_ARG(client_ip_host(r)),
-                        STR_ARG(login_of(r)->policy->callback));
+                        STR_ARG(path));
+}
+
+static struct oidc_target_cookies target_cookies(const struct proxy_request *r,
+                                                 struct http_headers *response)
+{
+    return (struct oidc_target_cookies){login_of(r)->policy->callback, client_ip_secure(r),
+                                        ATTEMPT_S, response};
 }
 
 /* --- authorization request --- */
@@ -165,16 +210,25 @@ static bool limit_attempts(struct proxy_request *r, struct response *a)
 static bool add_attempt(struct proxy_request *r, struct response *a)
 {
     const struct oidc_login *l = login_of(r);
+    struct arena *memory = &r->down->arena;
     char name[OIDC_CONFIG_NAME_SIZE];
+    struct http_headers parts = {0};
+    const struct oidc_target_cookies cookies = target_cookies(r, &parts);
+    struct str target = no_detail;
     struct buf value;
     buf_init(&value, URL_MAX);
-    bool fits = buf_add(&value, l->secret) && buf_add(&value, STR(".")) &&
-                base64_encode_as(&value, l->target, BASE64_URL | BASE64_RAW);
+    bool fits =
+        oidc_target_pack(l->target, &cookies, memory, &target) &&
+        (!l->asks_consent || arena_printf(memory, &target, CONSENT_MARK "%.*s", STR_ARG(target))) &&
+        buf_add(&value, l->secret) && buf_add(&value, STR(".")) &&
+        base64_encode_as(&value, target, BASE64_URL | BASE64_RAW);
     const struct str text = buf_str(&value);
     fits = fits && limit_attempts(r, a) &&
            add_cookie(r, a,
                       oidc_config_attempt_name(str_of(l->attempt.state), client_ip_secure(r), name),
                       &text, ATTEMPT_S);
+    for (uint32_t i = 0; fits && i < parts.n; i++)
+        fits = add(r, a, parts.v[i].name, parts.v[i].value);
     buf_finish(&value);
     return fits;
 }
@@ -186,9 +240,10 @@ static bool write_authorization_url(struct proxy_request *r, struct str *ret)
     struct str callback;
     struct buf b;
     buf_init(&b, URL_MAX);
-    const bool fits = write_redirect_uri(r, &callback) && buf_add(&b, url) &&
+    const bool fits = write_own_url(r, l->policy->callback, &callback) && buf_add(&b, url) &&
                       buf_add(&b, str_index(url, '?', 0) < url.len ? STR("&") : STR("?")) &&
                       oidc_config_write_auth_query(l->policy, &l->attempt, callback, &b) &&
+                      (!l->asks_consent || buf_add(&b, STR("&prompt=consent"))) &&
                       arena_copy(&r->down->arena, buf_str(&b), ret);
     buf_finish(&b);
     return fits;
@@ -200,7 +255,7 @@ static enum proxy_action redirect_to_provider(struct proxy_request *r)
     char secret[CREDENTIAL_KEY_SIZE];
     struct response a = {0};
     struct str url = no_detail;
-    const enum proxy_action action = find_provider(r);
+    const enum proxy_action action = briefly_awaits_provider(r) ? PROXY_SUSPEND : check_provider(r);
     if (action != PROXY_NEXT)
         return action;
     credential_generate(secret);
@@ -208,7 +263,7 @@ static enum proxy_action redirect_to_provider(struct proxy_request *r)
     oidc_config_derive(l->policy, l->secret, &l->attempt);
     const bool fits = add_attempt(r, &a) && write_authorization_url(r, &url);
     l->secret = no_detail;
-    return fits ? reply(r, &a, url, no_detail) : proxy_error_out_of_memory(r);
+    return fits ? redirect(r, &a, url) : proxy_error_out_of_memory(r);
 }
 
 static enum proxy_action begin(struct proxy_request *r, const struct oidc_config *policy,
@@ -222,18 +277,12 @@ static enum proxy_action begin(struct proxy_request *r, const struct oidc_config
     return PROXY_NEXT;
 }
 
-static void set_target(struct proxy_request *r, struct str target)
-{
-    login_of(r)->target =
-        oidc_config_is_local_target(target) && target.len <= TARGET_MAX ? target : STR("/");
-}
-
 enum proxy_action oidc_login_redirect(struct proxy_request *r)
 {
     if (login_of(r) == NULL) {
         if (begin(r, oidc_state_config(r), redirect_to_provider) != PROXY_NEXT)
             return PROXY_JUMP;
-        set_target(r, r->down->request->target);
+        login_of(r)->target = oidc_target_of_page(r->down->request->target, &r->down->arena);
     }
     return login_of(r)->run(r);
 }
@@ -285,12 +334,15 @@ static enum proxy_action complete_login(struct proxy_request *r)
     char session[OIDC_CONFIG_NAME_SIZE];
     char attempt[OIDC_CONFIG_NAME_SIZE];
     struct response a = {0};
+    const struct oidc_target_cookies cookies = target_cookies(r, &a.fields);
     if (!add_cookie(r, &a, oidc_config_session_name(l->policy, secure, session), &l->secret,
                     l->policy->session_ms / MS_PER_S) ||
         !add_cookie(r, &a, oidc_config_attempt_name(str_of(l->attempt.state), secure, attempt),
-                    NULL, 0))
+                    NULL, 0) ||
+        !oidc_target_delete(l->packed_target, &r->down->request->headers, &cookies,
+                            &r->down->arena))
         return proxy_error_out_of_memory(r);
-    return reply(r, &a, l->target, no_detail);
+    return redirect(r, &a, l->target);
 }
 
 /* Always creates a new session with a new secret, which prevents session fixation. */
@@ -302,18 +354,40 @@ static enum proxy_action create_session(struct proxy_request *r)
     credential_generate(secret);
     if (!arena_copy(&r->down->arena, str_of(secret), &l->secret))
         return proxy_error_out_of_memory(r);
-    const struct oidc_session_tokens tokens = {l->claims.tokens, l->keeps_refresh_token};
+    const struct oidc_session_tokens tokens = {l->claims.tokens, l->keeps_refresh_token,
+                                               l->keeps_access_token};
     if (l->keeps_refresh_token && json_object_get(tokens.response, "refresh_token") == NULL &&
         log_limit_allows(&oidc_state_config(r)->refresh_log)) {
         log_warn("proxy",
-                 "login at %.*s in namespace %s: login.refresh has no effect without a refresh "
-                 "token; the provider may need the scope offline_access",
-                 STR_ARG(l->policy->rules.issuer), l->policy->ns);
+                 "login at %.*s in namespace %s: %s without a refresh token; the provider may need "
+                 "the scope offline_access, or authParams such as access_type: offline",
+                 STR_ARG(l->policy->rules.issuer), l->policy->ns,
+                 l->keeps_access_token
+                     ? "sessions with login.accessTokenHeader end with their access token"
+                     : "login.refresh has no effect");
     }
     oidc_session_init(&s, l->policy, json_incref(l->claims.claims), &tokens, now_wall_ms());
     l->change = oidc_cookie_write(r, l->secret, &s);
     oidc_session_finish(&s);
     return PROXY_SUSPEND;
+}
+
+/* Some providers ignore offline_access without prompt=consent. Entra ID would then ask at every
+ * login, so only a login that got no refresh token is repeated with it, once. */
+static enum proxy_action use_tokens(struct proxy_request *r)
+{
+    struct oidc_login *l = login_of(r);
+    const json_t *tokens = l->claims.tokens;
+    if (l->keeps_access_token && json_string_length(json_object_get(tokens, "access_token")) == 0) {
+        return proxy_error_reject(r, PROXY_CODE_IDENTITY_PROVIDER_UNAVAILABLE,
+                                  "the identity provider sent no access token", no_detail);
+    }
+    if (!l->keeps_refresh_token || json_object_get(tokens, "refresh_token") != NULL ||
+        l->asks_consent || !oidc_config_may_need_consent(l->policy))
+        return create_session(r);
+    l->asks_consent = true;
+    l->run = redirect_to_provider;
+    return redirect_to_provider(r);
 }
 
 static enum proxy_action redeem_code(struct proxy_request *r)
@@ -327,7 +401,7 @@ static enum proxy_action redeem_code(struct proxy_request *r)
                                  : complete_login(r);
     }
     const enum proxy_action action = oidc_callback_run(r, &l->claims);
-    return action == PROXY_NEXT ? create_session(r) : action;
+    return action == PROXY_NEXT ? use_tokens(r) : action;
 }
 
 /* Handles the callback of an attempt that has expired or belongs to another browser. */
@@ -339,7 +413,7 @@ static enum proxy_action reject_unknown_attempt(struct proxy_request *r)
     const bool has_session = caller != NULL || is_due;
     policy_caller_unref(caller);
     if (has_session)
-        return reply(r, &a, STR("/"), no_detail);
+        return redirect(r, &a, STR("/"));
     return proxy_error_reject(
         r, PROXY_CODE_LOGIN_EXPIRED,
         "login expired or was started in another browser: open the page again", no_detail);
@@ -409,7 +483,7 @@ static void warn_of_mix_up(const struct proxy_request *r)
 static enum proxy_action handle_authorization_response(struct proxy_request *r)
 {
     struct oidc_login *l = login_of(r);
-    const enum proxy_action action = find_provider(r);
+    const enum proxy_action action = awaits_provider(r) ? PROXY_SUSPEND : check_provider(r);
     if (action != PROXY_NEXT)
         return action;
     const char *why = check_response(r);
@@ -441,7 +515,7 @@ static enum proxy_action begin_callback(struct proxy_request *r)
         return proxy_error_reject(r, PROXY_CODE_METHOD_NOT_ALLOWED,
                                   "login callback accepts only GET", no_detail);
     if (code.len == 0 && error.len == 0) {
-        set_target(r, parameter(r, STR("to")));
+        l->target = oidc_target_of_parameter(parameter(r, STR("to")), &r->down->arena);
         l->run = redirect_to_provider;
         return redirect_to_provider(r);
     }
@@ -450,11 +524,13 @@ static enum proxy_action begin_callback(struct proxy_request *r)
     oidc_config_derive(l->policy, l->secret, &l->attempt);
     if (!str_eq(state, str_of(l->attempt.state)))
         return reject_unknown_attempt(r);
-    set_target(r, target);
+    l->asks_consent = str_starts(target, STR(CONSENT_MARK));
+    l->packed_target = str_skip(target, l->asks_consent ? sizeof(CONSENT_MARK) - 1 : 0);
+    l->target = oidc_target_unpack(l->packed_target, &r->down->request->headers, &r->down->arena);
     l->claims.login = l->policy;
     l->claims.attempt = &l->attempt;
     l->claims.code = code;
-    if (!write_redirect_uri(r, &l->claims.callback_url))
+    if (!write_own_url(r, l->policy->callback, &l->claims.callback_url))
         return proxy_error_out_of_memory(r);
     l->run = handle_authorization_response;
     return handle_authorization_response(r);
@@ -462,24 +538,41 @@ static enum proxy_action begin_callback(struct proxy_request *r)
 
 /* --- logout --- */
 
-/* Builds the URL for OpenID Connect RP-Initiated Logout 1.0. Without it, the next page load would
- * silently log the user in again. */
-static bool write_logout(struct proxy_request *r, struct str *ret)
+static enum proxy_action send_to_provider_logout(struct proxy_request *r, struct response *a,
+                                                 struct str endpoint)
 {
     const struct oidc_login *l = login_of(r);
-    const struct str url = json_text_str(json_object_get(l->provider, "end_session_endpoint"));
+    struct oidc_logout q = {endpoint, l->policy->rules.audience, l->id_token,
+                            l->policy->post_logout_redirect};
+    const bool is_form = oidc_logout_needs_form(&q);
+    struct str text = no_detail;
     struct buf b;
-    if (url.len == 0 || !oidc_config_is_navigation(r->down->request))
-        return true;
-    buf_init(&b, URL_MAX);
-    const bool fits = buf_add(&b, url) &&
-                      buf_add(&b, str_index(url, '?', 0) < url.len ? STR("&") : STR("?")) &&
-                      buf_add(&b, STR("client_id=")) && url_encode(&b, l->policy->rules.audience) &&
-                      (l->id_token.len == 0 ||
-                       (buf_add(&b, STR("&id_token_hint=")) && buf_add(&b, l->id_token))) &&
-                      arena_copy(&r->down->arena, buf_str(&b), ret);
+    buf_init(&b, PAGE_MAX);
+    const bool fits =
+        (!str_starts(q.return_url, STR("/")) || write_own_url(r, q.return_url, &q.return_url)) &&
+        (is_form ? oidc_logout_write_form(&q, &b) : oidc_logout_write_url(&q, &b)) &&
+        arena_copy(&r->down->arena, buf_str(&b), &text);
     buf_finish(&b);
-    return fits;
+    if (!fits)
+        return proxy_error_out_of_memory(r);
+    return is_form ? reply(r, a, no_detail, STR("text/html; charset=utf-8"), text)
+                   : redirect(r, a, text);
+}
+
+/* Only a page load can follow a redirect to another site. */
+static enum proxy_action reply_to_logout(struct proxy_request *r, struct response *a)
+{
+    const struct oidc_login *l = login_of(r);
+    const struct str endpoint = json_text_str(json_object_get(l->provider, "end_session_endpoint"));
+    if (browser_request_is_navigation(r->down->request)) {
+        if (l->policy->provider_logout_url.len > 0)
+            return redirect(r, a, l->policy->provider_logout_url);
+        if (endpoint.len > 0)
+            return send_to_provider_logout(r, a, endpoint);
+        if (l->policy->post_logout_redirect.len > 0)
+            return redirect(r, a, l->policy->post_logout_redirect);
+    }
+    return reply(r, a, no_detail, STR("text/plain; charset=utf-8"), STR("You are logged out.\n"));
 }
 
 static enum proxy_action log_out(struct proxy_request *r)
@@ -487,19 +580,17 @@ static enum proxy_action log_out(struct proxy_request *r)
     struct oidc_login *l = login_of(r);
     char name[OIDC_CONFIG_NAME_SIZE];
     struct response a = {0};
-    struct str url = {0};
     if (l->change != NULL && !l->change->done)
         return PROXY_SUSPEND;
     if (l->change != NULL && l->change->failed)
         return proxy_error_reject(r, PROXY_CODE_SESSION_STORE_FAILED, "cannot delete the session",
                                   no_detail);
-    if (awaits_provider(r)) /* the session ends even if the metadata is unavailable */
+    /* The session ends even if the metadata is unavailable. */
+    if (l->policy->provider_logout_url.len == 0 && briefly_awaits_provider(r))
         return PROXY_SUSPEND;
-    if (!add_cookie(r, &a, oidc_config_session_name(l->policy, client_ip_secure(r), name), NULL,
-                    0) ||
-        !write_logout(r, &url))
+    if (!add_cookie(r, &a, oidc_config_session_name(l->policy, client_ip_secure(r), name), NULL, 0))
         return proxy_error_out_of_memory(r);
-    return reply(r, &a, url, url.len > 0 ? no_detail : STR("You are logged out.\n"));
+    return reply_to_logout(r, &a);
 }
 
 static enum proxy_action begin_logout(struct proxy_request *r)
@@ -565,8 +656,11 @@ static bool inspect_other_policy(void *user, const struct policy *p)
     const struct oidc_config *other = p->configs[POLICY_ID_OIDC];
     if (other == NULL)
         return false;
-    if (other->refresh_ms > 0 && str_eq(str_of(other->id), str_of(l->policy->id)))
-        l->keeps_refresh_token = true;
+    if (str_eq(str_of(other->id), str_of(l->policy->id))) {
+        l->keeps_access_token = l->keeps_access_token || other->access_token_header.len > 0;
+        l->keeps_refresh_token =
+            l->keeps_refresh_token || other->refresh_ms > 0 || l->keeps_access_token;
+    }
     if (str_eq(other->callback, l->policy->callback) &&
         !str_eq(other->rules.issuer, l->policy->rules.issuer))
         l->shares_callback = true;

@@ -15,6 +15,10 @@ enum proxy_action oidc_login_serve(struct proxy_request *r);
 /* Redirects a page load to the identity provider. Call it again while it returns PROXY_SUSPEND. */
 enum proxy_action oidc_login_redirect(struct proxy_request *r);
 
+/* The response_headers hook: lets a browser reload the 503 of a slow provider. */
+bool oidc_login_response_headers(const struct proxy_request *r, const void *config,
+                                 struct http_headers *fields);
+
 /* Removes the gateway's cookies from the upstream request, because they are credentials. Returns
  * false at the arena's limit. */
 bool oidc_login_strip_cookies(const struct proxy_request *r, struct http_headers *fields)

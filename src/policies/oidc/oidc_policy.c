@@ -6,13 +6,17 @@
 #include "model/policies.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
+#include "policies/auth/browser_request.h"
 #include "policies/auth/jwks_cache.h"
 #include "policies/oidc/oidc_config.h"
 #include "policies/oidc/oidc_cookie.h"
 #include "policies/oidc/oidc_login.h"
 #include "policies/oidc/oidc_state.h"
 #include "policies/policy_table.h"
+#include "policy/header_names.h"
+#include "policy/policy_caller.h"
 #include "proxy/downstream/proxy_limits.h"
+#include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 
 /* The authenticator's state. */
@@ -20,25 +24,51 @@ struct session_check {
     struct jwks_cache_waiter waiter; /* linked while the provider's metadata is fetched */
     bool has_waited;
     struct oidc_cookie_change *refresh; /* the token refresh; NULL: none was due */
+    uint64_t deadline_ms;               /* end of the wait for the provider; 0: it has not begun */
 };
 
-/* Starts a token refresh. Returns true if the request has to wait. */
+/* Returns true if the request may go on waiting for something that began at began_ms. */
+static bool waits_since(struct proxy_request *r, struct session_check *s, uint64_t began_ms)
+{
+    const uint64_t now_ms = loop_now_ms(r->proxy->loop);
+    if (s->deadline_ms == 0 || began_ms + OIDC_CONFIG_WAIT_MS < s->deadline_ms)
+        s->deadline_ms = began_ms + OIDC_CONFIG_WAIT_MS;
+    if (now_ms >= s->deadline_ms)
+        return false;
+    proxy_request_timer_set(r, s->deadline_ms - now_ms);
+    return true;
+}
+
+/* Starts a token refresh. Returns true if the request has to wait. The refresh goes on without it
+ * after the deadline. */
 static bool refresh_session(struct proxy_request *r, struct session_check *s)
 {
     json_t *provider = NULL;
     switch (jwks_cache_provider_metadata(r, oidc_state_config(r)->source, s->has_waited, &s->waiter,
                                          &provider)) {
     case JWKS_CACHE_WAIT:
-        return true;
+        return waits_since(r, s, loop_now_ms(r->proxy->loop));
     case JWKS_CACHE_OK:
         s->refresh = oidc_cookie_refresh(r, provider);
         json_decref(provider);
-        return true;
+        return waits_since(r, s, s->refresh->began_ms);
     case JWKS_CACHE_INVALID:
     case JWKS_CACHE_UNAVAILABLE:
     default:
         return false;
     }
+}
+
+/* Policies share sessions, so each checks the email domain for itself. */
+static enum proxy_action admit(struct proxy_request *r, struct policy_caller *caller)
+{
+    if (oidc_config_allows_email(oidc_state_config(r), caller->claims,
+                                 auth_state_config(r)->allows_unverified_email))
+        return authenticator_admit(r, caller);
+    r->caller = caller; /* for the access log */
+    return proxy_error_reject(r, PROXY_CODE_EMAIL_DOMAIN_NOT_ALLOWED,
+                              "user has no verified email address in an allowed domain",
+                              (struct str){0});
 }
 
 /* Admits requests with a session. Other page loads are redirected to the login; scripts could not
@@ -50,13 +80,15 @@ static enum proxy_action check_session(struct proxy_request *r, struct session_c
     struct policy_caller *caller = oidc_cookie_caller(r, s->refresh == NULL ? &is_due : NULL);
     if (is_due && refresh_session(r, s))
         return PROXY_SUSPEND;
+    if (s->deadline_ms > 0)
+        proxy_request_timer_clear(r);
     if (is_due)
         caller = oidc_cookie_caller(r, NULL);
     if (caller != NULL)
-        return authenticator_admit(r, caller);
+        return admit(r, caller);
     if (a->is_optional)
         return proxy_limits_caller(r);
-    return oidc_config_is_navigation(r->down->request)
+    return browser_request_is_navigation(r->down->request)
                ? oidc_login_redirect(r)
                : authenticator_reject(r, PROXY_CODE_CREDENTIAL_REQUIRED,
                                       "credential or login session required");
@@ -69,10 +101,17 @@ static enum proxy_action authenticate(struct proxy_request *r,
     (void)credential;
     if (proxy_policy_state(r, POLICY_ID_OIDC) != NULL) /* the redirect to the provider has begun */
         return oidc_login_redirect(r);
-    if ((s->refresh != NULL && !s->refresh->done) || ilist_linked(&s->waiter.node))
+    if (!r->timer_fired &&
+        ((s->refresh != NULL && !s->refresh->done) || ilist_linked(&s->waiter.node)))
         return PROXY_SUSPEND;
+    ilist_remove(&s->waiter.node);
     const enum proxy_action action = check_session(r, s);
-    s->has_waited = true; /* on the second call, do not wait for the metadata again */
+    s->has_waited = true;          /* on the second call, do not wait for the metadata again */
+    if (action != PROXY_SUSPEND) { /* a late result must not wake a later step */
+        ilist_remove(&s->waiter.node);
+        oidc_cookie_release(s->refresh);
+        s->refresh = NULL;
+    }
     return action;
 }
 
@@ -110,6 +149,43 @@ static void destroy(void *config)
     oidc_config_destroy(config);
 }
 
+static bool is_authorization(struct str name)
+{
+    return str_eq_nocase(name, STR("Authorization"));
+}
+
+/* Sends the session's access token upstream. A client's own Authorization passes without one. */
+static enum proxy_action set_access_token(struct proxy_request *r, const void *config)
+{
+    const struct oidc_config *l = config;
+    const struct str name = l->access_token_header;
+    struct str value = json_text_str(r->caller != NULL ? r->caller->access_token : NULL);
+    if (value.len > 0 || !is_authorization(name))
+        header_names_remove(&r->headers, name);
+    if (value.len == 0 || !http_head_is_value(value))
+        return PROXY_NEXT;
+    struct buf b;
+    buf_init(&b, value.len + sizeof("Bearer "));
+    const bool fits = (!is_authorization(name) || buf_add(&b, STR("Bearer "))) &&
+                      buf_add(&b, value) && arena_copy(&r->down->arena, buf_str(&b), &value) &&
+                      http_head_add(&r->headers, &r->down->arena, name, value);
+    buf_finish(&b);
+    return fits ? PROXY_NEXT : proxy_error_out_of_memory(r);
+}
+
+static bool owns_header(const void *config, struct str name)
+{
+    const struct oidc_config *l = config;
+    return !is_authorization(name) && header_names_equivalent(l->access_token_header, name);
+}
+
+static bool uses(const void *config, enum policy_hook hook)
+{
+    const struct oidc_config *l = config;
+    return l->access_token_header.len > 0 ||
+           (hook != POLICY_AUTH_HEADERS && hook != POLICY_OWNS_HEADER);
+}
+
 const struct policy_type oidc_policy = {
     .section = "auth.login",
     .create = create,
@@ -117,6 +193,10 @@ const struct policy_type oidc_policy = {
     .worker_create = oidc_cookie_worker_create,
     .worker_destroy = oidc_cookie_worker_destroy,
     .finish = oidc_login_finish,
+    .uses = uses,
+    .phases[POLICY_AUTH_HEADERS] = set_access_token,
+    .response_headers = oidc_login_response_headers,
+    .owns_header = owns_header,
     .reserved_paths = oidc_config_paths,
     .before_route = oidc_login_serve,
     .strip_headers = oidc_login_strip_cookies,

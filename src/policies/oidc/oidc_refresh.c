@@ -26,6 +26,7 @@
 #include "policies/auth/email_claims.h"
 #include "policies/auth/jwt.h"
 #include "policies/oidc/oidc_refresh_lease.h"
+#include "policies/oidc/oidc_session.h"
 #include "process/worker_links.h"
 
 enum {
@@ -308,6 +309,7 @@ static void request_userinfo(struct token_refresh *n)
     json_t *authorization = json_sprintf("Bearer %s", json_string_value(n->access_token));
     const struct fetch_json_request request = {.url = string_member(n->params, "userinfo"),
                                                .authorization = json_text_str(authorization),
+                                               .ca_pem = string_member(n->params, "ca"),
                                                .timeout_ms = n->owner->request_ms};
     n->fetch = fetch_json_start(n->owner->loop, n->owner->pool, &request, on_userinfo, n);
     json_decref(authorization);
@@ -318,6 +320,8 @@ static void apply_tokens(struct token_refresh *n, const json_t *tokens)
     json_t *next = json_object_get(tokens, "refresh_token");
     if (json_string_length(next) > 0)
         (void)json_object_set(n->session, "refreshToken", next);
+    if (json_object_get(n->session, "accessToken") != NULL)
+        oidc_session_set_access_token(n->session, tokens, now_wall_ms());
     read_id_token(n, string_member(tokens, "id_token"));
     n->access_token = json_incref(json_object_get(tokens, "access_token"));
     if (json_string_length(n->access_token) == 0 || string_member(n->params, "userinfo").len == 0) {
@@ -366,6 +370,7 @@ static void request_tokens(struct token_refresh *n)
             .url = string_member(n->params, "url"),
             .authorization = string_member(n->params, "authorization"),
             .form = buf_str(&form),
+            .ca_pem = string_member(n->params, "ca"),
             .timeout_ms = n->owner->request_ms,
         };
         n->fetch = fetch_json_start(n->owner->loop, n->owner->pool, &request, on_tokens, n);

@@ -21,8 +21,8 @@ struct oidc_refresh *oidc_refresh_create(struct loop *loop, const struct oidc_se
 void oidc_refresh_destroy(struct oidc_refresh *r);
 
 /* Handles a worker's call. args is {"name", "namespace", "url", "authorization", "form",
- * "userinfo"}: the session, the token request without the refresh token, and the userinfo endpoint
- * (may be empty). Replies once every worker sees the result. */
+ * "userinfo", "ca"}: the session, the token request without the refresh token, the userinfo
+ * endpoint and the CA bundle (both may be empty). Replies once every worker sees the result. */
 void oidc_refresh_run(struct oidc_refresh *r, struct worker_links_call *call, struct str args);
 
 #endif

@@ -1,12 +1,15 @@
 /* Schema of the oidc policy: its fields and the rules between them. */
 #include "base/container.h"
 #include "base/time_units.h"
+#include "codec/json/json.h"
 #include "model/checks.h"
 #include "model/model.h"
 #include "model/policies_checks.h"
 #include "model/policies_fields.h"
 #include "model/policies_rules.h"
 #include "policies/policy_schemas.h"
+
+enum { PARAMETERS_MAX = 2048 }; /* bytes of authParams */
 
 static enum err_code check_scope(struct str text, struct err *e)
 {
@@ -30,6 +33,35 @@ static enum err_code check_path(struct str text, struct err *e)
         str_contains(text, STR("/.")))
         return err_set(e, ERR_INVALID, "must be a path such as /_login");
     return ERR_OK;
+}
+
+/* The gateway sets these itself, or cannot handle their effect. */
+static enum err_code check_parameter(struct str text, struct err *e)
+{
+    static const char *const reserved[] = {
+        "response_type", "response_mode", "client_id",      "redirect_uri",          "scope",
+        "state",         "nonce",         "code_challenge", "code_challenge_method", "request",
+        "request_uri"};
+    for (size_t i = 0; i < ARRAY_LEN(reserved); i++) {
+        if (str_eq(text, str_of(reserved[i])))
+            return err_set(e, ERR_INVALID, "is a reserved parameter that only the gateway may set");
+    }
+    return text.len > 0 ? policies_checks_parameter(text, e)
+                        : err_set(e, ERR_INVALID, "needs a name");
+}
+
+static enum err_code check_domain(struct str text, struct err *e)
+{
+    if (policies_checks_parameter(text, e) != ERR_OK || text.p[0] == '.')
+        return err_set(e, ERR_INVALID,
+                       "must be a domain such as example.com, without @ or wildcards");
+    return ERR_OK;
+}
+
+static enum err_code check_logout_url(struct str text, struct err *e)
+{
+    const enum err_code rc = policies_checks_url(text, e);
+    return rc == ERR_OK ? policies_checks_location(text, e) : rc;
 }
 
 static const struct policies_field fields[] = {
@@ -95,10 +127,91 @@ static const struct policies_field fields[] = {
      .check = checks_name,
      .default_value = "groups",
      .doc = "claim that lists the caller's groups"},
+    {.path = "auth.login.emailDomains",
+     .type = POLICIES_STRINGS,
+     .max = 255,
+     .check = check_domain,
+     .default_text = "all users",
+     .since = 6,
+     .doc =
+         "the user's verified email address must be in one of these domains; other users get 403"},
+    {.path = "auth.login.authParams",
+     .type = POLICIES_MAP,
+     .max = POLICIES_STRING_MAX,
+     .check_name = check_parameter,
+     .since = 6,
+     .doc = "extra parameters of the authorization request, such as audience or access_type"},
+    {.path = "auth.login.accessTokenHeader",
+     .type = POLICIES_STRING,
+     .max = POLICIES_NAME_MAX,
+     .check = policies_checks_settable_header,
+     .default_text = "none",
+     .since = 6,
+     .doc = "header in which the upstream gets the session's access token; Authorization has the "
+            "Bearer scheme"},
+    {.path = "auth.login.postLogoutRedirect",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = policies_checks_location,
+     .default_text = "none",
+     .since = 6,
+     .doc = "URL or path of the page to return to after a logout; register it at the provider"},
+    {.path = "auth.login.providerLogoutUrl",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = check_logout_url,
+     .default_text = "from OIDC discovery",
+     .since = 6,
+     .doc = "complete logout URL of a provider without a standard end_session_endpoint; used as it "
+            "is"},
+    {.path = "auth.login.internalUrl",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = policies_checks_base_url,
+     .default_text = "the issuer",
+     .since = 6,
+     .doc = "URL at which the gateway reaches the issuer, if that differs from the public one"},
+    {.path = "auth.login.tlsCa",
+     .type = POLICIES_STRING,
+     .max = POLICIES_CHECKS_CA_MAX,
+     .check = policies_checks_ca_bundle,
+     .default_text = "the system's CAs",
+     .since = 6,
+     .doc = "CA bundle (PEM) that verifies the issuer's certificate"},
 };
+
+static void check_parameters(struct policies_rules *r, json_t *parameters)
+{
+    const char *name = NULL;
+    const json_t *value = NULL;
+    size_t size = 0;
+    json_object_foreach(parameters, name, value) size +=
+        str_of(name).len + json_string_length(value);
+    if (size > PARAMETERS_MAX)
+        policies_rules_reject(r, "auth.login.authParams", "must have at most 2048 bytes in total");
+}
+
+static void check_token_header(struct policies_rules *r, struct str header)
+{
+    const char *name = NULL;
+    const json_t *claim = NULL;
+    json_t *headers = policies_value_at(r->policies, "auth.headers");
+    json_object_foreach(headers, name, claim)
+    {
+        if (str_eq_nocase(str_of(name), header))
+            policies_rules_reject(r, "auth.login.accessTokenHeader", "is also in auth.headers");
+    }
+}
 
 static void check_oidc(struct policies_rules *r, const json_t *login)
 {
+    check_parameters(r, json_object_get(login, "authParams"));
+    check_token_header(r, json_text_str(json_object_get(login, "accessTokenHeader")));
+    if (json_object_get(login, "providerLogoutUrl") != NULL &&
+        json_object_get(login, "postLogoutRedirect") != NULL) {
+        policies_rules_reject(r, "auth.login.postLogoutRedirect",
+                              "has no effect with providerLogoutUrl: put the page into that URL");
+    }
     if (policies_value_at(r->policies, "auth.forward") != NULL)
         policies_rules_reject(r, "auth.login",
                               "cannot be combined with forward: the auth service decides");

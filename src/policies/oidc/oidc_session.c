@@ -1,20 +1,67 @@
 #include "policies/oidc/oidc_session.h"
 
 #include "auth/credential.h"
+#include "base/time_units.h"
 #include "codec/json/json.h"
 #include "policies/oidc/oidc_config.h"
 #include "policies/oidc/oidc_refresh_lease.h"
 
-enum { CALL_MAX = 1024 * 1024, ID_TOKEN_MAX = 4096 /* it must fit in the logout URL */ };
+enum {
+    CALL_MAX = 1024 * 1024,
+    RENEWAL_MARGIN_MS = 30 * 1000, /* before an access token expires */
+    LIFETIME_MAX_S = 366 * 86400,
+};
+
+/* Returns the refresh interval that the policy needs, or INT64_MAX. */
+static int64_t interval_of(const struct oidc_session *s, const struct oidc_config *l)
+{
+    const int64_t lifetime_ms = json_integer_value(json_object_get(s->json, "accessTokenTtl"));
+    int64_t ms = l->refresh_ms > 0 ? (int64_t)l->refresh_ms : INT64_MAX;
+    if (s->access_token != NULL && lifetime_ms > 0 && lifetime_ms - RENEWAL_MARGIN_MS < ms)
+        ms = lifetime_ms - RENEWAL_MARGIN_MS;
+    return ms > OIDC_REFRESH_LEASE_MIN_MS ? ms : OIDC_REFRESH_LEASE_MIN_MS;
+}
 
 static void load_members(struct oidc_session *s, const struct oidc_config *l)
 {
+    const bool forwards_token = l->access_token_header.len > 0;
+    const bool can_refresh = json_object_get(s->json, "refreshToken") != NULL;
+    const int64_t token_end_ms = json_integer_value(json_object_get(s->json, "accessTokenEndsAt"));
     s->claims = json_object_get(s->json, "claims");
     s->id_token = json_text_str(json_object_get(s->json, "idToken"));
+    s->access_token = forwards_token ? json_object_get(s->json, "accessToken") : NULL;
     s->expires_ms = json_integer_value(json_object_get(s->json, "endsAt"));
-    s->refresh_due_ms = json_object_get(s->json, "refreshToken") != NULL && l->refresh_ms > 0
-                            ? oidc_refresh_lease_due_ms(s->json, (int64_t)l->refresh_ms)
+    s->usable_until_ms = s->expires_ms;
+    if (forwards_token && s->access_token == NULL)
+        s->usable_until_ms = 0;
+    else if (forwards_token && !can_refresh && token_end_ms > 0 && token_end_ms < s->expires_ms)
+        s->usable_until_ms = token_end_ms;
+    const int64_t interval_ms = interval_of(s, l);
+    s->refresh_due_ms = can_refresh && interval_ms < INT64_MAX
+                            ? oidc_refresh_lease_due_ms(s->json, interval_ms)
                             : INT64_MAX;
+}
+
+/* Returns expires_in, which Entra ID's v1 endpoint sends as a string, or 0 if it is unknown. */
+static int64_t lifetime_s(const json_t *response)
+{
+    const json_t *value = json_object_get(response, "expires_in");
+    const double number = json_number_value(value);
+    uint64_t seconds = 0;
+    if (number >= 1 && number <= LIFETIME_MAX_S)
+        return (int64_t)number;
+    return str_to_u64(json_text_str(value), LIFETIME_MAX_S, &seconds) ? (int64_t)seconds : 0;
+}
+
+void oidc_session_set_access_token(json_t *session, const json_t *response, int64_t now_ms)
+{
+    json_t *token = json_object_get(response, "access_token");
+    const int64_t ms = lifetime_s(response) * MS_PER_S;
+    if (json_string_length(token) == 0)
+        return;
+    (void)json_object_set(session, "accessToken", token);
+    (void)json_object_set_new(session, "accessTokenTtl", json_integer(ms));
+    (void)json_object_set_new(session, "accessTokenEndsAt", json_integer(ms > 0 ? now_ms + ms : 0));
 }
 
 void oidc_session_init(struct oidc_session *s, const struct oidc_config *l, json_t *claims,
@@ -22,15 +69,16 @@ void oidc_session_init(struct oidc_session *s, const struct oidc_config *l, json
 {
     const struct str id_token = json_text_str(json_object_get(t->response, "id_token"));
     json_t *refresh_token = json_object_get(t->response, "refresh_token");
-    const struct str hint = id_token.len <= ID_TOKEN_MAX ? id_token : (struct str){0};
     const json_int_t expires_ms = now_ms + (int64_t)l->session_ms;
     /* oidc_session_owner() relies on this order. */
     s->json = json_pack("{s:s, s:s, s:o, s:o, s:I}", "namespace", l->ns, "login", l->id, "claims",
-                        claims, "idToken", json_text_string(hint), "endsAt", expires_ms);
+                        claims, "idToken", json_text_string(id_token), "endsAt", expires_ms);
     if (t->keeps_refresh_token && json_is_string(refresh_token)) {
         (void)json_object_set(s->json, "refreshToken", refresh_token);
         (void)json_object_set_new(s->json, "checkedAt", json_integer(now_ms));
     }
+    if (t->keeps_access_token)
+        oidc_session_set_access_token(s->json, t->response, now_ms);
     load_members(s, l);
 }
 
@@ -87,6 +135,7 @@ void oidc_session_write_refresh_call(struct buf *out, const struct oidc_session_
                   json_text_string(json_text_str(json_object_get(q->provider, "token_endpoint"))),
                   "authorization", json_text_string(q->authorization), "form",
                   json_text_string(q->form), "userinfo", json_text_string(json_text_str(userinfo)));
+    (void)json_object_set_new(args, "ca", json_text_string(q->ca_pem));
     buf_init(out, CALL_MAX);
     (void)!json_text_write(out, args);
     json_decref(args);

@@ -12,19 +12,26 @@ struct oidc_config;
 struct oidc_session {
     json_t *json;
     json_t *claims;
-    struct str id_token;    /* id_token_hint for the logout; empty if it was too large */
-    int64_t expires_ms;     /* wall clock, like refresh_due_ms */
+    struct str id_token;  /* id_token_hint for the logout; may be empty */
+    json_t *access_token; /* NULL unless the policy forwards it */
+    int64_t expires_ms;   /* wall clock, like the next two */
+    int64_t
+        usable_until_ms;    /* earlier if the policy needs an access token that cannot be renewed */
     int64_t refresh_due_ms; /* when a token refresh is due; INT64_MAX: never */
 };
 
 struct oidc_session_tokens {
     const json_t *response; /* of the token endpoint */
     bool keeps_refresh_token;
+    bool keeps_access_token;
 };
 
 /* Takes ownership of claims. */
 void oidc_session_init(struct oidc_session *s, const struct oidc_config *l, json_t *claims,
                        const struct oidc_session_tokens *t, int64_t now_ms);
+
+/* Puts the access token of a token response, and its lifetime, into a stored session. */
+void oidc_session_set_access_token(json_t *session, const json_t *response, int64_t now_ms);
 
 /* Parses a stored session. Returns false if it has expired or does not belong to l; s then needs no
  * oidc_session_finish(). */
@@ -51,6 +58,7 @@ struct oidc_session_refresh {
     struct str authorization; /* Authorization value for the token request; may be empty */
     struct str form;          /* without the refresh token */
     const json_t *provider;
+    struct str ca_pem; /* may be empty */
 };
 void oidc_session_write_refresh_call(struct buf *out, const struct oidc_session_refresh *q);
 

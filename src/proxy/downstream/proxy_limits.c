@@ -126,7 +126,9 @@ static struct str limit_identity(const struct proxy_request *r, const struct cat
     case CATALOG_LIMITS_HEADER:
         return header_value(r, l->header);
     case CATALOG_LIMITS_CALLER:
-        return r->caller != NULL ? r->caller->id : client_ip_address(r);
+        if (r->caller == NULL)
+            return client_ip_address(r);
+        return r->caller->limit_key.len > 0 ? r->caller->limit_key : r->caller->id;
     case CATALOG_LIMITS_ROUTE:
     default:
         return (struct str){0};

@@ -18,6 +18,7 @@ import { Pebble } from '../lib/pebble.mjs';
 
 const FOLDERS = ['docs/guides/traffic', 'docs/guides/security'];
 const SKIPPED = ['index.md', 'admin-api-and-rbac.md', 'multi-tenancy.md']; // reference.test.mjs runs both guides
+SKIPPED.push('identity-providers.md'); // policies/provider_recipes.test.mjs runs it
 const PORTS = ['80', '443', '8080', '8443', '8888', '9001', '9080'];
 const PORT_PATTERN = new RegExp(`(?<=:|:-|port: |listen\\()(${PORTS.join('|')})\\b`, 'g');
 

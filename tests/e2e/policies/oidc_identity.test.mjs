@@ -24,8 +24,8 @@ test('a groups claim that is one string is one group', (t) => withGateway({}, as
         assert.equal((await gateway.proxy('/scp', credential)).json['x-dgate-caller-groups'], 'read,write');
     }
     // An upstream would trim these, or split them.
-    const odd = provider.token({ groups: ['Printer Admins', ' Admins', 'x,Admins', 'last'] });
-    assert.equal((await gateway.proxy('/printers', bearer(odd))).json['x-dgate-caller-groups'], 'Printer Admins,last');
+    const odd = provider.token({ groups: ['Printer Admins', ' Admins', 'x,Admins', 'x%2C', 'last'] });
+    assert.equal((await gateway.proxy('/printers', bearer(odd))).json['x-dgate-caller-groups'], 'Printer Admins,%20Admins,x%2CAdmins,x%252C,last');
 }));
 
 test('an unverified email is withheld unless the policy allows it', (t) => withGateway({ workers: 1 }, async (gateway) => {

@@ -40,6 +40,7 @@ test('a rejected refresh token ends the session, an outage does not', (t) => wit
     assert.deepEqual(await statuses(), rows.map(([, status]) => status));
     await gateway.logged('rejected its refresh token: status 403, error "invalid_grant"');
     await gateway.logged(/cannot refresh a session: .*too large/);
+    await gateway.logged(/cannot refresh a session: .*(timed out|timeout|no response)/);
     // No worker retries before 30 seconds have passed.
     assert.deepEqual(await statuses(), rows.map(([, status]) => status));
     assert.equal(provider.refreshTokens.length, rows.length);
@@ -132,6 +133,6 @@ test('one node of a cluster refreshes a session at a time, even if it dies', (t)
     assert.equal(await groupsAt(a), '3');
     assert.equal(provider.refreshTokens.length, 4);
     clock.advance(41);
-    assert.equal(await groupsAt(a), '4');
+    await until('a has taken over', async () => await groupsAt(a) === '4');
     assert.deepEqual(provider.refreshTokens.slice(3), ['r1+++', 'r1++++']);
 }));

@@ -79,7 +79,9 @@ test('keys in the query are not in the access log', () => withPartners({ key: { 
 
 test('a request with two credentials is rejected', () => withPartners({ key: { query: 'api_key' } }, async (gateway) => {
     const { key } = await credential(gateway, { caller: 'acme' });
-    const both = await gateway.proxy(`/?api_key=${key}`, { headers: { 'X-Api-Key': key } });
+    assert.equal((await gateway.proxy(`/?api_key=${key}`, { headers: { 'X-Api-Key': key } })).status, 200);
+    const other = await credential(gateway, { caller: 'acme' });
+    const both = await gateway.proxy(`/?api_key=${key}`, { headers: { 'X-Api-Key': other.key } });
     assert.equal(both.status, 401);
     assert.equal(both.json.code, 'credential_ambiguous');
 }));

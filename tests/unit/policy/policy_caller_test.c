@@ -76,7 +76,7 @@ static void test_groups_and_claims(void **state)
     json_t *wanted = json_pack("[s, s]", "x", "c");
     json_t *others = json_pack("[s]", "admin");
     assert_str(c->id, "jwt:https://i#s"); /* distinct from another issuer's "s" */
-    assert_str(policy_caller_groups(c, &memory), "a,c");
+    assert_str(policy_caller_groups(c, &memory), "a,b%2Cadmin,c");
     assert_true(policy_caller_in_groups(c, wanted));
     assert_false(policy_caller_in_groups(c, others));
     assert_true(policy_caller_in_groups(c, NULL));

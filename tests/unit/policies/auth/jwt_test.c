@@ -47,9 +47,10 @@ static void test_claims(void **state)
     json_t *file = json_load_file("tests/vectors/jwt_claims.json", 0, NULL);
     const json_t *vectors = json_object_get(file, "vectors");
     const int64_t now_s = json_integer_value(json_object_get(file, "now"));
-    const struct jwt_rules rules = {json_text_str(json_object_get(file, "issuer")),
-                                    json_text_str(json_object_get(file, "audience")),
-                                    json_integer_value(json_object_get(file, "tolerance"))};
+    const struct jwt_rules rules = {.issuer = json_text_str(json_object_get(file, "issuer")),
+                                    .audience = json_text_str(json_object_get(file, "audience")),
+                                    .tolerance_s =
+                                        json_integer_value(json_object_get(file, "tolerance"))};
     assert_true(json_array_size(vectors) > 0);
     for (size_t i = 0; i < json_array_size(vectors); i++) {
         const json_t *vector = json_array_get(vectors, i);

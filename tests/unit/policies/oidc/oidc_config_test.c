@@ -1,5 +1,6 @@
 #include "base/container.h"
 #include "codec/json/json.h"
+#include "policies/auth/browser_request.h"
 #include "policies/oidc/oidc_config.h"
 #include "testing.h"
 
@@ -55,9 +56,10 @@ static void test_local_redirect_targets(void **state)
         const char *target;
         bool is_local;
     } rows[] = {
-        {"/", true},        {"/a?b=//c", true},   {"", false},      {"a", false},
-        {"//evil", false},  {"/\\evil", false},   {"/a\\b", false}, {"/\t/evil", false},
-        {"/ /evil", false}, {"http://a/", false}, {"/%2F/a", true}, {"/\xc3\xa4", false},
+        {"/", true},          {"/a?\\b", true},   {"/a?b=//c", true},   {"", false},
+        {"a", false},         {"//evil", false},  {"/\\evil", false},   {"/a\\b", false},
+        {"/\t/evil", false},  {"/ /evil", false}, {"http://a/", false}, {"/%2F/a", true},
+        {"/\xc3\xa4", false},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         if (oidc_config_is_local_target(str_of(rows[i].target)) != rows[i].is_local)
@@ -88,7 +90,7 @@ static void test_navigation_detection(void **state)
         for (size_t k = 0; k < 4 && rows[i].fields[k] != NULL; k += 2)
             v[head.headers.n++] = (struct http_header){.name = str_of(rows[i].fields[k]),
                                                        .value = str_of(rows[i].fields[k + 1])};
-        if (oidc_config_is_navigation(&head) != rows[i].is_navigation)
+        if (browser_request_is_navigation(&head) != rows[i].is_navigation)
             fail_msg("row %zu", i);
     }
 }
@@ -130,6 +132,23 @@ static void test_id_tokens(void **state)
     json_decref(section);
 }
 
+static void test_issuer_without_scheme(void **state)
+{
+    (void)state;
+    static const char *const hosts[] = {"accounts.google.com", "id.example"};
+    for (size_t i = 0; i < ARRAY_LEN(hosts); i++) {
+        json_t *section = json_pack("{s:s+, s:s}", "issuer", "https://", hosts[i], "clientId", "a");
+        struct oidc_config *l = oidc_config_create(section, STR("n"));
+        const struct jwt t = {.claims =
+                                  json_pack("{s:s, s:s, s:s, s:s, s:i}", "iss", hosts[i], "aud",
+                                            "a", "sub", "u", "nonce", "n", "exp", 2000)};
+        assert_int_equal(oidc_config_check_id_token(l, &t, STR("n"), 1000) == NULL, i == 0);
+        json_decref(t.claims);
+        oidc_config_destroy(l);
+        json_decref(section);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +157,7 @@ int main(void)
         cmocka_unit_test(test_local_redirect_targets),
         cmocka_unit_test(test_navigation_detection),
         cmocka_unit_test(test_id_tokens),
+        cmocka_unit_test(test_issuer_without_scheme),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,137 @@
+// make interop: logins, tokens and logouts at a real Keycloak, with the recipe of the manual and a real browser.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join, resolve } from 'node:path';
+import { TestCa } from '../e2e/lib/certificates.mjs';
+import { driveChromium, missing } from '../e2e/lib/chromium.mjs';
+import { Clock } from '../e2e/lib/clock.mjs';
+import { freePort, request, until, withGateway, withUpstream } from '../e2e/lib/gateway.mjs';
+import { applyRecipe } from '../e2e/lib/recipes.mjs';
+
+const VERSION = '26.5.6';
+const dir = resolve(process.env.DGATE_BUILD ?? 'build', 'interop');
+const home = join(dir, `keycloak-${VERSION}`);
+const script = join(home, 'bin', 'kc.sh');
+
+function install() {
+    if (existsSync(join(home, 'installed'))) return;
+    mkdirSync(dir, { recursive: true });
+    execFileSync('mvn', ['-q', 'dependency:copy', `-Dartifact=org.keycloak:keycloak-quarkus-dist:${VERSION}:tar.gz`, `-DoutputDirectory=${dir}`], { cwd: dir, stdio: 'inherit' });
+    execFileSync('tar', ['xzf', `keycloak-quarkus-dist-${VERSION}.tar.gz`], { cwd: dir });
+    execFileSync('nice', [script, 'build', '--db=dev-file'], { stdio: 'inherit' });
+    writeFileSync(join(home, 'installed'), '');
+}
+
+// The user ada is in so many groups that her ID token does not fit in a URL.
+function writeRealm(origin) {
+    const groups = Array.from({ length: 120 }, (_, i) => `department-of-something-${i}`);
+    const user = (username, more) => ({ username, enabled: true, firstName: username, lastName: 'Test', emailVerified: true, credentials: [{ type: 'password', value: 'password' }], ...more });
+    const mapper = (protocolMapper, config) => ({ name: protocolMapper, protocol: 'openid-connect', protocolMapper, config });
+    const realm = {
+        realm: 'home', enabled: true, revokeRefreshToken: true, groups: groups.map((name) => ({ name })), roles: { realm: [{ name: 'staff' }] },
+        users: [user('ada', { email: 'ada@example.com', groups, realmRoles: ['staff'] }), user('bob', { email: 'bob@example.com' }), user('eve', { email: 'eve@other.example' })],
+        clients: [{
+            clientId: 'app', secret: 'the secret', directAccessGrantsEnabled: true, redirectUris: [`${origin}/_login`],
+            attributes: { 'post.logout.redirect.uris': `${origin}/goodbye`, 'pkce.code.challenge.method': 'S256' },
+            protocolMappers: [mapper('oidc-group-membership-mapper', { 'claim.name': 'groups', 'full.path': 'false', 'id.token.claim': 'true' })],
+        }],
+    };
+    rmSync(join(home, 'data'), { recursive: true, force: true });
+    mkdirSync(join(home, 'data', 'import'), { recursive: true });
+    writeFileSync(join(home, 'data', 'import', 'home-realm.json'), JSON.stringify(realm));
+}
+
+// Browsers reach Keycloak through this relay, and the gateway reaches it directly.
+async function relay(port) {
+    const server = createServer((client) => {
+        const target = connect(port, '127.0.0.1');
+        for (const [from, to] of [[client, target], [target, client]]) from.on('error', () => to.destroy()).pipe(to);
+    });
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+    return server.address().port;
+}
+
+async function check({ gateway, browser, clock, token }) {
+    const logIn = async (name, url) => {
+        const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
+        page.setDefaultTimeout(120000);
+        await page.goto(url);
+        await page.fill('#username', name);
+        await page.fill('#password', 'password');
+        await Promise.all([page.waitForURL(url), page.click('#kc-login')]);
+        return page;
+    };
+    const shown = async (page) => JSON.parse(await page.textContent('pre'));
+    const bearer = { headers: { Authorization: `Bearer ${await token('ada')}` } };
+    assert.equal((await gateway.proxy('/app', bearer)).json['x-dgate-caller-groups'], 'staff');
+
+    const url = `${gateway.proxyUrl}/app?path=C:\\dir&q=${'long'.repeat(2000)}`;
+    const ada = await logIn('ada', url);
+    const first = await shown(ada);
+    assert.equal(first['x-dgate-caller-groups'].split(',').length, 120);
+    assert.equal((await gateway.proxy('/app', { headers: { Authorization: first.authorization } })).status, 200);
+    clock.advance(280);
+    await until('the access token is renewed', async () => {
+        await ada.reload();
+        return (await shown(ada)).authorization !== first.authorization;
+    });
+    clock.advance(-280);
+
+    assert.equal((await shown(await logIn('eve', `${gateway.proxyUrl}/app`))).code, 'email_domain_not_allowed');
+    // Ada's logout is a form, and Bob's a redirect. Neither asks, and both end the session at Keycloak.
+    for (const page of [ada, await logIn('bob', `${gateway.proxyUrl}/app`)]) {
+        await page.goto(`${gateway.proxyUrl}/_logout`, { waitUntil: 'commit' });
+        await page.waitForURL(`${gateway.proxyUrl}/goodbye`);
+        await page.goto(`${gateway.proxyUrl}/app`);
+        await page.waitForSelector('#password');
+    }
+}
+
+const absent = missing || ['java', 'mvn'].filter((tool) => spawnSync(tool, ['-version']).status !== 0).map((tool) => `${tool} is not installed`)[0];
+if (absent) {
+    console.log(`Keycloak: skipped, because ${absent}`);
+    process.exit(0);
+}
+install();
+const ca = new TestCa();
+const clock = new Clock();
+const { certFile, keyFile } = ca.issue(['127.0.0.1']); // not valid for the public name
+const port = await freePort();
+const publicUrl = `https://localhost:${await relay(port)}`;
+const internalUrl = `https://127.0.0.1:${port}`;
+const echo = (req, res) => res.setHeader('Content-Type', 'text/plain').end(JSON.stringify(req.headers));
+
+async function token(username) {
+    const body = String(new URLSearchParams({ grant_type: 'password', client_id: 'app', client_secret: 'the secret', username, password: 'password' }));
+    const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };
+    return (await request(`${internalUrl}/realms/home/protocol/openid-connect/token`, { method: 'POST', headers, body, ca: ca.cert })).json.access_token;
+}
+
+await withUpstream(echo, (upstream) => withGateway({}, async (gateway) => {
+    writeRealm(gateway.proxyUrl);
+    const keycloak = spawn(script, ['start', '--optimized', '--import-realm', '--cache=local', '--log-level=warn', '--http-host=127.0.0.1', `--https-port=${port}`,
+        `--hostname=${publicUrl}`, `--https-certificate-file=${certFile}`, `--https-certificate-key-file=${keyFile}`],
+    { stdio: 'inherit', env: { ...process.env, JAVA_OPTS_APPEND: '-XX:TieredStopAtLevel=1' } });
+    const stopped = once(keycloak, 'close');
+    let browser;
+    try {
+        await until('Keycloak answers', async () => (await request(`${internalUrl}/realms/home`, { ca: ca.cert })).status === 200, 400000, 1000);
+        const auth = await applyRecipe(gateway, 'Keycloak', upstream, { 'https://id.example': publicUrl });
+        for (const section of [auth.jwt, auth.login]) Object.assign(section, { internalUrl, tlsCa: ca.cert });
+        Object.assign(auth.login, { accessTokenHeader: 'Authorization', emailDomains: ['example.com'] });
+        await gateway.put('route', { name: 'app', paths: ['/app'], methods: ['GET'], service: 's', policies: { auth } });
+        await gateway.put('route', { name: 'goodbye', paths: ['/goodbye'], methods: ['GET'], service: 's' });
+        browser = await driveChromium();
+        await check({ gateway, browser, clock, token });
+    } finally {
+        await browser?.close();
+        keycloak.kill();
+        await stopped;
+        clock.remove();
+        rmSync(ca.dir, { recursive: true });
+    }
+}, { env: clock.env }));
+console.log(`Keycloak ${VERSION}: all passed`);
