@@ -52,9 +52,13 @@ static enum exit_status fail(const char *path)
     return EXIT_STATUS_FAILED;
 }
 
-static enum exit_status write_file(const char *path, struct str text)
+/* Only the owner can read a private file. */
+static enum exit_status write_file(const char *path, struct str text, bool is_private)
 {
+    const mode_t mask = is_private ? umask(0077) : 0;
     FILE *f = fopen(path, "we");
+    if (is_private)
+        (void)umask(mask);
     if (f == NULL)
         return fail(path);
     const bool ok = fwrite(text.p, 1, text.len, f) == text.len;
@@ -89,7 +93,7 @@ static enum exit_status write_source(const char *path, json_t *resource)
     const bool is_js = type != NULL && strcmp(type, "javascript") == 0;
     buf_init(&file, PATH_MAX_BYTES);
     enum exit_status status = buf_addf(&file, "%s%s", path, is_js ? ".js" : ".ts")
-                                  ? write_file(buf_cstr(&file), json_text_str(source))
+                                  ? write_file(buf_cstr(&file), json_text_str(source), false)
                                   : diag_usage("the export path is too long");
     (void)json_object_del(resource, "payloadRaw");
     (void)json_object_set_new(resource, "payloadFile",
@@ -119,7 +123,8 @@ static enum exit_status write_resource(const char *folder, enum model_kind kind,
         (!buf_add(&path, STR(".yaml")) || !export_text_write(&text, file, true)))
         status = diag_usage("%s: too large for a file", buf_cstr(&path));
     if (status == EXIT_STATUS_OK)
-        status = write_file(buf_cstr(&path), buf_str(&text));
+        status = write_file(buf_cstr(&path), buf_str(&text),
+                            kind == MODEL_SECRET && json_object_get(resource, "data") != NULL);
     json_decref(file);
     buf_finish(&path);
     buf_finish(&text);

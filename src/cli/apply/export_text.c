@@ -3,6 +3,7 @@
 #include "cli/client/print.h"
 #include "cli/term/diag.h"
 #include "cli/term/json_pretty.h"
+#include "codec/json/json.h"
 #include "codec/json/yaml.h"
 #include "codec/json/yaml_write.h"
 #include "config/load/resource_file.h"
@@ -20,11 +21,22 @@ static bool add_yaml(struct buf *b, const json_t *lists)
     return ok;
 }
 
+/* Drops the indentation if the text would otherwise be too large for apply. */
+static bool add_json(struct buf *b, json_t *lists)
+{
+    const size_t before = b->len;
+    const bool ok = json_pretty_write(b, lists);
+    if (!ok || b->len - before < EXPORT_TEXT_APPLY_MAX)
+        return ok;
+    b->len = before;
+    return json_text_write(b, lists);
+}
+
 bool export_text_write(struct buf *b, json_t *lists, bool prefers_yaml)
 {
     json_t *escaped = resource_file_escape(lists);
-    const bool ok = escaped != NULL &&
-                    ((prefers_yaml && add_yaml(b, escaped)) || json_pretty_write(b, escaped));
+    const bool ok =
+        escaped != NULL && ((prefers_yaml && add_yaml(b, escaped)) || add_json(b, escaped));
     json_decref(escaped);
     return ok;
 }

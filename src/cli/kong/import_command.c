@@ -16,13 +16,14 @@ static const char *const ORDERS[] = {
     [KONG_FILE_ORDER_ORIGINAL] = "original",
     [KONG_FILE_ORDER_STRICT] = "strict",
     [KONG_FILE_ORDER_TRADITIONAL] = "traditional",
+    [KONG_FILE_ORDER_BEFORE_3_3] = "before-3.3",
 };
 
 static const struct usage_option OPTIONS[] = {
     [SPLIT] = {"--split", NULL, "DIR", "write one file per resource into DIR"},
-    [ROUTE_ORDER] =
-        {"--route-order", NULL, "ORDER",
-         "Kong's route priority order: original (Kong 3's default), strict or traditional"},
+    [ROUTE_ORDER] = {"--route-order", NULL, "ORDER",
+                     "Kong's route priority order: original (Kong 3's default), strict, "
+                     "traditional or before-3.3"},
 };
 
 static const struct usage USAGE = {
@@ -68,6 +69,19 @@ static void warn_if_not_empty(const char *folder)
     (void)closedir(dir);
 }
 
+static void check_size(const json_t *all, bool is_split, struct kong_report *report)
+{
+    if (json_dumpb(all, NULL, 0, JSON_COMPACT) < EXPORT_TEXT_APPLY_MAX)
+        return;
+    if (is_split)
+        kong_report_differs(report, "output",
+                            "over 16 MiB; raise limits.admin_body_max to apply it");
+    else
+        kong_report_unsupported(
+            report, "output",
+            "over the 16 MiB that apply reads; use --split, and raise limits.admin_body_max");
+}
+
 static enum kong_file_order find_order(const char *name)
 {
     for (size_t i = KONG_FILE_ORDER_ORIGINAL; i < ARRAY_LEN(ORDERS); i++) {
@@ -93,6 +107,7 @@ static enum exit_status convert(const struct global_options *g, const char *path
     } else if (!is_read || (all = kong_import_convert(&file, &report, &e)) == NULL) {
         status = diag_usage("%s: %s", path, e.msg);
     } else {
+        check_size(all, folder != NULL, &report);
         if (folder != NULL)
             warn_if_not_empty(folder);
         status = folder != NULL ? export_folder_write(folder, all)
@@ -128,7 +143,7 @@ static enum exit_status run(struct global_options *g, char **args)
     enum exit_status status =
         option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
     if (status == EXIT_STATUS_OK && order_name != NULL && order == KONG_FILE_ORDER_UNSET)
-        status = diag_usage("--route-order: expected original, strict or traditional");
+        status = diag_usage("--route-order: expected original, strict, traditional or before-3.3");
     if (status == EXIT_STATUS_OK && !help_shown)
         status = a.operands.n == 1 ? convert(g, a.operands.v[0], folder, order)
                                    : diag_usage("missing file; usage: dgate-cli import FILE");

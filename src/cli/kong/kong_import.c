@@ -35,6 +35,7 @@ struct import {
     json_t *domain_names;
     json_t *services;  /* by source address; null: cannot be converted */
     json_t *documents; /* without a namespace; NULL until first needed */
+    json_t *secrets;   /* that the documents name */
     json_t *result;
     bool has_identity;
 };
@@ -166,6 +167,7 @@ static void close_other_hosts(struct import *m, const struct kong_route *origina
         r->rules.v[i].rank--; /* the original wins on its own hosts */
         r->rules.v[i].other_rank--;
         r->rules.v[i].strict_rank = 0;
+        r->rules.v[i].route_rank = 0;
     }
     r->where = original->where;
     kong_route_classify(r);
@@ -218,7 +220,8 @@ static void add_callers(struct import *m, const char *ns)
     size_t i = 0;
     const json_t *document = NULL;
     if (m->documents == NULL)
-        m->documents = kong_consumers_convert(&m->callers);
+        m->documents = kong_consumers_convert(&m->callers, m->secrets);
+    json_array_foreach(m->secrets, i, document) add(m, "secrets", ns, json_deep_copy(document));
     add(m, "collections", ns,
         json_pack("{s:s, s:s}", "name", KONG_CONSUMERS_COLLECTION, "visibility", "private"));
     json_array_foreach(m->documents, i, document) add(m, "documents", ns, json_deep_copy(document));
@@ -443,6 +446,7 @@ static void finish(struct import *m)
     json_decref(m->domain_names);
     json_decref(m->services);
     json_decref(m->documents);
+    json_decref(m->secrets);
     json_decref(m->result);
 }
 
@@ -455,10 +459,11 @@ json_t *kong_import_convert(const struct kong_file *f, struct kong_report *repor
                        .namespace_names = json_object(),
                        .domain_names = json_object(),
                        .services = json_object(),
+                       .secrets = json_array(),
                        .has_identity = kong_plugins_use_identity(f),
-                       .result =
-                           json_pack("{s:[], s:[], s:[], s:[], s:[], s:[]}", "namespaces",
-                                     "domains", "services", "routes", "collections", "documents")};
+                       .result = json_pack("{s:[], s:[], s:[], s:[], s:[], s:[], s:[]}",
+                                           "namespaces", "domains", "services", "routes", "secrets",
+                                           "collections", "documents")};
     json_t *result = NULL;
     size_t i = 0;
     const json_t *route = NULL;

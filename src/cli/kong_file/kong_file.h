@@ -16,6 +16,7 @@ enum kong_file_order {
     KONG_FILE_ORDER_ORIGINAL,    /* Kong 3's default */
     KONG_FILE_ORDER_STRICT,      /* route_match_calculation = strict */
     KONG_FILE_ORDER_TRADITIONAL, /* router_flavor = traditional, and Kong 2 */
+    KONG_FILE_ORDER_BEFORE_3_3,  /* original, but all paths of a route have one rank */
 };
 
 struct kong_file {

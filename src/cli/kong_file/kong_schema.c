@@ -110,6 +110,13 @@ static const struct kong_schema_row password_rows[] = {
     {0},
 };
 
+static const struct kong_schema_row jwt_secret_rows[] = {
+    {KONG_SCHEMA_LITERAL, "key secret algorithm rsa_public_key", NULL},
+    {KONG_SCHEMA_READ, "consumer", NULL},
+    {KONG_SCHEMA_HARMLESS, METADATA, NULL},
+    {0},
+};
+
 static const struct kong_schema_row upstream_rows[] = {
     {KONG_SCHEMA_STRING,
      "name algorithm hash_on hash_on_header hash_on_cookie host_header "
@@ -176,6 +183,7 @@ const struct kong_schema_row *kong_schema_of(const char *list)
         {"acls", acl_rows},
         {"keyauth_credentials", key_rows},
         {"basicauth_credentials", password_rows},
+        {"jwt_secrets", jwt_secret_rows},
         {"upstreams", upstream_rows},
         {"targets", target_rows},
         {"certificates", certificate_rows},

@@ -4,6 +4,7 @@
 
 #include "auth/credential.h"
 #include "auth/password_hash.h"
+#include "auth/signature.h"
 #include "base/container.h"
 #include "cli/kong_file/kong_json.h"
 #include "cli/kong_file/kong_placeholder.h"
@@ -12,6 +13,7 @@
 #include "cli/kong_plugins/kong_plugin_info.h"
 #include "cli/kong_plugins/kong_plugin_traffic.h"
 #include "codec/json/json.h"
+#include "codec/jws_algorithm.h"
 #include "model/rate.h"
 
 enum { WHERE_SIZE = 300 };
@@ -157,6 +159,10 @@ void kong_consumers_add_route(struct kong_consumers *c, struct kong_target *t)
     }
     if (!str_eq(json_text_str(json_object_get(t->route, "limitBy")), STR("caller")))
         seconds = 0;
+    else if (t->limits_by_credential)
+        c->limits_by_credential = true;
+    else
+        c->limits_by_consumer = true;
     const bool is_first = c->routes++ == 0;
     c->only_route = is_first ? t->source : NULL;
     c->only_service = is_first || c->only_service == service ? service : NULL;
@@ -207,6 +213,7 @@ struct account {
     const json_t *consumer;
     json_t *data;      /* shared by all its credentials */
     json_t *documents; /* by id; null for a duplicate id */
+    json_t *secrets;
     char where[WHERE_SIZE];
 };
 
@@ -223,17 +230,16 @@ static json_t *groups_of(const struct kong_file *f, const json_t *consumer)
     return groups;
 }
 
-/* Takes ownership of id. hash is NULL for an API key. */
-static void add_document(const struct account *a, json_t *id, const json_t *credential,
-                         const char *hash)
+/* Takes ownership of id, and of own: the members for this kind of credential, or NULL. */
+static void add_document(const struct account *a, json_t *id, const json_t *credential, json_t *own)
 {
     struct kong_report *report = a->callers->report;
     json_t *data = json_deep_copy(a->data);
     (void)json_object_set_new(
         data, "kong",
         kong_identity_claims(a->consumer, credential, json_object_get(data, "groups")));
-    if (hash != NULL)
-        (void)json_object_set_new(data, "password", json_string(hash));
+    (void)json_object_update_recursive(data, own);
+    json_decref(own);
     json_t *document = json_pack("{s:o, s:s, s:o}", "id", id, "collection",
                                  KONG_CONSUMERS_COLLECTION, "data", data);
     const bool is_duplicate = json_object_get(a->documents, json_string_value(id)) != NULL;
@@ -287,8 +293,93 @@ static void add_password(const struct account *a, const json_t *credential)
     } else if (!has_placeholder(a, credential, "username") &&
                !has_placeholder(a, credential, "password")) {
         password_hash_create(password, hash);
-        add_document(a, json_sprintf("%s%s", CREDENTIAL_USER, user), credential, hash);
+        add_document(a, json_sprintf("%s%s", CREDENTIAL_USER, user), credential,
+                     json_pack("{s:s}", "password", hash));
     }
+}
+
+/* Documents hold no secrets, so an HMAC key becomes a secret resource. Returns its name as a new
+ * string, or NULL. */
+static json_t *add_hmac_secret(const struct account *a, const json_t *credential, const char *key)
+{
+    char id[CREDENTIAL_ID_SIZE];
+    const char *data = kong_json_string(credential, "secret");
+    if (data == NULL || str_contains(str_of(data), STR("-----BEGIN"))) {
+        kong_report_unsupported(
+            a->callers->report, a->where,
+            "jwt_secrets: secret is missing, or is PEM instead of an HMAC key" NOT_IMPORTED);
+        return NULL;
+    }
+    const struct str hash = str_skip(credential_id(str_of(key), id), sizeof(CREDENTIAL_KEY) - 1);
+    json_t *name = json_sprintf("jwt-%.*s", STR_ARG(hash));
+    json_t *secret = json_pack("{s:O, s:s}", "name", name, "data", data);
+    if (!has_placeholder(a, credential, "secret") &&
+        kong_report_check(a->callers->report, a->where, MODEL_SECRET, secret)) {
+        (void)json_object_set(a->secrets, json_string_value(name), secret);
+    } else {
+        json_decref(name);
+        name = NULL;
+    }
+    json_decref(secret);
+    return name;
+}
+
+/* Returns the PEM key as a new string, or NULL. */
+static json_t *read_public_key(const struct account *a, const json_t *credential,
+                               const char *algorithm)
+{
+    const struct str pem = str_of(kong_json_string(credential, "rsa_public_key"));
+    struct signature_key *key = signature_key_from_pem(pem);
+    const bool is_usable = key != NULL && signature_key_supports(key, str_of(algorithm)) &&
+                           !str_contains(pem, STR("PRIVATE KEY"));
+    signature_key_destroy(key);
+    if (!is_usable) {
+        kong_report_unsupported(a->callers->report, a->where,
+                                "jwt_secrets: rsa_public_key is not a usable public key for %s; "
+                                "RSA needs 2048 bits" NOT_IMPORTED,
+                                algorithm);
+    }
+    return is_usable ? json_text_string(pem) : NULL;
+}
+
+static void add_jwt_secret(const struct account *a, const json_t *credential)
+{
+    const char *key = kong_json_string(credential, "key");
+    const char *given = kong_json_string(credential, "algorithm");
+    const char *algorithm = given != NULL ? given : "HS256";
+    const struct jws_algorithm *known = jws_algorithm_find(str_of(algorithm));
+    if (key == NULL || known == NULL) {
+        kong_report_unsupported(a->callers->report, a->where, "jwt_secrets: %s" NOT_IMPORTED,
+                                key == NULL ? "key is missing" : "the algorithm is not supported");
+        return;
+    }
+    if (has_placeholder(a, credential, "key"))
+        return;
+    const bool is_hmac = known->key == JWS_ALGORITHM_SECRET;
+    json_t *value =
+        is_hmac ? add_hmac_secret(a, credential, key) : read_public_key(a, credential, algorithm);
+    if (value != NULL) {
+        add_document(a, json_sprintf("%s%s", CREDENTIAL_JWT, key), credential,
+                     json_pack("{s:s, s:o, s:{s:s}}", "algorithm", algorithm,
+                               is_hmac ? "secret" : "publicKey", value, "kong", "credential", key));
+    }
+}
+
+/* DGate counts each credential by itself, unless they have the same limitKey. */
+static void share_limits(const struct account *a, size_t credentials, size_t position)
+{
+    const struct kong_consumers *c = a->callers;
+    if (credentials < 2 || !c->limits_by_consumer)
+        return;
+    const char *username = kong_json_string(a->consumer, "username");
+    /* Other names of a consumer are not unique across their kinds. */
+    (void)json_object_set_new(a->data, "limitKey",
+                              username != NULL ? json_sprintf("consumer:%s", username)
+                                               : json_sprintf("consumer#%zu", position));
+    if (c->limits_by_credential)
+        kong_report_differs(
+            c->report, a->where,
+            "its credentials share their rate limit, also with limit_by: credential");
 }
 
 static void add_credentials(const struct account *a, const json_t *credentials,
@@ -307,13 +398,19 @@ static void add_credentials(const struct account *a, const json_t *credentials,
     }
 }
 
-static void add_consumer(const struct kong_consumers *c, const json_t *consumer, json_t *documents)
+static void add_consumer(const struct kong_consumers *c, size_t position, json_t *documents,
+                         json_t *secrets)
 {
-    static const char *const others[] = {"jwt_secrets", "hmacauth_credentials",
-                                         "oauth2_credentials", "mtls_auth_credentials"};
+    const json_t *consumer = json_array_get(kong_file_list(c->file, "consumers"), position);
+    static const char *const others[] = {"hmacauth_credentials", "oauth2_credentials",
+                                         "mtls_auth_credentials"};
     const json_t *keys = kong_file_children(c->file, consumer, "keyauth_credentials");
     const json_t *passwords = kong_file_children(c->file, consumer, "basicauth_credentials");
-    struct account a = {.callers = c, .consumer = consumer, .documents = documents};
+    const json_t *tokens = kong_file_children(c->file, consumer, "jwt_secrets");
+    const size_t count =
+        json_array_size(keys) + json_array_size(passwords) + json_array_size(tokens);
+    struct account a = {
+        .callers = c, .consumer = consumer, .documents = documents, .secrets = secrets};
     (void)snprintf(a.where, sizeof(a.where), "consumer %s", kong_file_name(consumer));
     for (size_t k = 0; k < ARRAY_LEN(others); k++) {
         if (kong_file_children(c->file, consumer, others[k]) != NULL) {
@@ -322,12 +419,14 @@ static void add_consumer(const struct kong_consumers *c, const json_t *consumer,
                                 others[k]);
         }
     }
-    if (keys == NULL && passwords == NULL)
+    if (count == 0)
         return;
     json_t *groups = groups_of(c->file, consumer);
     a.data = json_pack("{s:s, s:O*}", "caller", kong_file_name(consumer), "groups",
                        json_array_size(groups) > 0 ? groups : NULL);
     if (apply_plugins(c, consumer, a.data) && !is_restricted(c, consumer)) {
+        share_limits(&a, count, position);
+        add_credentials(&a, tokens, add_jwt_secret);
         add_credentials(&a, keys, add_key);
         add_credentials(&a, passwords, add_password);
     } else {
@@ -340,20 +439,27 @@ static void add_consumer(const struct kong_consumers *c, const json_t *consumer,
     json_decref(a.data);
 }
 
-json_t *kong_consumers_convert(const struct kong_consumers *c)
+json_t *kong_consumers_convert(const struct kong_consumers *c, json_t *secrets)
 {
+    json_t *by_name = json_object();
     json_t *by_id = json_object();
     json_t *documents = json_array();
-    size_t i = 0;
     const char *id = NULL;
     json_t *value = NULL;
-    json_array_foreach(kong_file_list(c->file, "consumers"), i, value)
-        add_consumer(c, value, by_id);
+    for (size_t i = 0; i < json_array_size(kong_file_list(c->file, "consumers")); i++)
+        add_consumer(c, i, by_id, by_name);
     json_object_foreach(by_id, id, value)
     {
+        const char *secret = kong_json_string(json_object_get(value, "data"), "secret");
         if (json_is_object(value))
             (void)json_array_append(documents, value);
+        if (secret != NULL)
+            (void)json_array_append(secrets, json_object_get(by_name, secret));
     }
+    if (json_array_size(secrets) > 0)
+        kong_report_differs(c->report, "jwt_secrets",
+                            "the output has their HMAC keys in plain text, as secrets");
+    json_decref(by_name);
     json_decref(by_id);
     return documents;
 }

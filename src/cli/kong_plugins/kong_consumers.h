@@ -18,7 +18,9 @@ struct kong_consumers {
     size_t routes;
     const json_t *only_route; /* NULL: there are several */
     const json_t *only_service;
-    json_int_t rate_seconds; /* their common per-caller rate period; 0: there is none */
+    json_int_t rate_seconds;   /* their common per-caller rate period; 0: there is none */
+    bool limits_by_consumer;   /* some route counts the credentials of a consumer together */
+    bool limits_by_credential; /* some route counts them separately */
 };
 
 void kong_consumers_init(struct kong_consumers *c, const struct kong_file *f,
@@ -38,7 +40,8 @@ enum kong_consumers_access kong_consumers_anonymous(const struct kong_consumers 
 /* Records a served route that accepts credentials. Gives it a rate limit if consumers need one. */
 void kong_consumers_add_route(struct kong_consumers *c, struct kong_target *t);
 
-/* Returns a new list of documents, without a namespace. Hashes each password, which is slow. */
-json_t *kong_consumers_convert(const struct kong_consumers *c);
+/* Returns a new list of documents, and appends their HMAC keys to secrets; all without a namespace.
+ * Hashes each password, which is slow. */
+json_t *kong_consumers_convert(const struct kong_consumers *c, json_t *secrets);
 
 #endif

@@ -18,6 +18,15 @@ const struct kong_schema_row kong_options_basic[] = {
     {0},
 };
 
+const struct kong_schema_row kong_options_jwt[] = {
+    {KONG_SCHEMA_STRING, "anonymous key_claim_name", NULL},
+    {KONG_SCHEMA_STRINGS, "uri_param_names cookie_names header_names claims_to_verify", NULL},
+    {KONG_SCHEMA_BOOL, "secret_is_base64 run_on_preflight", NULL},
+    {KONG_SCHEMA_NUMBER, "maximum_expiration", NULL},
+    {KONG_SCHEMA_HARMLESS, "realm", NULL},
+    {0},
+};
+
 /* Only bearer tokens are translated, so the options of logins, sessions and grants are harmless. */
 const struct kong_schema_row kong_options_openid[] = {
     {KONG_SCHEMA_STRING, "issuer anonymous", NULL},

@@ -5,6 +5,7 @@
 #include "cli/kong_file/kong_json.h"
 #include "cli/kong_plugins/kong_consumers.h"
 #include "codec/json/json.h"
+#include "model/policies.h"
 
 /* Returns true if requests without a credential are served as the anonymous consumer. In Kong, such
  * a consumer with request-termination is how a route requires one of several credentials. */
@@ -100,6 +101,77 @@ void kong_plugin_auth_basic(struct kong_target *t, const json_t *config, const c
     }
 }
 
+/* Sets field to the first name of Kong's list. */
+static void set_token_place(const struct kong_target *t, const json_t *names, const char *option,
+                            const char *field, const char *where)
+{
+    json_t *first = json_array_get(names, 0);
+    if (first != NULL)
+        (void)json_object_set(kong_json_section(t->policies, "auth.jwt"), field, first);
+    if (json_array_size(names) > 1)
+        kong_report_unsupported(t->report, where, "%s: only %s is imported", option,
+                                json_string_value(first));
+}
+
+static void set_token_places(const struct kong_target *t, json_t *jwt, const json_t *config,
+                             const char *where)
+{
+    const json_t *parameters = json_object_get(config, "uri_param_names");
+    size_t i = 0;
+    const json_t *header = NULL;
+    if (parameters == NULL || json_is_null(parameters))
+        (void)json_object_set_new(jwt, "query", json_string("jwt"));
+    set_token_place(t, parameters, "uri_param_names", "query", where);
+    set_token_place(t, json_object_get(config, "cookie_names"), "cookie_names", "cookie", where);
+    if (json_object_get(jwt, "cookie") != NULL) {
+        kong_report_differs(t->report, where,
+                            "cookie_names: unsafe requests from other origins get 403; list "
+                            "trusted ones in policies.auth.jwt.cookieOrigins");
+    }
+    const json_t *headers = json_object_get(config, "header_names");
+    bool reads_authorization = headers == NULL || json_is_null(headers);
+    json_array_foreach(headers, i, header)
+    {
+        if (str_eq_nocase(json_text_str(header), STR("Authorization")))
+            reads_authorization = true;
+        else
+            kong_report_unsupported(t->report, where, "header_names: tokens in %s are not read",
+                                    json_string_value(header));
+    }
+    if (!reads_authorization)
+        kong_report_differs(t->report, where, "header_names: tokens in Authorization are read too");
+}
+
+/* Kong finds the consumer's key by a claim, and checks no audience. */
+void kong_plugin_auth_jwt(struct kong_target *t, const json_t *config, const char *where)
+{
+    json_t *auth = begin_auth(t, config, where);
+    json_t *jwt = kong_json_section(auth, "jwt");
+    const char *claim = kong_json_string(config, "key_claim_name");
+    const json_t *verified = json_object_get(config, "claims_to_verify");
+    const json_int_t expires_in_max = kong_json_number(config, "maximum_expiration", 0);
+    const bool needs_expiry = kong_json_contains(verified, "exp") || expires_in_max > 0;
+    begin_credentials(t, auth);
+    (void)json_object_update_new(jwt, json_pack("{s:s, s:b, s:s}", "keyClaim",
+                                                claim != NULL ? claim : "iss", "allowAnyAudience",
+                                                true, "tolerance", "0s"));
+    if (!needs_expiry) {
+        (void)json_object_set_new(jwt, "allowNoExpiry", json_true());
+        kong_report_differs(t->report, where,
+                            "claims_to_verify lacks exp, but expired tokens get 401");
+    }
+    if (!kong_json_contains(verified, "nbf"))
+        kong_report_differs(
+            t->report, where,
+            "claims_to_verify lacks nbf, but tokens that are not valid yet get 401");
+    if (expires_in_max > 0)
+        (void)json_object_set_new(jwt, "maxExpiresIn",
+                                  json_sprintf("%llds", (long long)expires_in_max));
+    if (json_is_true(json_object_get(config, "secret_is_base64")))
+        (void)json_object_set_new(jwt, "secretIsBase64", json_true());
+    set_token_places(t, jwt, config, where);
+}
+
 /* Kong accepts any element of the list, and requires every word of that element. */
 static struct str first_choice(const struct kong_target *t, const json_t *config, const char *key,
                                const char *where)
@@ -150,6 +222,10 @@ void kong_plugin_auth_openid(struct kong_target *t, const json_t *config, const 
                           "auth_methods lacks bearer; use policies.auth.oidc for browser login");
         return;
     }
+    if (policies_value_at(t->policies, "auth.jwt") != NULL) {
+        kong_target_close(t, where, "a route cannot have both jwt and openid-connect");
+        return;
+    }
     json_t *jwt = kong_json_section(begin_auth(t, config, where), "jwt");
     if (str_ends(issuer, discovery))
         issuer.len -= discovery.len;
@@ -181,7 +257,8 @@ void kong_plugin_auth_acl(struct kong_target *t, const json_t *config, const cha
         kong_target_close(t, where, "only allow can be translated, to policies.auth.groups");
         return;
     }
-    if (auth == NULL || (jwt != NULL && json_object_get(jwt, "groups") == NULL)) {
+    if (auth == NULL || (jwt != NULL && json_object_get(jwt, "groups") == NULL &&
+                         json_object_get(jwt, "keyClaim") == NULL)) {
         kong_target_close(t, where, "no translated plugin supplies the caller's groups");
         return;
     }

@@ -7,6 +7,7 @@
 
 void kong_plugin_auth_key(struct kong_target *t, const json_t *config, const char *where);
 void kong_plugin_auth_basic(struct kong_target *t, const json_t *config, const char *where);
+void kong_plugin_auth_jwt(struct kong_target *t, const json_t *config, const char *where);
 void kong_plugin_auth_openid(struct kong_target *t, const json_t *config, const char *where);
 void kong_plugin_auth_acl(struct kong_target *t, const json_t *config, const char *where);
 void kong_plugin_auth_ip(struct kong_target *t, const json_t *config, const char *where);

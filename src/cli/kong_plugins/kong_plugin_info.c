@@ -35,7 +35,6 @@ static const struct untranslated_plugin {
     {"kafka-log", HARMLESS, LOG_ADVICE},
     {"statsd", HARMLESS, "not imported; the admin API serves /metrics"},
     {"datadog", HARMLESS, "not imported; the admin API serves /metrics"},
-    {"jwt", CLOSED, "use policies.auth.jwt, which requires an audience"},
     {"key-auth-enc", CLOSED, "its keys are not in the file; use policies.auth.key"},
     {"hmac-auth", CLOSED, "verify signed requests in a module"},
     {"ldap-auth", CLOSED, "use policies.auth.forward with an authentication service"},

@@ -23,6 +23,7 @@ static void set_limit_by(struct kong_target *t, const json_t *config, const char
     if (by == NULL)
         by = kong_json_string(config, "identifier");
     if (by == NULL || strcmp(by, "consumer") == 0 || strcmp(by, "credential") == 0) {
+        t->limits_by_credential = by != NULL && strcmp(by, "credential") == 0;
         if (t->has_auth)
             (void)json_object_set_new(t->route, "limitBy", json_string("caller"));
     } else if (strcmp(by, "header") == 0 && header != NULL) {

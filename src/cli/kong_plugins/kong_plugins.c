@@ -21,6 +21,7 @@ static const struct {
 } translated[] = {
     {"key-auth", kong_plugin_auth_key, kong_options_key},
     {"basic-auth", kong_plugin_auth_basic, kong_options_basic},
+    {"jwt", kong_plugin_auth_jwt, kong_options_jwt},
     {"openid-connect", kong_plugin_auth_openid, kong_options_openid},
     {"acl", kong_plugin_auth_acl, kong_options_acl},
     {"ip-restriction", kong_plugin_auth_ip, kong_options_ip},
@@ -52,7 +53,8 @@ static bool may_authenticate(const json_t *plugin)
 {
     const char *name = kong_plugin_info_name(plugin);
     if (is_translated(name))
-        return strstr(name, "-auth") != NULL || strcmp(name, "openid-connect") == 0;
+        return strstr(name, "-auth") != NULL || strcmp(name, "jwt") == 0 ||
+               strcmp(name, "openid-connect") == 0;
     return !kong_plugin_info_is_harmless(plugin);
 }
 

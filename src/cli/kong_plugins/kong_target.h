@@ -15,6 +15,7 @@ struct kong_target {
     struct kong_report *report;
     const json_t *rate_plugin; /* the plugin that set rateLimit */
     json_int_t rate_seconds;   /* period of that limit; 0: there is none */
+    bool limits_by_credential; /* Kong counts each credential of a consumer separately */
     bool has_callers;          /* the route needs the credentials collection */
     bool has_auth;
     bool has_required; /* an authentication plugin has no anonymous fallback */

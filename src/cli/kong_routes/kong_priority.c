@@ -201,13 +201,15 @@ static void promote(struct resolver *r, size_t high_at, size_t low_at)
     }
 }
 
-/* Warns if the assumed order serves requests that the strict order guards. */
+/* Warns if the assumed order serves requests that the strict order, or Kong before 3.3, guards. */
 static void report_strict_order(const struct resolver *r, const struct kong_claim *high,
                                 const struct kong_claim *low)
 {
-    if (high->rule->strict_rank != 0 && low->rule->strict_rank > high->rule->strict_rank &&
-        high->rule->promoted == NULL && low->rule->promoted == NULL &&
-        kong_priority_loses_guard(low, high)) {
+    const bool is_disputed = low->rule->strict_rank > high->rule->strict_rank ||
+                             (low->rule->route_rank > high->rule->route_rank &&
+                              low->rule->route_rank > high->rule->rank);
+    if (high->rule->strict_rank != 0 && is_disputed && high->rule->promoted == NULL &&
+        low->rule->promoted == NULL && kong_priority_loses_guard(low, high)) {
         kong_report_differs(r->report, high->route->where,
                             "it takes requests from the guarded route %s, as in Kong's default "
                             "order; if your Kong uses another order, import with --route-order",
@@ -256,7 +258,7 @@ static void activate(struct resolver *r, size_t at, const struct kong_claim *oth
 {
     struct kong_claim *c = &r->claims->v[at];
     const bool is_rival =
-        (c->route != other->route || c->route->strips) &&
+        (c->route != other->route || (c->route->strips && !c->rule->is_closed)) &&
         (kong_priority_loses_guard(c, other) ||
          ((c->methods & other->methods) != 0 && kong_priority_compare(c, other) > 0));
     const bool is_outranked = (c->methods & ~other->methods) == 0 &&

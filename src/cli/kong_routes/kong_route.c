@@ -23,6 +23,7 @@ struct reader {
     struct kong_report *report;
     json_t *conditions; /* paths, hosts and methods as lists */
     bool is_rank_known;
+    uint64_t paths_rank; /* of all paths together */
 };
 
 static void close_route(const struct reader *r, const char *why, struct str what)
@@ -111,7 +112,9 @@ static void set_ranks(const struct reader *r, struct kong_rule *rule, uint64_t s
     const uint64_t wrapped =
         strict == RANK_UNKNOWN ? RANK_UNKNOWN : sign | (plain | empty) << 60 | regex << 51 | low;
     const bool is_unset = r->file->order == KONG_FILE_ORDER_UNSET;
-    if (is_unset ? r->file->marks_regexes : r->file->order == KONG_FILE_ORDER_ORIGINAL) {
+    if (is_unset ? r->file->marks_regexes
+                 : r->file->order == KONG_FILE_ORDER_ORIGINAL ||
+                       r->file->order == KONG_FILE_ORDER_BEFORE_3_3) {
         rule->rank = original;
         rule->other_rank = wrapped;
         rule->strict_rank = is_unset ? strict : 0;
@@ -127,13 +130,69 @@ static void set_ranks(const struct reader *r, struct kong_rule *rule, uint64_t s
 
 /* --- conditions --- */
 
+static void push_rules(const struct reader *r, struct kong_rule rule, struct kong_paths *paths)
+{
+    for (size_t i = 0; i < paths->n; i++) {
+        rule.path = paths->v[i];
+        vec_push(&r->route->rules, rule);
+    }
+    vec_finish(paths);
+}
+
+/* Older Insomnia versions write a path parameter as "(?<id>\S+)", which also matches slashes. The
+ * route gets the paths with one segment per parameter. The others are closed where another route
+ * would serve them. Returns false if the expression is not of that kind. */
+static bool add_wide_parameters(const struct reader *r, struct kong_rule rule, struct str regex)
+{
+    const struct str wide = STR(">\\S+)");
+    struct kong_paths paths = {0};
+    struct buf narrow;
+    bool ok = true;
+    buf_init(&narrow, 2 * regex.len + 1);
+    for (size_t at = 0; ok && at < regex.len;) {
+        const bool is_wide = str_starts(str_skip(regex, at), wide);
+        ok = buf_add(&narrow, is_wide ? STR(">[^/]+)") : str_slice(regex, at, at + 1));
+        at += is_wide ? wide.len : 1;
+    }
+    ok = ok && narrow.len > regex.len &&
+         kong_path_add(r->pool, &paths, kong_regex_pool_printf(r->pool, "%s", buf_cstr(&narrow)),
+                       true);
+    buf_finish(&narrow);
+    push_rules(r, rule, &paths);
+    if (!ok)
+        return false;
+    kong_path_add_cover(r->pool, &paths, regex, true);
+    for (size_t i = 0; i < paths.n; i++)
+        paths.v[i].is_optional = true;
+    kong_report_unsupported(
+        r->report, r->route->where,
+        "path %.*s: each parameter matches one segment; the rest of %s is closed (503) where a "
+        "route of lower priority would serve it. Write [^/]+ for \\S+",
+        STR_ARG(regex), paths.v[paths.n - 1].pattern->text.p);
+    rule = (struct kong_rule){.rank = rule.rank - 1,
+                              .other_rank = rule.other_rank - 1,
+                              .old_rank = rule.old_rank,
+                              .is_closed = true};
+    push_rules(r, rule, &paths);
+    return true;
+}
+
 static void add_path(const struct reader *r, struct kong_rule rule, struct str path, bool is_regex)
 {
     struct kong_paths paths = {0};
     const struct str placeholder = kong_placeholder_find(path);
     const bool is_known = r->is_rank_known && placeholder.len == 0;
+    struct kong_rule whole = rule;
+    set_ranks(r, &whole, is_known ? rule.rank | r->paths_rank : RANK_UNKNOWN);
     set_ranks(r, &rule, is_known ? rule.rank | rank_path(r, path, is_regex) : RANK_UNKNOWN);
-    rule.is_closed = placeholder.len > 0 || !kong_path_add(r->pool, &paths, path, is_regex);
+    if (r->file->order == KONG_FILE_ORDER_BEFORE_3_3)
+        rule = whole;
+    else if (rule.strict_rank != 0)
+        rule.route_rank = whole.rank;
+    const bool is_added = placeholder.len == 0 && kong_path_add(r->pool, &paths, path, is_regex);
+    if (!is_added && is_known && is_regex && add_wide_parameters(r, rule, path))
+        return;
+    rule.is_closed = !is_added;
     if (rule.is_closed) {
         const bool is_cut = placeholder.len > 0 && !is_regex;
         kong_path_add_cover(r->pool, &paths,
@@ -144,25 +203,44 @@ static void add_path(const struct reader *r, struct kong_rule rule, struct str p
             placeholder.len > 0 ? "contains a placeholder" : "no equivalent pattern exists",
             paths.v[paths.n - 1].pattern->text.p);
     }
-    for (size_t i = 0; i < paths.n; i++) {
-        rule.path = paths.v[i];
-        vec_push(&r->route->rules, rule);
+    push_rules(r, rule, &paths);
+}
+
+static bool is_regex_path(const struct reader *r, struct str text)
+{
+    const bool marks = r->file->marks_regexes || has(r->route->source, "expression");
+    return str_starts(text, STR("~")) || (!marks && kong_path_is_regex(text));
+}
+
+/* Before 3.3, one regular expression and the longest prefix count for all paths of a route. */
+static uint64_t rank_all_paths(const struct reader *r)
+{
+    uint64_t regex = 0;
+    uint64_t prefix = 0;
+    size_t i = 0;
+    const json_t *path = NULL;
+    json_array_foreach(json_object_get(r->conditions, "paths"), i, path)
+    {
+        const bool is_regex = is_regex_path(r, json_text_str(path));
+        const uint64_t rank = rank_path(r, json_text_str(path), is_regex);
+        if (is_regex)
+            regex = rank;
+        else if (rank > prefix)
+            prefix = rank;
     }
-    vec_finish(&paths);
+    return regex | prefix;
 }
 
 static void read_paths(const struct reader *r)
 {
     const struct kong_rule rule = rank_route(r);
-    const bool marks = r->file->marks_regexes || has(r->route->source, "expression");
     size_t i = 0;
     const json_t *path = NULL;
     json_array_foreach(json_object_get(r->conditions, "paths"), i, path)
     {
         const struct str text = json_text_str(path);
         const bool is_marked = str_starts(text, STR("~"));
-        add_path(r, rule, is_marked ? str_skip(text, 1) : text,
-                 is_marked || (!marks && kong_path_is_regex(text)));
+        add_path(r, rule, is_marked ? str_skip(text, 1) : text, is_regex_path(r, text));
     }
     if (i > 0)
         return;
@@ -298,6 +376,7 @@ void kong_route_read(struct kong_route *route, const struct kong_file *f,
     r.is_rank_known =
         !has(source, "expression") && !(route->is_closed && kong_schema_may_hide_condition(source));
     r.conditions = read_conditions(&r);
+    r.paths_rank = rank_all_paths(&r);
     check_unsupported(&r);
     read_paths(&r);
     read_methods(&r);

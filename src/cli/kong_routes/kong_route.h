@@ -30,7 +30,8 @@ struct kong_rule {
     uint64_t other_rank; /* in a second order that Kong may use; guards hold in both */
     uint64_t old_rank;   /* in the traditional router, if that may be in use; else 0 */
     uint64_t
-        strict_rank; /* in the strict order, if that is only assumed not to be in use; else 0 */
+        strict_rank;     /* in the strict order, if that is only assumed not to be in use; else 0 */
+    uint64_t route_rank; /* likewise in Kong 3.0 to 3.2, which rank whole routes */
     /* If not NULL, this is a copy of that rule with the rank of a rule that it must overtake. */
     const struct kong_rule *promoted;
     bool is_closed;

@@ -16,7 +16,7 @@ json_t *value_file_parse(struct str text, struct err *e)
     while (begin < text.len && strchr(" \t\r\n", text.p[begin]) != NULL)
         begin++;
     return str_starts(str_skip(text, begin), STR("{")) ? json_text_parse(text, e)
-                                                       : yaml_parse(text, NULL, NULL, NULL, e);
+                                                       : yaml_parse_large(text, e);
 }
 
 json_t *value_file_read(const char *path, struct err *e)

@@ -70,6 +70,7 @@ struct parse {
     json_t *anchor_ids; /* name to index in anchors */
     json_t *root;
     size_t nodes;
+    size_t nodes_max;
     size_t bytes; /* total of keys and scalars so far */
     size_t merge_cost;
     unsigned documents;
@@ -116,11 +117,11 @@ static bool extend_path(struct parse *p, const yaml_event_t *event, struct str p
 static bool begin_value(struct parse *p, const yaml_event_t *event)
 {
     const struct frame *f = top(p);
-    if (++p->nodes > NODES_MAX) {
+    if (++p->nodes > p->nodes_max) {
         (void)err_set(
             &p->err, ERR_INVALID,
-            "line %d: the document is too large: YAML may have %d values, JSON any number",
-            line_of(event), NODES_MAX);
+            "line %d: the document is too large: YAML may have %zu values, JSON any number",
+            line_of(event), p->nodes_max);
         return false;
     }
     if (f == NULL) {
@@ -313,7 +314,7 @@ static bool on_alias(struct parse *p, const yaml_event_t *event)
     const struct anchor *anchor = &p->anchors.v[json_integer_value(id)];
     p->nodes += anchor->nodes - 1;
     p->bytes += anchor->bytes;
-    if (p->nodes > NODES_MAX || p->bytes > p->text.len + COPIED_MAX ||
+    if (p->nodes > p->nodes_max || p->bytes > p->text.len + COPIED_MAX ||
         p->stack.n + anchor->height > DEPTH_MAX)
         return fail(p, event, "the document with its aliases is too large");
     json_t *copy = json_deep_copy(anchor->value);
@@ -490,10 +491,13 @@ static void finish(struct parse *p)
     json_decref(p->anchor_ids);
 }
 
-json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
-                   struct value_lines **lines, struct err *e)
+static json_t *parse_text(struct str text, size_t nodes_max, yaml_scalar_fn on_scalar, void *user,
+                          struct value_lines **lines, struct err *e)
 {
-    struct parse p = {.on_scalar = on_scalar, .user = user, .text = text_encoding_strip_bom(text)};
+    struct parse p = {.on_scalar = on_scalar,
+                      .user = user,
+                      .text = text_encoding_strip_bom(text),
+                      .nodes_max = nodes_max};
     if (yaml_parser_initialize(&p.parser) == 0)
         abort();
     yaml_parser_set_encoding(&p.parser, YAML_UTF8_ENCODING);
@@ -516,6 +520,17 @@ json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
         *lines = p.lines;
     }
     return p.root != NULL ? p.root : json_null();
+}
+
+json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
+                   struct value_lines **lines, struct err *e)
+{
+    return parse_text(text, NODES_MAX, on_scalar, user, lines, e);
+}
+
+json_t *yaml_parse_large(struct str text, struct err *e)
+{
+    return parse_text(text, NODES_MAX + text.len / 4, NULL, NULL, NULL, e);
 }
 
 size_t yaml_memory_bound(struct str text)

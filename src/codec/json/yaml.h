@@ -29,6 +29,9 @@ typedef bool (*yaml_scalar_fn)(void *user, const char *path, int line, struct st
 json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e) __attribute__((warn_unused_result));
 
+/* The same for a local file, with one more node for every 4 bytes of text. */
+json_t *yaml_parse_large(struct str text, struct err *e) __attribute__((warn_unused_result));
+
 /* Returns an upper estimate of the memory for the result of yaml_parse() without on_scalar. */
 size_t yaml_memory_bound(struct str text);
 

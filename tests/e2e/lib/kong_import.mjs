@@ -8,10 +8,11 @@ function report(req, res) {
     res.end(JSON.stringify(req.headers));
 }
 
-// fn gets {upstream, load, send}. load(file, 'FLAGS ') replaces the previous file and returns the import's {status, stdout, stderr}.
+// fn gets {upstream, server, load, send}. load(file, 'FLAGS ') replaces the previous file and returns the import's {status, stdout, stderr}.
 export function withKong(fn) {
-    return withUpstream(report, (upstream) => withGateway({}, (gateway) => fn({
+    return withUpstream(report, (upstream, server) => withGateway({}, (gateway) => fn({
         upstream,
+        server,
         send: (path, options) => gateway.proxy(path, options),
         async load(file, flags = '') {
             const input = JSON.stringify({ _format_version: '3.0', ...file });

@@ -142,7 +142,7 @@ services:
   - name: s
     url: http://10.0.0.1
     routes:
-      - { name: tokens, paths: [/t], plugins: [{ name: jwt }] }
+      - { name: tokens, paths: [/t], plugins: [{ name: oauth2 }] }
       - { name: own, paths: [/o], plugins: [{ name: my-auth-thing }] }
       - { name: lua, paths: [/l], plugins: [{ name: pre-function, config: { access: ["kong.response.exit(401)"] } }] }
       - { name: late, paths: [/late], plugins: [{ name: post-function, config: { access: [], log: ["kong.log(1)"] } }] }
@@ -158,7 +158,7 @@ vaults: [{ name: env, prefix: e }]
 `);
     assert.equal(status, 1);
     for (const line of [
-        'route tokens: plugin jwt: use policies.auth.jwt, which requires an audience; until then the route responds with 503',
+        'route tokens: plugin oauth2: use policies.auth.jwt with your token issuer; until then the route responds with 503',
         'route own: plugin my-auth-thing: DGate has no equivalent; until then the route responds with 503',
         'route lua: plugin pre-function: port the Lua code to a module with requestModifier; until then the route responds with 503',
         'plugin post-function: port the Lua code to a module',

@@ -75,7 +75,7 @@ test('--route-order traditional compares the kinds of conditions', () => withKon
     }
     const { status, stdout, stderr } = spawnSync(CLI, ['import', '--route-order', 'newest', '-'], { encoding: 'utf8', input: '{"_format_version": "3.0"}' });
     assert.deepEqual([status, stdout], [2, '']);
-    assert.match(stderr, /--route-order: expected original, strict or traditional/);
+    assert.match(stderr, /--route-order: expected original, strict, traditional or before-3\.3/);
 }));
 
 test('a guard holds where regex_priority overflows in Kong', () => withKong(async (kong) => {
@@ -95,7 +95,8 @@ test('a guard holds where Kong takes an empty list of hosts for plain hosts', ()
 }));
 
 test('X-Consumer-Groups has all groups', () => withKong(async (kong) => {
-    // X-DGate-Caller-Groups leaves out names with a comma, so the request stays within Node's header limit.
+    // X-DGate-Caller-Groups has them too, so the upstream needs a higher header limit.
+    kong.server.maxHeaderSize = 65536;
     const groups = Array.from({ length: 100 }, (_, i) => `cn=${i},ou=${'g'.repeat(85)}`);
     const consumers = [{ ...CONSUMERS[0], acls: groups.map((group) => ({ group })) }];
     const { status, stderr } = await load(kong, [{ name: 'a', paths: ['/'], plugins: [KEY_AUTH, { name: 'acl', config: { allow: [groups[99]] } }] }], { consumers });
