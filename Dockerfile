@@ -1,4 +1,5 @@
 # docker build --tag dgate .
+# docker build --tag dgate:etcd --target with-etcd .    also contains etcd, for clusters
 ARG DEBIAN=12
 FROM debian:$DEBIAN AS build
 WORKDIR /dgate
@@ -9,7 +10,12 @@ RUN tools/bootstrap
 COPY . .
 RUN make && tools/image-root /image
 
-FROM scratch
+FROM golang:1.26 AS build-etcd
+COPY tools/etcd /dgate/tools/
+RUN install -D "$(CGO_ENABLED=0 /dgate/tools/etcd 3.6)" /image/usr/bin/etcd && \
+    install -D -m 644 "$(go env GOMODCACHE)"/go.etcd.io/etcd/server/v3@*/LICENSE /image/usr/share/doc/etcd/copyright
+
+FROM scratch AS server
 COPY --from=build /image /
 USER 10001:10001
 WORKDIR /var/lib/dgate
@@ -17,3 +23,9 @@ VOLUME /var/lib/dgate
 EXPOSE 8080
 HEALTHCHECK CMD ["/usr/bin/dgate-server", "--ready"]
 ENTRYPOINT ["/usr/bin/dgate-server"]
+
+FROM server AS with-etcd
+COPY --from=build-etcd /image/usr /usr
+
+# The default target.
+FROM server

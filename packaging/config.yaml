@@ -34,3 +34,10 @@ proxy:
 admin:
   host: 127.0.0.1
   port: 9080
+
+# A cluster needs etcd: see "Install etcd" in the manual, or /usr/share/doc/dgate/README.Debian.
+# These ports leave 2379 and 2380 to the system's own etcd service.
+# cluster:
+#   enabled: true
+#   client_port: 9379
+#   peer_port: 9380

@@ -53,6 +53,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects connections: limits.client_connections is reached"
+      - alert: DGateClusterCertificateExpires
+        expr: dgate_cluster_certificate_expiry_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster's {{ $labels.certificate }} certificate on {{ $labels.instance }} was not renewed, and expires in {{ $value | humanizeDuration }}"
+      - alert: DGateClusterRotationStuck
+        expr: dgate_cluster_ca_rotating == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The rotation of the cluster CA waits for a node, and removed nodes keep their access: see dgate-cli cluster"
       - alert: DGateCertificateExpires
         expr: dgate_certificate_expiry_seconds - time() < 14 * 86400
         labels: {severity: warning}

@@ -19,7 +19,8 @@
 
 enum {
     ATTEMPT_MS = 1000,
-    PAUSE_MS = 50, /* after all members were tried */
+    PAUSE_MS = 50,             /* after all members were tried */
+    LOCKED_OUT_PAUSE_MS = 500, /* a rejected certificate: spare the members the handshakes */
     MESSAGE_MAX = 16 * 1024 * 1024,
     URL_MAX = 1024,
     HEAD_MAX = 16 * 1024,
@@ -205,7 +206,10 @@ static void retry_later(struct etcd_request *r)
         r->failed = 0;
         r->rounds += r->rounds < ROUNDS_MAX;
     }
-    timeout_set(&r->pause, is_next ? 0 : PAUSE_MS);
+    const bool is_locked_out = str_contains(str_of(r->error.msg), STR("certificate")) &&
+                               loop_now_ms(r->client->loop) + LOCKED_OUT_PAUSE_MS < r->due_ms;
+    const uint64_t pause_ms = is_locked_out ? LOCKED_OUT_PAUSE_MS : PAUSE_MS;
+    timeout_set(&r->pause, is_next ? 0 : pause_ms);
 }
 
 static void note_denial(struct etcd_client *c, const struct err *e)

@@ -206,10 +206,11 @@ enum err_code cluster_files_sign(const struct cluster_files *f, struct str csr, 
 {
     const struct cluster_ca_pem ca = {str_of(f->ca_cert), str_of(f->ca_key)};
     const char *const hosts[] = {host, "localhost", "127.0.0.1", "::1"};
-    const struct cluster_ca_subject subject = {.name = node,
-                                               .hosts = hosts,
-                                               .host_count = ARRAY_LEN(hosts),
-                                               .days = CLUSTER_FILES_NODE_DAYS};
+    /* A cluster's first certificate lasts as long as its CA, so a wrong clock cannot fail the
+     * bootstrap. */
+    const uint32_t days = f->cert == NULL ? CLUSTER_FILES_CA_DAYS : CLUSTER_FILES_NODE_DAYS;
+    const struct cluster_ca_subject subject = {
+        .name = node, .hosts = hosts, .host_count = ARRAY_LEN(hosts), .days = days};
     if (f->ca_key == NULL)
         return err_set(e, ERR_UNAVAILABLE,
                        "this node has no CA key, because it is non-voting or has only just "

@@ -14,6 +14,7 @@
 #include "http/client/http_client.h"
 #include "server/cluster/ca_registry.h"
 #include "server/cluster/cluster_internal.h"
+#include "server/cluster/join_keys.h"
 #include "server/cluster/join_request.h"
 #include "server/cluster/own_address.h"
 
@@ -110,6 +111,7 @@ static void begin_round(struct readmission *r)
     if (certificate_request_generate(&self.node, 1, &r->key, &csr)) {
         json_decref(r->body);
         r->body = join_messages_create_request(&self, buf_str(&csr));
+        join_keys_add(r->body, c->options.config);
         (void)json_object_set_new(r->body, "authority", json_string(ca.text));
         (void)json_object_set_new(r->body, "joining", json_boolean(c->files.is_joining));
         r->rest = str_of(c->config->join);

@@ -89,10 +89,10 @@ test('a rotation loses no write, and a removal revokes access', () => withServer
     await c.stop();
     const stolen = [c, w].map(identityOf);
     await run(a, 'remove nobody', 1, /no node "nobody"/);
-    await run(a, 'remove w', 0, /waits for c: it is down[^]*accepted until a CA rotation is complete[^]*cluster.token/);
-    assert.equal((await status(w)).state, 'removed');
-    await run(b, 'status -o table', 0, /it waits for c/);
-    assert.equal((await a.admin('DELETE', '/api/v1/cluster/members/away')).status, 200);
+    for (const name of ['w', 'away']) assert.equal((await a.admin('DELETE', `/api/v1/cluster/members/${name}`)).status, 200);
+    await eventually('w knows', async () => (await status(w)).state === 'removed');
+    await eventually('the cause is named', () => run(b, 'status -o table', 0, /it waits for c: it is down/).then(() => true));
+    assert.ok(await accepts(a, stolen[0]));
     await run(b, 'remove c', 0, /no longer accepted[^]*cluster.token, the admin credentials and all secrets: change them/);
     for (const node of [a, b])
         for (const identity of stolen) assert.equal(await accepts(node, identity), false);
@@ -126,7 +126,7 @@ function age(node, issuer, days) {
 test('node certificates renew themselves, also after they have expired', () => withServers(async (servers) => {
     const first = await servers.node('a');
     const others = await Promise.all(['w', 'x'].map((name) => servers.node(name, first, { cluster: { non_voting: true } })));
-    assert.deepEqual([await expiryDays(first, 'node'), await expiryDays(first, 'ca')], [365, 3650]);
+    assert.deepEqual([await expiryDays(others[0], 'node'), await expiryDays(first, 'ca')], [365, 3650]);
     await Promise.all([...others, first].map((node) => node.stop()));
     age(first, first, -1);
     age(others[0], first, 30);

@@ -17,10 +17,10 @@ test(`${PAGE}: ${SECTION}`, () => withServers(async (servers) => {
     const section = readFileSync(PAGE, 'utf8').split(`\n## ${SECTION}\n`)[1];
     const [, yaml] = /```yaml\n([^]*?)```/.exec(section);
     const [, joinAll] = /`(join: [^`]*)`/.exec(section);
-    const ports = { 8080: await freePort(), 9080: await freePort() };
-    const etcd = `  client_port: ${await freePort()}\n  peer_port: ${await freePort()}\n  etcd: "${process.env.DGATE_ETCD ?? ''}"\n`;
+    const ports = { 8080: await freePort(), 9080: await freePort(), 9379: await freePort(), 9380: await freePort() };
+    const etcd = `  etcd: "${process.env.DGATE_ETCD ?? ''}"\n`;
     const onMachine = (n, text) => text.replaceAll('127.0.0.1', `127.0.0.2${n}`).replaceAll('10.0.0.', '127.0.0.1')
-        .replace(/\b[89]080\b/g, (port) => ports[port]).replace('YOUR-ADMIN-KEY', KEY).replace('YOUR-CLUSTER-TOKEN', TOKEN);
+        .replace(/\b([89]080|9379|9380)\b/g, (port) => ports[port]).replace('YOUR-ADMIN-KEY', KEY).replace('YOUR-CLUSTER-TOKEN', TOKEN);
     const admin = (n, path, options) =>
         request(`http://127.0.0.1${n}:${ports[9080]}/api/v1/${path}`, { headers: { 'X-DGate-Key': KEY }, ...options });
 

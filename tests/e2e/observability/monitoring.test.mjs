@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { freePort, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 
 // The labels that Prometheus adds to each sample, and its own per-scrape metric.
@@ -43,7 +43,8 @@ function samplesOf(text) {
 }
 
 test('every metric and label in the dashboard and the alerts exists', async () => {
-    await withUpstream((req, res) => res.end('ok'), (url) => withGateway({ proxy: { tls: { port: 0, auto_generate: true } } }, async (gateway) => {
+    const cluster = { enabled: true, client_port: await freePort(), peer_port: await freePort() };
+    await withUpstream((req, res) => res.end('ok'), (url) => withGateway({ cluster, proxy: { tls: { port: 0, auto_generate: true } } }, async (gateway) => {
         await gateway.put('service', { name: 's', urls: [url] });
         await gateway.module('m', 'export const requestModifier = () => {};');
         await gateway.put('route', { name: 'r', paths: ['/'], methods: ['*'], service: 's', modules: ['m'] });
