@@ -13,6 +13,7 @@
 struct place {
     const struct change_hosts_request *request;
     const struct change_part *part;
+    json_t *parameters; /* the path parameters, as keys; NULL until needed */
     char field[POLICIES_PATH_SIZE];
 };
 
@@ -36,34 +37,64 @@ static void check_new(const struct place *at, const struct policies_field *f, co
         change_check_problem(&at->request->result->problems, part->path, at->field, "%s", e.msg);
 }
 
-static bool has_parameter(const struct model_route *route, struct str name)
+static void add_parameters(json_t *names, const struct model_route *route)
 {
-    bool found = false;
-    for (size_t i = 0; !found && i < route->paths.n; i++) {
+    for (size_t i = 0; i < route->paths.n; i++) {
         struct path_pattern *p = NULL;
         size_t n = 0;
         if (path_pattern_create(str_of(route->paths.v[i]), &p, NULL) != ERR_OK)
             continue;
         const struct path_pattern_part *parts = path_pattern_parts(p, &n);
-        for (size_t k = 0; !found && k < n; k++)
-            found = parts[k].kind != PATH_PATTERN_LITERAL && str_eq(parts[k].name, name);
+        for (size_t k = 0; k < n; k++) {
+            if (parts[k].kind != PATH_PATTERN_LITERAL && parts[k].name.len > 0)
+                (void)json_object_setn_new(names, parts[k].name.p, parts[k].name.len, json_true());
+        }
         path_pattern_unref(p);
     }
-    return found;
+}
+
+/* A change_view_fn. */
+static bool add_parameters_of(void *names, const struct change_view_item *item)
+{
+    struct err e;
+    if (item->part != NULL) {
+        add_parameters(names, &item->part->resource->route);
+        return true;
+    }
+    struct model_resource *r = model_decode_stored(MODEL_ROUTE, store_value_json(item->value), &e);
+    if (r != NULL)
+        add_parameters(names, &r->route);
+    model_destroy(r);
+    return true;
+}
+
+/* Returns true if a path of the route, or of any route of the namespace, has the parameter. */
+static bool has_parameter(struct place *at, struct str name)
+{
+    const struct change_part *part = at->part;
+    if (at->parameters == NULL) {
+        const struct model_ref routes = {.kind = MODEL_ROUTE, .ns = part->ref.name};
+        at->parameters = json_object();
+        if (part->ref.kind == MODEL_ROUTE)
+            add_parameters(at->parameters, &part->resource->route);
+        else
+            change_view_each(at->request->view, &routes, add_parameters_of, at->parameters);
+    }
+    return json_object_getn(at->parameters, name.p, name.len) != NULL;
 }
 
 /* Reports only the first unknown variable of a value. */
-static void check_template(const struct place *at, struct str rest)
+static void check_template(struct place *at, struct str rest)
 {
     struct str literal;
     struct str name;
     struct err e;
     while (policies_variables_next(&rest, &literal, &name)) {
-        if (policies_variables_is_builtin(name) || has_parameter(&at->part->resource->route, name))
+        if (policies_variables_is_builtin(name) || has_parameter(at, name))
             continue;
         (void)err_set(&e, ERR_INVALID,
-                      "unknown variable {%.*s} is always empty; use a parameter of the route's "
-                      "paths, {client}, {caller} or {claims.NAME}",
+                      "unknown variable {%.*s} is always empty; use a parameter of a route's "
+                      "path, {client}, {caller} or {claims.NAME}",
                       STR_ARG(name));
         warn(at, e.msg);
         return;
@@ -95,8 +126,7 @@ static void check_policies(struct place *at, const json_t *policies)
         (void)snprintf(at->field, sizeof(at->field), "policies.%s", f->path);
         if (f->check_new != NULL)
             check_new(at, f, value);
-        /* A namespace's templates may use the parameters of routes that are created later. */
-        if (f->has_variables && at->part->ref.kind == MODEL_ROUTE)
+        if (f->has_variables)
             check_variables(at, f, value);
     }
 }
@@ -124,5 +154,6 @@ void change_effects_check(const struct change_hosts_request *r)
         check_policies(&at, *policies_of(part->resource));
         if (part->ref.kind == MODEL_ROUTE)
             check_methods(&at, &part->resource->route.methods);
+        json_decref(at.parameters);
     }
 }

@@ -6,6 +6,7 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import test from 'node:test';
 import * as grpc from '@grpc/grpc-js';
+import { assertError, coded } from '../lib/errors.mjs';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 
@@ -50,8 +51,8 @@ test('streams beyond upstream_streams fill the pool: 503 names the limit, and th
         const close = await subscribe(gateway, '/a/events', 3);
         await add(gateway, 'b', url, { connectTimeout: '50ms', maxFails: 1 });
         const refused = await gateway.proxy('/b/page');
-        assert.deepEqual([refused.status, refused.json.code], [503, 'upstream_overloaded']);
-        assert.match(refused.json.error, /limits\.upstream_connections/);
+        assert.equal(refused.status, 503);
+        assertError(refused, coded('upstream_overloaded', 'limits.upstream_connections'));
         const [health] = (await gateway.admin('GET', '/api/v1/service-health/b')).json.data.urls;
         assert.deepEqual([health.fails, health.ejected], [0, false]);
         close();

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import test, { after, before } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { RawUpstream, answering, response } from '../lib/upstream.mjs';
@@ -91,9 +92,7 @@ test('rawPath forwards the path byte for byte, within the route', async () => {
         '/s3/a/%2e%2e/k', '/s3/..%2Fk', '/s3/..;/k', '/s3/private#', '//s3/k', '/guarded/a/../b'];
     for (const path of escapes) assert.equal(await pathAt(path), 400, path);
     await gateway.admin('DELETE', '/api/v1/route/root');
-    const both = await put(route('both', { rawPath: true, stripPath: true }));
-    assert.equal(both.status, 400);
-    assert.match(both.text, /"rawPath"/);
+    assertError(await put(route('both', { rawPath: true, stripPath: true })), invalid('rawPath', 'invalid_value'));
 });
 
 test('Upgrade works with a request body', async () => {
@@ -120,7 +119,7 @@ test('routes name any method', async () => {
     for (const method of ['PROPFIND', 'QUERY', 'VERSION-CONTROL']) assert.equal((await send(`${method} /dav`)).seen.split(' ')[0], method);
     assert.equal((await gateway.proxy('/dav')).headers.allow, 'PROPFIND, QUERY, VERSION-CONTROL');
     assert.match((await put(route('dav', { methods: ['GTE'] }))).json.warnings[0], /methods\[0\]/);
-    for (const method of ['GET, POST', 'G*']) assert.equal((await put(route('dav', { methods: [method] }))).status, 400);
+    for (const method of ['GET, POST', 'G*']) assertError(await put(route('dav', { methods: [method] })), invalid('methods[0]', 'invalid_value'));
 });
 
 test('keepRequestId keeps the X-Request-Id of the upstream', async () => {
@@ -199,13 +198,15 @@ test('compression keeps Vary, validators and digests right', async () => {
 test('a rewrite that cannot work is rejected, and an unknown variable warns', async () => {
     const item = (policies) => route('item', { paths: ['/item/{id}'], policies });
     for (const path of ['/item.php?id={id}', '/café/{id}', '/%7eada/{id}', '/a b', '/a#b', '/a/../{id}', '/a/..;/b', '/{id']) {
-        const refused = await put(item({ rewrite: { path } }));
-        assert.equal(refused.status, 400, path);
-        assert.match(refused.text, /"policies\.rewrite\.path"/);
+        assertError(await put(item({ rewrite: { path } })), invalid('policies.rewrite.path', 'invalid_value'));
     }
     assert.equal((await put(item({ rewrite: { path: '/caf%C3%A9/{id}.json', query: { set: { by: '{caller}{client}{claims.sub}' } } } }))).json.warnings, undefined);
     const unknown = { rewrite: { rewrite: { path: '/v2/{ids}' } }, headers: { headers: { request: { set: { 'X-Id': '{*}' } } } }, redirect: { redirect: { to: '/{ids}' } } };
     for (const [name, policies] of Object.entries(unknown)) assert.match((await put(item(policies))).json.warnings[0], new RegExp(`policies\\.${name}\\.`));
+
+    const shared = async (value) => (await gateway.admin('PUT', '/api/v1/namespace', { name: 'default', policies: { headers: { request: { set: { 'X-Id': value } } } } })).json.warnings;
+    assert.match((await shared('{clientIp}'))[0], /\{clientIp\}/);
+    assert.equal(await shared('{id}'), undefined);
 });
 
 test('a rewrite that an older release accepted still starts and applies again', async () => {
