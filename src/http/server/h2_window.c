@@ -4,7 +4,7 @@ enum {
     FAST_MS = 500,  /* consuming half of the window within this time makes it grow */
     SLOW_MS = 4000, /* taking longer than this makes it shrink */
     GROWTH = 4,
-    GROWN_MIN = 4 << 20,  /* the first step is large, because each costs a round trip */
+    GROWN_MIN = 8 << 20,  /* the first step is large, because each costs a round trip */
     BUDGET_PARTS = 4,     /* one step takes at most this part of the unused budget */
     UPDATE_MAX = 1 << 18, /* larger windows are refilled in steps of this size */
 };

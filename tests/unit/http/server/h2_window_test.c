@@ -40,7 +40,7 @@ static void test_fast_upload_grows(void **state)
     (void)state;
     struct upload u = start((size_t)128 * MIB);
     transfer(&u, 2 * CHUNK, 0);
-    assert_int_equal(u.window.size, 4 * MIB);
+    assert_int_equal(u.window.size, 8 * MIB);
     transfer(&u, 40 * MIB, 0);
     assert_int_equal(u.window.size, 16 * MIB);
 }
@@ -72,7 +72,7 @@ static void test_slow_client_returns_budget(void **state)
     (void)state;
     struct upload u = start((size_t)128 * MIB);
     transfer(&u, 2 * CHUNK, 0);
-    transfer(&u, 8 * MIB, 100);
+    transfer(&u, 16 * MIB, 100);
     assert_int_equal(u.window.size, H2_WINDOW_BASE);
     assert_int_equal(u.view.budget, 128 * MIB);
 }
@@ -82,8 +82,8 @@ static void test_slow_owner_returns_budget(void **state)
     (void)state;
     struct upload u = start((size_t)128 * MIB);
     transfer(&u, 2 * CHUNK, 0);
-    u.view.backlog = (size_t)4 * MIB;
-    transfer(&u, 8 * MIB, 0);
+    u.view.backlog = (size_t)8 * MIB;
+    transfer(&u, 16 * MIB, 0);
     assert_int_equal(u.window.size, H2_WINDOW_BASE);
 }
 
