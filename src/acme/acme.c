@@ -2,7 +2,8 @@
  *
  *   1. Take the lease.
  *   2. Load or generate the account key, and open the account.
- *   3. Order the certificate; challenge responses are published through the store.
+ *   3. Order the certificate; challenge responses are published through the store. If hosts fail,
+ *      order again with the other challenge type, and then without them (acme_hosts.h).
  *   4. Store the certificate, which the workers use at once.
  *   5. Release the lease.
  *
@@ -12,11 +13,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "acme/acme_account.h"
 #include "acme/acme_ari.h"
 #include "acme/acme_client.h"
+#include "acme/acme_hosts.h"
+#include "acme/acme_lease.h"
 #include "acme/acme_order.h"
 #include "acme/acme_queue.h"
 #include "acme/acme_schedule.h"
@@ -28,6 +30,7 @@
 #include "change/kv/system_entries.h"
 #include "codec/json/json.h"
 #include "codec/x509/acme_key.h"
+#include "codec/x509/certificate.h"
 #include "codec/x509/certificate_request.h"
 #include "config/config.h"
 #include "engine/engine.h"
@@ -36,37 +39,42 @@
 #include "model/model.h"
 
 enum {
-    BACKOFF_MIN_MS = 20 * MS_PER_MINUTE, /* after a failure */
-    BACKOFF_MAX_MS = MS_PER_DAY,
-    LEASE_MS = 10 * MS_PER_MINUTE,
-    LEASE_RETRY_MS = 30 * MS_PER_S, /* retry delay while another node holds the lease */
+    ARI_RETRY_MS = 20 * MS_PER_MINUTE, /* after the result could not be stored */
+    LEASE_RETRY_MS = 30 * MS_PER_S,    /* retry delay while another node holds the lease */
     CHALLENGE_TTL_MS = MS_PER_HOUR,
-    ARI_TTL_MS = 7 * MS_PER_DAY,   /* lifetime of stored ARI data, which is polled at least daily */
-    LEASE_RENEW_MS = LEASE_MS / 3, /* renewal interval of the lease */
+    ARI_TTL_MS = 7 * MS_PER_DAY, /* lifetime of stored ARI data, which is polled at least daily */
+    LIFETIME_MIN_MS = 2 * MS_PER_MINUTE,
+    ORDERS_MAX = 5, /* per attempt */
+    /* A certificate keeps a failing host for this many attempts, unless it is about to expire. */
+    KEEP_ATTEMPTS = 2,
+    KEEP_MARGIN_MS = 2 * MS_PER_HOUR,
     PEM_MAX = 65536,
     ID_MAX = 256,
-    HOLDER_SIZE = 48,
 };
 
 struct acme {
     struct acme_options options;
+    struct acme_schedule_ca ca;
     struct acme_queue queue;
+    struct acme_lease *lease;
     struct timeout next;
-    char holder[HOLDER_SIZE];
-    bool leased;
-    bool renewing_lease; /* a lease renewal is pending */
-    uint64_t lease_revision;
-    struct timeout lease;
-    bool destroyed;  /* freed once the pending writes complete */
-    unsigned writes; /* writes whose result is pending */
+    int64_t due_ms;          /* of the first domain */
+    int64_t paused_until_ms; /* the CA as a whole has asked for a pause */
+    bool destroyed;          /* freed once the pending writes complete */
+    unsigned writes;         /* writes whose result is pending */
 
-    /* The current order; members are NULL or empty without one. */
+    /* The current attempt; members are NULL or empty without one. */
     struct buf domain; /* store key of the domain */
     json_t *names;
-    const char **name_list;
-    enum acme_challenge_type challenge_type;
-    bool registered;   /* the account was loaded from the store */
-    bool account_lost; /* the ACME server no longer knows it: create a new one */
+    struct acme_hosts hosts;
+    json_t *certificate;    /* the entry to replace */
+    json_t *stored_account; /* also if it is no longer used */
+    int64_t renew_ms;       /* of that certificate */
+    int64_t failures;       /* earlier attempts in a row */
+    int64_t retry_ms;       /* the next attempt, once this one has failed */
+    unsigned orders;
+    struct err refusal; /* of an order, while the account is checked */
+    bool registered;    /* the account was loaded from the store */
     struct acme_key *account_key;
     struct acme_client *acme_client;
     struct acme_account *account;
@@ -76,7 +84,13 @@ struct acme {
 };
 
 static void schedule(struct acme *a);
-static void take_lease(struct acme *a);
+static void begin_order(struct acme *a);
+static void open_account(struct acme *a, const json_t *stored);
+
+static struct str member(const json_t *object, const char *name)
+{
+    return json_text_str(json_object_get(object, name));
+}
 
 static struct str label_of(struct str key, char out[MODEL_LABEL_SIZE])
 {
@@ -96,22 +110,31 @@ static void reload_queue(struct acme *a)
 
 /* --- the current order --- */
 
-static void clear_order(struct acme *a)
+static void close_account(struct acme *a)
 {
-    acme_ari_destroy(a->ari);
     acme_order_destroy(a->order);
     acme_account_destroy(a->account);
     acme_client_destroy(a->acme_client);
     acme_key_destroy(a->account_key);
-    json_decref(a->names);
-    free(a->name_list);
-    a->ari = NULL;
     a->order = NULL;
     a->account = NULL;
     a->acme_client = NULL;
     a->account_key = NULL;
+}
+
+static void clear_order(struct acme *a)
+{
+    close_account(a);
+    acme_ari_destroy(a->ari);
+    acme_hosts_finish(&a->hosts);
+    json_decref(a->names);
+    json_decref(a->certificate);
+    json_decref(a->stored_account);
+    a->ari = NULL;
     a->names = NULL;
-    a->name_list = NULL;
+    a->certificate = NULL;
+    a->stored_account = NULL;
+    a->orders = 0;
     buf_clear(&a->replaces);
 }
 
@@ -146,45 +169,62 @@ static void postpone(struct acme *a, int64_t due_ms)
     end_order(a);
 }
 
-static int64_t backoff_ms(int64_t failures, uint64_t retry_after_s)
+static void on_failure_stored(void *user, const struct engine_result *result)
 {
-    int64_t delay = BACKOFF_MIN_MS;
-    for (int64_t i = 1; i < failures && delay < BACKOFF_MAX_MS; i++)
-        delay *= 2;
-    const int64_t retry_after_ms = (int64_t)retry_after_s * MS_PER_S;
-    delay = delay < BACKOFF_MAX_MS ? delay : BACKOFF_MAX_MS;
-    return delay > retry_after_ms ? delay : retry_after_ms;
+    struct acme *a = user;
+    if (!complete_write(a))
+        return;
+    if (result->outcome != ENGINE_COMMITTED) {
+        postpone(a, a->retry_ms);
+        return;
+    }
+    acme_queue_reload(&a->queue, buf_str(&a->domain));
+    end_order(a);
+}
+
+/* Ends the attempt with a backoff. only_hosts: the CA works, but some hosts fail. */
+static void back_off(struct acme *a, const struct err *why, uint64_t retry_after_s, bool only_hosts)
+{
+    char label[MODEL_LABEL_SIZE];
+    char when[NOW_RFC3339_SIZE];
+    const struct str domain = buf_str(&a->domain);
+    const int64_t now_ms = now_wall_ms();
+    const int64_t backoff_ms = acme_schedule_backoff_ms(a->failures + 1);
+    const int64_t asked_ms = (int64_t)retry_after_s * MS_PER_S;
+    a->retry_ms = now_ms + (backoff_ms > asked_ms ? backoff_ms : asked_ms);
+    json_t *failure = json_pack(
+        "{s:I, s:I, s:o, s:O, s:s, s:I}", "count", (json_int_t)a->failures + 1, "nextAt",
+        (json_int_t)a->retry_ms, "error", json_text_string(str_of(why->msg)), "names", a->names,
+        "settings", a->ca.settings, "hostsFailedAt", (json_int_t)(only_hosts ? now_ms : 0));
+    store(a,
+          &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_FAILURE,
+                                         .name = domain,
+                                         .value = failure,
+                                         .ttl_ms = (uint64_t)(a->retry_ms - now_ms) + MS_PER_DAY},
+          on_failure_stored);
+    json_decref(failure);
+    now_rfc3339(a->retry_ms, when);
+    log_warn("acme", "no certificate for %s%.*s: %s; next attempt at %s",
+             only_hosts ? "some hosts of " : "", STR_ARG(label_of(domain, label)), why->msg, when);
 }
 
 static void fail(struct acme *a, const struct err *why, uint64_t retry_after_s)
 {
-    char label[MODEL_LABEL_SIZE];
-    char when[NOW_RFC3339_SIZE];
-    struct store_read *read = NULL;
-    json_t *before = NULL;
-    const struct str domain = buf_str(&a->domain);
-    if (store_read_begin(a->options.store, &read, NULL) == ERR_OK) {
-        before = system_entries_get(read, SYSTEM_ENTRIES_ACME_FAILURE, domain, NULL);
-        store_read_end(read);
-    }
-    const int64_t count = json_integer_value(json_object_get(before, "count")) + 1;
-    const int64_t next = now_wall_ms() + backoff_ms(count, retry_after_s);
-    json_t *failure =
-        json_pack("{s:I, s:I, s:o, s:O*}", "count", (json_int_t)count, "nextAt", (json_int_t)next,
-                  "error", json_text_string(str_of(why->msg)), "names", a->names);
-    store(
-        a,
-        &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_FAILURE,
-                                       .name = domain,
-                                       .value = failure,
-                                       .ttl_ms = (uint64_t)(next - now_wall_ms()) + BACKOFF_MAX_MS},
-        NULL);
-    now_rfc3339(next, when);
-    log_warn("acme", "no certificate for %.*s: %s; next attempt at %s",
-             STR_ARG(label_of(domain, label)), why->msg, when);
-    json_decref(failure);
-    json_decref(before);
-    postpone(a, next);
+    back_off(a, why, retry_after_s, false);
+}
+
+static void fail_hosts(struct acme *a)
+{
+    struct err why = {0};
+    acme_hosts_describe(&a->hosts, &why);
+    back_off(a, &why, 0, true);
+}
+
+/* Delays all domains, for at most a day. */
+static void pause_ca(struct acme *a, uint64_t retry_after_s)
+{
+    const int64_t seconds = retry_after_s < S_PER_DAY ? (int64_t)retry_after_s : S_PER_DAY;
+    a->paused_until_ms = now_wall_ms() + seconds * MS_PER_S;
 }
 
 static void on_stored(void *user, const struct engine_result *result)
@@ -198,6 +238,10 @@ static void on_stored(void *user, const struct engine_result *result)
         return;
     }
     log_info("acme", "%.*s has a new certificate", STR_ARG(label_of(buf_str(&a->domain), label)));
+    if (json_object_size(a->hosts.missing) > 0) {
+        fail_hosts(a);
+        return;
+    }
     store(a,
           &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_FAILURE,
                                          .name = buf_str(&a->domain)},
@@ -206,58 +250,37 @@ static void on_stored(void *user, const struct engine_result *result)
     end_order(a);
 }
 
-/* Falls back to tls-alpn-01: possibly only one of the ports is reachable from outside. */
-static void try_tls_alpn(struct acme *a, const struct err *why)
+/* A certificate that workers cannot load, or that expires at once, must not replace a working one. */
+static enum err_code check_certificate(const struct acme_result *result,
+                                       struct certificate_request_renewal_info *facts,
+                                       struct err *e)
 {
-    char label[MODEL_LABEL_SIZE];
-    log_info("acme", "%.*s: %s; tls-alpn-01 is tried",
-             STR_ARG(label_of(buf_str(&a->domain), label)), why->msg);
-    clear_order(a);
-    a->challenge_type = ACME_TLS_ALPN_01;
-    take_lease(a);
+    struct certificate *read = NULL;
+    if (!certificate_request_renewal_info(result->chain, facts) ||
+        facts->not_after_ms <= now_wall_ms() + LIFETIME_MIN_MS)
+        return err_set(e, ERR_INVALID, "the ACME server sent no currently valid certificate");
+    const enum err_code rc = certificate_read(result->chain, result->key, &read, e);
+    certificate_unref(read);
+    if (rc != ERR_OK)
+        err_context(e, "the ACME server sent an unusable certificate");
+    return rc;
 }
 
-static bool is_account_lost(const struct acme *a, const struct err *why)
+static void store_certificate(struct acme *a, const struct acme_result *result)
 {
-    return a->registered && str_contains(str_of(why->msg), STR(":accountDoesNotExist"));
-}
-
-static void try_new_account(struct acme *a)
-{
-    clear_order(a);
-    a->account_lost = true;
-    take_lease(a);
-}
-
-static void on_ordered(void *user, const struct acme_result *result)
-{
-    struct acme *a = user;
     struct certificate_request_renewal_info facts;
     struct err e = {0};
-    if (result->error != NULL && result->challenge_failed && a->challenge_type == ACME_HTTP_01) {
-        try_tls_alpn(a, result->error);
-        return;
-    }
-    if (result->error != NULL && is_account_lost(a, result->error)) {
-        try_new_account(a);
-        return;
-    }
-    if (result->error != NULL) {
-        fail(a, result->error, result->retry_after_s);
-        return;
-    }
     const int64_t now_ms = now_wall_ms();
-    if (!certificate_request_renewal_info(result->chain, &facts) || facts.not_after_ms <= now_ms) {
-        (void)err_set(&e, ERR_INVALID, "the ACME server sent no currently valid certificate");
+    if (check_certificate(result, &facts, &e) != ERR_OK) {
         fail(a, &e, 0);
         return;
     }
-    int64_t renew_ms = facts.not_before_ms + (facts.not_after_ms - facts.not_before_ms) / 3 * 2;
-    if (renew_ms <= now_ms) /* a wrong clock, or a backdated certificate */
-        renew_ms = now_ms + (facts.not_after_ms - now_ms) / 2;
-    json_t *value = json_pack("{s:O, s:o, s:o, s:I}", "names", a->names, "cert",
-                              json_text_string(result->chain), "key", json_text_string(result->key),
-                              "renewAt", (json_int_t)renew_ms);
+    json_t *value =
+        json_pack("{s:O, s:o, s:o, s:o, s:o, s:O}", "names", a->names, "cert",
+                  json_text_string(result->chain), "key", json_text_string(result->key),
+                  "directory", json_text_string(a->options.directory), "account",
+                  json_text_string(acme_account_url(a->account)), "missing", a->hosts.missing);
+    acme_schedule_add_times(value, a->certificate, &facts, now_ms);
     store(a,
           &(struct system_entries_write){.kind = SYSTEM_ENTRIES_CERTIFICATE,
                                          .name = buf_str(&a->domain),
@@ -265,6 +288,77 @@ static void on_ordered(void *user, const struct acme_result *result)
                                          .ttl_ms = (uint64_t)(facts.not_after_ms - now_ms)},
           on_stored);
     json_decref(value);
+}
+
+/* Returns true if a certificate without the failing hosts is better than the current one. A short
+ * outage must not cost a host its valid certificate. */
+static bool wants_partial(const struct acme *a)
+{
+    const struct acme_hosts_change change = acme_hosts_compare(&a->hosts, a->certificate);
+    const int64_t now_ms = now_wall_ms();
+    int64_t expires_ms = 0;
+    if (change.gains && a->renew_ms == 0) /* the domain has new hosts */
+        return true;
+    if (change.loses && a->failures < KEEP_ATTEMPTS &&
+        certificate_read_expiry(member(a->certificate, "cert"), &expires_ms) &&
+        expires_ms > now_ms + KEEP_MARGIN_MS)
+        return false;
+    return change.gains || a->renew_ms <= now_ms;
+}
+
+/* Continues after an order has failed because of some hosts. */
+static void order_again(struct acme *a, const struct err *why, size_t tried_alpn)
+{
+    char label[MODEL_LABEL_SIZE];
+    if (a->hosts.n == 0 || a->orders >= ORDERS_MAX) {
+        fail(a, why, 0);
+    } else if (json_object_size(a->hosts.missing) > 0 && !wants_partial(a)) {
+        fail_hosts(a);
+    } else {
+        /* Possibly only one of the ports is reachable from outside. */
+        if (json_object_size(a->hosts.alpn) > tried_alpn)
+            log_info("acme", "%.*s: %s; tls-alpn-01 is tried",
+                     STR_ARG(label_of(buf_str(&a->domain), label)), why->msg);
+        begin_order(a);
+    }
+}
+
+static void replace_account(struct acme *a)
+{
+    log_info("acme", "the ACME server no longer accepts the account: creating a new one");
+    close_account(a);
+    open_account(a, NULL);
+}
+
+static void on_account_checked(void *user, const struct acme_response *response)
+{
+    struct acme *a = user;
+    if (acme_account_is_closed(response))
+        replace_account(a);
+    else
+        fail(a, &a->refusal, response->retry_after_s);
+}
+
+static void on_ordered(void *user, const struct acme_result *result)
+{
+    struct acme *a = user;
+    const size_t tried_alpn = json_object_size(a->hosts.alpn);
+    const bool may_replace = a->registered && result->retry_after_s == 0;
+    if (result->error == NULL) {
+        store_certificate(a, result);
+    } else if (acme_hosts_update(&a->hosts, result)) {
+        order_again(a, result->error, tried_alpn);
+    } else if (may_replace && acme_client_problem_is(result->problem, "accountDoesNotExist")) {
+        replace_account(a);
+    } else if (may_replace && acme_client_problem_is(result->problem, "unauthorized")) {
+        a->refusal = *result->error; /* of the account, or only of this order */
+        acme_client_post(a->acme_client, acme_account_url(a->account), NULL, on_account_checked, a);
+    } else {
+        /* A 429 may concern only these names, so it does not stop other domains. */
+        if (result->status == 503)
+            pause_ca(a, result->retry_after_s);
+        fail(a, result->error, result->retry_after_s);
+    }
 }
 
 static void on_published(void *user, const struct engine_result *result)
@@ -289,49 +383,81 @@ static void publish(void *user, const struct acme_challenge *c)
     json_decref(value);
 }
 
+static void begin_order(struct acme *a)
+{
+    /* Only the account that ordered a certificate may replace it. */
+    const struct str issued_to = member(a->certificate, "account");
+    const bool replaces = a->certificate != NULL && a->registered &&
+                          (issued_to.len == 0 || str_eq(issued_to, acme_account_url(a->account)));
+    const struct acme_order_options options = {
+        .loop = a->options.loop,
+        .acme_client = a->acme_client,
+        .key = a->account_key,
+        .url = acme_account_new_order_url(a->account),
+        .names = a->hosts.names,
+        .n = a->hosts.n,
+        .alpn_names = a->hosts.alpn,
+        .replaces = replaces && a->orders == 0 ? buf_str(&a->replaces) : STR(""),
+        .publish = publish,
+        .done = on_ordered,
+        .user = a};
+    acme_order_destroy(a->order);
+    a->orders++;
+    a->order = acme_order_begin(&options);
+}
+
+/* Stores a new account, or the settings that an existing one now has. */
 static void save_account(struct acme *a)
 {
     struct buf pem;
+    json_t *value = a->registered ? json_copy(a->stored_account) : json_object();
     buf_init(&pem, PEM_MAX);
-    if (acme_key_write(a->account_key, &pem)) {
-        json_t *value = json_pack("{s:o, s:o}", "key", json_text_string(buf_str(&pem)), "account",
-                                  json_text_string(acme_account_url(a->account)));
+    if (!a->registered && acme_key_write(a->account_key, &pem)) {
+        const bool records = a->stored_account == NULL ||
+                             json_is_true(json_object_get(a->stored_account, "recordsIssuer"));
+        (void)json_object_set_new(value, "key", json_text_string(buf_str(&pem)));
+        (void)json_object_set_new(value, "account", json_text_string(acme_account_url(a->account)));
+        (void)json_object_set_new(value, "recordsIssuer", json_boolean(records));
+    }
+    if (json_object_get(value, "eabKid") == NULL)
+        (void)json_object_set_new(value, "eabKid", json_text_string(a->options.eab_kid));
+    if (acme_account_has_contact(a->account))
+        (void)json_object_set_new(value, "email", json_text_string(a->options.email));
+    if (json_equal(value, a->stored_account) == 0) {
         store(a,
               &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_ACCOUNT,
                                              .name = a->options.directory,
                                              .value = value},
               NULL);
-        json_decref(value);
     }
+    json_decref(value);
     buf_finish(&pem);
 }
 
-static void on_account(void *user, const struct err *e)
+static void on_account(void *user, const struct acme_response *failure)
 {
     struct acme *a = user;
-    if (e != NULL) {
-        fail(a, e, 0);
+    if (failure != NULL) {
+        pause_ca(a, failure->retry_after_s);
+        fail(a, failure->error, failure->retry_after_s);
         return;
     }
-    if (!a->registered)
-        save_account(a);
-    const struct acme_order_options options = {.loop = a->options.loop,
-                                               .acme_client = a->acme_client,
-                                               .key = a->account_key,
-                                               .url = acme_account_new_order_url(a->account),
-                                               .names = a->name_list,
-                                               .n = json_array_size(a->names),
-                                               .challenge_type = a->challenge_type,
-                                               .replaces = buf_str(&a->replaces),
-                                               .publish = publish,
-                                               .done = on_ordered,
-                                               .user = a};
-    a->order = acme_order_begin(&options);
+    save_account(a);
+    begin_order(a);
 }
 
-static void open_account(struct acme *a, const json_t *stored_account)
+/* Another eab_kid means another account. An account outlives the removal of its credentials, and
+ * one of 0.1.0 is assumed to have the current ones: some CAs accept them only once. */
+static bool fits_credentials(const struct acme *a, const json_t *stored)
 {
-    a->account_key = acme_key_read(json_text_str(json_object_get(stored_account, "key")));
+    return a->options.eab_kid.len == 0 || json_object_get(stored, "eabKid") == NULL ||
+           str_eq(member(stored, "eabKid"), a->options.eab_kid);
+}
+
+/* Registers a new account if stored is NULL or unusable. */
+static void open_account(struct acme *a, const json_t *stored)
+{
+    a->account_key = fits_credentials(a, stored) ? acme_key_read(member(stored, "key")) : NULL;
     a->registered = a->account_key != NULL;
     if (!a->registered)
         a->account_key = acme_key_generate();
@@ -343,8 +469,8 @@ static void open_account(struct acme *a, const json_t *stored_account)
         .email = a->options.email,
         .eab_kid = a->options.eab_kid,
         .eab_hmac_key = a->options.eab_hmac_key,
-        .account_url =
-            a->registered ? json_text_str(json_object_get(stored_account, "account")) : STR(""),
+        .account_url = a->registered ? member(stored, "account") : STR(""),
+        .update_contact = !str_eq(member(stored, "email"), a->options.email),
         .done = on_account,
         .user = a};
     a->account = acme_account_open(&options);
@@ -358,7 +484,7 @@ static void on_ari_stored(void *user, const struct engine_result *result)
     if (!complete_write(a))
         return;
     if (result->outcome != ENGINE_COMMITTED) {
-        postpone(a, now_wall_ms() + BACKOFF_MIN_MS);
+        postpone(a, now_wall_ms() + ARI_RETRY_MS);
         return;
     }
     acme_queue_reload(&a->queue, buf_str(&a->domain));
@@ -379,7 +505,7 @@ static void on_ari(void *user, const struct acme_ari_result *result)
         store_read_end(read);
     }
     if (record == NULL) {
-        postpone(a, now_ms + BACKOFF_MIN_MS);
+        postpone(a, now_ms + ARI_RETRY_MS);
     } else {
         store(a,
               &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_ARI,
@@ -402,182 +528,128 @@ static void request_ari(struct acme *a, struct str id)
     a->ari = acme_ari_fetch(&options);
 }
 
-/* Starts the ARI request or prepares the order that is due. Returns false if the domain was
- * deleted, or another node has done the work. */
-static bool begin_work(struct acme *a, struct store_read *read)
+static void begin_attempt(struct acme *a, struct store_read *read, const json_t *domain)
 {
-    struct str value = {0};
-    struct buf id;
-    if (!store_get(read, STORE_RESOURCES, buf_str(&a->domain), &value))
-        return false;
-    json_t *domain = json_text_parse(store_value_json(value), NULL);
-    const struct acme_schedule due = acme_schedule_of(read, buf_str(&a->domain), domain);
-    const int64_t now_ms = now_wall_ms();
-    const bool orders = due.order_ms <= now_ms;
-    buf_init(&id, ID_MAX);
-    if (orders || due.poll_ms <= now_ms)
-        acme_schedule_id(read, buf_str(&a->domain), domain, orders, orders ? &a->replaces : &id);
-    if (orders)
-        a->names = json_deep_copy(json_object_get(domain, "patterns"));
-    else if (due.poll_ms <= now_ms)
-        request_ari(a, buf_str(&id));
-    buf_finish(&id);
-    json_decref(domain);
-    if (!orders)
-        return a->ari != NULL;
-    const size_t n = json_array_size(a->names);
-    a->name_list = mem_calloc(n + 1, sizeof(*a->name_list));
-    for (size_t i = 0; i < n; i++)
-        a->name_list[i] = json_string_value(json_array_get(a->names, i));
-    return n > 0;
+    const struct str key = buf_str(&a->domain);
+    a->names = json_deep_copy(json_object_get(domain, "patterns"));
+    acme_hosts_init(&a->hosts, a->names);
+    json_t *failure = acme_schedule_failure(read, &a->ca, key, a->names);
+    a->failures = json_integer_value(json_object_get(failure, "count"));
+    json_decref(failure);
+    acme_schedule_id(read, key, domain, true, &a->replaces);
+    a->certificate = acme_schedule_certificate(read, &a->ca, key);
+    a->stored_account =
+        system_entries_get(read, SYSTEM_ENTRIES_ACME_ACCOUNT, a->options.directory, NULL);
+    open_account(a, a->stored_account);
 }
 
-static void on_leased(void *user, const struct engine_result *result)
+/* Starts the ARI request or the order that is due. Returns false if the domain was deleted, or
+ * another node has done the work. */
+static bool begin_work(struct acme *a, struct store_read *read)
 {
-    struct acme *a = user;
-    struct store_read *read = NULL;
-    if (!complete_write(a))
-        return;
-    a->leased = result->outcome == ENGINE_COMMITTED;
-    a->lease_revision = result->revision;
-    if (a->leased)
-        timeout_set(&a->lease, LEASE_RENEW_MS);
-    if (!a->leased || store_read_begin(a->options.store, &read, NULL) != ERR_OK) {
-        postpone(a, now_wall_ms() + LEASE_RETRY_MS);
-        return;
+    const struct str key = buf_str(&a->domain);
+    struct str value = {0};
+    struct buf id;
+    if (!store_get(read, STORE_RESOURCES, key, &value))
+        return false;
+    json_t *domain = json_text_parse(store_value_json(value), NULL);
+    const struct acme_schedule due = acme_schedule_of(read, &a->ca, key, domain);
+    const int64_t now_ms = now_wall_ms();
+    buf_init(&id, ID_MAX);
+    a->renew_ms = due.renew_ms;
+    if (due.order_ms <= now_ms && json_is_true(json_object_get(domain, "acme"))) {
+        begin_attempt(a, read, domain);
+    } else if (due.poll_ms <= now_ms) {
+        acme_schedule_id(read, key, domain, false, &id);
+        request_ari(a, buf_str(&id));
     }
-    const bool has_work = begin_work(a, read);
-    json_t *stored_account = a->account_lost ? NULL
-                                             : system_entries_get(read, SYSTEM_ENTRIES_ACME_ACCOUNT,
-                                                                  a->options.directory, NULL);
-    store_read_end(read);
-    if (json_array_size(a->names) > 0) {
-        open_account(a, stored_account);
-    } else if (!has_work) {
-        acme_queue_reload(&a->queue, buf_str(&a->domain));
-        end_order(a);
-    }
-    json_decref(stored_account);
+    buf_finish(&id);
+    json_decref(domain);
+    return a->account != NULL || a->ari != NULL;
 }
 
 /* --- the lease --- */
 
-static void take_lease(struct acme *a)
-{
-    struct store_read *read = NULL;
-    uint64_t revision = 0;
-    json_t *now = NULL;
-    if (store_read_begin(a->options.store, &read, NULL) == ERR_OK) {
-        now = system_entries_get(read, SYSTEM_ENTRIES_ACME_LEASE, STR(""), &revision);
-        store_read_end(read);
-    }
-    if (now != NULL && !str_eq(json_text_str(json_object_get(now, "holder")), str_of(a->holder))) {
-        postpone(a, now_wall_ms() + LEASE_RETRY_MS);
-    } else {
-        json_t *value = json_pack("{s:s}", "holder", a->holder);
-        store(a,
-              &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_LEASE,
-                                             .value = value,
-                                             .ttl_ms = LEASE_MS,
-                                             .guarded = true,
-                                             .revision = revision},
-              on_leased);
-        json_decref(value);
-    }
-    json_decref(now);
-}
-
-static void delete_lease(struct acme *a)
-{
-    system_entries_write(a->options.engine, a->options.store,
-                         &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_LEASE,
-                                                        .guarded = true,
-                                                        .revision = a->lease_revision},
-                         NULL, NULL);
-}
-
-static void release_lease(struct acme *a)
-{
-    timeout_clear(&a->lease);
-    if (a->leased && !a->renewing_lease)
-        delete_lease(a);
-    a->leased = false;
-}
-
-static void on_lease_renewed(void *user, const struct engine_result *result)
+static void on_leased(void *user, bool taken)
 {
     struct acme *a = user;
-    const bool renewed = result->outcome == ENGINE_COMMITTED;
-    if (!complete_write(a))
-        return;
-    a->renewing_lease = false;
-    if (renewed)
-        a->lease_revision = result->revision;
-    if (a->leased && result->outcome != ENGINE_CONFLICT) {
-        timeout_set(&a->lease, LEASE_RENEW_MS);
-    } else if (a->leased) { /* another node has taken it */
-        a->leased = false;
+    struct store_read *read = NULL;
+    if (!taken || store_read_begin(a->options.store, &read, NULL) != ERR_OK) {
         postpone(a, now_wall_ms() + LEASE_RETRY_MS);
-    } else if (renewed) {
-        delete_lease(a);
+        return;
+    }
+    const bool has_work = begin_work(a, read);
+    store_read_end(read);
+    if (!has_work) {
+        acme_queue_reload(&a->queue, buf_str(&a->domain));
+        end_order(a);
     }
 }
 
-/* Renews the lease, because an order may outlast it. */
-static void on_lease_timer(struct timeout *t)
+/* The callback of a pending write still needs the attempt. */
+static bool on_lease_lost(void *user)
 {
-    struct acme *a = container_of(t, struct acme, lease);
-    json_t *value = json_pack("{s:s}", "holder", a->holder);
-    a->renewing_lease = true;
-    store(a,
-          &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_LEASE,
-                                         .value = value,
-                                         .ttl_ms = LEASE_MS,
-                                         .guarded = true,
-                                         .revision = a->lease_revision},
-          on_lease_renewed);
-    json_decref(value);
+    struct acme *a = user;
+    if (a->writes > 0)
+        return false;
+    postpone(a, now_wall_ms() + LEASE_RETRY_MS);
+    return true;
 }
 
 /* --- scheduling --- */
 
-/* Sets the timer, to at most an hour because the wall clock may jump. */
+/* Sets the timer. Due times are by the wall clock, which may jump, so it is checked every second. */
 static void schedule(struct acme *a)
 {
     const struct acme_queue_entry *w = acme_queue_first(&a->queue);
     if (a->domain.len > 0)
         return;
-    const int64_t left = w != NULL ? w->due_ms - now_wall_ms() : MS_PER_HOUR;
-    if (left > 0)
-        release_lease(a);
-    timeout_set(&a->next, left <= 0 ? 0 : left < MS_PER_HOUR ? (uint64_t)left : MS_PER_HOUR);
+    a->due_ms = w != NULL ? w->due_ms : INT64_MAX;
+    if (a->due_ms < a->paused_until_ms)
+        a->due_ms = a->paused_until_ms;
+    if (a->due_ms > now_wall_ms())
+        acme_lease_release(a->lease);
+    if (w != NULL && a->options.tls)
+        timeout_set(&a->next, 0);
+    else
+        timeout_clear(&a->next);
 }
 
 static void on_next(struct timeout *t)
 {
     struct acme *a = container_of(t, struct acme, next);
+    if (a->due_ms > now_wall_ms()) {
+        timeout_set(t, MS_PER_S);
+        return;
+    }
     const struct acme_queue_entry *w = acme_queue_next_due(&a->queue, now_wall_ms());
-    if (w == NULL || !a->options.tls) {
-        if (a->options.tls)
-            schedule(a);
+    if (w == NULL) {
+        schedule(a);
         return;
     }
     (void)!buf_add(&a->domain, buf_str(&w->key)); /* store keys fit */
-    a->challenge_type = ACME_HTTP_01;
-    a->account_lost = false;
-    take_lease(a);
+    acme_lease_take(a->lease);
 }
 
 struct acme *acme_create(const struct acme_options *options)
 {
     struct acme *a = mem_alloc(sizeof(*a));
-    *a = (struct acme){.options = *options};
-    acme_queue_init(&a->queue, options->store);
+    const uint64_t hashes[] = {str_hash(options->directory), str_hash(options->email),
+                               str_hash(options->eab_kid), str_hash(options->eab_hmac_key)};
+    *a = (struct acme){.options = *options,
+                       .ca = {.directory = options->directory, .since_ms = now_wall_ms()}};
+    (void)snprintf(a->ca.settings, sizeof(a->ca.settings), "%016" PRIx64,
+                   str_hash((struct str){(const char *)hashes, sizeof(hashes)}));
+    a->lease = acme_lease_create(&(struct acme_lease_options){.loop = options->loop,
+                                                              .store = options->store,
+                                                              .engine = options->engine,
+                                                              .on_taken = on_leased,
+                                                              .on_lost = on_lease_lost,
+                                                              .user = a});
+    acme_queue_init(&a->queue, options->store, &a->ca);
     buf_init(&a->domain, STORE_KEY_MAX);
     buf_init(&a->replaces, ID_MAX);
     timeout_init(&a->next, options->loop, on_next);
-    timeout_init(&a->lease, options->loop, on_lease_timer);
-    (void)snprintf(a->holder, sizeof(a->holder), "%d-%" PRId64, (int)getpid(), now_wall_ms());
     reload_queue(a);
     schedule(a);
     return a;
@@ -587,11 +659,10 @@ void acme_destroy(struct acme *a)
 {
     if (a == NULL)
         return;
-    release_lease(a);
+    acme_lease_destroy(a->lease);
     clear_order(a);
     acme_queue_finish(&a->queue);
     timeout_finish(&a->next);
-    timeout_finish(&a->lease);
     buf_finish(&a->replaces);
     buf_finish(&a->domain);
     a->destroyed = true;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "acme/acme_client.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
 #include "codec/x509/acme_key.h"
@@ -15,6 +16,7 @@ struct acme_account {
     struct buf url;
     struct buf new_order_url;
     struct buf new_account_url; /* newAccount URL */
+    bool has_contact;
 };
 
 static void on_account(void *user, const struct acme_response *response)
@@ -22,16 +24,34 @@ static void on_account(void *user, const struct acme_response *response)
     struct acme_account *a = user;
     struct err e = {0};
     if (response->error != NULL) {
-        a->options.done(a->options.user, response->error);
+        a->options.done(a->options.user, response);
         return;
     }
     if (response->location.len == 0 || !buf_add(&a->url, response->location)) {
         (void)err_set(&e, ERR_INVALID, "the ACME server sent no account URL");
-        a->options.done(a->options.user, &e);
+        a->options.done(a->options.user, &(struct acme_response){.error = &e});
         return;
     }
     acme_client_set_account(a->options.acme_client, buf_str(&a->url));
     a->options.done(a->options.user, NULL);
+}
+
+static json_t *contact_of(const struct acme_account *a)
+{
+    const struct str email = a->options.email;
+    return email.len > 0 ? json_pack("[o]", json_sprintf("mailto:%.*s", STR_ARG(email)))
+                         : json_array();
+}
+
+/* An account with the old address can still order. */
+static void on_contact(void *user, const struct acme_response *response)
+{
+    struct acme_account *a = user;
+    a->has_contact = response->error == NULL;
+    if (!a->has_contact)
+        log_warn("acme", "cannot update the account with acme.email: %s", response->error->msg);
+    a->options.done(a->options.user,
+                    !a->has_contact && response->retry_after_s > 0 ? response : NULL);
 }
 
 /* Builds the newAccount payload. Returns NULL and sets e if the external account's MAC key is
@@ -42,10 +62,8 @@ static json_t *registration(const struct acme_account *a, struct err *e)
     struct buf text;
     json_t *payload = json_pack("{s:b}", "termsOfServiceAgreed", 1);
     buf_init(&text, BINDING_MAX);
-    if (o->email.len > 0 && buf_addf(&text, "mailto:%.*s", STR_ARG(o->email)))
-        (void)json_object_set_new(payload, "contact",
-                                  json_pack("[o]", json_text_string(buf_str(&text))));
-    buf_clear(&text);
+    if (o->email.len > 0)
+        (void)json_object_set_new(payload, "contact", contact_of(a));
     if (o->eab_kid.len > 0 &&
         acme_key_bind_external_account(o->key, buf_str(&a->new_account_url), o->eab_kid,
                                        o->eab_hmac_key, &text, e) != ERR_OK) {
@@ -64,7 +82,7 @@ static void register_account(struct acme_account *a)
     struct err e = {0};
     json_t *request = registration(a, &e);
     if (request == NULL)
-        a->options.done(a->options.user, &e);
+        a->options.done(a->options.user, &(struct acme_response){.error = &e});
     else
         acme_client_post(a->options.acme_client, buf_str(&a->new_account_url), request, on_account,
                          a);
@@ -83,14 +101,14 @@ static void on_directory(void *user, const struct acme_response *response)
     struct err e = {0};
     const struct str new_nonce_url = json_text_str(json_object_get(response->json, "newNonce"));
     if (response->error != NULL) {
-        a->options.done(a->options.user, response->error);
+        a->options.done(a->options.user, response);
         return;
     }
     if (new_nonce_url.len == 0 || !copy_url(&a->new_order_url, response->json, "newOrder") ||
         !copy_url(&a->new_account_url, response->json, "newAccount")) {
         (void)err_set(&e, ERR_INVALID, "%.*s is not an ACME directory (RFC 8555)",
                       STR_ARG(a->options.directory));
-        a->options.done(a->options.user, &e);
+        a->options.done(a->options.user, &(struct acme_response){.error = &e});
         return;
     }
     acme_client_set_nonce_url(a->options.acme_client, new_nonce_url);
@@ -99,13 +117,19 @@ static void on_directory(void *user, const struct acme_response *response)
         return;
     }
     acme_client_set_account(a->options.acme_client, buf_str(&a->url));
-    a->options.done(a->options.user, NULL);
+    if (!a->options.update_contact) {
+        a->options.done(a->options.user, NULL);
+        return;
+    }
+    json_t *update = json_pack("{s:o}", "contact", contact_of(a));
+    acme_client_post(a->options.acme_client, buf_str(&a->url), update, on_contact, a);
+    json_decref(update);
 }
 
 struct acme_account *acme_account_open(const struct acme_account_options *options)
 {
     struct acme_account *a = mem_alloc(sizeof(*a));
-    *a = (struct acme_account){.options = *options};
+    *a = (struct acme_account){.options = *options, .has_contact = true};
     buf_init(&a->url, URL_MAX);
     buf_init(&a->new_order_url, URL_MAX);
     buf_init(&a->new_account_url, URL_MAX);
@@ -122,6 +146,20 @@ void acme_account_destroy(struct acme_account *a)
     buf_finish(&a->new_order_url);
     buf_finish(&a->new_account_url);
     free(a);
+}
+
+bool acme_account_has_contact(const struct acme_account *a)
+{
+    return a->has_contact;
+}
+
+bool acme_account_is_closed(const struct acme_response *response)
+{
+    const struct str status = json_text_str(json_object_get(response->json, "status"));
+    if (response->error == NULL)
+        return str_eq(status, STR("deactivated")) || str_eq(status, STR("revoked"));
+    return acme_client_problem_is(response->json, "unauthorized") ||
+           acme_client_problem_is(response->json, "accountDoesNotExist");
 }
 
 struct str acme_account_url(const struct acme_account *a)

@@ -69,7 +69,9 @@ static void on_directory(void *user, const struct acme_response *response)
     struct acme_ari *r = user;
     const struct str url = json_text_str(json_object_get(response->json, "renewalInfo"));
     if (response->error != NULL || url.len == 0)
-        end(r, &(struct acme_ari_result){.error = response->error});
+        end(r, &(struct acme_ari_result){
+                   .error = response->error,
+                   .retry_after_s = response->error != NULL ? response->retry_after_s : 0});
     else if (!buf_addf(&r->url, "%.*s%s%.*s", STR_ARG(url), str_ends(url, STR("/")) ? "" : "/",
                        STR_ARG(buf_str(&r->id))))
         end(r, &(struct acme_ari_result){0});

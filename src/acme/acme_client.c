@@ -7,17 +7,21 @@
 
 #include "base/container.h"
 #include "base/mem.h"
+#include "base/now.h"
 #include "base/time_units.h"
+#include "codec/http/retry_after.h"
 #include "codec/json/json.h"
 #include "codec/x509/acme_key.h"
 #include "http/client/buffered_request.h"
 #include "io/loop.h"
+#include "io/timeout.h"
 #include "upstream/upstream_url.h"
 
 enum {
     TEXT_MAX = 1024 * 1024, /* for a URL or a body */
     TIMEOUT_MS = 30000,
     NONCE_ATTEMPTS_MAX = 6, /* attempts per request */
+    NONCE_WAIT_MAX_S = 60,
     RETRY_AFTER_MAX_S = 7 * 24 * 60 * 60,
     HTTP_OK = 200,
     HTTP_REDIRECTS = 300,
@@ -45,6 +49,8 @@ struct acme_client {
     struct buf body;
     struct buf location;
     uint64_t retry_after_s;
+    uint16_t error_status;
+    struct timeout pause; /* a Retry-After with badNonce */
     struct loop_task begin;
     struct loop *loop;
 };
@@ -65,7 +71,8 @@ static void complete(struct acme_client *t, const struct err *error)
                                     .json = json,
                                     .text = buf_str(&t->body),
                                     .location = buf_str(&t->location),
-                                    .retry_after_s = t->retry_after_s};
+                                    .retry_after_s = t->retry_after_s,
+                                    .status = t->error_status};
     t->fn = NULL;
     fn(t->user, &a);
     json_decref(json);
@@ -78,6 +85,13 @@ static void fail(struct acme_client *t, const char *why)
     complete(t, &e);
 }
 
+bool acme_client_problem_is(const json_t *problem, const char *type)
+{
+    const struct str prefix = STR("urn:ietf:params:acme:error:");
+    const struct str text = json_text_str(json_object_get(problem, "type"));
+    return str_starts(text, prefix) && str_eq(str_skip(text, prefix.len), str_of(type));
+}
+
 /* Handles an error response with a problem document (RFC 7807). */
 static void on_error_response(struct acme_client *t, uint16_t status)
 {
@@ -85,9 +99,11 @@ static void on_error_response(struct acme_client *t, uint16_t status)
     const struct str type = json_text_str(json_object_get(json, "type"));
     const struct str detail = json_text_str(json_object_get(json, "detail"));
     struct err e = {0};
-    if (str_ends(type, STR(":badNonce")) && ++t->bad_nonces < NONCE_ATTEMPTS_MAX) {
-        send_next(t);
+    if (acme_client_problem_is(json, "badNonce") && t->retry_after_s <= NONCE_WAIT_MAX_S &&
+        ++t->bad_nonces < NONCE_ATTEMPTS_MAX) {
+        timeout_set(&t->pause, t->retry_after_s * MS_PER_S);
     } else {
+        t->error_status = status;
         (void)err_set(&e, ERR_INVALID, "the ACME server responded %u to %.*s: %.*s (%.*s)",
                       (unsigned)status, STR_ARG(buf_str(&t->url)), STR_ARG(detail), STR_ARG(type));
         complete(t, &e);
@@ -100,14 +116,12 @@ static void on_head(void *user, const struct http_head *head)
     struct acme_client *t = user;
     const struct http_header *nonce = http_head_find_name(&head->headers, STR("Replay-Nonce"));
     const struct http_header *location = http_head_find_name(&head->headers, STR("Location"));
-    const struct http_header *retry_after = http_head_find_name(&head->headers, STR("Retry-After"));
     if (nonce != NULL)
         set_buf(&t->nonce, nonce->value);
     if (location != NULL)
         set_buf(&t->location, location->value);
-    if (retry_after != NULL &&
-        !str_to_u64(retry_after->value, RETRY_AFTER_MAX_S, &t->retry_after_s))
-        t->retry_after_s = 0;
+    t->retry_after_s =
+        retry_after_seconds(&head->headers, now_wall_ms() / MS_PER_S, RETRY_AFTER_MAX_S);
 }
 
 static void fail_transport(struct acme_client *t, const struct buffered_request_result *result)
@@ -198,6 +212,7 @@ static void send_next(struct acme_client *t)
     struct buf body;
     t->verb = !t->is_signed ? GET : t->nonce.len == 0 ? HEAD : POST;
     t->retry_after_s = 0;
+    t->error_status = 0;
     buf_clear(&t->body);
     buf_clear(&t->location);
     arena_finish(&t->arena);
@@ -221,6 +236,11 @@ static void on_begin(struct loop_task *task)
     send_next(container_of(task, struct acme_client, begin));
 }
 
+static void on_pause(struct timeout *t)
+{
+    send_next(container_of(t, struct acme_client, pause));
+}
+
 struct acme_client *acme_client_create(struct loop *loop, struct http_client *client,
                                        const struct acme_key *key)
 {
@@ -231,6 +251,7 @@ struct acme_client *acme_client_create(struct loop *loop, struct http_client *cl
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         buf_init(all[i], TEXT_MAX);
     arena_init(&t->arena, TEXT_MAX);
+    timeout_init(&t->pause, loop, on_pause);
     return t;
 }
 
@@ -242,6 +263,7 @@ void acme_client_destroy(struct acme_client *t)
                                &t->body,          &t->payload, &t->location};
     buffered_request_cancel(&t->request);
     loop_unschedule(&t->begin);
+    timeout_finish(&t->pause);
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         buf_finish(all[i]);
     arena_finish(&t->arena);

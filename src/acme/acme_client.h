@@ -21,7 +21,12 @@ struct acme_response {
     struct str text;         /* the body */
     struct str location;
     uint64_t retry_after_s; /* 0: not specified */
+    uint16_t status;        /* of an error response; otherwise 0 */
 };
+
+/* Returns true if problem is a problem document of the ACME error type, such as "badNonce" (RFC
+ * 8555 section 6.7). problem may be NULL. */
+bool acme_client_problem_is(const json_t *problem, const char *type);
 
 /* The callback may start the next request. */
 typedef void (*acme_client_fn)(void *user, const struct acme_response *response);

@@ -24,7 +24,9 @@ enum {
     TEXT_MAX = 1024 * 1024,
     POLLS_MAX = 60, /* per pending authorization or order */
     POLL_MS = 1000,
-    POLL_MAX_MS = 30000,
+    WAIT_MAX_MS = 30 * MS_PER_MINUTE, /* the same in time, which Retry-After may ask for */
+    RETRYING_MAX_MS = 10000,          /* while the server repeats a failed validation */
+    FAILED_FIRST_MAX = 10,            /* if the first names all fail, the others are not tried */
 };
 
 static const char *const types[] = {[ACME_HTTP_01] = "http-01", [ACME_TLS_ALPN_01] = "tls-alpn-01"};
@@ -38,6 +40,8 @@ struct acme_order {
     struct buf challenge; /* URL */
     struct buf key;       /* PEM */
     unsigned polls;
+    uint64_t waited_ms;
+    json_t *failed; /* name -> reason */
     struct timeout poll_timer;
 };
 
@@ -53,6 +57,14 @@ static void end(struct acme_order *o, const struct acme_result *result)
 static void fail(struct acme_order *o, const struct err *e, uint64_t retry_after_s)
 {
     end(o, &(struct acme_result){.error = e, .retry_after_s = retry_after_s});
+}
+
+static void fail_response(struct acme_order *o, const struct acme_response *response)
+{
+    end(o, &(struct acme_result){.error = response->error,
+                                 .problem = response->json,
+                                 .status = response->status,
+                                 .retry_after_s = response->retry_after_s});
 }
 
 static void fail_with(struct acme_order *o, const char *what, struct str detail)
@@ -72,18 +84,22 @@ static void post(struct acme_order *o, struct str url, const json_t *payload, ac
     acme_client_post(o->options.acme_client, url, payload, fn, o);
 }
 
-/* Schedules another poll. Fails the order and returns false at the limit. */
-static bool schedule_poll(struct acme_order *o, const struct acme_response *response)
+static uint64_t pause_ms(const struct acme_response *response)
 {
-    const uint64_t retry_after_ms = response->retry_after_s * MS_PER_S;
-    if (++o->polls > POLLS_MAX) {
-        fail_with(o, "timed out waiting for the ACME server", (struct str){0});
-        return false;
+    return response->retry_after_s > 0 ? response->retry_after_s * MS_PER_S : POLL_MS;
+}
+
+/* Schedules another poll. Fails the order at the limit, because other domains are waiting. */
+static void schedule_poll(struct acme_order *o, const struct acme_response *response)
+{
+    struct err e = {0};
+    o->waited_ms += pause_ms(response);
+    if (++o->polls <= POLLS_MAX && o->waited_ms <= WAIT_MAX_MS) {
+        timeout_set(&o->poll_timer, pause_ms(response));
+        return;
     }
-    timeout_set(&o->poll_timer, retry_after_ms == 0            ? POLL_MS
-                                : retry_after_ms < POLL_MAX_MS ? retry_after_ms
-                                                               : POLL_MAX_MS);
-    return true;
+    (void)err_set(&e, ERR_UNAVAILABLE, "timed out waiting for the ACME server");
+    fail(o, &e, response->retry_after_s);
 }
 
 /* --- finalization --- */
@@ -92,7 +108,7 @@ static void on_certificate(void *user, const struct acme_response *response)
 {
     struct acme_order *o = user;
     if (response->error != NULL)
-        fail(o, response->error, response->retry_after_s);
+        fail_response(o, response);
     else
         end(o, &(struct acme_result){.chain = response->text, .key = buf_str(&o->key)});
 }
@@ -127,7 +143,7 @@ static void on_order(void *user, const struct acme_response *response)
     struct acme_order *o = user;
     const struct str status = string_member(response->json, "status");
     if (response->error != NULL) {
-        fail(o, response->error, response->retry_after_s);
+        fail_response(o, response);
         return;
     }
     json_decref(o->order);
@@ -137,20 +153,54 @@ static void on_order(void *user, const struct acme_response *response)
     else if (str_eq(status, STR("ready")) && o->key.len == 0)
         finalize(o);
     else if (!str_eq(status, STR("invalid")))
-        (void)schedule_poll(o, response);
+        schedule_poll(o, response);
     else
         fail_invalid_order(o, response->json);
 }
 
 /* --- authorizations --- */
 
+/* Records the failure of the current name, and goes on with the next. */
+static void fail_name(struct acme_order *o, struct str reason)
+{
+    const struct str name = buf_str(&o->name);
+    (void)json_object_setn_new_nocheck(o->failed, name.len > 0 ? name.p : "", name.len,
+                                       json_text_string(reason));
+    o->next++;
+    next_authorization(o);
+}
+
+static struct str error_of(const json_t *challenge)
+{
+    const json_t *error = json_object_get(challenge, "error");
+    const struct str detail = string_member(error, "detail");
+    return detail.len > 0 ? detail : string_member(error, "type");
+}
+
+/* step-ca leaves the authorization pending, and only the challenge has the error. A server that
+ * repeats the validation says "processing" (RFC 8555 section 8.2). */
+static void follow_challenge(struct acme_order *o, const json_t *challenge,
+                             const struct acme_response *response)
+{
+    const struct str status = string_member(challenge, "status");
+    const struct str error = str_eq(status, STR("valid")) ? STR("") : error_of(challenge);
+    const bool is_retried =
+        str_eq(status, STR("processing")) && o->waited_ms + pause_ms(response) <= RETRYING_MAX_MS;
+    if (str_eq(status, STR("invalid")) || (error.len > 0 && !is_retried))
+        fail_name(o, error.len > 0 ? error : status);
+    else if (o->polls == POLLS_MAX)
+        fail_name(o, STR("the validation did not finish"));
+    else
+        schedule_poll(o, response);
+}
+
 static void on_challenge_response(void *user, const struct acme_response *response)
 {
     struct acme_order *o = user;
     if (response->error != NULL)
-        fail(o, response->error, response->retry_after_s);
+        fail_response(o, response);
     else
-        (void)schedule_poll(o, response);
+        follow_challenge(o, response->json, response);
 }
 
 void acme_order_published(struct acme_order *o, const struct err *e)
@@ -170,11 +220,15 @@ static const json_t *choose_challenge(const struct acme_order *o, const json_t *
 {
     const json_t *list = json_object_get(authorization, "challenges");
     const json_t *found = NULL;
+    const struct str name = buf_str(&o->name);
+    const unsigned preferred = json_object_getn(o->options.alpn_names, name.p, name.len) != NULL
+                                   ? ACME_TLS_ALPN_01
+                                   : ACME_HTTP_01;
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *c = json_array_get(list, i);
         for (unsigned k = 0; k < ARRAY_LEN(types); k++) {
             if (!str_eq(string_member(c, "type"), str_of(types[k])) ||
-                (found != NULL && k != (unsigned)o->options.challenge_type))
+                (found != NULL && k != preferred))
                 continue;
             found = c;
             *challenge_type = (enum acme_challenge_type)k;
@@ -216,16 +270,30 @@ static struct str reason_of(const json_t *authorization)
     const json_t *list = json_object_get(authorization, "challenges");
     struct str why = {0};
     for (size_t i = 0; i < json_array_size(list) && why.len == 0; i++)
-        why = string_member(json_object_get(json_array_get(list, i), "error"), "detail");
-    return why;
+        why = error_of(json_array_get(list, i));
+    return why.len > 0 ? why : string_member(authorization, "status");
 }
 
-static void fail_challenge(struct acme_order *o, const json_t *authorization)
+static const json_t *started_challenge(const struct acme_order *o, const json_t *authorization)
+{
+    const json_t *list = json_object_get(authorization, "challenges");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (str_eq(string_member(json_array_get(list, i), "url"), buf_str(&o->challenge)))
+            return json_array_get(list, i);
+    }
+    return NULL;
+}
+
+/* If names are left, they count as failed for the first name's reason. */
+static void end_with_failed_names(struct acme_order *o, bool names_left)
 {
     struct err e = {0};
-    (void)err_set(&e, ERR_INVALID, "ACME challenge failed: %.*s",
-                  STR_ARG(reason_of(authorization)));
-    end(o, &(struct acme_result){.error = &e, .challenge_failed = true});
+    json_t *reason = json_incref(json_object_iter_value(json_object_iter(o->failed)));
+    (void)err_set(&e, ERR_INVALID, "ACME challenge failed: %s", json_string_value(reason));
+    for (size_t i = 0; names_left && i < o->options.n; i++)
+        (void)json_object_set(o->failed, o->options.names[i], reason);
+    json_decref(reason);
+    end(o, &(struct acme_result){.error = &e, .failed = o->failed});
 }
 
 static void on_authorization(void *user, const struct acme_response *response)
@@ -233,7 +301,7 @@ static void on_authorization(void *user, const struct acme_response *response)
     struct acme_order *o = user;
     const struct str status = string_member(response->json, "status");
     if (response->error != NULL) {
-        fail(o, response->error, response->retry_after_s);
+        fail_response(o, response);
         return;
     }
     buf_clear(&o->name);
@@ -242,9 +310,9 @@ static void on_authorization(void *user, const struct acme_response *response)
         o->next++;
         next_authorization(o);
     } else if (!str_eq(status, STR("pending"))) {
-        fail_challenge(o, response->json);
+        fail_name(o, reason_of(response->json));
     } else if (o->polls > 0) {
-        (void)schedule_poll(o, response);
+        follow_challenge(o, started_challenge(o, response->json), response);
     } else {
         start_challenge(o, response->json);
     }
@@ -258,8 +326,12 @@ static struct str authorization_url(const struct acme_order *o)
 static void next_authorization(struct acme_order *o)
 {
     const struct str url = authorization_url(o);
+    const size_t failed = json_object_size(o->failed);
     o->polls = 0;
-    if (url.len > 0)
+    o->waited_ms = 0;
+    if (failed > 0 && (url.len == 0 || (failed == o->next && failed == FAILED_FIRST_MAX)))
+        end_with_failed_names(o, url.len > 0);
+    else if (url.len > 0)
         post(o, url, NULL, on_authorization);
     else
         post(o, buf_str(&o->url), NULL, on_order);
@@ -279,7 +351,7 @@ static void on_new_order(void *user, const struct acme_response *response)
 {
     struct acme_order *o = user;
     if (response->error != NULL) {
-        fail(o, response->error, response->retry_after_s);
+        fail_response(o, response);
         return;
     }
     o->order = json_deep_copy(response->json);
@@ -292,7 +364,7 @@ static void on_new_order(void *user, const struct acme_response *response)
 struct acme_order *acme_order_begin(const struct acme_order_options *options)
 {
     struct acme_order *o = mem_alloc(sizeof(*o));
-    *o = (struct acme_order){.options = *options};
+    *o = (struct acme_order){.options = *options, .failed = json_object()};
     buf_init(&o->url, TEXT_MAX);
     buf_init(&o->name, TEXT_MAX);
     buf_init(&o->challenge, TEXT_MAX);
@@ -316,6 +388,7 @@ void acme_order_destroy(struct acme_order *o)
         return;
     timeout_finish(&o->poll_timer);
     json_decref(o->order);
+    json_decref(o->failed);
     buf_finish(&o->url);
     buf_finish(&o->name);
     buf_finish(&o->challenge);

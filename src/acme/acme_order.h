@@ -1,8 +1,9 @@
 /* ACME order (RFC 8555 section 7.4): completes the authorization of each name in turn, and
- * downloads the certificate. */
+ * downloads the certificate. It goes on after a failed validation, to find all names that fail. */
 #ifndef ACME_ACME_ORDER_H
 #define ACME_ACME_ORDER_H
 
+#include <jansson.h>
 #include <stddef.h>
 
 #include "base/err.h"
@@ -26,9 +27,12 @@ struct acme_challenge {
 
 struct acme_result {
     const struct err *error; /* NULL: the certificate was issued */
-    bool challenge_failed;   /* with error: validation failed; the other type may work */
-    uint64_t retry_after_s;  /* with error: the server's Retry-After, or 0 */
-    struct str chain;        /* PEM */
+    /* With error, each may be NULL or 0: */
+    const json_t *problem;  /* the server's problem document */
+    uint16_t status;        /* of that response */
+    uint64_t retry_after_s; /* the server's Retry-After */
+    json_t *failed;         /* name -> reason, for the names whose validation failed */
+    struct str chain;       /* PEM */
     struct str key;
 };
 
@@ -40,7 +44,7 @@ struct acme_order_options {
     struct str url; /* newOrder URL */
     const char *const *names;
     size_t n;
-    enum acme_challenge_type challenge_type; /* preferred, if the server offers both */
+    const json_t *alpn_names; /* an object; its keys prefer tls-alpn-01 to http-01 */
     struct str
         replaces; /* ARI ID of the certificate to replace (RFC 9773 section 5); may be empty */
     /* Makes c available on every node that may get the validation request, then calls

@@ -46,7 +46,7 @@ static bool on_domain(void *user, struct str key, struct str value)
     const struct str text = store_value_json(value);
     json_t *domain = str_contains(text, STR("\"acme\"")) ? json_text_parse(text, NULL) : NULL;
     if (json_is_true(json_object_get(domain, "acme"))) {
-        const struct acme_schedule due = acme_schedule_of(l->read, key, domain);
+        const struct acme_schedule due = acme_schedule_of(l->read, l->all->ca, key, domain);
         set_due(l->all, key, due.order_ms < due.poll_ms ? due.order_ms : due.poll_ms);
     } else {
         remove_entry(l->all, key);
@@ -137,9 +137,10 @@ const struct acme_queue_entry *acme_queue_next_due(struct acme_queue *w, int64_t
     return found;
 }
 
-void acme_queue_init(struct acme_queue *w, struct store *store)
+void acme_queue_init(struct acme_queue *w, struct store *store, const struct acme_schedule_ca *ca)
 {
     w->store = store;
+    w->ca = ca;
     w->last_ns[0] = '\0';
     hmap_init(&w->all);
 }

@@ -6,6 +6,7 @@
 #include "base/hmap.h"
 #include "model/model.h"
 
+struct acme_schedule_ca;
 struct store;
 
 /* Prefix of the store keys of domains. */
@@ -20,11 +21,12 @@ struct acme_queue_entry {
 /* Private. */
 struct acme_queue {
     struct store *store;
+    const struct acme_schedule_ca *ca;
     struct hmap all;
     char last_ns[MODEL_NAME_MAX + 1]; /* namespace that was served last */
 };
 
-void acme_queue_init(struct acme_queue *w, struct store *store);
+void acme_queue_init(struct acme_queue *w, struct store *store, const struct acme_schedule_ca *ca);
 void acme_queue_finish(struct acme_queue *w);
 
 /* Reload the due time of one domain, by its key, or of all domains from the store. */

@@ -1,6 +1,12 @@
 /* A SYSTEM_ENTRIES_ACME_ARI entry is {"of": the certificate's renewAt, "renewAt": ms, "askAt": ms,
  * "window": [ms, ms]}. window is missing if the server suggests none. The entry applies only while
- * "of" matches the current certificate. */
+ * "of" matches the current certificate.
+ *
+ * A SYSTEM_ENTRIES_CERTIFICATE entry also has these members, unless 0.1.0 wrote it:
+ *   "directory", "account"  who issued it, and to whom
+ *   "issuedAt"              ms
+ *   "early"                 how many certificates in a row were replaced soon after their issue
+ *   "missing"               name -> reason, for those of "names" that it lacks */
 #include "acme/acme_schedule.h"
 
 #include <sys/random.h>
@@ -11,7 +17,12 @@
 #include "codec/json/json.h"
 #include "codec/x509/certificate_request.h"
 
-enum { POLL_DEFAULT_S = 6 * 3600 };
+enum {
+    POLL_DEFAULT_S = 6 * 3600,
+    BACKOFF_MIN_MS = 20 * MS_PER_MINUTE,
+    BACKOFF_MAX_MS = MS_PER_DAY,
+    EARLY_PAUSE_FACTOR = 2, /* at most two days: Let's Encrypt allows five duplicates a week */
+};
 
 /* The stored entries of a domain; each may be NULL. */
 struct entries {
@@ -56,15 +67,109 @@ static void free_entries(struct entries *k)
     json_decref(k->failure);
 }
 
-struct acme_schedule acme_schedule_of(struct store_read *read, struct str key, const json_t *domain)
+int64_t acme_schedule_backoff_ms(int64_t failures)
+{
+    int64_t delay = BACKOFF_MIN_MS;
+    for (int64_t i = 1; i < failures && delay < BACKOFF_MAX_MS; i++)
+        delay *= 2;
+    return delay < BACKOFF_MAX_MS ? delay : BACKOFF_MAX_MS;
+}
+
+json_t *acme_schedule_failure(struct store_read *read, const struct acme_schedule_ca *ca,
+                              struct str key, const json_t *names)
+{
+    json_t *entry = system_entries_get(read, SYSTEM_ENTRIES_ACME_FAILURE, key, NULL);
+    const json_t *settings = json_object_get(entry, "settings");
+    if (json_equal(names, json_object_get(entry, "names")) != 0 &&
+        (settings == NULL || str_eq(json_text_str(settings), str_of(ca->settings))))
+        return entry;
+    json_decref(entry);
+    return NULL;
+}
+
+/* A certificate that is newer than this process stays: otherwise two nodes with different
+ * directories would replace each other's for ever. One that 0.1.0 stored is from this directory if
+ * 0.1.0 had an account there. */
+static bool is_foreign(struct store_read *read, const struct acme_schedule_ca *ca,
+                       const json_t *certificate)
+{
+    const json_t *directory = json_object_get(certificate, "directory");
+    if (directory != NULL) {
+        return !str_eq(json_text_str(directory), ca->directory) &&
+               number(certificate, "issuedAt") <= ca->since_ms;
+    }
+    json_t *account = system_entries_get(read, SYSTEM_ENTRIES_ACME_ACCOUNT, ca->directory, NULL);
+    const bool foreign = account == NULL || json_is_true(json_object_get(account, "recordsIssuer"));
+    json_decref(account);
+    return foreign;
+}
+
+json_t *acme_schedule_certificate(struct store_read *read, const struct acme_schedule_ca *ca,
+                                  struct str key)
+{
+    json_t *entry = system_entries_get(read, SYSTEM_ENTRIES_CERTIFICATE, key, NULL);
+    if (entry == NULL || !is_foreign(read, ca, entry))
+        return entry;
+    json_decref(entry);
+    return NULL;
+}
+
+void acme_schedule_add_times(json_t *certificate, const json_t *before,
+                             const struct certificate_request_renewal_info *facts, int64_t now_ms)
+{
+    const int64_t issued_ms = number(before, "issuedAt");
+    const bool is_early =
+        issued_ms > 0 && now_ms - issued_ms < (number(before, "renewAt") - issued_ms) / 2;
+    int64_t renew_ms = facts->not_before_ms + (facts->not_after_ms - facts->not_before_ms) / 3 * 2;
+    if (renew_ms <= now_ms + MS_PER_MINUTE) /* a wrong clock, or a backdated certificate */
+        renew_ms = now_ms + (facts->not_after_ms - now_ms) / 2;
+    (void)json_object_set_new(certificate, "renewAt", json_integer(renew_ms));
+    (void)json_object_set_new(certificate, "issuedAt", json_integer(now_ms));
+    (void)json_object_set_new(certificate, "early",
+                              json_integer(is_early ? number(before, "early") + 1 : 0));
+}
+
+static int64_t earlier(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* The CA may have one certificate replaced at once. If it goes on asking, the pauses grow. */
+static int64_t renewal_time(const struct entries *k)
+{
+    const int64_t default_ms = number(k->certificate, "renewAt");
+    const int64_t early = number(k->certificate, "early");
+    const int64_t pause_ms = early > 0 ? EARLY_PAUSE_FACTOR * acme_schedule_backoff_ms(early) : 0;
+    if (k->renewal == NULL)
+        return default_ms;
+    return later(number(k->renewal, "renewAt"),
+                 earlier(number(k->certificate, "issuedAt") + pause_ms, default_ms));
+}
+
+struct acme_schedule acme_schedule_of(struct store_read *read, const struct acme_schedule_ca *ca,
+                                      struct str key, const json_t *domain)
 {
     struct entries k = load_entries(read, key, domain);
-    const int64_t again_ms = number(k.failure, "nextAt");
-    struct acme_schedule due = {
-        .order_ms = number(k.renewal != NULL ? k.renewal : k.certificate, "renewAt"),
-        .poll_ms = k.certificate != NULL ? number(k.renewal, "askAt") : INT64_MAX};
-    if (due.order_ms < again_ms)
-        due.order_ms = again_ms;
+    json_t *failure = acme_schedule_failure(read, ca, key, json_object_get(domain, "patterns"));
+    struct acme_schedule due = {.poll_ms = INT64_MAX};
+    if (k.certificate != NULL && !is_foreign(read, ca, k.certificate)) {
+        due.renew_ms = renewal_time(&k);
+        due.poll_ms = number(k.renewal, "askAt");
+    }
+    due.order_ms = due.renew_ms;
+    if (json_object_size(json_object_get(k.certificate, "missing")) > 0)
+        due.order_ms = earlier(due.order_ms, number(k.certificate, "issuedAt") + BACKOFF_MIN_MS);
+    due.order_ms = later(due.order_ms, number(failure, "nextAt"));
+    /* The backoff of failing hosts does not delay the renewal of the others. */
+    const int64_t hosts_failed_ms = number(failure, "hostsFailedAt");
+    if (hosts_failed_ms > 0 && hosts_failed_ms < due.renew_ms)
+        due.order_ms = earlier(due.order_ms, due.renew_ms);
+    json_decref(failure);
     free_entries(&k);
     return due;
 }

@@ -18,7 +18,7 @@ static void test_namespaces_round_robin(void **state)
     struct acme_queue all;
     struct model_ref ref;
     (void)state;
-    acme_queue_init(&all, NULL);
+    acme_queue_init(&all, NULL, NULL);
     enqueue(&all, "a", "a3", 3);
     enqueue(&all, "a", "a1", 1);
     enqueue(&all, "a", "a2", 2);

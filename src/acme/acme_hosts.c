@@ -1,0 +1,121 @@
+#include "acme/acme_hosts.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "acme/acme_client.h"
+#include "acme/acme_order.h"
+#include "base/mem.h"
+#include "codec/json/json.h"
+
+enum { QUOTED_SIZE = 300 };
+
+static bool contains(const json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (str_eq_nocase(json_text_str(json_array_get(list, i)), str_of(name)))
+            return true;
+    }
+    return false;
+}
+
+static void list_names(struct acme_hosts *h)
+{
+    h->n = 0;
+    for (size_t i = 0; i < json_array_size(h->all); i++) {
+        const char *name = json_string_value(json_array_get(h->all, i));
+        if (json_object_get(h->missing, name) == NULL)
+            h->names[h->n++] = name;
+    }
+}
+
+void acme_hosts_init(struct acme_hosts *h, const json_t *patterns)
+{
+    *h = (struct acme_hosts){.all = json_array(),
+                             .alpn = json_object(),
+                             .missing = json_object(),
+                             .names = mem_calloc(json_array_size(patterns) + 1, sizeof(*h->names))};
+    for (size_t i = 0; i < json_array_size(patterns); i++) {
+        char *name = mem_strdup(json_string_value(json_array_get(patterns, i)));
+        for (char *c = name; *c != '\0'; c++)
+            *c = str_lower(*c);
+        if (!contains(h->all, name))
+            (void)json_array_append_new(h->all, json_string(name));
+        free(name);
+    }
+    list_names(h);
+}
+
+void acme_hosts_finish(struct acme_hosts *h)
+{
+    json_decref(h->all);
+    json_decref(h->alpn);
+    json_decref(h->missing);
+    free(h->names);
+    *h = (struct acme_hosts){0};
+}
+
+/* Returns the reason if the problem rejects the name. For a single name, Boulder and Pebble send no
+ * subproblems (RFC 8555 section 6.7.1), but quote it. */
+static json_t *rejection_of(const json_t *problem, const char *name)
+{
+    char quoted[QUOTED_SIZE];
+    const json_t *list = json_object_get(problem, "subproblems");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *sub = json_array_get(list, i);
+        const json_t *value = json_object_get(json_object_get(sub, "identifier"), "value");
+        json_t *detail = json_object_get(sub, "detail");
+        if (str_eq_nocase(json_text_str(value), str_of(name)))
+            return json_is_string(detail) ? detail : json_object_get(sub, "type");
+    }
+    json_t *detail = json_object_get(problem, "detail");
+    (void)snprintf(quoted, sizeof(quoted), "\"%s\"", name);
+    return acme_client_problem_is(problem, "rejectedIdentifier") &&
+                   str_contains(json_text_str(detail), str_of(quoted))
+               ? detail
+               : NULL;
+}
+
+bool acme_hosts_update(struct acme_hosts *h, const struct acme_result *result)
+{
+    bool changed = false;
+    for (size_t i = 0; i < h->n && result->retry_after_s == 0; i++) {
+        const char *name = h->names[i];
+        json_t *failure = json_object_get(result->failed, name);
+        json_t *reason = failure != NULL ? failure : rejection_of(result->problem, name);
+        const bool tries_alpn = failure != NULL && json_object_get(h->alpn, name) == NULL;
+        if (!json_is_string(reason))
+            continue;
+        (void)json_object_set(tries_alpn ? h->alpn : h->missing, name, reason);
+        changed = true;
+    }
+    list_names(h);
+    return changed;
+}
+
+void acme_hosts_describe(const struct acme_hosts *h, struct err *e)
+{
+    void *first = json_object_iter(h->missing);
+    const size_t others = json_object_size(h->missing) - 1;
+    const char *reason = json_string_value(json_object_iter_value(first));
+    if (others == 0)
+        (void)err_set(e, ERR_INVALID, "host %s failed: %s", json_object_iter_key(first), reason);
+    else
+        (void)err_set(e, ERR_INVALID, "host %s and %zu more failed: %s",
+                      json_object_iter_key(first), others, reason);
+}
+
+struct acme_hosts_change acme_hosts_compare(const struct acme_hosts *h, const json_t *certificate)
+{
+    struct acme_hosts_change change = {0};
+    for (size_t i = 0; i < json_array_size(h->all); i++) {
+        const char *name = json_string_value(json_array_get(h->all, i));
+        const bool had = contains(json_object_get(certificate, "names"), name) &&
+                         json_object_get(json_object_get(certificate, "missing"), name) == NULL;
+        const bool ordered = json_object_get(h->missing, name) == NULL;
+        change.gains = change.gains || (ordered && !had);
+        change.loses = change.loses || (had && !ordered);
+    }
+    return change;
+}

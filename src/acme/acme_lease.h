@@ -1,0 +1,35 @@
+/* ACME lease: lets one node of a cluster order at a time. It is renewed while it is held, because an
+ * order may outlast it. */
+#ifndef ACME_ACME_LEASE_H
+#define ACME_ACME_LEASE_H
+
+#include <stdbool.h>
+
+struct acme_lease;
+struct engine;
+struct loop;
+struct store;
+
+/* All members are borrowed. */
+struct acme_lease_options {
+    struct loop *loop;
+    struct store *store;
+    struct engine *engine;
+    void (*on_taken)(void *user, bool taken);
+    /* Another node has taken the lease. Returns false to be called again in a second. */
+    bool (*on_lost)(void *user);
+    void *user;
+};
+
+struct acme_lease *acme_lease_create(const struct acme_lease_options *options);
+
+/* Releases the lease; no callback follows. The commit engine must still accept proposals. */
+void acme_lease_destroy(struct acme_lease *l);
+
+/* Takes the lease, or keeps it. Calls on_taken once, possibly at once. */
+void acme_lease_take(struct acme_lease *l);
+
+/* No effect if the lease is not held. */
+void acme_lease_release(struct acme_lease *l);
+
+#endif
