@@ -78,6 +78,8 @@ interop: deps-test release ## run third-party conformance suites: h2spec, gRPC, 
 	node tests/interop/go_http.mjs
 	node tests/interop/http_cache.mjs
 	node tests/interop/keycloak.mjs
+	node tests/interop/alerts.mjs
+	node tests/interop/step_ca.mjs
 
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	node bench/bench.mjs

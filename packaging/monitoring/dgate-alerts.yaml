@@ -1,5 +1,6 @@
 # Prometheus alert rules: list this file under rule_files. The rules assume a scrape job named
-# dgate.
+# dgate. Where targets have the labels namespace and service, as in Kubernetes, Prometheus renames
+# those of DGate to exported_namespace and exported_service. The rules work either way.
 groups:
   - name: dgate
     rules:
@@ -24,24 +25,24 @@ groups:
       - alert: DGateServiceErrors
         expr: |
           rate(dgate_service_errors_total[5m])
-            / on (instance, namespace, service) rate(dgate_service_duration_seconds_count[5m]) > 0.05
+            / rate(dgate_service_duration_seconds_count[5m]) > 0.05
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the requests to service {{ $labels.namespace }}/{{ $labels.service }} fail"
+          summary: "{{ $value | humanizePercentage }} of the requests to service {{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_service $labels.service }} fail"
       - alert: DGateServiceSlow
         expr: |
-          histogram_quantile(0.99, sum by (instance, namespace, service, le) (rate(dgate_service_duration_seconds_bucket[5m]))) > 2
+          histogram_quantile(0.99, rate(dgate_service_duration_seconds_bucket[5m])) > 2
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The p99 latency of service {{ $labels.namespace }}/{{ $labels.service }} is {{ $value | humanizeDuration }}"
+          summary: "The p99 latency of service {{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_service $labels.service }} is {{ $value | humanizeDuration }}"
       - alert: DGateModuleErrors
         expr: rate(dgate_module_errors_total[5m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.function }} of module {{ $labels.namespace }}/{{ $labels.module }} fails"
+          summary: "{{ $labels.function }} of module {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.module }} fails"
           description: "/api/v1/logs?module={{ $labels.module }} on the admin API shows the errors."
       - alert: DGateModulesSwitchedOff
         expr: dgate_routes_switched_off > 0

@@ -266,6 +266,8 @@ static bool start_filters(struct proxy_request *r, struct http_head *head)
 
 bool proxy_policy_send_head(struct proxy_request *r, struct http_head *head)
 {
+    if (head->content_length == HTTP_LENGTH_UNKNOWN) /* or'ed with 1, because 0 means none */
+        r->times.stream_ns = (proxy_request_now(r) - r->times.begin_ns) | 1;
     if (r->policy != NULL && !start_filters(r, head))
         return false;
     exchange_send_head(r->down, head);

@@ -239,6 +239,7 @@ struct proxy_times {
     uint64_t begin_ns;
     uint64_t duration_ns; /* total; 0 until the request ends */
     uint64_t tunnel_ns;   /* time until the tunnel opened; 0: no tunnel */
+    uint64_t stream_ns;   /* time until a response of unknown length began; 0: none */
     uint64_t attempt_ns;  /* start of the last attempt */
     uint64_t head_ns;     /* its time to the response head; 0: no head arrived */
     uint64_t upstream_ns; /* sum over all attempts, each until its head or failure */

@@ -16,8 +16,14 @@ struct proxy_span {
     uint64_t id;
     uint64_t begin_ns; /* now_mono_ns() */
     uint64_t end_ns;
-    struct str name; /* the URL of an attempt, or the name of a function */
-    uint16_t status; /* 0: no response */
+    struct str name; /* of a function */
+    /* An attempt: */
+    struct str method;
+    struct str authority; /* of the upstream's URL */
+    struct str path;      /* without the query */
+    bool secure;
+    const char *error; /* why it failed without a response, as a code; NULL: it did not */
+    uint16_t status;   /* 0: no response */
     bool failed;
 };
 
@@ -28,7 +34,11 @@ struct proxy_spans {
     size_t span_count;
     struct str method;
     struct str path;
-    struct str host;
+    struct str pattern; /* the route's path pattern that matched; empty: none */
+    struct str host;    /* with the port, if the client sent one */
+    bool secure;
+    uint8_t version;  /* of HTTP, as in struct http_head */
+    const char *code; /* of the gateway's error response; NULL: none */
     struct str client;
     struct str id; /* the request id */
     struct str ns; /* this and the next two are empty if none matched */

@@ -22,7 +22,7 @@ void path_pattern_unref(struct path_pattern *p);
  * precedence. */
 struct str path_pattern_canonical(const struct path_pattern *p);
 
-/* Returns the source text, borrowed from p. Only tests use it: the pattern is private. */
+/* Returns the source text, borrowed from p. */
 struct str path_pattern_text(const struct path_pattern *p);
 
 /* Applies stripPath to a matched path and returns the rest, which begins with "/" or is empty (the

@@ -227,7 +227,9 @@ struct script_param {
 struct script_exchange {
     struct arena *arena; /* for data that modules add to the messages */
     struct str id;
-    struct str trace; /* trace ID for the log; "": none */
+    struct str trace;       /* trace ID for the log; "": none */
+    struct str traceparent; /* headers for fetch(); "": none */
+    struct str tracestate;
 
     struct str method;  /* modules may change it */
     struct str path;    /* normalized */

@@ -457,6 +457,8 @@ void script_run_destroy(struct script_run *r)
     free(r->text);
     free(r->request_id);
     free(r->trace_id);
+    free(r->traceparent);
+    free(r->tracestate);
     release(r);
 }
 
@@ -475,6 +477,10 @@ void script_run_detach(struct script_run *r)
     }
     r->request_id = mem_dup(r->x->id.p, r->x->id.len);
     r->trace_id = mem_dup(r->x->trace.p, r->x->trace.len);
+    if (r->x->traceparent.len > 0)
+        r->traceparent = mem_dup(r->x->traceparent.p, r->x->traceparent.len);
+    if (r->x->tracestate.len > 0)
+        r->tracestate = mem_dup(r->x->tracestate.p, r->x->tracestate.len);
     struct script_exchange *x = r->x;
     r->x = NULL;
     script_wait_until_add(r);

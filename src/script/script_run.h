@@ -39,6 +39,8 @@ struct script_run {
 
     char *request_id;  /* request ID, once x is NULL */
     char *trace_id;    /* trace ID, once x is NULL */
+    char *traceparent; /* the same for the trace headers; NULL: none */
+    char *tracestate;
     int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */
     bool is_cancelled; /* set by script_run_cancel() */
     bool is_dropped;   /* destroy it even if promises are unsettled */

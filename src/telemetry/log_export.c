@@ -51,9 +51,10 @@ static void on_line(struct journal_follower *f, const struct node_logs_line *lin
     otlp_attributes_int(attributes, "code.line.number", line->line);
     otlp_attributes_int(attributes, "http.response.status_code", line->status);
     json_t *record =
-        json_pack("{s:s, s:i, s:s, s:{s:o}, s:o}", "timeUnixNano", time, "severityNumber",
-                  severities[line->level].number, "severityText", severities[line->level].text,
-                  "body", "stringValue", json_text_string(line->text), "attributes", attributes);
+        json_pack("{s:s, s:s, s:i, s:s, s:{s:o}, s:o}", "timeUnixNano", time,
+                  "observedTimeUnixNano", time, "severityNumber", severities[line->level].number,
+                  "severityText", severities[line->level].text, "body", "stringValue",
+                  json_text_string(line->text), "attributes", attributes);
     if (line->trace.len > 0)
         (void)json_object_set_new(record, "traceId", json_text_string(line->trace));
     otlp_batch_add_for(e->batch, line->ns, json_pack("[o]", record), line->number);

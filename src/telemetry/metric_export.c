@@ -63,6 +63,23 @@ static void otlp_name(const char *family, char out[NAME_SIZE])
     out[name.len] = '\0';
 }
 
+/* Counts have an annotation as their unit: "1" would mean a ratio. */
+static const char *unit_of(const char *family)
+{
+    static const struct {
+        const char *word;
+        const char *unit;
+    } units[] = {{"request", "{request}"},        {"responses", "{response}"},
+                 {"connections", "{connection}"}, {"websockets", "{connection}"},
+                 {"handshake", "{handshake}"},    {"error", "{error}"},
+                 {"retries", "{retry}"},          {"calls", "{call}"}};
+    for (size_t i = 0; i < ARRAY_LEN(units); i++) {
+        if (str_contains(str_of(family), str_of(units[i].word)))
+            return units[i].unit;
+    }
+    return "{event}";
+}
+
 static void write_counters(const struct body_builder *w)
 {
     static const struct {
@@ -82,7 +99,7 @@ static void write_counters(const struct body_builder *w)
         for (uint32_t slot = 0; slot < scoreboard->slots; slot++)
             n += atomic_load_explicit(&scoreboard->worker[slot].counts[i], memory_order_relaxed);
         otlp_name(rows[i].family, name);
-        otlp_metrics_sum(w->points, name, "1", labels, (double)n);
+        otlp_metrics_sum(w->points, name, unit_of(rows[i].family), labels, (double)n);
     }
 }
 
@@ -104,7 +121,7 @@ static void write_responses(const struct body_builder *w, const char *kind_name,
             where[0], where[1], {"class", str_of(classes[i])}, {.name = NULL}};
         const uint64_t n = s->counts[NODE_SERIES_1XX + i];
         if (n > 0)
-            write_sums(w, kind_name, "responses", "1", labels, (double)n);
+            write_sums(w, kind_name, "responses", "{response}", labels, (double)n);
     }
 }
 
@@ -131,16 +148,16 @@ static void write_requests(struct body_builder *w, const char *kind_name,
     w->work += WRITE_COST;
     write_durations(w, kind_name, labels, s);
     write_responses(w, kind_name, labels, s);
-    write_sums(w, kind_name, "errors", "1", labels, (double)n[NODE_SERIES_ERRORS]);
+    write_sums(w, kind_name, "errors", "{error}", labels, (double)n[NODE_SERIES_ERRORS]);
     write_sums(w, kind_name, "upstream", "s", labels,
                (double)n[NODE_SERIES_UPSTREAM_NS] / NS_PER_S);
     write_sums(w, kind_name, "modules", "s", labels, (double)n[NODE_SERIES_MODULES_NS] / NS_PER_S);
     write_sums(w, kind_name, "received", "By", labels, (double)n[NODE_SERIES_RECEIVED]);
     write_sums(w, kind_name, "sent", "By", labels, (double)n[NODE_SERIES_SENT]);
     if (n[NODE_SERIES_CACHED] > 0)
-        write_sums(w, kind_name, "cached", "1", labels, (double)n[NODE_SERIES_CACHED]);
+        write_sums(w, kind_name, "cached", "{response}", labels, (double)n[NODE_SERIES_CACHED]);
     (void)snprintf(active, sizeof(active), "dgate.%s.requests.active", kind_name);
-    otlp_metrics_gauge(w->points, active, "1", labels, (double)s->active);
+    otlp_metrics_gauge(w->points, active, "{request}", labels, (double)s->active);
 }
 
 static void write_calls(struct body_builder *w, const struct named_series_name *name,
@@ -152,7 +169,7 @@ static void write_calls(struct body_builder *w, const struct named_series_name *
         return;
     w->work += WRITE_COST;
     write_durations(w, "module", labels, s);
-    write_sums(w, "module", "errors", "1", labels, (double)s->counts[NODE_SERIES_ERRORS]);
+    write_sums(w, "module", "errors", "{error}", labels, (double)s->counts[NODE_SERIES_ERRORS]);
     write_sums(w, "module", "processor", "s", labels,
                (double)s->counts[NODE_SERIES_CPU_NS] / NS_PER_S);
 }

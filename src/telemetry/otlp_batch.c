@@ -21,7 +21,7 @@ enum {
     ENVELOPE_BYTES = 16 * 1024,
     DRAIN_MS = 1000,
     WARN_INTERVAL_MS = 10000,
-    WHY_SIZE = 64,
+    WHY_SIZE = 256,
 };
 
 struct otlp_batch {

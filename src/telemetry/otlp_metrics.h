@@ -25,7 +25,7 @@ struct otlp_metrics_label {
 };
 
 /* Add a data point to a monotonic sum, a gauge or a duration histogram. unit is "s", "By" or
- * "1". */
+ * what is counted, such as "{request}". */
 void otlp_metrics_sum(struct otlp_metrics *m, const char *name, const char *unit,
                       const struct otlp_metrics_label *labels, double value);
 void otlp_metrics_gauge(struct otlp_metrics *m, const char *name, const char *unit,

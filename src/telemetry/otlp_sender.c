@@ -1,18 +1,27 @@
 #include "telemetry/otlp_sender.h"
 
+#include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
 
 #include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/now.h"
 #include "base/time_units.h"
+#include "base/utf8.h"
+#include "codec/http/retry_after.h"
 #include "codec/json/json.h"
 #include "common/http_setup.h"
 #include "config/config.h"
 #include "http/client/buffered_request.h"
+#include "io/loop.h"
 #include "io/timeout.h"
 #include "process/version.h"
+#include "telemetry/otlp_attributes.h"
 #include "upstream/upstream_url.h"
 
 enum {
@@ -23,7 +32,10 @@ enum {
     ATTEMPTS_MAX = 5,
     BACKOFF_MS = 1000,
     DOUBLINGS_MAX = 5,
-    RETRY_AFTER_MAX_S = 60,
+    RETRY_AFTER_MAX_S = 60 * 60,
+    WARN_INTERVAL_MS = 10000,
+    MESSAGE_MAX = 160, /* bytes of the collector's message in the log */
+    TEXT_SIZE = 256,
 };
 
 struct otlp_sender {
@@ -37,30 +49,79 @@ struct otlp_sender {
     unsigned attempts;
     uint16_t status;         /* of the response; 0: none yet */
     uint64_t retry_after_ms; /* from Retry-After; 0: none */
+    struct buf response;
+    uint64_t rejected; /* items of partial successes since the last warning */
+    uint64_t quiet_until_ms;
     bool no_retries;
     struct timeout timer; /* backoff before a retry */
 };
 
+/* Retry-After overrides the limit on attempts: the next body would come too early. */
 static bool should_retry(const struct otlp_sender *s)
 {
     const uint16_t n = s->status;
-    return !s->no_retries && (s->options.retry_forever || s->attempts < ATTEMPTS_MAX) &&
+    return !s->no_retries &&
+           (s->options.retry_forever || s->attempts < ATTEMPTS_MAX || s->retry_after_ms > 0) &&
            (n == 0 || n == 429 || n == 502 || n == 503 || n == 504);
+}
+
+/* Exponential, with jitter so that workers and nodes do not return together. */
+static uint64_t backoff_ms(unsigned attempts)
+{
+    const unsigned doublings = attempts - 1 < DOUBLINGS_MAX ? attempts - 1 : DOUBLINGS_MAX;
+    const uint64_t ms = (uint64_t)BACKOFF_MS << doublings;
+    uint32_t random = 0;
+    (void)!getrandom(&random, sizeof(random), GRND_NONBLOCK);
+    return ms - random % (ms / 4);
+}
+
+/* Protobuf's JSON encoding has 64-bit integers as strings or numbers. */
+static uint64_t count_of(const json_t *value)
+{
+    uint64_t n = 0;
+    if (json_integer_value(value) > 0)
+        return (uint64_t)json_integer_value(value);
+    return str_to_u64(json_text_str(value), UINT32_MAX, &n) ? n : 0;
+}
+
+/* Logs the items that the collector rejected, or its warning. The body must not be sent again. */
+static void report_partial_success(struct otlp_sender *s, const json_t *response)
+{
+    static const char *const counts[] = {"rejectedSpans", "rejectedDataPoints",
+                                         "rejectedLogRecords"};
+    const json_t *partial = json_object_get(response, "partialSuccess");
+    const struct str message = json_text_str(json_object_get(partial, "errorMessage"));
+    const uint64_t now_ms = loop_now_ms(s->options.loop);
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++)
+        s->rejected += count_of(json_object_get(partial, counts[i]));
+    if ((s->rejected == 0 && message.len == 0) || now_ms < s->quiet_until_ms)
+        return;
+    log_warn("server", "the collector dropped %" PRIu64 " items sent to %s%s%.*s (otlp.endpoint)",
+             s->rejected, s->options.path, message.len > 0 ? ": " : "",
+             STR_ARG(utf8_cut(message, MESSAGE_MAX)));
+    s->rejected = 0;
+    s->quiet_until_ms = now_ms + WARN_INTERVAL_MS;
 }
 
 static void finish_attempt(struct otlp_sender *s)
 {
-    char why[64] = "no response from the collector";
-    if (s->status != 0)
-        (void)snprintf(why, sizeof(why), "the collector responded with %u", (unsigned)s->status);
+    char why[TEXT_SIZE] = "no response from the collector";
     const bool ok = s->status >= 200 && s->status < 300;
+    json_t *response = s->response.len > 0 ? json_text_parse(buf_str(&s->response), NULL) : NULL;
+    const struct str message = json_text_str(json_object_get(response, "message"));
+    if (s->status != 0) {
+        (void)snprintf(why, sizeof(why), "the collector responded with %u%s%.*s",
+                       (unsigned)s->status, message.len > 0 ? ": " : "",
+                       STR_ARG(utf8_cut(message, MESSAGE_MAX)));
+    }
+    if (ok)
+        report_partial_success(s, response);
+    json_decref(response);
+    buf_finish(&s->response);
     if (!ok && should_retry(s)) {
-        const unsigned doublings =
-            s->attempts - 1 < DOUBLINGS_MAX ? s->attempts - 1 : DOUBLINGS_MAX;
-        const uint64_t backoff_ms = (uint64_t)BACKOFF_MS << doublings;
         if (s->attempts == ATTEMPTS_MAX)
             log_warn("server", "%s: still retrying %s (otlp.endpoint)", why, s->options.path);
-        timeout_set(&s->timer, s->retry_after_ms > 0 ? s->retry_after_ms : backoff_ms);
+        timeout_set(&s->timer, s->retry_after_ms > 0 ? s->retry_after_ms : backoff_ms(s->attempts));
         return;
     }
     buf_finish(&s->body);
@@ -70,10 +131,8 @@ static void finish_attempt(struct otlp_sender *s)
 static void on_head(void *user, const struct http_head *head)
 {
     struct otlp_sender *s = user;
-    const struct http_header *f = http_head_find_name(&head->headers, STR("Retry-After"));
-    uint64_t seconds = 0;
-    if (f != NULL && str_to_u64(f->value, RETRY_AFTER_MAX_S, &seconds))
-        s->retry_after_ms = seconds * MS_PER_S;
+    s->retry_after_ms =
+        retry_after_seconds(&head->headers, now_wall_ms() / MS_PER_S, RETRY_AFTER_MAX_S) * MS_PER_S;
 }
 
 /* The status decides, even if the body was too large or incomplete. */
@@ -93,11 +152,15 @@ static void add_header(struct http_headers *fs, const char *name, const char *va
 static void start_attempt(struct otlp_sender *s)
 {
     const struct config_pairs *extra = &s->options.config->otlp.headers;
-    struct http_headers fields = {.cap = (uint32_t)extra->n + 1};
+    struct http_headers fields = {.cap = (uint32_t)extra->n + 2};
+    char agent[TEXT_SIZE];
+    (void)snprintf(agent, sizeof(agent), "dgate/%s", version_text());
     fields.v = mem_calloc(fields.cap, sizeof(*fields.v));
     add_header(&fields, "Content-Type", "application/json");
     for (size_t i = 0; i < extra->n; i++)
         add_header(&fields, extra->v[i].name, extra->v[i].value);
+    if (http_head_find_name(&fields, STR("User-Agent")) == NULL)
+        add_header(&fields, "User-Agent", agent);
     const struct http_head head = {.method = STR("POST"),
                                    .scheme = s->url.secure ? STR("https") : STR("http"),
                                    .authority = s->url.authority,
@@ -114,6 +177,7 @@ static void start_attempt(struct otlp_sender *s)
     const struct buffered_request_options options = {.loop = s->options.loop,
                                                      .client = s->client,
                                                      .request_body = buf_str(&s->body),
+                                                     .response_body = &s->response,
                                                      .response_max = RESPONSE_MAX,
                                                      .timeout_ms = TIMEOUT_MS,
                                                      .on_head = on_head,
@@ -142,6 +206,7 @@ struct otlp_sender *otlp_sender_create(const struct otlp_sender_options *options
     s->options = *options;
     arena_init(&s->arena, URL_MAX);
     buf_init(&s->body, BODY_MAX);
+    buf_init(&s->response, RESPONSE_MAX);
     timeout_init(&s->timer, options->loop, on_timer);
     if (upstream_url_parse(&s->arena, str_of(c->otlp.endpoint), &s->url, &why) != ERR_OK ||
         !upstream_url_target(&s->arena, &s->url, str_of(options->path), (struct upstream_query){0},
@@ -163,15 +228,26 @@ void otlp_sender_destroy(struct otlp_sender *s)
     timeout_finish(&s->timer);
     http_client_destroy(s->client);
     buf_finish(&s->body);
+    buf_finish(&s->response);
     arena_finish(&s->arena);
     free(s);
 }
 
+/* service.instance.id must differ between servers, and should survive a restart. */
 json_t *otlp_sender_resource(const struct otlp_sender *s)
 {
-    return json_pack("{s:[{s:s, s:{s:s}}, {s:s, s:{s:s}}]}", "attributes", "key", "service.name",
-                     "value", "stringValue", s->options.config->otlp.service_name, "key",
-                     "service.version", "value", "stringValue", version_text());
+    const struct config *c = s->options.config;
+    char host[HOST_NAME_MAX + 1] = "";
+    char instance[TEXT_SIZE];
+    json_t *a = json_array();
+    (void)gethostname(host, sizeof(host) - 1);
+    (void)snprintf(instance, sizeof(instance), "%s:%" PRId64, host, c->proxy.port);
+    otlp_attributes_string(a, "service.name", str_of(c->otlp.service_name));
+    otlp_attributes_string(a, "service.version", str_of(version_text()));
+    otlp_attributes_string(a, "service.instance.id",
+                           str_of(c->node_id[0] != '\0' ? c->node_id : instance));
+    otlp_attributes_string(a, "host.name", str_of(host));
+    return json_pack("{s:o}", "attributes", a);
 }
 
 bool otlp_sender_is_busy(const struct otlp_sender *s)

@@ -7,9 +7,11 @@
 #include "codec/hex.h"
 #include "codec/http/http_head.h"
 #include "codec/json/json.h"
+#include "codec/url.h"
 #include "telemetry/otlp_attributes.h"
 
 enum { ID_SIZE = 17, NUMBER_SIZE = 24, STATUS_ERROR = 2 };
+enum { ERROR_SIZE = 32, URL_MAX = 1024 * 1024, HTTP_PORT = 80, HTTPS_PORT = 443 };
 enum { KIND_INTERNAL = 1, KIND_SERVER = 2, KIND_CLIENT = 3 };
 
 static json_t *id(uint64_t n)
@@ -26,21 +28,22 @@ static json_t *time_of(uint64_t ns)
     return json_string(text);
 }
 
-/* Clients can send any method, so only standard ones are used in span names. */
-static struct str method_of(struct str method)
+/* Clients can send any method, so only standard ones are used in span names and as attributes. */
+static bool is_known(struct str method)
 {
-    static const char *const known[] = {"GET",     "HEAD",    "POST",  "PUT",  "DELETE",
-                                        "CONNECT", "OPTIONS", "TRACE", "PATCH"};
+    static const char *const known[] = {"GET",     "HEAD",    "POST",  "PUT",   "DELETE",
+                                        "CONNECT", "OPTIONS", "TRACE", "PATCH", "QUERY"};
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (str_eq(method, str_of(known[i])))
-            return method;
+            return true;
     }
-    return STR("HTTP");
+    return false;
 }
 
 static json_t *name_of(const struct proxy_spans *t, const struct proxy_span *s)
 {
-    const struct str method = method_of(t->method);
+    const struct str sent = s->kind == PROXY_SPAN_ATTEMPT ? s->method : t->method;
+    const struct str method = is_known(sent) ? sent : STR("HTTP");
     if (s->kind == PROXY_SPAN_MODULES)
         return json_text_string(s->name);
     if (s->kind == PROXY_SPAN_ATTEMPT || t->route.len == 0)
@@ -48,23 +51,85 @@ static json_t *name_of(const struct proxy_spans *t, const struct proxy_span *s)
     return json_sprintf("%.*s %.*s/%.*s", STR_ARG(method), STR_ARG(t->ns), STR_ARG(t->route));
 }
 
-static json_t *attributes_of(const struct proxy_spans *t, const struct proxy_span *s)
+/* The attributes follow https://opentelemetry.io/docs/specs/semconv/http/http-spans/. */
+
+static void add_method(json_t *a, struct str method)
 {
-    json_t *a = json_array();
-    if (s->kind != PROXY_SPAN_MODULES)
-        otlp_attributes_string(a, "http.request.method", method_of(t->method));
-    if (s->kind == PROXY_SPAN_ATTEMPT)
-        otlp_attributes_string(a, "url.full", s->name);
-    otlp_attributes_int(a, "http.response.status_code", s->status);
-    if (s->kind != PROXY_SPAN_REQUEST)
-        return a;
+    otlp_attributes_string(a, "http.request.method", is_known(method) ? method : STR("_OTHER"));
+    if (!is_known(method))
+        otlp_attributes_string(a, "http.request.method_original", method);
+}
+
+static void add_server(json_t *a, struct str authority, bool secure)
+{
+    struct str host = {0};
+    uint16_t port = 0;
+    if (!url_split_authority(authority, &host, &port))
+        return;
+    const uint16_t default_port = secure ? HTTPS_PORT : HTTP_PORT;
+    otlp_attributes_string(a, "server.address", host);
+    otlp_attributes_int(a, "server.port", port != 0 ? port : default_port);
+}
+
+/* error.type is the status code if that shows the error. */
+static void add_error(json_t *a, const struct proxy_span *s)
+{
+    char type[ERROR_SIZE];
+    const uint16_t first_error = s->kind == PROXY_SPAN_ATTEMPT ? 400 : 500;
+    const char *otherwise = s->kind == PROXY_SPAN_MODULES ? "module_error" : "aborted";
+    if (s->status >= first_error)
+        (void)snprintf(type, sizeof(type), "%u", (unsigned)s->status);
+    else
+        (void)snprintf(type, sizeof(type), "%s", s->error != NULL ? s->error : otherwise);
+    for (char *c = type; *c != '\0'; c++)
+        *c = str_lower(*c);
+    otlp_attributes_string(a, "error.type", str_of(type));
+}
+
+static void add_attempt(json_t *a, const struct proxy_spans *t, const struct proxy_span *s)
+{
+    struct buf url;
+    uint64_t earlier = 0;
+    for (const struct proxy_span *other = t->spans; other < s; other++)
+        earlier += other->kind == PROXY_SPAN_ATTEMPT;
+    add_method(a, s->method);
+    add_server(a, s->authority, s->secure);
+    otlp_attributes_int(a, "http.request.resend_count", earlier);
+    buf_init(&url, URL_MAX);
+    if (buf_addf(&url, "%s://%.*s%.*s", s->secure ? "https" : "http", STR_ARG(s->authority),
+                 STR_ARG(s->path)))
+        otlp_attributes_string(a, "url.full", buf_str(&url));
+    buf_finish(&url);
+}
+
+static void add_request(json_t *a, const struct proxy_spans *t)
+{
+    const char *http1 = t->version == HTTP_1_0 ? "1.0" : "1.1";
+    add_method(a, t->method);
+    add_server(a, t->host, t->secure);
+    otlp_attributes_string(a, "url.scheme", t->secure ? STR("https") : STR("http"));
     otlp_attributes_string(a, "url.path", t->path);
-    otlp_attributes_string(a, "server.address", t->host);
+    otlp_attributes_string(a, "http.route", t->pattern);
+    otlp_attributes_string(a, "network.protocol.version",
+                           str_of(t->version == HTTP_2 ? "2" : http1));
     otlp_attributes_string(a, "client.address", t->client);
     otlp_attributes_string(a, "dgate.request_id", t->id);
     otlp_attributes_string(a, "dgate.namespace", t->ns);
     otlp_attributes_string(a, "dgate.route", t->route);
     otlp_attributes_string(a, "dgate.service", t->service);
+    otlp_attributes_string(a, "dgate.error_code", str_of(t->code));
+}
+
+static json_t *attributes_of(const struct proxy_spans *t, const struct proxy_span *s)
+{
+    json_t *a = json_array();
+    if (s->kind == PROXY_SPAN_REQUEST)
+        add_request(a, t);
+    else if (s->kind == PROXY_SPAN_ATTEMPT)
+        add_attempt(a, t, s);
+    otlp_attributes_int(a, "http.response.status_code", s->status);
+    if (s->failed)
+        add_error(a, s);
     return a;
 }
 

@@ -12,6 +12,7 @@
 #include "proxy/downstream/proxy_raw_path.h"
 #include "proxy/forward/proxy_hops.h"
 #include "proxy/observe/proxy_series.h"
+#include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 #include "route/path_pattern.h"
@@ -109,6 +110,8 @@ static enum proxy_action bind_route(struct proxy_request *r, struct str method,
                                     const struct router_match *m)
 {
     r->route = catalog_route_ref(m->target);
+    if (r->trace != NULL)
+        proxy_trace_set_pattern(r, path_pattern_text(m->pattern));
     if (r->route->has_policy)
         r->policy = policy_ref(catalog_route_policy(r->route));
     struct catalog_service *service = catalog_route_service(r->route);

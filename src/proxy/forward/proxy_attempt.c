@@ -129,10 +129,12 @@ static bool build_head(struct proxy_request *r, struct http_head *head)
     if (r->upstream_host.len > 0)
         head->authority = r->upstream_host;
     proxy_upload_set_framing(r, head);
-    if (!proxy_headers_complete(r) || !proxy_trace_attempt_begin(r) ||
+    if (!proxy_headers_complete(r) ||
         !upstream_url_target(&r->down->arena, url, r->upstream_path, query, &head->target))
         return false;
     r->attempt.target = head->target;
+    if (!proxy_trace_attempt_begin(r))
+        return false;
     head->headers = r->headers;
     return proxy_grpc_rewrite_request(r, head);
 }

@@ -75,6 +75,7 @@ static bool begin_run(struct proxy_request *r)
     x->arena = &m->arena;
     x->id = r->id;
     x->trace = proxy_trace_id(r);
+    proxy_trace_headers(r, &x->traceparent, &x->tracestate);
     x->method = head->method;
     x->path = r->path;
     x->stripped = r->route->model->raw_path ? 0 : stripped_length(r);

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/time_units.h"
 #include "catalog/catalog.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
@@ -61,6 +62,16 @@ static enum node_series_counter status_class_of(const struct proxy_request *r)
                : NODE_SERIES_ABORTED;
 }
 
+/* A tunnel or a stream counts until it is open: its lifetime is not latency. A stream is a response
+ * of unknown length that goes on for more than a second. */
+static uint64_t latency_of(const struct proxy_times *t)
+{
+    if (t->tunnel_ns != 0)
+        return t->tunnel_ns;
+    const bool is_stream = t->stream_ns != 0 && t->duration_ns > t->stream_ns + NS_PER_S;
+    return is_stream ? t->stream_ns : t->duration_ns;
+}
+
 void proxy_series_end(struct proxy_request *r)
 {
     const struct proxy_series *to = &r->series;
@@ -69,7 +80,7 @@ void proxy_series_end(struct proxy_request *r)
     const uint32_t worker = r->proxy->options.worker;
     if (s == NULL)
         return;
-    const uint64_t duration_ns = t->tunnel_ns != 0 ? t->tunnel_ns : t->duration_ns;
+    const uint64_t duration_ns = latency_of(t);
     const struct node_series_sample sample = {
         .status_class = status_class_of(r),
         /* a client disconnect is not an error */

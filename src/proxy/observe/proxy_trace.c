@@ -16,7 +16,9 @@ struct proxy_trace {
     uint32_t span_count;
     uint32_t attempt; /* span index of the last attempt; 0: none */
     uint32_t call;
-    char id[2 * TRACE_CONTEXT_TRACE_SIZE]; /* buffer for proxy_trace_id() */
+    struct str pattern;
+    char traceparent[TRACE_CONTEXT_TEXT_SIZE]; /* buffer for proxy_trace_headers() */
+    char id[2 * TRACE_CONTEXT_TRACE_SIZE];     /* buffer for proxy_trace_id() */
 };
 
 static const struct str TRACEPARENT = {"traceparent", sizeof("traceparent") - 1};
@@ -67,14 +69,32 @@ void proxy_trace_begin(struct proxy_request *r)
     (void)begin_span(r, PROXY_SPAN_REQUEST, (struct str){0});
 }
 
+void proxy_trace_set_pattern(struct proxy_request *r, struct str pattern)
+{
+    if (r->trace != NULL)
+        r->trace->pattern = pattern;
+}
+
+/* Copies the strings, because a module's URL and method do not outlive the modules. */
+static bool describe_attempt(struct proxy_request *r, struct proxy_span *s)
+{
+    struct arena *a = &r->down->arena;
+    const struct str target = r->attempt.target;
+    s->secure = r->attempt.url->secure;
+    return arena_copy(a, r->method, &s->method) &&
+           arena_copy(a, r->attempt.url->authority, &s->authority) &&
+           arena_copy(a, str_slice(target, 0, str_index(target, '?', 0)), &s->path);
+}
+
 bool proxy_trace_attempt_begin(struct proxy_request *r)
 {
     struct proxy_trace *t = r->trace;
     struct arena *a = &r->down->arena;
     if (t == NULL)
         return true;
-    const struct str url = r->attempt.url->text;
-    t->attempt = begin_span(r, PROXY_SPAN_ATTEMPT, str_slice(url, 0, str_index(url, '?', 0)));
+    t->attempt = begin_span(r, PROXY_SPAN_ATTEMPT, (struct str){0});
+    if (t->attempt != 0 && !describe_attempt(r, &t->spans[t->attempt]))
+        return false;
     struct trace_context c = t->context;
     c.span = t->spans[t->attempt].id; /* the request's span if the array is full */
     char *text = arena_alloc_uninit(a, TRACE_CONTEXT_TEXT_SIZE);
@@ -98,10 +118,24 @@ static void end_span(struct proxy_request *r, uint32_t span, uint16_t status, bo
     s->failed = failed;
 }
 
+static const char *error_of(const struct proxy_attempt *a)
+{
+    static const char *const names[] = {
+#define X(name, text, status, http2) #name,
+        EXCHANGE_RESETS(X)
+#undef X
+    };
+    return names[a->failed ? a->reset.code : EXCHANGE_CANCELED];
+}
+
 void proxy_trace_attempt_end(struct proxy_request *r, uint16_t status)
 {
-    if (r->trace != NULL)
-        end_span(r, r->trace->attempt, status, status == 0 || status >= 400);
+    if (r->trace == NULL)
+        return;
+    struct proxy_span *s = &r->trace->spans[r->trace->attempt];
+    if (r->trace->attempt != 0 && s->end_ns == 0 && status == 0)
+        s->error = error_of(&r->attempt);
+    end_span(r, r->trace->attempt, status, status == 0 || status >= 400);
 }
 
 void proxy_trace_call_begin(struct proxy_request *r, enum script_function f)
@@ -134,6 +168,10 @@ void proxy_trace_end(struct proxy_request *r)
         .method = r->down->request->method,
         .path = r->path,
         .host = r->down->request->authority,
+        .pattern = t->pattern,
+        .secure = client_ip_secure(r),
+        .version = r->down->request->version,
+        .code = r->failure.code != PROXY_CODE_NONE ? proxy_code_name(r->failure.code) : NULL,
         .client = client_ip_address(r),
         .id = r->id,
         .ns = str_of(route != NULL ? route->ns : NULL),
@@ -151,4 +189,27 @@ struct str proxy_trace_id(struct proxy_request *r)
         return (struct str){0};
     (void)hex_encode(t->id, (struct str){t->context.trace, sizeof(t->context.trace)});
     return (struct str){t->id, sizeof(t->id)};
+}
+
+/* An unsampled request passes its header on, so that the next service does not start a trace. */
+void proxy_trace_headers(struct proxy_request *r, struct str *traceparent, struct str *tracestate)
+{
+    struct proxy_trace *t = r->trace;
+    const struct http_headers *received = &r->down->request->headers;
+    struct trace_context c = {0};
+    *traceparent = *tracestate = (struct str){0};
+    if (r->proxy->options.on_trace == NULL)
+        return;
+    const struct http_header *parent = http_head_find_name(received, TRACEPARENT);
+    const struct http_header *state = http_head_find_name(received, TRACESTATE);
+    if (parent != NULL && trace_context_parse(parent->value, &c)) {
+        *traceparent = parent->value;
+        *tracestate = state != NULL ? state->value : (struct str){0};
+    }
+    if (t == NULL)
+        return;
+    c = t->context;
+    c.span = t->spans[0].id;
+    trace_context_write(&c, t->traceparent);
+    *traceparent = (struct str){t->traceparent, sizeof(t->traceparent)};
 }

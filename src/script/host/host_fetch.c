@@ -219,6 +219,22 @@ static bool parse_head(JSContextRef ctx, JSValueRef v, struct arena *a, struct f
     return true;
 }
 
+static bool add_copy(struct fetch_request *q, struct arena *a, struct str name, struct str value)
+{
+    struct str copy = {0};
+    return value.len == 0 || http_head_find_name(&q->fields, name) != NULL ||
+           (arena_copy(a, value, &copy) && http_head_add(&q->fields, a, name, copy));
+}
+
+/* Continues the request's trace, unless the module has set its own traceparent. */
+static bool add_trace_headers(const struct script_run *r, struct arena *a, struct fetch_request *q)
+{
+    const struct str parent = r->x != NULL ? r->x->traceparent : str_of(r->traceparent);
+    const struct str state = r->x != NULL ? r->x->tracestate : str_of(r->tracestate);
+    return parent.len == 0 || http_head_find_name(&q->fields, STR("traceparent")) != NULL ||
+           (add_copy(q, a, STR("traceparent"), parent) && add_copy(q, a, STR("tracestate"), state));
+}
+
 /* Starts the fetch that the arguments describe. */
 static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValueRef argv[],
                            struct err *e)
@@ -228,7 +244,8 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
         .redirect = (enum fetch_redirect)jsvalue_number(ctx, argv[3]),
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
     };
-    if (!arena_copy(a, h->run->program->site.ns, &q.tenant) || !parse_head(ctx, argv[2], a, &q)) {
+    if (!arena_copy(a, h->run->program->site.ns, &q.tenant) || !parse_head(ctx, argv[2], a, &q) ||
+        !add_trace_headers(h->run, a, &q)) {
         return err_set(e, ERR_TOO_LARGE,
                        "the URL and the headers are too large: at most %d headers, %d bytes",
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);
