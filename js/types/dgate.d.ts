@@ -322,6 +322,8 @@ interface DGateService {
     readonly tlsCert: string;
     /** The name that upstream certificates must match; "": the URL's host. */
     readonly tlsServerName: string;
+    /** True if the `Host` that the upstream gets replaces that name. */
+    readonly tlsServerNameFromHost: boolean;
     /** True if https upstreams may negotiate HTTP/2. */
     readonly http2: boolean;
     readonly http2Only: boolean;

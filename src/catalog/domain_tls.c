@@ -59,15 +59,20 @@ struct certificate *domain_tls_certificate(const struct host_table *hosts, struc
                                            struct str host)
 {
     char name[HOST_PATTERN_HOST_MAX] = "";
-    const struct host_table_query same_namespace = {
-        .host = host, .ns = ns, .flags = HAS_CERTIFICATE};
+    const struct host_table_query own = {.host = host, .ns = ns, .flags = HAS_CERTIFICATE};
+    const struct host_table_query own_valid = {
+        .host = host, .ns = ns, .flags = HAS_CERTIFICATE, .accept = is_valid_for, .user = name};
     const struct host_table_query shared = {
         .host = host, .flags = SHARES_CERTIFICATE, .accept = is_valid_for, .user = name};
-    const struct host_table_entry *e = host_table_select(hosts, &same_namespace).match;
-    if (e == NULL && host.len > 0 && host.len < sizeof(name)) {
+    const struct host_table_entry *e = NULL;
+    if (host.len > 0 && host.len < sizeof(name)) {
         memcpy(name, host.p, host.len);
-        e = host_table_select(hosts, &shared).match;
+        e = host_table_select(hosts, &own_valid).match;
+        if (e == NULL)
+            e = host_table_select(hosts, &shared).match;
     }
+    if (e == NULL)
+        e = host_table_select(hosts, &own).match;
     return e != NULL ? certificate_of(e) : NULL;
 }
 

@@ -20,9 +20,9 @@ struct domain_tls {
 void domain_tls_update(struct domain_tls *tls, const struct model_domain *model);
 void domain_tls_finish(struct domain_tls *tls);
 
-/* Returns the certificate for a host that namespace ns serves, or NULL. It is that of the first
- * matching domain of ns that has one. Otherwise it is another namespace's, if that is valid for the
- * host and not restricted. */
+/* Returns the certificate for a host that namespace ns serves, or NULL. Among the matching domains,
+ * it prefers a valid one of ns, then a valid and unrestricted one of another namespace, then any of
+ * ns. */
 struct certificate *domain_tls_certificate(const struct host_table *hosts, struct str ns,
                                            struct str host);
 

@@ -275,6 +275,9 @@ struct config {
     /* {"namespaces": [...], ...} with payload and certificate files inlined. Entries are in the
      * MODEL_FROM_CONFIG form. JSON null if there are none. */
     json_t *init_resources;
+    /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
+     * PATH, ...}}, ...]. May be NULL. */
+    json_t *certificate_files;
 };
 
 struct config_warning {

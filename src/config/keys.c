@@ -218,7 +218,7 @@ const struct keys_key keys_all[] = {
     KEY("proxy.tls.cert_file", KEYS_STRING, proxy.tls.cert_file, .max = PATH_BYTES,
         .check = text_checks_path,
         .doc = "PEM file with the certificate chain, leaf first; relative to the working "
-               "directory; read again on every reload"),
+               "directory; loaded again when it changes"),
     KEY("proxy.tls.key_file", KEYS_STRING, proxy.tls.key_file, .max = PATH_BYTES,
         .check = text_checks_path, .doc = "PEM file with the private key"),
     KEY("proxy.tls.auto_generate", KEYS_BOOL, proxy.tls.auto_generate,

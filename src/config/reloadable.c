@@ -115,12 +115,18 @@ static bool same_certificate(const struct config_tls *a, const struct config_tls
     return strcmp(a->cert, b->cert) == 0 && strcmp(a->key, b->key) == 0;
 }
 
+static bool same_files(const json_t *a, const json_t *b)
+{
+    return json_array_size(a) + json_array_size(b) == 0 || json_equal(a, b) != 0;
+}
+
 bool reloadable_equal(const struct config *a, const struct config *b)
 {
     json_t *x = reader_write(a);
     json_t *y = reader_write(b);
     bool equal = json_equal(x, y) != 0 && same_certificate(&a->proxy.tls, &b->proxy.tls) &&
-                 same_certificate(&a->admin.tls, &b->admin.tls);
+                 same_certificate(&a->admin.tls, &b->admin.tls) &&
+                 same_files(a->certificate_files, b->certificate_files);
     json_decref(x);
     json_decref(y);
     return equal;

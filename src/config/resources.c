@@ -87,14 +87,19 @@ static void check_duplicate(struct loader *d, const struct model_resource *resou
     hmap_add(&d->seen, &m->node, (struct str){m->key, len});
 }
 
+static bool resolve(const char *dir, const char *name, char file[FILE_PATH_BYTES])
+{
+    const bool absolute = name[0] == '/' || *dir == '\0';
+    const int n = absolute ? snprintf(file, FILE_PATH_BYTES, "%s", name)
+                           : snprintf(file, FILE_PATH_BYTES, "%s/%s", dir, name);
+    return n >= 0 && n < FILE_PATH_BYTES;
+}
+
 /* Returns the contents of a referenced file, or NULL after reporting a problem. */
 static json_t *read_source(struct loader *d, const char *name, const char *path)
 {
     char file[FILE_PATH_BYTES];
-    bool absolute = name[0] == '/' || *d->dir == '\0';
-    int n = absolute ? snprintf(file, sizeof(file), "%s", name)
-                     : snprintf(file, sizeof(file), "%s/%s", d->dir, name);
-    if (n < 0 || (size_t)n >= sizeof(file)) {
+    if (!resolve(d->dir, name, file)) {
         report_problem(d->r, path, "is too long for a path");
         return NULL;
     }
@@ -265,4 +270,37 @@ json_t *resources_load(json_t *lists, const char *dir, const char *default_ns, s
     check_names(&d, lists);
     clear_seen(&d);
     return loaded;
+}
+
+/* Returns {field: path} for the files that an entry names. */
+static json_t *files_of(enum model_kind kind, const json_t *entry, const char *dir)
+{
+    json_t *files = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+        for (size_t k = 0; k < ARRAY_LEN(sources[i].names) && sources[i].kind == kind; k++) {
+            char file[FILE_PATH_BYTES];
+            const char *name = json_string_value(json_object_get(entry, sources[i].names[k]));
+            if (name != NULL && resolve(dir, name, file))
+                (void)json_object_set_new(files, sources[i].target, json_text_string(str_of(file)));
+        }
+    }
+    return files;
+}
+
+json_t *resources_certificate_files(const json_t *lists, const char *dir)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i < ARRAY_LEN(list_kinds); i++) {
+        const json_t *list = json_object_get(lists, list_kinds[i].name);
+        for (size_t k = 0; k < json_array_size(list) && list_kinds[i].kind != MODEL_MODULE; k++) {
+            json_t *files = files_of(list_kinds[i].kind, json_array_get(list, k), dir);
+            if (json_object_size(files) > 0) {
+                (void)json_array_append_new(all,
+                                            json_pack("{s:s, s:I, s:O}", "list", list_kinds[i].name,
+                                                      "index", (json_int_t)k, "files", files));
+            }
+            json_decref(files);
+        }
+    }
+    return all;
 }

@@ -12,4 +12,7 @@ enum { RESOURCES_LIST_MAX = 10000 }; /* entries per list */
  * in model_decode(). */
 json_t *resources_load(json_t *lists, const char *dir, const char *default_ns, struct report *r);
 
+/* Returns the certificate files that lists refer to, as struct config holds them. */
+json_t *resources_certificate_files(const json_t *lists, const char *dir);
+
 #endif

@@ -133,7 +133,8 @@ struct exchange {
     struct str certificate;
     /* Server side: upstream connections pinned to the client connection; NULL without one. */
     struct client_pins *pins;
-    bool secure; /* over TLS */
+    bool secure;    /* over TLS */
+    bool lacks_sni; /* server side, over TLS: the client sent no server name */
     /* Client side: other requests delayed this one, so a timeout is not the peer's fault. */
     bool delayed;
     /* Server side, HTTP/2: idle timeout for the request body, which replaces the server's timeout

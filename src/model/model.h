@@ -157,7 +157,8 @@ struct model_service {
     char *tls_cert;
     char *tls_key;
     char *tls_server_name; /* "": the URL's host */
-    bool http2;            /* offer HTTP/2 to TLS upstreams */
+    bool tls_server_name_from_host;
+    bool http2; /* offer HTTP/2 to TLS upstreams */
     bool http2_only;
     bool hide_dgate_headers;
     bool disable_query_params;

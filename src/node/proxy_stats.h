@@ -61,6 +61,19 @@
     X(HANDSHAKES, "dgate_tls_handshakes_total", "result", "ok",                                    \
       "TLS handshakes with clients, by result.")                                                   \
     X(HANDSHAKES_FAILED, "dgate_tls_handshakes_total", "result", "failed", NULL)                   \
+    X(TLS_CLOSED, "dgate_tls_handshake_failures_total", "reason", "closed",                        \
+      "Failed TLS handshakes with clients, by reason.")                                            \
+    X(TLS_TIMEOUT, "dgate_tls_handshake_failures_total", "reason", "timeout", NULL)                \
+    X(TLS_PLAIN_HTTP, "dgate_tls_handshake_failures_total", "reason", "plain_http", NULL)          \
+    X(TLS_VERSION, "dgate_tls_handshake_failures_total", "reason", "protocol_version", NULL)       \
+    X(TLS_CIPHER, "dgate_tls_handshake_failures_total", "reason", "no_shared_cipher", NULL)        \
+    X(TLS_NO_CERTIFICATE, "dgate_tls_handshake_failures_total", "reason", "no_certificate", NULL)  \
+    X(TLS_CLIENT_CERT_MISSING, "dgate_tls_handshake_failures_total", "reason",                     \
+      "client_certificate_missing", NULL)                                                          \
+    X(TLS_CLIENT_CERT_INVALID, "dgate_tls_handshake_failures_total", "reason",                     \
+      "client_certificate_invalid", NULL)                                                          \
+    X(TLS_ALERT, "dgate_tls_handshake_failures_total", "reason", "client_alert", NULL)             \
+    X(TLS_OTHER, "dgate_tls_handshake_failures_total", "reason", "other", NULL)                    \
     X(CLIENT_REQUESTS_HTTP1, "dgate_client_requests_total", "protocol", "http1",                   \
       "Client requests, by HTTP version.")                                                         \
     X(CLIENT_REQUESTS_HTTP2, "dgate_client_requests_total", "protocol", "http2", NULL)             \

@@ -8,7 +8,9 @@ enum { MESSAGES_VERSION = 1 };
 enum { MESSAGES_FRAME_MAX = 8 * 1024 * 1024, MESSAGES_BACKLOG_MAX = 64 * 1024 * 1024 };
 
 enum message_type {
-    MESSAGE_HELLO = 1, /* worker -> control: version, bytes token, slot, applied revision */
+    /* worker -> control: version, bytes token, slot, applied revision; then, except in 0.1.0, the
+     * highest message type that it knows */
+    MESSAGE_HELLO = 1,
     /* control -> worker: version, revision; then the missed changes, as in MESSAGE_STATE */
     MESSAGE_WELCOME,
     /* control -> worker: revision, reload (0/1), count, then per key: table, bytes key */
@@ -19,7 +21,8 @@ enum message_type {
     MESSAGE_REPLY, /* control -> worker: id, enum err_code, bytes result or message */
     /* control -> worker: control is being replaced; hold calls until the next MESSAGE_WELCOME */
     MESSAGE_PAUSE,
-    MESSAGE_PAUSED, /* worker -> control: no more calls on this link */
+    MESSAGE_PAUSED,      /* worker -> control: no more calls on this link */
+    MESSAGE_CERTIFICATE, /* control -> worker: bytes chain, bytes key of proxy.tls (PEM) */
 };
 
 /* MESSAGE_CALL operations that workers issue for themselves, not for modules.

@@ -29,6 +29,7 @@ struct link {
     uint32_t slot;      /* the worker's slot */
     bool authenticated;
     bool paused;
+    uint64_t last_type; /* the highest message type that the worker knows */
     uint64_t applied;
 };
 
@@ -64,6 +65,7 @@ struct worker_links {
     struct fair_pool shares;       /* the admitted calls, by namespace */
     void (*on_paused)(void *user); /* NULL: not requested, or already called */
     void *paused_user;
+    struct buf certificate; /* payload of MESSAGE_CERTIFICATE; empty: none */
 };
 
 static void check_waiters(struct worker_links *l);
@@ -128,6 +130,12 @@ static void send_welcome(struct link *k)
     buf_finish(&b);
 }
 
+static void send_certificate(struct link *k)
+{
+    if (k->links->certificate.len > 0 && k->last_type >= MESSAGE_CERTIFICATE)
+        send(k, MESSAGE_CERTIFICATE, &k->links->certificate);
+}
+
 static void on_hello(struct link *k, struct ipc_reader *r)
 {
     struct worker_links *l = k->links;
@@ -148,7 +156,9 @@ static void on_hello(struct link *k, struct ipc_reader *r)
     k->slot = (uint32_t)slot;
     k->applied = applied;
     l->by_slot[slot] = k;
+    k->last_type = r->rest.len > 0 ? ipc_read_u64(r) : MESSAGE_PAUSED;
     notify_worker_change(l);
+    send_certificate(k); /* first, because the worker serves after the welcome */
     send_welcome(k);
 }
 
@@ -306,6 +316,7 @@ struct worker_links *worker_links_create(struct loop *loop,
     ilist_init(&l->orphans);
     fair_pool_init(&l->shares, CALLS_MEMORY_MAX);
     ilist_init(&l->waiters);
+    buf_init(&l->certificate, MESSAGES_FRAME_MAX);
     timeout_init(&l->timer, loop, on_timer);
     l->poller = poller_create(loop, options->listen_fd, on_acceptable, l);
     return l;
@@ -332,6 +343,7 @@ void worker_links_close(struct worker_links *l)
     while ((n = ilist_pop(&l->orphans)) != NULL)
         container_of(n, struct worker_links_call, node)->links = NULL;
     fair_pool_finish(&l->shares);
+    buf_finish(&l->certificate);
     timeout_finish(&l->timer);
     poller_destroy(l->poller);
     free(l);
@@ -369,6 +381,17 @@ void worker_links_publish(struct worker_links *l, const struct engine_applied *a
             send(l->by_slot[i], MESSAGE_STATE, &b);
     }
     buf_finish(&b);
+}
+
+void worker_links_set_certificate(struct worker_links *l, struct str cert, struct str key)
+{
+    buf_clear(&l->certificate);
+    if (!ipc_write_bytes(&l->certificate, cert) || !ipc_write_bytes(&l->certificate, key))
+        buf_clear(&l->certificate);
+    for (uint32_t i = 0; i < launch_slots(l->options.launch); i++) {
+        if (l->by_slot[i] != NULL)
+            send_certificate(l->by_slot[i]);
+    }
 }
 
 void worker_links_when_served(struct worker_links *l, uint64_t revision, void (*done)(void *user),

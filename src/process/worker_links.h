@@ -37,6 +37,9 @@ void worker_links_close(struct worker_links *l);
 /* Sends an applied change to every worker. */
 void worker_links_publish(struct worker_links *l, const struct engine_applied *applied);
 
+/* Sends the default certificate (PEM) to every worker, and to those that connect later. */
+void worker_links_set_certificate(struct worker_links *l, struct str cert, struct str key);
+
 /* Calls done, possibly at once, when every live worker serves the revision or has been skipped. A
  * skipped worker serves nothing until it has caught up. */
 void worker_links_when_served(struct worker_links *l, uint64_t revision, void (*done)(void *user),

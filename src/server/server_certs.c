@@ -17,11 +17,20 @@ struct server_certs {
     struct certificate *fallback; /* the listener's default; NULL: none */
 };
 
+/* The default certificate replaces a domain's only if it alone is valid for the name. */
 static struct certificate *choose(void *user, struct str name)
 {
     const struct server_certs *i = user;
     struct certificate *c = i->catalog != NULL ? catalog_certificate(i->catalog, name) : NULL;
-    return c != NULL ? c : i->fallback;
+    if (c == NULL)
+        return i->fallback;
+    if (i->fallback == NULL || name.len == 0)
+        return c;
+    char *host = mem_dup(name.p, name.len);
+    if (!certificate_matches_host(c, host) && certificate_matches_host(i->fallback, host))
+        c = i->fallback;
+    free(host);
+    return c;
 }
 
 static struct tls_client_ca *trust(void *user, struct str name)
@@ -44,15 +53,26 @@ static struct certificate *acme_certificate(void *user, struct str name)
     return c;
 }
 
+void server_certs_set_default(struct server_certs *i, struct str cert, struct str key)
+{
+    struct certificate *read = NULL;
+    struct err e = {0};
+    if (i == NULL)
+        return;
+    if (cert.len > 0 && certificate_read(cert, key, &read, &e) != ERR_OK) {
+        log_error("tls", "%s", e.msg);
+        return;
+    }
+    certificate_unref(i->fallback);
+    i->fallback = read;
+}
+
 struct server_certs *server_certs_create(const struct launch *l, const struct config_tls *tls)
 {
     if (!tls->enabled)
         return NULL;
     struct server_certs *i = mem_calloc(1, sizeof(*i));
-    struct err e = {0};
-    const struct str cert = str_of(tls->cert);
-    if (cert.len > 0 && certificate_read(cert, str_of(tls->key), &i->fallback, &e) != ERR_OK)
-        log_error("tls", "%s", e.msg);
+    server_certs_set_default(i, str_of(tls->cert), str_of(tls->key));
     const struct tls_server_options options = {.select_certificate = choose,
                                                .acme_certificate = acme_certificate,
                                                .client_ca = trust,

@@ -14,6 +14,9 @@ struct tls_context;
 struct server_certs *server_certs_create(const struct launch *l, const struct config_tls *tls);
 void server_certs_destroy(struct server_certs *i); /* i may be NULL */
 
+/* Replaces the default certificate (PEM; empty: none) for new connections. i may be NULL. */
+void server_certs_set_default(struct server_certs *i, struct str cert, struct str key);
+
 /* Returns a new reference to the pending ACME challenge for a host name; NULL: there is none. */
 typedef json_t *(*server_certs_challenge_fn)(void *user, struct str name);
 

@@ -1,5 +1,7 @@
 #include "upstream/upstream_transport.h"
 
+#include "codec/ip_address.h"
+#include "codec/url.h"
 #include "http/tls/tls_client_config.h"
 #include "model/model.h"
 #include "upstream/upstream_url.h"
@@ -12,6 +14,26 @@ struct tls_client_config *upstream_transport_tls_config(const struct model_servi
         .key = str_of(s->tls_key),
         .name = str_of(s->tls_server_name),
     });
+}
+
+/* Returns the host of authority if it is a DNS name, else an empty string. OpenSSL would read a
+ * leading dot as "any subdomain". */
+static struct str dns_name_of(struct str authority)
+{
+    enum { DNS_NAME_MAX = 253 };
+    struct str host = {0};
+    struct ip_address address;
+    uint16_t port = 0;
+    if (!url_split_authority(authority, &host, &port))
+        return (struct str){0};
+    host.len -= str_ends(host, STR(".")) ? 1 : 0;
+    bool ok = host.len <= DNS_NAME_MAX && !str_starts(host, STR(".")) &&
+              !ip_address_parse(host, &address);
+    for (size_t i = 0; ok && i < host.len; i++) {
+        const char c = str_lower(host.p[i]);
+        ok = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
+    }
+    return ok ? host : (struct str){0};
 }
 
 void upstream_transport_set(struct http_client_request *r, const struct upstream_url *url,
@@ -28,4 +50,6 @@ void upstream_transport_set(struct http_client_request *r, const struct upstream
         return;
     r->security = s->tls_skip_verify ? HTTP_CLIENT_UNVERIFIED : HTTP_CLIENT_VERIFIED;
     r->tls_config = tls_config;
+    if (s->tls_server_name_from_host && !str_eq(r->head->authority, url->authority))
+        r->server_name = dns_name_of(r->head->authority);
 }

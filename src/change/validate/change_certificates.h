@@ -6,7 +6,7 @@
 #include "change/validate/change_hosts.h"
 
 /* Sets certRestricted of the domains that the request puts. Adds a problem for a new malformed CRL,
- * and warnings for other faulty ones. */
+ * and warnings for other faulty ones and for a certificate that fits none of its domain's hosts. */
 void change_certificates_check(const struct change_hosts_request *r);
 
 #endif

@@ -75,7 +75,8 @@ static bool revokes(X509_STORE_CTX *context, X509_CRL *crl, X509 *cert, const X5
     X509_REVOKED *entry = NULL;
     if (X509_CRL_get0_by_cert(crl, &entry, cert) != LISTED)
         return false;
-    if (is_signed_by(crl, issuer))
+    /* A chain that ends at an intermediate CA lacks its issuer. */
+    if (is_signed_by(crl, issuer) || (cert == issuer && X509_self_signed(cert, 0) == 0))
         return true;
     STACK_OF(X509) *cas = X509_STORE_CTX_get1_certs(context, X509_CRL_get_issuer(crl));
     const bool is_foreign = find_signer(crl, cas) == SIGNER_VALID;

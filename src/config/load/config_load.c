@@ -43,6 +43,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     char *dir = file_text_directory(path == NULL ? "" : path);
     const char *default_ns = c->disable_default_namespace ? NULL : "default";
     json_t *loaded = resources_load(c->init_resources, dir, default_ns, r);
+    c->certificate_files = resources_certificate_files(c->init_resources, dir);
     json_decref(c->init_resources);
     c->init_resources = loaded;
     free(dir);

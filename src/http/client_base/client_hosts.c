@@ -10,8 +10,8 @@
 
 enum {
     NAME_MAX_BYTES = 297,
-    HEAD_BYTES = 5, /* key bytes before the name */
-    KEY_BYTES = HEAD_BYTES + NAME_MAX_BYTES + UINT8_MAX + TLS_CLIENT_CONFIG_ID_SIZE,
+    HEAD_BYTES = 6, /* key bytes before the name */
+    KEY_BYTES = HEAD_BYTES + NAME_MAX_BYTES + 2 * UINT8_MAX + 1 + TLS_CLIENT_CONFIG_ID_SIZE,
     SESSION_MS = 60000,
     RETAINED_MAX = 1000,
     REFRESH_MS = 1000,
@@ -74,6 +74,7 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
     memcpy(h->key, key.p, key.len);
     h->name = (struct str){h->key + HEAD_BYTES, r->host.len};
     h->tenant = (struct str){h->name.p + h->name.len, r->tenant.len};
+    h->server_name = (struct str){h->tenant.p + h->tenant.len, r->server_name.len};
     client_addresses_init(&h->addresses);
     h->refresh_ms = resolver_is_static(h->name) ? UINT64_MAX : 0;
     ilist_init(&h->queue);
@@ -84,7 +85,8 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
 
 static bool key_fits(const struct http_client_request *r)
 {
-    return r->host.len <= NAME_MAX_BYTES && r->tenant.len <= UINT8_MAX;
+    return r->host.len <= NAME_MAX_BYTES && r->tenant.len <= UINT8_MAX &&
+           r->server_name.len <= UINT8_MAX;
 }
 
 static char *put(char *to, const void *bytes, size_t n)
@@ -99,11 +101,14 @@ static char *put(char *to, const void *bytes, size_t n)
 static struct str write_key(const struct http_client_request *r, char *key)
 {
     const uint8_t head[HEAD_BYTES] = {(uint8_t)(r->port >> 8), (uint8_t)r->port,
-                                      (uint8_t)r->security, r->tls_config != NULL,
-                                      (uint8_t)r->tenant.len};
+                                      (uint8_t)r->security,    r->tls_config != NULL,
+                                      (uint8_t)r->tenant.len,  (uint8_t)r->server_name.len};
     char *end = put(key, head, sizeof(head));
     end = put(end, r->host.p, r->host.len);
     end = put(end, r->tenant.p, r->tenant.len);
+    for (size_t i = 0; i < r->server_name.len; i++)
+        *end++ = str_lower(r->server_name.p[i]);
+    *end++ = '\0';
     if (r->tls_config != NULL)
         end = put(end, tls_client_config_id(r->tls_config), TLS_CLIENT_CONFIG_ID_SIZE);
     return (struct str){key, (size_t)(end - key)};
@@ -140,6 +145,7 @@ void client_hosts_fill_request(const struct client_host *h, struct http_client_r
 {
     r->tenant = h->tenant;
     r->host = h->name;
+    r->server_name = h->server_name;
     r->port = h->port;
     r->security = h->security;
     r->tls_config = h->tls_config;
@@ -246,6 +252,8 @@ struct client_dial_target client_hosts_begin_dial(struct client_host *h,
     struct client_shared *shared = h->all->shared;
     const bool secure = h->security != HTTP_CLIENT_PLAIN;
     const char *name = h->tls_config != NULL ? tls_client_config_name(h->tls_config) : "";
+    if (h->server_name.len > 0)
+        name = h->server_name.p;
     if (secure && shared->tls == NULL)
         shared->tls = tls_context_for_client();
     h->connections++;

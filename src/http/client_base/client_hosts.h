@@ -42,6 +42,7 @@ struct client_host {
     struct ssl_session_st *session;       /* TLS session for the next connection to resume */
     struct str name;
     struct str tenant;
+    struct str server_name; /* followed by a NUL, unless it is empty */
     struct client_addresses addresses;
     struct ilist queue;
     uint32_t queued;

@@ -26,6 +26,9 @@ struct http_client_request {
     struct str tenant;
     enum http_client_security security;
     struct tls_client_config *tls_config; /* with TLS; NULL: defaults; borrowed */
+    /* With TLS: replaces the name of tls_config and host in SNI and verification; may be empty.
+     * Each name has its own connections. */
+    struct str server_name;
     enum http_client_protocol protocol;
     /* Copied: method, authority, target, fields, content_length, no_body, expect_continue,
      * upgrade. */

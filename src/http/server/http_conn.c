@@ -127,6 +127,7 @@ void http_conn_set_client_info(struct http_conn *c, struct exchange *x)
 {
     const bool has_client_ca = c->secure && c->wire.tls->client_ca != NULL;
     x->pins = &c->pins;
+    x->lacks_sni = c->secure && tls_server_name(c->wire.tls) == NULL;
     x->client_ca = has_client_ca ? c->wire.tls->client_ca : NULL;
     x->certificate = has_client_ca ? tls_client_certificate(c->wire.tls) : (struct str){0};
 }
@@ -194,6 +195,14 @@ static enum http_conn_turn reject_plaintext(struct http_conn *c)
     return HTTP_CONN_AGAIN;
 }
 
+static void report_failed_handshake(struct http_conn *c, enum tls_failures_reason reason)
+{
+    c->shared->stats->handshakes_failed++;
+    c->shared->stats->handshake_failures[reason]++;
+    tls_failures_log(&c->shared->tls_failures, c->wire.tls, reason, c->peer.address,
+                     loop_now_ms(c->shared->loop));
+}
+
 static enum http_conn_turn step_handshake(struct http_conn *c)
 {
     switch (http_wire_handshake(&c->wire)) {
@@ -208,9 +217,7 @@ static enum http_conn_turn step_handshake(struct http_conn *c)
     case SOCK_EOF:
     case SOCK_ERROR:
     default:
-        c->shared->stats->handshakes_failed++;
-        log_debug("http", "TLS handshake with %s failed: %s", c->peer.address,
-                  tls_failure(c->wire.tls));
+        report_failed_handshake(c, tls_failures_reason_of(c->wire.tls));
         if (tls_got_plain_http(c->wire.tls))
             return reject_plaintext(c);
         http_conn_close(c, false);
@@ -417,6 +424,8 @@ static void on_timer(struct timeout *t)
     struct http_conn *c = container_of(t, struct http_conn, timer);
     const enum http_conn_wait wait = c->wait;
     c->wait = HTTP_CONN_WAIT_NOTHING;
+    if (c->step == HTTP_CONN_HANDSHAKE && !c->shared->draining)
+        report_failed_handshake(c, TLS_FAILURES_TIMEOUT);
     if (c->step != HTTP_CONN_SERVE || !c->protocol->on_timeout(c, wait))
         http_conn_close(c, false);
     http_conn_schedule(c);

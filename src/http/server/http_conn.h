@@ -40,6 +40,7 @@ struct http_server_shared {
     uint32_t limited;     /* open connections that the gate rejected */
     bool retired;         /* close each connection after its next response */
     bool draining;        /* also close idle connections; implies retired */
+    struct tls_failures tls_failures;
     void (*on_closed)(struct http_server_shared *shared); /* a connection was closed */
 };
 

@@ -4,6 +4,7 @@
 
 #include "codec/http/http1.h"
 #include "http/exchange.h"
+#include "http/tls/tls_failures.h"
 
 struct loop;
 struct http_server;
@@ -67,6 +68,7 @@ struct http_server_stats {
     uint64_t limited;    /* connections that the gate rejected */
     uint64_t handshakes; /* completed TLS handshakes */
     uint64_t handshakes_failed;
+    uint64_t handshake_failures[TLS_FAILURES_COUNT]; /* the same, by reason */
     uint32_t connections;
     uint32_t exchanges;
 };

@@ -29,7 +29,8 @@ enum { CONTROL_BYTES_MAX = 32 * 1024, SESSION_S = 24 * 60 * 60 };
 
 static const size_t pending_max = SIZE_MAX / 8; /* bounded by exchange_send_space() */
 
-/* Fastest first. The TLS 1.2 suites all have forward secrecy and AEAD. */
+/* Fastest first. The TLS 1.2 suites all have forward secrecy and AEAD. The key exchange groups are
+ * OpenSSL's defaults, which include post-quantum ones since 3.5. */
 #define CIPHERS_1_3 "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 #define CIPHERS_1_2 "ECDHE+AES128+AESGCM:ECDHE+AESGCM:ECDHE+CHACHA20"
 
@@ -164,7 +165,8 @@ static int on_ticket(SSL *s, unsigned char name[16], unsigned char *iv, EVP_CIPH
     OPENSSL_cleanse(&key, sizeof(key));
     if (!ok)
         return -1;
-    return old ? 2 : 1;
+    /* Clients use a TLS 1.3 ticket only once (RFC 8446 appendix C.4). */
+    return old || (!encrypting && SSL_version(s) >= TLS1_3_VERSION) ? 2 : 1;
 }
 
 static struct tls_context *create(const SSL_METHOD *side)
@@ -180,8 +182,6 @@ static struct tls_context *create(const SSL_METHOD *side)
     (void)SSL_CTX_set_min_proto_version(c->ssl, TLS1_2_VERSION);
     (void)SSL_CTX_set_ciphersuites(c->ssl, CIPHERS_1_3);
     (void)SSL_CTX_set_cipher_list(c->ssl, CIPHERS_1_2);
-    char groups[] = "X25519:P-256:P-384"; /* the library's macros cast constness away */
-    (void)SSL_CTX_set1_groups_list(c->ssl, groups);
     SSL_CTX_set_read_ahead(c->ssl, 1);
     (void)SSL_CTX_set_options(c->ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     (void)SSL_CTX_set_mode(c->ssl, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -445,11 +445,16 @@ bool tls_negotiated_http2(const struct tls *t)
     return len == 2 && memcmp(name, "h2", 2) == 0;
 }
 
+const char *tls_server_name(const struct tls *t)
+{
+    return SSL_get_servername(t->ssl, TLSEXT_NAMETYPE_host_name);
+}
+
 bool tls_is_for_host(const struct tls *t, struct str host)
 {
     if (t == NULL)
         return false;
-    const char *name = SSL_get_servername(t->ssl, TLSEXT_NAMETYPE_host_name);
+    const char *name = tls_server_name(t);
     return name == NULL || str_eq_nocase(str_of(name), host);
 }
 
@@ -464,7 +469,7 @@ const char *tls_failure(const struct tls *t)
     if (t->error != NULL)
         return t->error;
     const long verified = SSL_get_verify_result(t->ssl);
-    if (t->verify && verified != X509_V_OK)
+    if ((t->verify || t->client_ca != NULL) && verified != X509_V_OK)
         return X509_verify_cert_error_string(verified);
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
     return reason != NULL ? reason : "the connection was closed";

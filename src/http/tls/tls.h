@@ -86,6 +86,9 @@ enum sock_result tls_handshake(struct tls *t) __attribute__((warn_unused_result)
 /* Returns true if ALPN selected HTTP/2. */
 bool tls_negotiated_http2(const struct tls *t);
 
+/* Server side: returns the name that the client sent in SNI, or NULL. */
+const char *tls_server_name(const struct tls *t);
+
 /* Server side: returns true if the client sent this host in SNI, or sent no SNI. t may be NULL. */
 bool tls_is_for_host(const struct tls *t, struct str host);
 

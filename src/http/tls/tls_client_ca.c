@@ -1,6 +1,7 @@
 #include "http/tls/tls_client_ca.h"
 
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <stdlib.h>
 
 #include "base/log.h"
@@ -72,15 +73,40 @@ static STACK_OF(X509_NAME) * names_of(X509_STORE *store)
     return names;
 }
 
+static bool has_issuer(X509 *cert, const STACK_OF(X509) * all)
+{
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        if (X509_check_issued(sk_X509_value(all, i), cert) == X509_V_OK)
+            return true;
+    }
+    return false;
+}
+
+/* Makes each intermediate CA whose issuer is not in the store a trust anchor.
+ * X509_V_FLAG_PARTIAL_CHAIN would end every chain at its first known CA, and so miss the revocation
+ * of those above it. */
+static void trust_intermediates(X509_STORE *store)
+{
+    STACK_OF(X509) *all = X509_STORE_get1_all_certs(store);
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        X509 *cert = sk_X509_value(all, i);
+        if (X509_check_ca(cert) == 1 && X509_self_signed(cert, 0) == 0 && !has_issuer(cert, all))
+            (void)X509_add1_trust_object(cert, OBJ_nid2obj(NID_client_auth));
+    }
+    sk_X509_pop_free(all, X509_free);
+}
+
 static void parse_ca(struct tls_client_ca *t)
 {
     struct err e = {0};
     t->parsed = true;
-    if (certificate_read_ca_bundle(str_of(t->ca_pem), &t->store, &e) == ERR_OK)
-        t->names = names_of(t->store);
-    else
+    if (certificate_read_ca_bundle(str_of(t->ca_pem), &t->store, &e) != ERR_OK) {
         log_error("tls", "cannot load the clientCa of a domain, so its clients are rejected: %s",
                   e.msg);
+        return;
+    }
+    trust_intermediates(t->store);
+    t->names = names_of(t->store);
 }
 
 /* Warns at the first handshake after a CRL has expired, and then once a day. */

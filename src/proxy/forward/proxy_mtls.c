@@ -9,6 +9,14 @@ enum { HEADER_MAX = 64 * 1024 };
 
 static const struct str no_detail;
 
+/* Returns true if the client had no way to be asked for a certificate of client_ca. Without SNI, a
+ * new connection would get the CA for no host again. */
+static bool cannot_be_asked(const struct proxy_request *r, const struct tls_client_ca *client_ca)
+{
+    return !r->down->secure ||
+           (r->down->lacks_sni && catalog_client_ca(r->proxy->catalog, STR("")) != client_ca);
+}
+
 enum proxy_action proxy_mtls_check(struct proxy_request *r)
 {
     const struct tls_client_ca *client_ca =
@@ -16,7 +24,8 @@ enum proxy_action proxy_mtls_check(struct proxy_request *r)
     if (client_ca == NULL)
         return PROXY_NEXT;
     r->client_cert_verified = client_ca == r->down->client_ca;
-    if (r->client_cert_verified || (!r->down->secure && !tls_client_ca_is_required(client_ca)))
+    if (r->client_cert_verified ||
+        (!tls_client_ca_is_required(client_ca) && cannot_be_asked(r, client_ca)))
         return PROXY_NEXT;
     if (!r->down->secure) {
         return proxy_error_reject(

@@ -41,9 +41,11 @@
 #include "server/control/compile_pool.h"
 #include "server/control/compile_setup.h"
 #include "server/control/control_admin.h"
+#include "server/control/control_certs.h"
 #include "server/control/control_internal.h"
 #include "server/control/control_keys.h"
 #include "server/control/control_listeners.h"
+#include "server/control/file_watch.h"
 #include "server/control/init_node.h"
 #include "server/control/init_resources.h"
 #include "server/control/init_retry.h"
@@ -146,6 +148,7 @@ static void destroy_subsystems(struct control *c)
     c->subsystems_destroyed = true;
     test_server_destroy(c->test_server);
     control_listeners_destroy(c->listeners);
+    file_watch_destroy(c->cert_files);
     server_certs_destroy(c->certs);
     admin_destroy(c->admin);
     admin_destroy(c->health);
@@ -575,6 +578,7 @@ int control_run(struct launch *l)
     open_journal(&c);
     start_jobs(&c);
     control_admin_open(&c);
+    control_certs_watch(&c);
     if (l->config->test_server.enabled)
         c.test_server = test_server_create(c.loop, l->config, LAUNCH_FD_TEST);
     c.catch_up = (struct cluster_catch_up){.cluster = c.cluster,

@@ -39,6 +39,7 @@ struct control {
     struct admin *health; /* serves admin.health_port; NULL: disabled */
     struct control_listeners *listeners;
     struct server_certs *certs; /* NULL: no TLS */
+    struct file_watch *cert_files;
     struct test_server *test_server;
     struct signals *term;
     struct signals *retire;

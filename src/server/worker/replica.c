@@ -391,6 +391,15 @@ static void on_closed(void *user, const char *text)
     schedule_reconnect(r);
 }
 
+static bool on_certificate(const struct replica *r, struct ipc_reader *in)
+{
+    const struct str cert = ipc_read_bytes(in);
+    const struct str key = ipc_read_bytes(in);
+    if (!in->bad && r->options.on_certificate != NULL)
+        r->options.on_certificate(r->options.user, cert, key);
+    return !in->bad;
+}
+
 static void on_message(void *user, uint8_t type, struct str payload)
 {
     struct replica *r = user;
@@ -404,6 +413,8 @@ static void on_message(void *user, uint8_t type, struct str payload)
         ok = on_reply(r, &in);
     else if (type == MESSAGE_PAUSE)
         ok = pause_calls(r);
+    else if (type == MESSAGE_CERTIFICATE)
+        ok = on_certificate(r, &in);
     if (ok)
         return;
     ipc_close(r->link);
@@ -426,7 +437,8 @@ static void connect_control(struct replica *r)
     struct buf b;
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_bytes(&b, str_of(l->token)) &&
-              ipc_write_u64(&b, r->options.slot) && ipc_write_u64(&b, r->loaded ? r->applied : 0);
+              ipc_write_u64(&b, r->options.slot) && ipc_write_u64(&b, r->loaded ? r->applied : 0) &&
+              ipc_write_u64(&b, MESSAGE_CERTIFICATE);
     if (ok)
         ipc_send(r->link, MESSAGE_HELLO, buf_str(&b));
     buf_finish(&b);

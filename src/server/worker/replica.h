@@ -22,6 +22,8 @@ struct replica_options {
     uint64_t control_wait_ms;  /* wait this long for control, then serve from the store */
     /* Called when the catalog has its first state. */
     void (*on_loaded)(void *user);
+    /* Called with the current default certificate (PEM); may be NULL. */
+    void (*on_certificate)(void *user, struct str cert, struct str key);
     void *user;
 };
 

@@ -277,6 +277,12 @@ static json_t *find_challenge(void *replica, struct str name)
     return replica_system_entry(replica, SYSTEM_ENTRIES_ALPN_CHALLENGE, name);
 }
 
+static void on_certificate(void *user, struct str cert, struct str key)
+{
+    const struct worker *w = user;
+    server_certs_set_default(w->certs, cert, key);
+}
+
 static void open_replica(struct worker *w)
 {
     const uint32_t burst = (uint32_t)w->launch->config->limits.accept_burst;
@@ -295,6 +301,7 @@ static void open_replica(struct worker *w)
         .node = w->node,
         .control_wait_ms = CONTROL_WAIT_MS,
         .on_loaded = on_loaded,
+        .on_certificate = on_certificate,
         .user = w,
     };
     w->replica = replica_create(w->loop, &options);

@@ -45,6 +45,9 @@ void worker_counters_publish(const struct worker_counters *c, struct scoreboard_
         [PROXY_COUNTER_CLIENT_REQUESTS_HTTP1] = h->requests - h->http2_requests,
         [PROXY_COUNTER_CLIENT_REQUESTS_HTTP2] = h->http2_requests,
         [PROXY_COUNTER_HTTP2_MISUSED] = h->flooded,
+#define X(symbol, name) [PROXY_COUNTER_TLS_##symbol] = h->handshake_failures[TLS_FAILURES_##symbol],
+        TLS_FAILURES(X)
+#undef X
     };
     for (size_t i = 0; i < PROXY_COUNTER_COUNT; i++)
         store(&page->counts[i], c->counts[i] + p->counts[i] + http_counts[i]);

@@ -1,0 +1,42 @@
+/* Handshake failures of a server: finds their reason, and logs them at a limited rate. */
+#ifndef HTTP_TLS_TLS_FAILURES_H
+#define HTTP_TLS_TLS_FAILURES_H
+
+#include <stdint.h>
+
+struct tls;
+
+/* X(symbol, name). Each has a counter in node/proxy_stats.h. */
+#define TLS_FAILURES(X)                                                                            \
+    X(CLOSED, "closed")                                                                            \
+    X(TIMEOUT, "timeout")                                                                          \
+    X(PLAIN_HTTP, "plain_http")                                                                    \
+    X(VERSION, "protocol_version")                                                                 \
+    X(CIPHER, "no_shared_cipher")                                                                  \
+    X(NO_CERTIFICATE, "no_certificate")                                                            \
+    X(CLIENT_CERT_MISSING, "client_certificate_missing")                                           \
+    X(CLIENT_CERT_INVALID, "client_certificate_invalid")                                           \
+    X(ALERT, "client_alert")                                                                       \
+    X(OTHER, "other")
+
+enum tls_failures_reason {
+#define X(symbol, name) TLS_FAILURES_##symbol,
+    TLS_FAILURES(X)
+#undef X
+        TLS_FAILURES_COUNT,
+};
+
+/* The state of the rate limit. Private; zeroed before the first use. */
+struct tls_failures {
+    uint64_t quiet_until_ms[TLS_FAILURES_COUNT];
+    uint64_t skipped[TLS_FAILURES_COUNT];
+};
+
+/* Returns why tls_handshake() has just failed. */
+enum tls_failures_reason tls_failures_reason_of(const struct tls *t);
+
+/* Logs a failure: at info level once per reason and 10 seconds, otherwise at debug level. */
+void tls_failures_log(struct tls_failures *f, const struct tls *t, enum tls_failures_reason reason,
+                      const char *address, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,11 @@
+/* Listener certificates: loads the files of proxy.tls and admin.tls again when they change. Workers
+ * get the contents over their links, and never open the files. */
+#ifndef SERVER_CONTROL_CONTROL_CERTS_H
+#define SERVER_CONTROL_CONTROL_CERTS_H
+
+struct control;
+
+/* Creates c->cert_files. Call it after the jobs and the admin API have started. */
+void control_certs_watch(struct control *c);
+
+#endif
