@@ -142,10 +142,10 @@ static struct admin_node_call *start(const struct admin_cluster_host *host, stru
         return NULL;
     }
     c->keys = *store_keys(store);
-    host->query(
-        host->user,
-        json_pack("{s:s, s:s, s:o}", "for", spec->name, "from", self_of(c), "args", spec->args), 0,
-        on_responses, c);
+    host->query(host->user,
+                json_pack("{s:s, s:b, s:s, s:o}", "for", spec->name, "runs_late",
+                          (int)spec->runs_late, "from", self_of(c), "args", spec->args),
+                0, on_responses, c);
     return c;
 }
 

@@ -3,7 +3,7 @@
  *
  * A call never fails: nodes without a result are listed with the reason, and the caller must report
  * them. Arguments and results travel through the cluster log, so keep them small. Results are
- * encrypted there if the store is. A node that catches up may run a call late. The functions are in
+ * encrypted there if the store is. The functions are in
  * admin/router/admin_node_functions.c. */
 #ifndef ADMIN_ADMIN_NODE_CALL_H
 #define ADMIN_ADMIN_NODE_CALL_H
@@ -30,6 +30,7 @@ struct admin_node_call_spec {
     json_t *args; /* an object; the call takes ownership */
     /* Skip the call if many are in progress. Set it for reads that users can repeat at will. */
     bool is_optional;
+    bool runs_late; /* a node that misses the call runs it when it catches up from the log */
 };
 
 typedef void (*admin_node_call_done_fn)(void *user, const struct admin_node_call_result *result);

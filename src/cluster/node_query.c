@@ -170,9 +170,9 @@ void node_query_on_broadcast(struct node_query *i, const struct broadcast *n)
      * timed out. */
     const bool is_new =
         n->age_ms < MAX_AGE_MS && n->age_ms <= loop_now_ms(i->in.loop) - i->since_ms;
-    if (is_new && str_eq(n->topic, QUERY_TOPIC)) {
+    if (str_eq(n->topic, QUERY_TOPIC)) {
         json_t *query = json_text_parse(n->bytes, NULL);
-        if (query != NULL)
+        if (query != NULL && (is_new || json_is_true(json_object_get(query, "runs_late"))))
             i->in.on_query(i->in.user, query);
         json_decref(query);
     }

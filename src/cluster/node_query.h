@@ -33,7 +33,8 @@ void node_query_on_broadcast(struct node_query *i, const struct broadcast *n);
 typedef void (*node_query_done_fn)(void *user, json_t *responses, const struct err *e);
 
 /* Sends a query and takes ownership of it. Nodes have duration_ms plus a few seconds to respond.
- * done is called once, from the loop. */
+ * done is called once, from the loop. Nodes that catch up later skip the query, unless its member
+ * "runs_late" is true. */
 void node_query_send(struct node_query *i, json_t *query, uint64_t duration_ms,
                      node_query_done_fn done, void *user);
 

@@ -26,6 +26,12 @@ bool active_key_is_changed_by(const struct engine_op *op)
     return op->table == STORE_RESOURCES && str_eq(op->key, STORE_ENCRYPTION_RECORD);
 }
 
+bool active_key_may_have_changed(const struct engine_applied *applied)
+{
+    return applied->reset ||
+           (applied->key_count == 1 && str_eq(applied->keys[0].key, STORE_ENCRYPTION_RECORD));
+}
+
 /* The proposal is valid for older releases too, so that they stop at its format instead of skipping
  * it as malformed. */
 void active_key_propose(struct engine *g, const struct keyring_id *id, uint64_t revision,

@@ -17,5 +17,6 @@ enum err_code active_key_set(struct store *s, const struct keyring_id *id, struc
 
 /* Returns true if op changes the active key. */
 bool active_key_is_changed_by(const struct engine_op *op);
+bool active_key_may_have_changed(const struct engine_applied *applied);
 
 #endif

@@ -61,5 +61,7 @@ void admin_cache_delete(struct admin_request *rq)
              STR_ARG(ref.name), STR_ARG(caller));
     json_t *args = json_pack("{s:o, s:o}", "namespace", json_text_string(ref.ns), "route",
                              json_text_string(ref.name));
-    admin_node_call_for(rq, &(struct admin_node_call_spec){.name = "purge", .args = args}, reply);
+    admin_node_call_for(
+        rq, &(struct admin_node_call_spec){.name = "purge", .args = args, .runs_late = true},
+        reply);
 }

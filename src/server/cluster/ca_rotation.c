@@ -7,6 +7,7 @@
 #include "codec/x509/certificate.h"
 #include "codec/x509/cluster_ca.h"
 #include "server/cluster/cluster_files.h"
+#include "server/cluster/cluster_secrets.h"
 
 enum {
     ROTATE_DAYS = 365, /* before the CA expires */
@@ -139,11 +140,14 @@ static bool is_key_lost(const struct ca_registry_view *v)
     return true;
 }
 
-static void grant_key(json_t *changes, const char *name, const char *cert, const char *ca,
-                      const char *key)
+/* The receiver's certificate alone is not enough, because its key lies next to etcd's files. */
+static void grant_key(const struct cluster_files *files, json_t *changes, const char *name,
+                      const char *cert, const char *ca, const char *key)
 {
     const struct cluster_ca_fingerprint to = cluster_ca_fingerprint(str_of(cert));
-    char *sealed = cluster_ca_seal(str_of(cert), str_of(key));
+    char *for_certificate = cluster_ca_seal(str_of(cert), str_of(key));
+    char *sealed = cluster_secrets_encrypt(files, name, for_certificate);
+    free(for_certificate);
     if (sealed != NULL) {
         ca_registry_change(
             changes, "key/", name,
@@ -153,7 +157,8 @@ static void grant_key(json_t *changes, const char *name, const char *cert, const
 }
 
 /* Only etcd members get the key. */
-static void grant_keys(const struct ca_registry_view *v, const char *key, json_t *changes)
+static void grant_keys(const struct ca_registry_view *v, const struct ca_rotation_node *self,
+                       json_t *changes)
 {
     const struct cluster_ca_fingerprint ca =
         cluster_ca_fingerprint(str_of(ca_rotation_newest_ca(v)));
@@ -164,7 +169,7 @@ static void grant_keys(const struct ca_registry_view *v, const char *key, json_t
         const char *cert = ca_registry_text(ca_registry_get(v, "node/", name), "certificate");
         if (cert[0] != '\0' && ca_registry_get(v, "removed/", name) == NULL &&
             !can_get_key(v, name, ca.text))
-            grant_key(changes, name, cert, ca.text, key);
+            grant_key(self->files, changes, name, cert, ca.text, self->key);
     }
 }
 
@@ -242,7 +247,7 @@ static void begin(const struct ca_registry_view *v, const struct ca_rotation_nod
     (void)json_object_set_new(state, "next", json_string(next));
     ca_registry_change(changes, "state", "", state);
     ca_registry_change(changes, "request", "", NULL);
-    grant_key(changes, self->name, self->files->cert, fingerprint.text, key);
+    grant_key(self->files, changes, self->name, self->files->cert, fingerprint.text, key);
     json_decref(trust);
     free(next);
     free(key);
@@ -341,7 +346,7 @@ json_t *ca_rotation_step(const struct ca_registry_view *v, const struct ca_rotat
         return changes;
     }
     if (self->key != NULL)
-        grant_keys(v, self->key, changes);
+        grant_keys(v, self, changes);
     if (self->key != NULL && !is_phase(v, "trust"))
         sign_one_csr(v, self->files, changes);
     if (json_object_size(changes) == 0)

@@ -26,6 +26,7 @@
 #include "io/signals.h"
 #include "process/launch.h"
 #include "server/cluster/cluster_internal.h"
+#include "server/cluster/cluster_secrets.h"
 #include "server/cluster/external_etcd.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/node_certs.h"
@@ -250,6 +251,7 @@ static enum err_code open_managed(struct cluster *c, struct err *e)
     if (c->options.config->storage == CONFIG_STORAGE_MEMORY)
         return err_set(e, ERR_INVALID, "a cluster node requires storage.type file");
     enum err_code code = cluster_files_open(&c->files, c->options.config->storage_dir, e);
+    cluster_secrets_open(&c->files, c->options.config);
     if (code == ERR_OK && !is_non_voting(c))
         code = find_etcd_binary(c, e);
     if (code == ERR_OK)

@@ -263,7 +263,13 @@ enum err_code cluster_files_save_members(struct cluster_files *f, struct str mem
 
 enum err_code cluster_files_save_ca_key(struct cluster_files *f, struct str ca_key, struct err *e)
 {
-    const enum err_code code = write_file(f, "ca.key", ca_key, e);
+    struct buf text;
+    const struct keyring_key *key = keyring_find(&f->keys, str_of(f->key_id.text));
+    buf_init(&text, TEXT_MAX);
+    const enum err_code code = keyring_encrypt_text(key, STR(CLUSTER_FILES_CA_KEY), ca_key, &text)
+                                   ? write_file(f, CLUSTER_FILES_CA_KEY, buf_str(&text), e)
+                                   : err_set(e, ERR_TOO_LARGE, "the CA key is too large");
+    buf_finish(&text);
     if (code == ERR_OK)
         replace(&f->ca_key, ca_key);
     return code;

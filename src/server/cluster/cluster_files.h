@@ -6,8 +6,11 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/str.h"
+#include "encryption/keyring.h"
 
 enum { CLUSTER_FILES_CA_DAYS = 3650, CLUSTER_FILES_NODE_DAYS = 365 };
+
+#define CLUSTER_FILES_CA_KEY "ca.key"
 
 struct cluster_files {
     char *dir;
@@ -15,11 +18,13 @@ struct cluster_files {
     char *ca_key;  /* NULL: not received yet, or the node does not vote */
     char *cert;
     char *key;
-    char *members;   /* member addresses; "": this node bootstrapped the cluster */
-    bool has_data;   /* etcd has run here before */
-    char *first_ca;  /* ca_cert before its first change; NULL: unchanged */
-    bool is_joining; /* admitted as a new node, and not yet in the CA registry */
-    bool is_revoked; /* the cluster has removed this node */
+    char *members;            /* member addresses; "": this node bootstrapped the cluster */
+    bool has_data;            /* etcd has run here before */
+    char *first_ca;           /* ca_cert before its first change; NULL: unchanged */
+    bool is_joining;          /* admitted as a new node, and not yet in the CA registry */
+    bool is_revoked;          /* the cluster has removed this node */
+    struct keyring keys;      /* see cluster_secrets.h */
+    struct keyring_id key_id; /* encrypts the CA key; "": none */
 };
 
 /* Creates the directory if needed and reads the existing files. */

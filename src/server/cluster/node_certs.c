@@ -23,6 +23,7 @@
 #include "io/loop.h"
 #include "server/cluster/ca_rotation.h"
 #include "server/cluster/cluster_internal.h"
+#include "server/cluster/cluster_secrets.h"
 #include "server/cluster/readmission.h"
 
 enum { RENEW_DAYS = CLUSTER_FILES_NODE_DAYS / 3, RECHECK_MS = 60 * 1000 };
@@ -273,9 +274,11 @@ static char *get_ca_key(struct node_certs *n)
     struct err e = {0};
     if (is_key_of(ca, n->files->ca_key))
         return mem_strdup(n->files->ca_key);
+    char *sealed =
+        cluster_secrets_decrypt(n->files, n->cluster->node, ca_registry_text(grant, "sealed"));
     char *key = is_key_of(ca, plain) ? mem_strdup(plain)
-                                     : cluster_ca_unseal(str_of(n->files->key),
-                                                         str_of(ca_registry_text(grant, "sealed")));
+                                     : cluster_ca_unseal(str_of(n->files->key), str_of(sealed));
+    free(sealed);
     if (is_key_of(ca, key) &&
         (is_trust_phase(n) || cluster_files_save_ca_key(n->files, str_of(key), &e) == ERR_OK))
         return key;

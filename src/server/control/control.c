@@ -111,6 +111,7 @@ static void on_applied(void *user, const struct engine_applied *applied)
     change_on_applied(c->changes, applied);
     if (c->barrier != NULL)
         apply_barrier_applied(c->barrier, applied);
+    control_keys_applied(c, applied);
     job_runner_applied(c->jobs, applied);
     if (c->admin != NULL && is_in_change_log(applied))
         admin_events_applied(c->admin);

@@ -6,6 +6,7 @@
 #include "process/launch.h"
 #include "process/scoreboard.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_secrets.h"
 #include "server/control/control_internal.h"
 #include "server/server_keys.h"
 #include "store/store_encryption.h"
@@ -29,6 +30,25 @@ static bool may_switch_now(struct control *c)
     return differs && is_own;
 }
 
+/* A joining node does not know the active key before it has the cluster's state. */
+static void update_cluster(struct control *c)
+{
+    struct store_read *read = NULL;
+    struct shared_log_position position;
+    if (c->cluster == NULL || store_read_begin(c->store, &read, NULL) != ERR_OK)
+        return;
+    const struct keyring_id active = store_encryption_active(read);
+    if (log_applier_position(read, &position))
+        cluster_secrets_set_key(c->cluster, &active);
+    store_read_end(read);
+}
+
+void control_keys_applied(struct control *c, const struct engine_applied *applied)
+{
+    if (active_key_may_have_changed(applied))
+        update_cluster(c);
+}
+
 enum err_code control_keys_open(struct control *c, struct err *e)
 {
     struct err why = {0};
@@ -41,5 +61,7 @@ enum err_code control_keys_open(struct control *c, struct err *e)
     if (code == ERR_OK && may_switch_now(c) &&
         active_key_set(c->store, &c->wanted_key, &why) != ERR_OK)
         log_error("encryption", "cannot change the key: %s", why.msg);
+    if (code == ERR_OK)
+        update_cluster(c);
     return code;
 }

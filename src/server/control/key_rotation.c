@@ -108,8 +108,7 @@ static void on_applied(void *job, const struct engine_applied *applied)
 {
     struct key_rotation *k = job;
     const struct keyring_id before = k->active;
-    if (!applied->reset &&
-        (applied->key_count != 1 || !str_eq(applied->keys[0].key, STORE_ENCRYPTION_RECORD)))
+    if (!active_key_may_have_changed(applied))
         return;
     read_active(k);
     if (strcmp(before.text, k->active.text) != 0)

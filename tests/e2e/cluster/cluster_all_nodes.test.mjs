@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cli } from '../lib/cli.mjs';
 import { settled, TIMEOUT_MS, withServers } from '../lib/cluster.mjs';
+import { assertError, coded } from '../lib/errors.mjs';
 import { Events } from '../lib/events.mjs';
 import { until, withUpstream } from '../lib/gateway.mjs';
 
@@ -26,6 +27,19 @@ test('purges and logs cover all nodes or name the missing ones, and deferred ini
     assert.deepEqual([purged.missingNodes, purged.behind, purged.warnings], [[], [], undefined]);
     assert.deepEqual(await cached(), ['new', 'new']);
 
+    // A node whose control process misses a purge applies it when it catches up.
+    const w = await servers.node('w', a, { cluster: { watch_only: true } });
+    await settled([a, b, w]);
+    assert.equal((await w.proxy('/k')).text, 'new');
+    const [control] = w.children('control');
+    process.kill(control.pid, 'SIGSTOP');
+    body = 'newer';
+    const missed = await a.admin('DELETE', '/api/v1/cache/k').finally(() => process.kill(control.pid, 'SIGKILL'));
+    assert.deepEqual(names(missed.json.missingNodes), ['w']);
+    await until('w has purged', async () => (await w.proxy('/k')).text === 'newer', TIMEOUT_MS);
+    await w.stop();
+    await settled([a, b]);
+
     const logs = async (query) => (await a.admin('GET', `/api/v1/logs?${query}`)).json;
     const lines = async (query) => (await logs(query)).data.map((line) => `${line.node} ${line.text}`);
     for (const [gateway, path] of [[b, '/say/1'], [a, '/say/2'], [b, '/say/3']]) {
@@ -37,7 +51,7 @@ test('purges and logs cover all nodes or name the missing ones, and deferred ini
     assert.deepEqual(await lines('grep=1$'), ['b /say/1']);
     assert.deepEqual(await lines('namespace=other'), []);
     assert.deepEqual((await logs('nodes=local')).data.map((line) => line.text), ['/say/2']);
-    assert.equal((await logs('nodes=b')).code, 'invalid_parameter');
+    assertError(await logs('nodes=b'), coded('invalid_parameter', 'nodes'));
     assert.match((await cli(a.adminUrl, 'logs')).stdout, /\[b\].*\/say\/3/);
 
     const events = await new Events(a, 'topics=logs').opened;

@@ -1,6 +1,6 @@
 // Encryption at rest in a cluster.
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { settled, TIMEOUT_MS, withServers } from '../lib/cluster.mjs';
@@ -49,8 +49,11 @@ test('etcd and the nodes hold no secret, and keys change only when every node ha
     const d = await node(servers, 'd', c, [two], { cluster: { watch_only: true } });
     await serves(d, `${VALUE}-2`);
 
+    for (const gateway of [a, b, c]) assert.ok(readFileSync(join(gateway.dir, 'data/cluster/ca.key'), 'utf8').startsWith(`encrypted:${two.id}:`));
+    assert.notDeepEqual(filesWith(join(c.dir, 'data'), `"sealed":"encrypted:${two.id}:`), []);
     for (const gateway of [a, b, c, d]) {
         assert.deepEqual(filesWith(join(gateway.dir, 'data'), VALUE), []);
+        assert.deepEqual(filesWith(join(gateway.dir, 'data'), 'PRIVATE KEY'), ['cluster/node.key']); // etcd reads this file
     }
 }));
 

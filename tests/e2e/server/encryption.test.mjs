@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { cli } from '../lib/cli.mjs';
 import { encryption, filesWith, newKey, reloadKeys, SECRET_ROUTE, storageWith, usesKey } from '../lib/encryption.mjs';
+import { assertError, invalid } from '../lib/errors.mjs';
 import { Gateway, SERVER, temporaryDirectory } from '../lib/gateway.mjs';
 
 const FIRST = 'first-value-that-nobody-may-read';
@@ -145,7 +146,7 @@ test('reloads turn encryption on, rotate the key and turn it off, while requests
 
     const file = JSON.parse(readFileSync(join(dir, 'one.json'), 'utf8'));
     const rejected = await gateway.admin('POST', '/api/v1/restore', { file });
-    assert.deepEqual([rejected.status, rejected.json.errors[0].path], [400, 'encryptionKeyId']);
+    assertError(rejected, invalid('encryptionKeyId', 'invalid_value', one.id));
     writeFileSync(join(dir, 'retired'), one.text);
     const restored = await cli(gateway.adminUrl, ['restore', join(dir, 'one.json'), '--yes', '--key-file', join(dir, 'retired')]);
     assert.equal(restored.status, 0, restored.stderr);
