@@ -130,7 +130,8 @@ static struct admin_node_call *start(const struct admin_cluster_host *host, stru
 {
     c->status = host->query != NULL ? host->status(host->user) : NULL;
     json_t *others = other_nodes(c);
-    const bool is_alone = json_object_size(others) == 0;
+    /* A node that has just started may not be listed yet. */
+    const bool is_alone = c->status == NULL || (spec->is_optional && json_object_size(others) == 0);
     json_decref(others);
     if (is_alone)
         rejection = NULL;

@@ -28,7 +28,8 @@ struct admin_node_call_result {
 struct admin_node_call_spec {
     const char *name;
     json_t *args; /* an object; the call takes ownership */
-    /* Skip the call if many are in progress. Set it for reads that users can repeat at will. */
+    /* Skip the call if no other node is known, or many requests have one in progress. Set it for
+     * reads that users can repeat at will. */
     bool is_optional;
     bool runs_late; /* a node that misses the call runs it when it catches up from the log */
 };

@@ -64,7 +64,8 @@ static void on_timer(struct timeout *t)
 {
     struct admin_log_poll *p = container_of(t, struct admin_log_poll, timer);
     const struct admin_options *o = &p->in.admin->options;
-    const struct admin_node_call_spec spec = {.name = "logs", .args = json_incref(p->in.args)};
+    const struct admin_node_call_spec spec = {
+        .name = "logs", .args = json_incref(p->in.args), .is_optional = true};
     struct admin_node_call *call =
         admin_node_call_start(&o->cluster, o->store, &spec, on_result, p);
     if (call != NULL)
