@@ -98,10 +98,11 @@ static void read_option(struct change_apply_request *r, const char *name, json_t
         read_flag(name, value, &r->dry_run, problems);
     else if (strcmp(name, "allowEmpty") == 0)
         read_flag(name, value, &r->allow_empty, problems);
-    else
+    else {
         model_problems_add_as(problems, MODEL_PROBLEM_UNKNOWN_FIELD, name,
                               "unknown key; expected file, plan, dryRun, allowEmpty or "
                               "encryptionKeys");
+    }
 }
 
 /* Reads the option "encryptionKeys", and removes it from the body. */

@@ -140,7 +140,7 @@ test('reloads turn encryption on, rotate the key and turn it off, while requests
     copyFileSync(join(dir, 'copy/data.mdb'), join(dir, 'data/data.mdb'));
     for (const text of [FIRST, SECOND, one.id]) assert.deepEqual(filesWith(join(dir, 'data'), text), [], text);
 
-    gateway = await start({ storage: gateway.config.storage });
+    gateway = await start({ storage: { dir: join(dir, 'data'), encryption_key_file: '${CREDENTIALS_DIRECTORY}/keys' } }, { env: { CREDENTIALS_DIRECTORY: dir } });
     assert.equal((await gateway.admin('POST', '/api/v1/rollback', { undo })).status, 200);
     assert.equal(await secret(gateway), FIRST);
 
