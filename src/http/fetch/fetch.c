@@ -361,7 +361,7 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
     timeout_clear(&f->timer);
     const bool was_left_out = why->left_out && f->goaway_retries++ < EXCHANGE_LEFT_OUT_MAX;
     if (was_left_out || may_retry(f, why)) {
-        f->retries += !was_left_out;
+        f->retries = (uint8_t)(f->retries + !was_left_out);
         loop_schedule(f->pool->loop, &f->task);
         return;
     }
