@@ -9,6 +9,7 @@ import { logLine } from "./console";
 import { describe, GatewayError, typeOf } from "./errors";
 import { host, Level, Outcome } from "./host";
 import type { Program } from "./program";
+import { requireResponse } from "./program_handlers";
 import { ScriptContext } from "./script_context";
 import { isRequest } from "./web/request";
 import { isFalseResponse, isResponse } from "./web/response";
@@ -29,6 +30,7 @@ export interface Called {
 export interface Link {
     readonly module: number;
     readonly call: Handler;
+    readonly mustRespond: boolean; // a promise that it returns must resolve to a Response
 }
 
 // Given instead of a URL.
@@ -77,11 +79,11 @@ export function makeChains(called: readonly Called[]): Link[][] {
         const found: Link[] = [];
         for (const e of called) {
             const f = handlerOf(e, name, kind);
-            if (f !== undefined) found.push({ module: e.module, call: f });
+            if (f !== undefined) found.push({ module: e.module, call: f, mustRespond: false });
             const url = kind === Kind.FetchUpstream ? handlerOf(e, FETCH_URL, kind) : undefined;
-            if (url !== undefined) found.push({ module: e.module, call: optionalUrl(url) });
+            if (url !== undefined) found.push({ module: e.module, call: optionalUrl(url), mustRespond: false });
             const program = e.program.get(kind);
-            if (program !== undefined) found.push({ module: e.module, call: program });
+            if (program !== undefined) found.push({ module: e.module, call: program, mustRespond: kind === Kind.RequestHandler });
         }
         if (REVERSED[kind] === true) found.reverse();
         // That there is one only is seen to when the route is put (src/change/validate/change_chain.c).
@@ -187,6 +189,7 @@ class Call {
     private resume(value: unknown): void {
         if (!this.isOn()) return;
         try {
+            if (this.chain[this.next - 1]?.mustRespond === true) requireResponse(value);
             const first = value === undefined ? undefined : apply(this.kind, this.ctx, value);
             if (first !== undefined) {
                 this.wait(first);

@@ -3,7 +3,7 @@
 import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
 import { fetchUrl } from "./fetch_url";
-import { Fields } from "./fields";
+import { combinedEntries, Fields } from "./fields";
 import { forward, originOf } from "./forward";
 import { host, Num, Resource, Side, Text } from "./host";
 import { postAnswer } from "./outbox";
@@ -19,10 +19,12 @@ import type { Request as WebRequest } from "./web/request";
 import type { Response as WebResponse } from "./web/response";
 
 function setFields(fields: Fields, response: WebResponse): void {
-    response.headers.forEach((value, name) => {
-        if (name === "set-cookie") fields.add(name, value);
-        else fields.set(name, value);
-    });
+    const entries = combinedEntries(response.headers);
+    for (let i = 0; i < entries.length; i++) {
+        const entry = entries[i] as [name: string, value: string];
+        if (entry[0] === "set-cookie") fields.add(entry[0], entry[1]);
+        else fields.set(entry[0], entry[1]);
+    }
 }
 
 // Leaves what is the same as it came.
@@ -95,8 +97,9 @@ export class Context {
         if (response.status < 200) throw new TypeError("the returned Response is a network error");
         requireOwner(ownerOf(response), "the Response");
         const content = takeContent(response);
-        ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
-        const body = sourceOf(content) ?? (content as string | Uint8Array | null);
+        const isText = typeof content === "string";
+        if (!isText) ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
+        const body = isText ? content : (sourceOf(content) ?? (content as Uint8Array | null));
         setFields(new Fields(handle, Side.Response), response);
         if (typeof body !== "string" || !postAnswer(handle, response.status, false, body)) {
             const isWhole = body === null || typeof body === "string" || body instanceof Uint8Array;

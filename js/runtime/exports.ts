@@ -50,7 +50,7 @@ function isPlain(object: object): boolean {
 }
 
 function bound(object: Members, f: AnyFunction): AnyFunction {
-    return (...args) => Reflect.apply(f, object, args);
+    return Function.prototype.bind.call(f, object) as AnyFunction;
 }
 
 // Returns the module's handlers, or an error message.

@@ -19,6 +19,7 @@ function isSpace(c: number): boolean {
 export function trimField(text: string): string {
     let from = 0;
     let to = text.length;
+    if (to === 0 || (!isSpace(text.charCodeAt(0)) && !isSpace(text.charCodeAt(to - 1)))) return text;
     while (from < to && isSpace(text.charCodeAt(from))) from++;
     while (to > from && isSpace(text.charCodeAt(to - 1))) to--;
     return text.slice(from, to);
@@ -105,8 +106,64 @@ function grouped(entries: readonly [string, string][]): Record<string, string[]>
     return out;
 }
 
+type Entry = [name: string, value: string];
+
 const TOKEN = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
+
+// Valid names, with their lower case. Applications use the same few names for every request.
+const knownNames = new Map<string, string>();
+const KNOWN_NAMES_MAX = 128;
+const KNOWN_NAME_LENGTH_MAX = 64;
+
+function headerName(name: unknown): string {
+    const text = stringOf(name);
+    const known = knownNames.get(text);
+    if (known !== undefined) return known;
+    if (!TOKEN.test(text)) throw new TypeError(`"${text}" is not a header name`);
+    const lower = text.toLowerCase();
+    if (text.length > KNOWN_NAME_LENGTH_MAX) return lower;
+    if (knownNames.size === KNOWN_NAMES_MAX) knownNames.clear();
+    knownNames.set(text, lower);
+    return lower;
+}
+
+function headerValue(value: unknown): string {
+    const text = trimField(stringOf(value));
+    if (VALUE.test(text)) return text;
+    const what = /[^\0-\xff]/.test(text) ? "characters above U+00FF" : "control characters";
+    throw new TypeError(`a header value has ${what}`);
+}
+
+// Returns the combined values of the lines "key:value" in a text of host.fieldText().
+function findInText(text: string, key: string): string | undefined {
+    let found: string | undefined;
+    for (let at = text.indexOf(key); at >= 0; at = text.indexOf(key, at)) {
+        const colon = at + key.length;
+        const isName = text.charCodeAt(at - 1) === 10 && text.charCodeAt(colon) === 58;
+        at = text.indexOf("\n", colon);
+        if (isName) found = found === undefined ? text.slice(colon + 1, at) : `${found}, ${text.slice(colon + 1, at)}`;
+    }
+    return found;
+}
+
+const SMALL_LIST = 16;
+
+// Sorts a short list whose names are all different; otherwise returns undefined.
+function sortedIfDistinct(entries: readonly Entry[]): Entry[] | undefined {
+    if (entries.length > SMALL_LIST) return undefined;
+    const out: Entry[] = [];
+    for (let i = 0; i < entries.length; i++) {
+        const entry = entries[i] as Entry;
+        let at = i;
+        for (; at > 0 && (out[at - 1] as Entry)[0] >= entry[0]; at--) {
+            if ((out[at - 1] as Entry)[0] === entry[0]) return undefined;
+            out[at] = out[at - 1] as Entry;
+        }
+        out[at] = entry;
+    }
+    return out;
+}
 
 // As a string; of a Symbol a TypeError.
 const stringOf = (value: unknown): string => `${value as string}`;
@@ -118,9 +175,11 @@ function pairOf(pair: unknown): [name: string, value: unknown] {
     return list as [string, unknown];
 }
 
-// What is read by its name, but neither listed nor copied: a request's Host and Content-Length are those of the message, and
-// not of one that is made of it. Names in lower case.
-export let addUnlisted: (headers: Headers, name: string, value: string) => void;
+// The headers of a received message, from host.fieldText(). They are not validated again.
+export let receivedHeaders: (text: string) => Headers;
+
+// The entries as iteration gives them, which must not be changed; for the runtime only.
+export let combinedEntries: (headers: Headers) => readonly Entry[];
 
 // A header that the runtime makes, unless there is one of that name (in lower case); for the runtime only.
 export let addMissing: (headers: Headers, name: string, value: string) => void;
@@ -135,17 +194,27 @@ const iterate = pairIterators<string>("Headers");
 export class Headers {
     #entries: [name: string, value: string][] = [];
     #sorted: [name: string, value: string][] | undefined; // while nothing changes
+    // Readable by name, but neither listed nor copied: Host and Content-Length belong to the received
+    // message, not to one that is made from it.
     #unlisted: Map<string, string> | undefined;
+    #text: string | undefined; // of host.fieldText(), until more than get() or has() is needed
 
     constructor(init?: HeadersInit) {
         if (init === undefined) return;
         if (init === null || (typeof init !== "object" && typeof init !== "function"))
             throw new TypeError("Headers() takes [name, value] pairs or an object");
-        if (typeof (init as Partial<Iterable<unknown>>)[Symbol.iterator] === "function")
-            for (const pair of init as Iterable<unknown>) this.#fill(...pairOf(pair));
-        else
-            for (const key of Reflect.ownKeys(init))
-                if (isEnumerable.call(init, key)) this.#fill(Headers.#name(key), (init as Record<PropertyKey, unknown>)[key]);
+        const iterator = (init as Partial<Iterable<unknown>>)[Symbol.iterator];
+        if (iterator === ownIterator && #entries in init) this.#entries = init.#combined().slice();
+        else if (typeof iterator === "function") for (const pair of init as Iterable<unknown>) this.#fill(...pairOf(pair));
+        else this.#fillFrom(init as Record<PropertyKey, unknown>);
+    }
+
+    #fillFrom(record: Record<PropertyKey, unknown>): void {
+        const keys = Reflect.ownKeys(record);
+        for (let i = 0; i < keys.length; i++) {
+            const key = keys[i] as string;
+            if (isEnumerable.call(record, key)) this.#fill(headerName(key), record[key]);
+        }
     }
 
     #fill(name: string, value: unknown): void {
@@ -157,42 +226,53 @@ export class Headers {
         addMissing = (headers, name, value) => {
             if (headers.#find(name) < 0) headers.#add([name, value]);
         };
-        addUnlisted = (headers, name, value) => {
-            (headers.#unlisted ??= new Map()).set(name, value);
+        receivedHeaders = (text) => {
+            const headers = new Headers();
+            headers.#text = text;
+            return headers;
         };
+        combinedEntries = (headers) => headers.#combined();
     }
 
-    static #name(name: unknown): string {
-        const text = stringOf(name);
-        if (!TOKEN.test(text)) throw new TypeError(`"${text}" is not a header name`);
-        return text.toLowerCase();
+    // Returns the entries, after parsing the text of received headers.
+    #all(): Entry[] {
+        if (this.#text !== undefined) this.#parse(this.#text);
+        return this.#entries;
     }
 
-    static #value(value: unknown): string {
-        const text = trimField(stringOf(value));
-        if (VALUE.test(text)) return text;
-        const what = /[^\0-\xff]/.test(text) ? "characters above U+00FF" : "control characters";
-        throw new TypeError(`a header value has ${what}`);
+    #parse(text: string): void {
+        this.#text = undefined;
+        for (let at = 1, isListed = true; at < text.length; ) {
+            const end = text.indexOf("\n", at);
+            const colon = text.indexOf(":", at);
+            if (end === at) isListed = false;
+            else if (isListed) this.#entries.push([text.slice(at, colon), text.slice(colon + 1, end)]);
+            else (this.#unlisted ??= new Map()).set(text.slice(at, colon), text.slice(colon + 1, end));
+            at = end + 1;
+        }
     }
 
     append(name: string, value: unknown): void {
         requireArguments(arguments.length, 2, "append");
-        this.#add([Headers.#name(name), Headers.#value(value)]);
+        this.#add([headerName(name), headerValue(value)]);
     }
 
     #add(entry: [name: string, value: string]): void {
-        this.#entries.push(entry);
+        this.#all().push(entry);
         this.#sorted = undefined;
     }
 
     // The first of that name, or -1.
     #find(key: string): number {
-        return this.#entries.findIndex((e) => e[0] === key);
+        const entries = this.#all();
+        for (let i = 0; i < entries.length; i++) if ((entries[i] as Entry)[0] === key) return i;
+        return -1;
     }
 
     #remove(key: string): void {
+        const isListed = this.#find(key) >= 0;
         this.#unlisted?.delete(key);
-        if (this.#find(key) < 0) return;
+        if (!isListed) return;
         this.#entries = this.#entries.filter((e) => e[0] !== key);
         this.#sorted = undefined;
     }
@@ -203,27 +283,33 @@ export class Headers {
 
     set(name: string, value: unknown): void {
         requireArguments(arguments.length, 2, "set");
-        const entry: [string, string] = [Headers.#name(name), Headers.#value(value)];
+        const entry: [string, string] = [headerName(name), headerValue(value)];
         this.#remove(entry[0]);
         this.#add(entry);
     }
 
     get(name: string): string | null {
         requireArguments(arguments.length, 1, "get");
-        const values = this.#valuesOf(name);
-        if (values.length === 0) return this.#unlisted?.get(name.toLowerCase()) ?? null;
-        return values.join(", ");
+        const key = headerName(name);
+        if (this.#text !== undefined) return findInText(this.#text, key) ?? null;
+        let found: string | undefined;
+        for (let i = 0; i < this.#entries.length; i++) {
+            const entry = this.#entries[i] as Entry;
+            if (entry[0] === key) found = found === undefined ? entry[1] : `${found}, ${entry[1]}`;
+        }
+        return found ?? this.#unlisted?.get(key) ?? null;
     }
 
     has(name: string): boolean {
         requireArguments(arguments.length, 1, "has");
-        const key = Headers.#name(name);
+        const key = headerName(name);
+        if (this.#text !== undefined) return findInText(this.#text, key) !== undefined;
         return this.#find(key) >= 0 || this.#unlisted?.has(key) === true;
     }
 
     delete(name: string): void {
         requireArguments(arguments.length, 1, "delete");
-        this.#remove(Headers.#name(name));
+        this.#remove(headerName(name));
     }
 
     del(name: string): void {
@@ -240,7 +326,7 @@ export class Headers {
     }
 
     clone(): Headers {
-        return new Headers(this.#entries);
+        return new Headers(this.#all());
     }
 
     entries(): IterableIterator<[string, string]> {
@@ -260,12 +346,12 @@ export class Headers {
     declare [Symbol.iterator]: () => IterableIterator<[string, string]>;
 
     toJSON(): Record<string, string[]> {
-        return grouped(this.#entries);
+        return grouped(this.#all());
     }
 
     #valuesOf(name: string): string[] {
-        const key = Headers.#name(name);
-        return this.#entries.filter((e) => e[0] === key).map((e) => e[1]);
+        const key = headerName(name);
+        return this.#all().filter((e) => e[0] === key).map((e) => e[1]);
     }
 
     // What changes during an iteration is seen by it.
@@ -275,7 +361,9 @@ export class Headers {
 
     // Combined by name and in its order, as the standard iterates; cookies stay apart.
     #combined(): [string, string][] {
-        if (this.#entries.length < 2) return this.#entries;
+        if (this.#all().length < 2) return this.#entries;
+        const sorted = sortedIfDistinct(this.#entries);
+        if (sorted !== undefined) return sorted;
         const out: [string, string][] = [];
         const seen = new Map<string, [string, string]>();
         for (const [name, value] of this.#entries) {
@@ -292,4 +380,5 @@ export class Headers {
 }
 
 iterateEntries(Headers);
+const ownIterator = Headers.prototype[Symbol.iterator];
 exposed("Headers", Headers);

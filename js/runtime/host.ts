@@ -196,6 +196,7 @@ export interface Host {
     fieldAdd(handle: number, side: Side, name: string, value: string): void;
     fieldDelete(handle: number, side: Side, name: string): void;
     fieldList(handle: number, side: Side): string[];
+    fieldText(handle: number, side: Side): string; // see src/script/host/host_headers.c
 
     // undefined: the upstream's response cannot have a body.
     bodyBytes(handle: number, side: Side): ArrayBuffer | undefined;

@@ -21,7 +21,7 @@ import { hasBody } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
 import { hasReadHeaders, isResponse, type Response } from "./web/response";
 
-function requireResponse(value: unknown): Response {
+export function requireResponse(value: unknown): Response {
     if (!isResponse(value)) throw new GatewayError(`fetch() returned ${typeOf(value)} instead of a Response`);
     return value;
 }
@@ -77,7 +77,8 @@ function withoutService(module: string, fetch: AnyFunction): Handler {
         const handle = Context.handleOf(context);
         const request = (currentRequest().received = requestOf(handle));
         const ctx = new ExecutionContext(handle, module, () => snapshotRequest(request));
-        return andThen(fetch(request, makeEnvironment(), ctx), requireResponse);
+        const value = fetch(request, makeEnvironment(), ctx);
+        return isThenable(value) ? value : requireResponse(value); // the chain checks what a promise resolves to
     };
 }
 

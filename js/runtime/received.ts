@@ -1,7 +1,7 @@
 // The client's request and the upstream's response as Fetch API objects, whose parts load lazily.
 
 import { currentRequest } from "./current";
-import { addUnlisted, Headers, pairs } from "./fields";
+import { receivedHeaders, type Headers } from "./fields";
 import { fetchUrl } from "./fetch_url";
 import { host, Num, Side, Text } from "./host";
 import { ClientSignal } from "./request_end";
@@ -10,12 +10,7 @@ import { receivedRequest, type Request } from "./web/request";
 import { receivedResponse, type Response } from "./web/response";
 
 function headersOf(handle: number, side: Side): Headers {
-    const headers = new Headers(pairs(host.fieldList(handle, side)));
-    for (const name of side === Side.Request ? ["host", "content-length"] : ["content-length"]) {
-        const value = host.fieldGet(handle, side, name);
-        if (value !== undefined) addUnlisted(headers, name, value);
-    }
-    return headers;
+    return receivedHeaders(host.fieldText(handle, side));
 }
 
 export function requestOf(handle: number): Request {

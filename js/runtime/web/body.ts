@@ -14,6 +14,7 @@ import { NativeStream } from "./native_stream";
 import { ReceivedBody } from "./received_body";
 import { byteStream, isDisturbed, isStream, streams, type Stream } from "./streams";
 import type { Source } from "./pump";
+import { WholeStream, wholeStreamOf, type Whole } from "./whole_stream";
 
 export type Content = string | Uint8Array | NativeStream | null;
 
@@ -46,11 +47,12 @@ function copyOf(data: ArrayBuffer | ArrayBufferView): Uint8Array {
 export function extract(body: unknown): Extracted {
     if (body === null || body === undefined) return { content: null, type: undefined };
     if (typeof body === "string") return { content: body, type: "text/plain;charset=UTF-8" };
-    if (body instanceof ArrayBuffer || ArrayBuffer.isView(body)) return { content: copyOf(body), type: undefined };
+    if (wholeStreamOf(body)?.isUntouched === true) return { content: body as Stream, type: undefined };
     if (isStream(body)) {
         if (body.locked || isDisturbed(body)) throw new TypeError("the stream is locked, or was already read");
         return { content: body, type: undefined };
     }
+    if (body instanceof ArrayBuffer || ArrayBuffer.isView(body)) return { content: copyOf(body), type: undefined };
     if (isInstance(body, "URLSearchParams"))
         return { content: String(body), type: "application/x-www-form-urlencoded;charset=UTF-8" };
     if (isInstance(body, "Blob")) {
@@ -115,6 +117,15 @@ function wholeStream(owner: number, make: () => Uint8Array): Stream {
     });
 }
 
+// Without content, the stream of a body that was already read.
+function streamOf(owner: number, content: Whole | undefined): Stream {
+    if (content !== undefined) return wholeStream(owner, () => bytesOf(content));
+    const stream = wholeStream(0, () => new Uint8Array(0));
+    void stream.cancel();
+    stream.getReader(); // as the one that reads it has
+    return stream;
+}
+
 // The body of a message of the host; null when it is there and empty.
 export function bodyStream(handle: number, side: Side): Stream | null {
     const id = host.bodyStream(handle, side);
@@ -157,7 +168,7 @@ export abstract class Body {
 
     protected constructor(content: Content | Stream, owner: number) {
         this.#owner = owner;
-        if (isStream(content)) {
+        if (typeof content === "object" && content !== null && isStream(content)) {
             this.#stream = content;
             this.#content = null;
         } else this.#content = content;
@@ -167,12 +178,9 @@ export abstract class Body {
         if (hasBody(this)) requireOwner(this.#owner, "the body");
         if (this.#stream !== undefined || this.#content === null) return this.#stream ?? null;
         const content = this.#content;
-        if (this.#used) {
-            this.#stream = wholeStream(0, () => new Uint8Array(0));
-            void this.#stream.cancel();
-            this.#stream.getReader(); // as the one that reads it has
-        } else if (content instanceof NativeStream) this.#stream = content.toStream();
-        else this.#stream = wholeStream(this.#owner, () => bytesOf(content));
+        if (this.#used) this.#stream = streamOf(0, undefined);
+        else if (typeof content !== "string" && content instanceof NativeStream) this.#stream = content.toStream();
+        else this.#stream = WholeStream.of(this.#owner, content, streamOf);
         return this.#stream;
     }
 
@@ -188,13 +196,26 @@ export abstract class Body {
         ownerOf = (b) => b.#owner;
         hasBody = (b) => b.#stream !== undefined || b.#content !== null;
         isUntouched = (b, stream) => b.#stream !== undefined && b.#stream === stream && !b.bodyUsed && !stream.locked;
+        // Takes the content of an untouched WholeStream, without creating the stream.
+        const takeWhole = (b: Body): Whole | undefined => {
+            const whole = b.#stream === undefined || b.#used ? undefined : wholeStreamOf(b.#stream);
+            if (whole === undefined || !whole.isUntouched) return undefined;
+            requireOwner(b.#owner, "the body");
+            const content = whole.take();
+            b.#used = true;
+            return content;
+        };
         takeContent = (b) => {
+            const whole = takeWhole(b);
+            if (whole !== undefined) return whole;
             requireUsable(b);
             const content = b.#stream ?? b.#content;
             if (content !== null) b.#used = true;
             return content;
         };
         moveBody = (b) => {
+            const whole = takeWhole(b);
+            if (whole !== undefined) return whole;
             requireUsable(b);
             const content = b.#stream ?? b.#content;
             if (content === null) return null;

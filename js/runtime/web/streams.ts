@@ -3,6 +3,7 @@
 
 import type * as Library from "web-streams-polyfill";
 import { viewOf } from "../bytes";
+import { wholeStreamOf } from "./whole_stream";
 
 declare function require(name: "web-streams-polyfill"): typeof Library;
 
@@ -23,6 +24,8 @@ export function streams(): typeof Library {
 export type Stream = Library.ReadableStream<unknown>;
 
 export function isStream(value: unknown): value is Stream {
+    if (typeof value !== "object" || value === null) return false;
+    if (wholeStreamOf(value) !== undefined) return true;
     return library !== undefined && value instanceof library.ReadableStream;
 }
 

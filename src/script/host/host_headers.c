@@ -4,6 +4,7 @@
 #include "script/host/host_headers.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "script/host/body_headers.h"
 #include "script/host/host_groups.h"
@@ -12,6 +13,7 @@
 #include "script/script_vm.h"
 
 enum { NAME_MAX_BYTES = 256, VALUE_MAX_BYTES = 64 * 1024, LENGTH_TEXT = 24 };
+enum { ALL_MAX_BYTES = 512 * 1024 * 1024 }; /* above the largest limits.module_request_memory */
 
 /* Common arguments of a call: the run, the headers of the requested side, and the name. */
 struct header_args {
@@ -77,6 +79,16 @@ static bool is_reserved(enum http_header_id id)
     return false;
 }
 
+/* Returns the length of that side's body, or -1 if it is unknown. */
+static int64_t length_of(const struct script_exchange *x, int side)
+{
+    if (side == HOST_MESSAGE_REQUEST)
+        return x->request_body.replaced ? (int64_t)x->request_body.bytes.len : x->content_length;
+    if (side == HOST_MESSAGE_UPSTREAM)
+        return x->upstream_body.replaced ? (int64_t)x->upstream_body.bytes.len : x->upstream_length;
+    return -1;
+}
+
 /* Returns the value of Host or Content-Length from the message, or NULL. */
 static JSValueRef from_message(const struct header_args *q, enum http_header_id id)
 {
@@ -85,12 +97,7 @@ static JSValueRef from_message(const struct header_args *q, enum http_header_id 
         return jsvalue_latin1(q->ctx, x->host);
     if (id != HTTP_HEADER_CONTENT_LENGTH)
         return NULL;
-    int64_t length = -1;
-    if (q->side == HOST_MESSAGE_REQUEST)
-        length = x->request_body.replaced ? (int64_t)x->request_body.bytes.len : x->content_length;
-    if (q->side == HOST_MESSAGE_UPSTREAM)
-        length =
-            x->upstream_body.replaced ? (int64_t)x->upstream_body.bytes.len : x->upstream_length;
+    const int64_t length = length_of(x, (int)q->side);
     if (length < 0)
         return NULL;
     char text[LENGTH_TEXT];
@@ -155,6 +162,59 @@ static JSValueRef list_all(JSContextRef ctx, JSObjectRef function, JSObjectRef t
                                    NULL);
     }
     return list;
+}
+
+static bool add_line(struct buf *b, struct str name, struct str value)
+{
+    char *at = buf_reserve(b, name.len + value.len + 2);
+    if (at == NULL)
+        return false;
+    for (size_t i = 0; i < name.len; i++)
+        *at++ = str_lower(name.p[i]);
+    *at++ = ':';
+    if (value.len > 0)
+        memcpy(at, value.p, value.len);
+    at[value.len] = '\n';
+    buf_added(b, name.len + value.len + 2);
+    return true;
+}
+
+/* Adds the lines of Host and Content-Length, which the message has outside its headers. */
+static bool add_implied_lines(struct buf *b, struct script_exchange *x, int side)
+{
+    const struct http_headers *headers = headers_of(x, side);
+    const int64_t length = length_of(x, side);
+    if (side == HOST_MESSAGE_REQUEST && http_head_find(headers, HTTP_HEADER_HOST) == NULL &&
+        !add_line(b, STR("host"), x->host))
+        return false;
+    if (length < 0 || http_head_find(headers, HTTP_HEADER_CONTENT_LENGTH) != NULL)
+        return true;
+    return length == 0 ? buf_add(b, STR("content-length:0\n"))
+                       : buf_addf(b, "content-length:%lld\n", (long long)length);
+}
+
+/* fieldText(handle, side): a line break, a line "name:value" for each header, an empty line, and the
+ * lines of implied headers. Names are in lower case. One string crosses much faster than a list. */
+static JSValueRef as_text(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                          const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct script_run *r = host_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    const int side = (int)host_number(ctx, argc, argv, 1);
+    const struct http_headers *headers = headers_of(r->x, side);
+    struct buf text;
+    buf_init(&text, ALL_MAX_BYTES);
+    bool fits = buf_add(&text, STR("\n"));
+    for (uint32_t i = 0; fits && i < headers->n; i++)
+        fits = add_line(&text, headers->v[i].name, headers->v[i].value);
+    fits = fits && buf_add(&text, STR("\n")) && add_implied_lines(&text, r->x, side);
+    const JSValueRef v = fits ? jsvalue_latin1(ctx, buf_str(&text))
+                              : jsvalue_throw(ctx, exception, HOST_HEADERS_TOO_LARGE);
+    buf_finish(&text);
+    return v;
 }
 
 bool host_headers_set(struct script_exchange *x, int side, struct str name, struct str value)
@@ -242,7 +302,6 @@ static JSValueRef delete (JSContextRef ctx, JSObjectRef function, JSObjectRef th
 }
 
 const struct host_function host_headers_functions[] = {
-    {"fieldGet", get}, {"fieldValues", values}, {"fieldList", list_all},
-    {"fieldSet", set}, {"fieldAdd", add},       {"fieldDelete", delete},
-    {NULL, NULL},
+    {"fieldGet", get}, {"fieldValues", values}, {"fieldList", list_all}, {"fieldText", as_text},
+    {"fieldSet", set}, {"fieldAdd", add},       {"fieldDelete", delete}, {NULL, NULL},
 };

@@ -70,7 +70,7 @@ static JSValueRef url(JSContextRef ctx, const struct script_exchange *x)
 {
     struct buf b;
     buf_init(&b, PATH_MAX_BYTES);
-    const bool fits = buf_addf(&b, x->secure ? "https://" : "http://") &&
+    const bool fits = buf_add(&b, x->secure ? STR("https://") : STR("http://")) &&
                       buf_add(&b, x->host.len > 0 ? x->host : STR("localhost")) &&
                       buf_add(&b, x->path) && (x->query.len == 0 || buf_add(&b, STR("?"))) &&
                       buf_add(&b, x->query);
