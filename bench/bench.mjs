@@ -16,12 +16,14 @@ import * as browser from './scenarios/console.mjs';
 import * as crossings from './scenarios/crossings.mjs';
 import * as memory from './scenarios/memory.mjs';
 import * as modules from './scenarios/modules.mjs';
+import * as namespaces from './scenarios/namespaces.mjs';
 import * as policies from './scenarios/policies.mjs';
+import * as programs from './scenarios/programs.mjs';
 import * as proxy from './scenarios/proxy.mjs';
 import * as size from './scenarios/size.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, size, tls, changes, modules, memory, crossings, cluster, browser];
+const groups = [proxy, policies, size, tls, changes, modules, programs, namespaces, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

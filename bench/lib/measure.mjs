@@ -116,7 +116,7 @@ async function measureOnce(side, load) {
 // of the side that base names: the median of the ratios of each round, which have seen the same disturbances.
 export async function compare(sides, load, base) {
     const rounds = [];
-    for (const side of sides) await (load.by ?? wrk)(side.url, load, 1); // connections to the upstream, compiled modules
+    for (const side of sides) await (load.by ?? wrk)(side.url, load, load.warmSeconds ?? 1); // connections to the upstream, compiled modules
     for (let run = 0; run < RUNS; run++) {
         const round = {};
         for (let i = 0; i < sides.length; i++) {

@@ -1,7 +1,7 @@
 // The programs that are compared: each from a committed configuration in bench/configs, with the same number of workers.
 // What they ran with is written to build/bench/.
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { TestCa } from '../../tests/e2e/lib/certificates.mjs';
 import { Gateway, childrenOf, freePort, request, until } from '../../tests/e2e/lib/gateway.mjs';
@@ -129,6 +129,29 @@ export async function startHaproxy(dir, upstream) {
     write('haproxy.cfg', file, fill('haproxy.cfg', { PORT: port, TLS_PORT: tlsPort, PEM: pem, WORKERS, UPSTREAM_PORT: upstream.port }));
     const side = await start('haproxy', 'haproxy', ['-db', '-f', file], { port, path: '/up/small', dir });
     return { ...side, tlsUrl: `https://127.0.0.1:${tlsPort}` };
+}
+
+const BUN_VERSION = '1.5.0';
+
+// Bun's own npm package, installed on first use. It is too large to be a dependency of every checkout.
+function bunProgram() {
+    const name = `@oven/bun-linux-${process.arch === 'arm64' ? 'aarch64' : 'x64'}`;
+    const prefix = join(OUT, `bun-${BUN_VERSION}`);
+    const program = join(prefix, 'node_modules', name, 'bin', 'bun');
+    if (existsSync(program)) return program;
+    const args = ['install', '--prefix', prefix, '--no-save', '--ignore-scripts', '--no-audit', '--no-fund', `${name}@${BUN_VERSION}`];
+    const installed = spawnSync('tools/npm', args, { encoding: 'utf8' });
+    if (installed.status !== 0) throw new Error(`cannot install ${name}:\n${installed.stderr}`);
+    return program;
+}
+
+// Serves the default export of an ES module. path must respond with 200.
+export async function startBun(dir, source, path) {
+    mkdirSync(dir, { recursive: true });
+    const port = await freePort();
+    writeFileSync(join(dir, 'app.mjs'), source);
+    writeFileSync(join(dir, 'main.mjs'), `import app from './app.mjs';\nBun.serve({ hostname: '127.0.0.1', port: ${port}, development: false, fetch: app.fetch });\n`);
+    return start('bun', 'env', ['DO_NOT_TRACK=1', 'NODE_ENV=production', bunProgram(), 'main.mjs'], { port, path, dir });
 }
 
 // Parses nothing, so it passes the path on as it is: its requests go to the upstream's own paths.

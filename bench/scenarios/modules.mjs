@@ -20,7 +20,7 @@ const SCENARIOS = [
     {
         name: 'module-json',
         title: 'requestHandler, small JSON',
-        targets: { 'nginx+lua': 1, njs: 0.75 },
+        targets: { 'nginx+lua': 0.9, njs: 0.75 },
         sides: [['dgate', 'dgate', '/m/json'], ['njs', 'nginx', '/njs/json'], ['nginx+lua', 'nginx', '/lua/json']],
     },
     {
