@@ -385,14 +385,25 @@ void catalog_clear(struct catalog *c)
         entry_clear(c, container_of(n, struct ns_entry, node));
 }
 
+static void unlink_routes(const struct ns_entry *s)
+{
+    hmap_for_each (n, &s->routes) {
+        catalog_route_unlink(container_of(n, struct catalog_route, node));
+    }
+}
+
 void catalog_relink(struct catalog *c)
 {
     hmap_for_each (n, &c->namespaces) {
-        const struct ns_entry *s = container_of(n, struct ns_entry, node);
-        hmap_for_each (m, &s->routes) {
-            catalog_route_unlink(container_of(m, struct catalog_route, node));
-        }
+        unlink_routes(container_of(n, struct ns_entry, node));
     }
+}
+
+void catalog_relink_namespace(struct catalog *c, struct str ns)
+{
+    const struct ns_entry *s = entry_find(c, ns);
+    if (s != NULL)
+        unlink_routes(s);
 }
 
 size_t catalog_count(const struct catalog *c, enum model_kind kind)

@@ -45,6 +45,9 @@ void catalog_clear(struct catalog *c);
 /* Drops the programs of all routes. They are linked again on their next use. */
 void catalog_relink(struct catalog *c);
 
+/* Like catalog_relink(), for the routes of one namespace. */
+void catalog_relink_namespace(struct catalog *c, struct str ns);
+
 /* Returns the number of resources of a kind. For tests. */
 size_t catalog_count(const struct catalog *c, enum model_kind kind);
 

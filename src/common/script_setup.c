@@ -16,6 +16,8 @@ struct script_limits script_setup_limits(const struct config_limits *l)
         .cpu_ceiling_ms = (uint64_t)l->hang_cpu_ms * 2 / 3,
         .stops_max = (uint32_t)l->module_stops_max,
         .stops_window_ms = (uint64_t)l->module_stops_window_ms,
+        .contexts_max = (uint32_t)l->module_contexts,
+        .queue_ms = (uint64_t)l->module_queue_ms,
     };
 }
 

@@ -88,6 +88,8 @@ struct config_limits {
     int64_t module_wall_ms;
     int64_t module_idle_ms;
     int64_t module_heap_mb;         /* per worker VM */
+    int64_t module_contexts;        /* per worker */
+    int64_t module_queue_ms;        /* backlog per namespace and worker; 0: unlimited */
     int64_t module_fetches;         /* per request */
     int64_t fetch_connections;      /* per host and worker */
     int64_t fetch_queue;            /* fetches waiting for a connection */

@@ -521,6 +521,12 @@ const struct keys_key keys_all[] = {
     TIME(module_idle_ms, 60 * SECOND, 1, HOUR,
          "timeout between two chunks of a body that a module streams"),
     NUMBER(module_heap_mb, 256, 16, 65536, "JavaScript heap limit per worker, in MiB"),
+    NUMBER(module_contexts, 512, 1, 65536,
+           "namespaces per worker that keep their JavaScript context; above that, idle ones are "
+           "evicted and their top-level variables are reset"),
+    TIME(module_queue_ms, 2 * SECOND, 0, HOUR,
+         "load shedding: JavaScript backlog of a namespace in a worker above which its new "
+         "requests get 503; 0: never"),
     NUMBER(module_fetches, 32, 0, 10000, "maximum fetch() calls per request"),
     NUMBER(fetch_connections, 64, 1, 65536,
            "fetch() connection pool size per host, namespace and worker; "

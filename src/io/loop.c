@@ -32,6 +32,8 @@ struct loop {
     struct epoll_event batch[BATCH_MAX]; /* [batch_next, batch_count) awaits dispatch */
     int batch_next;
     int batch_count;
+    uint64_t turns;
+    uint64_t events;
     uint64_t now_ns;     /* cached clock, read every turn; libuv's time may lag behind it */
     int clock_uses_left; /* callbacks until loop_now_ns() reads the clock again */
 };
@@ -145,6 +147,8 @@ void loop_turn(struct loop *l, bool wait)
     const int n = epoll_wait(l->epoll, l->batch, BATCH_MAX, ms);
     l->batch_next = 0;
     l->batch_count = n > 0 ? n : 0;
+    l->turns++;
+    l->events += (uint64_t)l->batch_count;
     read_clock(l);
     dispatch(l);
     while (!ilist_empty(&l->soon) && l->now_ns >= l->soon_ns)
@@ -212,6 +216,16 @@ uint64_t loop_now_ns(struct loop *l)
     if (l->clock_uses_left <= 0)
         read_clock(l);
     return l->now_ns;
+}
+
+uint64_t loop_turns(const struct loop *l)
+{
+    return l->turns;
+}
+
+uint64_t loop_events(const struct loop *l)
+{
+    return l->events;
 }
 
 void loop_invalidate_clock(struct loop *l)

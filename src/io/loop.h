@@ -35,6 +35,10 @@ uint64_t loop_now_ms(const struct loop *l);
  * every callback. */
 uint64_t loop_now_ns(struct loop *l);
 
+/* Return how often the loop has polled, and how many descriptor events it has received. */
+uint64_t loop_turns(const struct loop *l);
+uint64_t loop_events(const struct loop *l);
+
 /* Forces the next loop_now_ns() to read the clock. Call it after a slow callback. */
 void loop_invalidate_clock(struct loop *l);
 

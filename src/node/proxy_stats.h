@@ -45,13 +45,20 @@
     X(LIMITED_ROUTE_RATE, "dgate_limit_hits_total", "limit", "route_rate", NULL)                   \
     X(LIMITED_ROUTE_REQUESTS, "dgate_limit_hits_total", "limit", "route_requests", NULL)           \
     X(MODULE_LIMIT_CPU, "dgate_module_limit_hits_total", "limit", "cpu",                           \
-      "Module limit violations; log: dropped log lines.")                                          \
+      "Module limit violations; log: dropped log lines; queue: shed requests.")                    \
     X(MODULE_LIMIT_WALL, "dgate_module_limit_hits_total", "limit", "wall", NULL)                   \
     X(MODULE_LIMIT_HEAP, "dgate_module_limit_hits_total", "limit", "heap", NULL)                   \
     X(MODULE_LIMIT_BODY, "dgate_module_limit_hits_total", "limit", "body", NULL)                   \
     X(MODULE_LIMIT_FETCHES, "dgate_module_limit_hits_total", "limit", "fetches", NULL)             \
     X(MODULE_LIMIT_TIMERS, "dgate_module_limit_hits_total", "limit", "timers", NULL)               \
     X(MODULE_LIMIT_LOG, "dgate_module_limit_hits_total", "limit", "log", NULL)                     \
+    X(MODULE_LIMIT_QUEUE, "dgate_module_limit_hits_total", "limit", "queue", NULL)                 \
+    X(MODULE_RESET_EVICTED, "dgate_module_context_resets_total", "reason", "evicted",              \
+      "Namespaces whose modules were reloaded in a worker; evicted: above "                        \
+      "limits.module_contexts; "                                                                   \
+      "released: suspected of a memory leak; recycled: with the whole JavaScript engine.")         \
+    X(MODULE_RESET_RELEASED, "dgate_module_context_resets_total", "reason", "released", NULL)      \
+    X(MODULE_RESET_RECYCLED, "dgate_module_context_resets_total", "reason", "recycled", NULL)      \
     X(VERSIONS_RETURNED, "dgate_module_versions_returned_total", NULL, "",                         \
       "Canary rollbacks of modules, caused by errors or CPU time.")                                \
     X(CONNECTIONS_ACCEPTED, "dgate_connections_accepted_total", NULL, "",                          \

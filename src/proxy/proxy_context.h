@@ -48,6 +48,7 @@ struct proxy {
     struct proxy_access access;
     struct proxy_timers timers;
     struct request_id ids;
+    uintptr_t last_namespace; /* address of the previous request's namespace; only for comparing */
     struct proxy_stats stats;
     const struct policy_table *policies;  /* from the catalog */
     void *policy_slots[POLICY_TYPES_MAX]; /* by id: policy_type.worker_create */

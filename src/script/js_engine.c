@@ -33,6 +33,7 @@ static struct js_engine *create(struct script_vm *vm)
     struct js_engine *e = mem_alloc(sizeof(*e));
     *e = (struct js_engine){.vm = vm, .group = JSContextGroupCreate()};
     hmap_init(&e->realms);
+    ilist_init(&e->retired);
     ilist_init(&e->programs);
     vm_entry_arm(e);
     mmap_limit(vm->limits.heap_bytes + RESERVE);
@@ -131,6 +132,9 @@ static void destroy(struct js_engine *e)
     unlock();
     while ((n = hmap_any(&e->realms)) != NULL)
         realm_destroy(container_of(n, struct realm, node));
+    ilist_for_each_safe (retired, next, &e->retired) {
+        realm_destroy(container_of(retired, struct realm, retired_node));
+    }
     hmap_finish(&e->realms);
     if (e->library != NULL)
         JSScriptRelease(e->library);
@@ -210,6 +214,7 @@ static void recycle(struct script_vm *vm)
     end_old(vm);
     begin_reclaim(vm);
     vm->retired_bytes = script_vm_growth(vm);
+    vm->resets[SCRIPT_RESET_RECYCLED] += vm->current->realms.count;
     vm->old = vm->current;
     vm->current = NULL;
     vm->oversize_checks = 0;
@@ -230,7 +235,7 @@ static void on_recycle_task(struct loop_task *t)
         timeout_set(&vm->retry, RETRY_MS);
         return;
     }
-    if (vm->recycle_requested && vm->current != NULL)
+    if (vm->recycle_requested && vm->current != NULL && !leak_guard_release(vm))
         recycle(vm);
     else if (old_is_done)
         end_old(vm);
@@ -256,11 +261,12 @@ void js_engine_collect(struct js_engine *e)
 void js_engine_reclaim_memory(struct script_vm *vm)
 {
     const bool is_far_above =
-        script_vm_growth(vm) / 3 > (vm->limits.heap_bytes + vm->retired_bytes) / 2;
+        script_vm_growth(vm) / 3 > (script_vm_budget(vm) + vm->retired_bytes) / 2;
     vm->oversize_checks++;
     if (vm->old != NULL)
         schedule_end_old(vm);
-    else if (is_far_above || vm->oversize_checks >= OVERSIZE_CHECKS_MAX)
+    else if (is_far_above || vm->leaks.suspect != NULL ||
+             vm->oversize_checks >= OVERSIZE_CHECKS_MAX)
         js_engine_schedule_recycle(vm);
     else if (vm->oversize_checks == 1)
         js_engine_collect(vm->current);
@@ -276,6 +282,7 @@ static bool old_grows(const struct script_vm *vm)
 static void on_memory_check(struct timeout *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, memory_check);
+    leak_guard_update(vm);
     if (old_grows(vm)) {
         schedule_end_old(vm);
     } else if (script_vm_exceeds_heap(vm)) {

@@ -1,7 +1,7 @@
 /* JavaScript engine instance: one JavaScriptCore VM (context group) with its realms. One instance
  * is current; an old one may exist while it drains.
  *
- * When modules exceed their memory limit, the instance is recycled: programs are recreated in a new
+ * When modules exceed their memory limit and leak_guard.h cannot help, the instance is recycled: programs are recreated in a new
  * instance, code in the old one has RETIRE_MS to finish, and then all of its memory is freed. */
 #ifndef SCRIPT_JS_ENGINE_H
 #define SCRIPT_JS_ENGINE_H
@@ -18,6 +18,7 @@ struct js_engine {
     JSContextGroupRef group;
     struct OpaqueJSScript *library; /* the runtime library; NULL until the first realm */
     struct hmap realms;             /* by namespace */
+    struct ilist retired;           /* realms that get no new programs (realm_retire()) */
     struct ilist programs;          /* programs created in this instance */
     uint32_t slice_us;              /* current watchdog interval */
 };
@@ -25,7 +26,7 @@ struct js_engine {
 /* Returns the instance for new programs, and creates it if necessary. */
 struct js_engine *js_engine_current(struct script_vm *vm);
 
-/* Schedules a recycle for the end of this loop iteration. */
+/* Schedules the release of one realm, or else a recycle, for the end of this loop iteration. */
 void js_engine_schedule_recycle(struct script_vm *vm);
 
 /* Runs a full garbage collection now. Does nothing if e is NULL or has no realm. */

@@ -7,6 +7,8 @@
 #include "base/mem.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/jsvalue.h"
+#include "script/jsc/mmap.h"
+#include "script/script_program.h"
 #include "script/script_vm.h"
 #include "script/vm_entry.h"
 
@@ -85,7 +87,11 @@ static struct realm *create(struct js_engine *engine, struct str ns)
     r->ns = mem_dup(ns.p, ns.len);
     r->ctx = JSGlobalContextCreateInGroup(engine->group, NULL);
     disable_eval(r->ctx);
+    script_queue_share_init(&r->share);
+    r->last_use = ++r->vm->uses;
     hmap_add(&engine->realms, &r->node, str_of(r->ns));
+    mmap_set_allowance(script_vm_budget(r->vm) - r->vm->limits.heap_bytes);
+    loop_schedule(r->vm->loop, &r->vm->eviction);
     return r;
 }
 
@@ -105,10 +111,58 @@ struct realm *realm_get(struct js_engine *engine, struct str ns, struct err *e)
     return r;
 }
 
+static void schedule_destroy_if_unused(struct realm *r)
+{
+    if (r->programs > 0 || !ilist_linked(&r->retired_node))
+        return;
+    if (r == r->vm->leaks.suspect)
+        leak_guard_drained(r->vm);
+    else
+        loop_schedule(r->vm->loop, &r->vm->eviction);
+}
+
+void realm_retire(struct realm *r)
+{
+    const struct script_host *host = &r->vm->host;
+    hmap_remove(&r->engine->realms, &r->node);
+    ilist_push(&r->engine->retired, &r->retired_node);
+    if (host->retired != NULL)
+        host->retired(host->user, str_of(r->ns));
+    schedule_destroy_if_unused(r);
+}
+
+void realm_abandon(struct realm *r)
+{
+    /* Abandoning a program runs JavaScript, which may end requests and so free other programs. */
+    const struct ilist *programs = &r->engine->programs;
+    while (r->programs > 0) {
+        struct ilist_node *n = programs->head.next;
+        while (container_of(n, struct script_program, node)->realm != r)
+            n = n->next;
+        script_program_abandon(container_of(n, struct script_program, node));
+    }
+}
+
+void realm_program_removed(struct realm *r)
+{
+    r->programs--;
+    schedule_destroy_if_unused(r);
+}
+
+void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns, bool is_for_request)
+{
+    script_queue_charge(&r->vm->queue, &r->share, began_ns, ended_ns, is_for_request);
+    leak_guard_charge(r, ended_ns - began_ns);
+}
+
 void realm_destroy(struct realm *r)
 {
     assert(r->programs == 0);
-    hmap_remove(&r->engine->realms, &r->node);
+    if (ilist_linked(&r->retired_node))
+        ilist_remove(&r->retired_node);
+    else
+        hmap_remove(&r->engine->realms, &r->node);
+    script_queue_share_finish(&r->share);
     for (size_t i = 0; i < REALM_FUNCTION_COUNT; i++)
         if (r->functions[i] != NULL)
             JSValueUnprotect(r->ctx, r->functions[i]);
@@ -120,6 +174,7 @@ void realm_destroy(struct realm *r)
 static void sweep(struct realm *r)
 {
     struct vm_entry e;
+    r->needs_sweep = false;
     vm_entry_begin(&e, r, NULL, NULL, STR("(housekeeping)"));
     (void)vm_entry_call(&e, REALM_SWEEP, 0, NULL);
     (void)vm_entry_end(&e);
@@ -130,9 +185,9 @@ void realm_housekeep(struct js_engine *engine)
     struct realm *unused = NULL;
     hmap_for_each (n, &engine->realms) {
         struct realm *r = container_of(n, struct realm, node);
-        if (r->programs > 0)
+        if (r->programs > 0 && r->needs_sweep)
             sweep(r);
-        else if (r->idle)
+        else if (r->programs == 0 && r->idle)
             unused = r; /* one per housekeeping is enough */
         r->idle = r->programs == 0;
     }

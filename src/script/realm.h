@@ -9,6 +9,7 @@
 #include "base/hmap.h"
 #include "base/ilist.h"
 #include "base/str.h"
+#include "script/script_queue.h"
 
 struct js_engine;
 struct script_vm;
@@ -31,7 +32,8 @@ enum realm_function {
 };
 
 struct realm {
-    struct hmap_node node;
+    struct hmap_node node;          /* in the instance's realms, unless retired */
+    struct ilist_node retired_node; /* in its retired realms otherwise */
     struct script_vm *vm;
     struct js_engine *engine; /* the instance that contains it */
     char *ns;
@@ -42,6 +44,12 @@ struct realm {
     /* Detached runs that hold a slot (script_wait_until.h), in eviction order. */
     struct ilist detached;
     uint32_t detached_count;
+    bool needs_sweep; /* a request has ended since the last housekeeping */
+    struct script_share share;
+    uint64_t last_use;     /* higher: used more recently */
+    bool is_busy;          /* scratch value of realm_eviction.c */
+    uint64_t faults;       /* page faults since the last leak_guard_update() */
+    size_t credited_bytes; /* its estimated part of the process's growth */
 };
 
 /* Returns the realm of a namespace, and creates it if necessary. Returns NULL and fills e on
@@ -51,6 +59,20 @@ struct realm *realm_get(struct js_engine *engine, struct str ns, struct err *e)
 
 /* Stores the entry points that the runtime library passes to host.install([...]). */
 bool realm_install(struct realm *r, JSObjectRef functions) __attribute__((warn_unused_result));
+
+/* Makes the namespace start over in a new realm, and asks the host to release its programs.
+ * Requests that use them continue. The realm is destroyed after its last program. */
+void realm_retire(struct realm *r);
+
+/* Removes all programs from a realm. Their runs fail with SCRIPT_HEAP; the caller must report
+ * them. */
+void realm_abandon(struct realm *r);
+
+/* Reports that a program left the realm. */
+void realm_program_removed(struct realm *r);
+
+/* Accounts for a run of JavaScript, for the fair queue and the leak guard. */
+void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns, bool is_for_request);
 
 /* Destroys a realm, which must have no programs. */
 void realm_destroy(struct realm *r);

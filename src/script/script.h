@@ -31,7 +31,8 @@ struct script_run;
     X(BODY, body)                                                                                  \
     X(FETCHES, fetches)                                                                            \
     X(TIMERS, timers)                                                                              \
-    X(LOG, log)
+    X(LOG, log)                                                                                    \
+    X(QUEUE, queue)
 
 enum script_limit {
 #define X(symbol, name) SCRIPT_LIMIT_##symbol,
@@ -42,6 +43,14 @@ enum script_limit {
 
 /* Returns "cpu", ...; "" for SCRIPT_LIMIT_COUNT. */
 const char *script_limit_name(enum script_limit limit);
+
+/* Reasons for which the top-level variables of a namespace's modules are reset. */
+enum script_reset {
+    SCRIPT_RESET_EVICTED,  /* its realm was idle, and there were too many */
+    SCRIPT_RESET_RELEASED, /* it was the likeliest cause of an exceeded heap limit */
+    SCRIPT_RESET_RECYCLED, /* the whole JavaScript engine instance was recycled */
+    SCRIPT_RESET_COUNT,
+};
 
 struct script_limits {
     uint64_t cpu_ms;     /* CPU time per call, including the microtasks that follow it */
@@ -58,6 +67,8 @@ struct script_limits {
     uint64_t cpu_ceiling_ms; /* upper bound for any module's cpu_ms; 0: none */
     uint32_t stops_max;      /* cpu or heap terminations that trip the circuit breaker; 0: never */
     uint64_t stops_window_ms;
+    uint32_t contexts_max; /* realms, above which idle ones are evicted; 0: unlimited */
+    uint64_t queue_ms;     /* backlog of a namespace above which it sheds load; 0: never */
 };
 
 /* State operations, as args -> result. Both are JSON, in the format of the module API. */
@@ -162,6 +173,10 @@ struct script_host {
     /* The JavaScript engine was recycled. The host must release existing programs and recreate them
      * on demand. */
     void (*recycled)(void *user);
+    /* Like recycled, for the programs of one namespace. May be NULL. */
+    void (*retired)(void *user, struct str ns);
+    /* Use the fair queue. Otherwise JavaScript always runs at once. */
+    bool is_fair;
     /* Synchronous state() for operations that script_state_is_read() accepts. Appends the result,
      * or returns false and fills e. */
     bool (*state_sync)(void *user, const struct script_state_request *request, struct buf *out,
@@ -320,6 +335,17 @@ bool script_vm_wants_restart(const struct script_vm *vm);
 /* Returns how often that limit was exceeded. */
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit);
 
+/* Returns how many namespaces were reset for that reason. */
+uint64_t script_vm_resets(const struct script_vm *vm, enum script_reset reason);
+
+/* Reports a request of another namespace than the previous request's, with or without modules. The
+ * fair queue leaves time for such requests after a long run of JavaScript. Accepts NULL. */
+void script_vm_note_contention(struct script_vm *vm);
+
+/* Load shedding: returns 0 if the program's namespace accepts another request. Otherwise counts the
+ * rejection, and returns the seconds after which the client should retry. */
+uint32_t script_program_admit(const struct script_program *p);
+
 /* Returns a hash of a route and its modules, which changes when any of them does. Never below 2. */
 uint64_t script_program_fingerprint(const struct model_route *route,
                                     const struct model_module *const *modules, size_t count);
@@ -380,6 +406,7 @@ enum script_status {
     SCRIPT_CPU,   /* terminated by the CPU limit */
     SCRIPT_WALL,  /* its promise did not settle in time */
     SCRIPT_HEAP,  /* the VM exceeded the heap limit */
+    SCRIPT_SHED,  /* not called: the first call of the request waited too long in the fair queue */
 };
 
 struct script_outcome {
@@ -403,7 +430,7 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
 /* Calls the chain's functions of kind f: requestModifiers in order until one responds, the first
  * fetchUpstream, responseModifiers in reverse order, requestHandlers in order until one responds,
  * or errorHandlers in reverse order until one responds. error_text is only for
- * SCRIPT_ERROR_HANDLER. Only one call may be in progress. */
+ * SCRIPT_ERROR_HANDLER, and must stay valid until done. Only one call may be in progress. */
 void script_run_call(struct script_run *r, enum script_function f, struct str error_text,
                      script_done_fn done, void *user);
 

@@ -6,10 +6,12 @@
 
 #include "base/hash_owner.h"
 #include "base/mem.h"
+#include "base/time_units.h"
 #include "codec/json/json.h"
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
 #include "script/realm.h"
+#include "script/script_job.h"
 #include "script/script_run.h"
 #include "script/script_start.h"
 #include "script/script_vm.h"
@@ -250,6 +252,30 @@ static void init_modules(struct script_program *p, const struct model_module *co
     }
 }
 
+enum err_code script_program_load(struct script_program *p,
+                                  const struct model_module *const *modules, size_t count,
+                                  struct err *e)
+{
+    struct err error = {.code = ERR_INTERNAL, .msg = "the modules cannot be linked"};
+    if (!load_modules(p, modules, count, &error)) {
+        *e = error;
+        return error.code;
+    }
+    struct script_module *waits = first_awaiting_module(p, modules, count);
+    if (waits != NULL)
+        script_start_begin(p, waits);
+    return ERR_OK;
+}
+
+/* A canary is never queued, because its request falls back to the stable modules if it fails. */
+static bool has_canary(const struct model_module *const *modules, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (str_of(modules[i]->version_of).len > 0)
+            return true;
+    return false;
+}
+
 enum err_code script_program_create(struct script_vm *vm, const struct model_route *route,
                                     const struct model_module *const *modules, size_t count,
                                     struct script_program **ret, struct err *e)
@@ -275,18 +301,19 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
         (struct script_call_site){.ns = str_of(realm->ns),
                                   .route = str_of(p->route),
                                   .program = script_program_fingerprint(route, modules, count)};
+    const bool is_queued =
+        realm->programs > 0 && script_job_must_wait(realm) && !has_canary(modules, count);
     ilist_init(&p->runs);
     ilist_push(&engine->programs, &p->node);
     realm->programs++;
     init_modules(p, modules, count);
-    struct err error = {.code = ERR_INTERNAL, .msg = "the modules cannot be linked"};
-    if (!load_modules(p, modules, count, &error)) {
+    struct err error;
+    if (is_queued) {
+        script_start_queue(p, modules, count);
+    } else if (script_program_load(p, modules, count, &error) != ERR_OK) {
         script_program_unref(p);
         return err_set(e, error.code, "%s", error.msg);
     }
-    struct script_module *waits = first_awaiting_module(p, modules, count);
-    if (waits != NULL)
-        script_start_begin(p, waits);
     *ret = p;
     return ERR_OK;
 }
@@ -304,7 +331,7 @@ static void leave_realm(struct script_program *p)
     if (p->object != NULL)
         JSValueUnprotect(p->realm->ctx, p->object);
     p->object = NULL;
-    p->realm->programs--;
+    realm_program_removed(p->realm);
     p->realm = NULL;
     p->site.ns = (struct str){0};
     ilist_remove(&p->node);
@@ -397,6 +424,8 @@ void script_program_count_call(struct script_program *p, const struct script_mod
 {
     const struct script_limits *l = &p->vm->limits;
     const uint64_t now = loop_now_ms(p->vm->loop);
+    if (status == SCRIPT_SHED)
+        return;
     if (now - p->window_ms > l->stops_window_ms) {
         p->window_ms = now;
         p->calls = 0;
@@ -438,6 +467,18 @@ void script_program_housekeep(struct js_engine *engine)
         for (size_t i = 0; i < p->module_count; i++)
             report_dropped_lines(p, &p->modules[i]);
     }
+}
+
+uint32_t script_program_admit(const struct script_program *p)
+{
+    if (p->realm == NULL || p->realm->share.count == 0 || p->vm->limits.queue_ms == 0)
+        return 0;
+    const uint64_t backlog_ns =
+        script_queue_excess_ns(&p->realm->share, p->vm->limits.queue_ms * NS_PER_MS);
+    if (backlog_ns == 0)
+        return 0;
+    p->vm->limit_hits[SCRIPT_LIMIT_QUEUE]++;
+    return (uint32_t)((backlog_ns + NS_PER_S - 1) / NS_PER_S);
 }
 
 size_t script_program_body_max(const struct script_program *p)

@@ -48,6 +48,11 @@ void script_program_abandon(struct script_program *p);
 void script_program_count_call(struct script_program *p, const struct script_module *module,
                                enum script_function f, enum script_status status);
 
+/* Evaluates the modules. Links them too, unless their top-level code awaits. */
+enum err_code script_program_load(struct script_program *p,
+                                  const struct model_module *const *modules, size_t count,
+                                  struct err *e) __attribute__((warn_unused_result));
+
 /* Runs the remaining top-level code of the modules and looks up their functions. */
 enum err_code script_program_link(struct script_program *p, struct err *e)
     __attribute__((warn_unused_result));

@@ -13,6 +13,7 @@
 #include "base/now.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/mmap.h"
+#include "script/script_job.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
 #include "script/script_wait_until.h"
@@ -44,6 +45,8 @@ static enum script_limit limit_of(enum script_status status)
         return SCRIPT_LIMIT_WALL;
     case SCRIPT_HEAP:
         return SCRIPT_LIMIT_HEAP;
+    case SCRIPT_SHED:
+        return SCRIPT_LIMIT_QUEUE;
     case SCRIPT_OK:
     case SCRIPT_THREW:
     default:
@@ -166,7 +169,8 @@ static void report(struct script_run *r)
         .function = script_function_name(r->function),
     };
     script_program_count_call(r->program, r->module, r->function, r->status);
-    script_timing_end(r, r->status != SCRIPT_OK);
+    if (r->status != SCRIPT_SHED)
+        script_timing_end(r, r->status != SCRIPT_OK);
     r->text = NULL;
     r->calling = false;
     r->ended = false;
@@ -227,6 +231,8 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
     r->handle = script_vm_add(p->vm, r);
     r->limit = SCRIPT_LIMIT_COUNT;
     r->module = &p->modules[0];
+    if (p->realm != NULL)
+        p->realm->last_use = ++p->vm->uses;
     ilist_push(&p->runs, &r->node);
     ilist_init(&r->pending);
     timeout_init(&r->body_stream.idle, p->vm->loop, p->vm->bindings->body_on_idle);
@@ -279,6 +285,7 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
     const enum script_status stopped = vm_entry_end(e);
     if (e->run != NULL)
         script_timing_pause(e->run);
+    realm_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns(), true);
     if (stopped == SCRIPT_OK)
         return;
     if (e->blamed != NULL && e->blamed != r)
@@ -310,6 +317,24 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
         script_run_report(vm);
         return;
     }
+    if (script_job_must_wait(r->program->realm))
+        script_job_call(r, error_text);
+    else
+        script_run_enter(r, error_text);
+}
+
+void script_run_shed(struct script_run *r)
+{
+    struct script_vm *vm = r->vm;
+    vm->limit_hits[SCRIPT_LIMIT_QUEUE]++;
+    script_run_end(r, SCRIPT_SHED, NULL, 0);
+    script_run_report(vm);
+}
+
+void script_run_enter(struct script_run *r, struct str error_text)
+{
+    struct script_vm *vm = r->vm;
+    const enum script_function f = r->function;
     if (f == SCRIPT_ERROR_HANDLER)
         discard_response(r);
     JSContextRef ctx = script_run_context(r);
@@ -365,6 +390,15 @@ void script_run_start(struct script_run *r, struct script_module *module, script
 
 void script_run_settle(struct script_run *r, double ticket, enum script_run_settlement how,
                        JSValueRef value)
+{
+    if (script_job_must_wait(r->program->realm))
+        script_job_settle(r, ticket, how, value);
+    else
+        script_run_settle_now(r, ticket, how, value);
+}
+
+void script_run_settle_now(struct script_run *r, double ticket, enum script_run_settlement how,
+                           JSValueRef value)
 {
     struct script_vm *vm = r->vm;
     struct realm *realm = r->program->realm;
@@ -445,13 +479,15 @@ void script_run_destroy(struct script_run *r)
     if (r == NULL)
         return;
     discard_call(r);
-    const bool is_awaited = drop_pending(r) || r->awaits_service;
+    const bool is_awaited = drop_pending(r) || r->awaits_service || r->has_dropped_awaited;
     /* Remove the handle before notifying JavaScript, so that it cannot start new operations. */
     script_vm_remove(r->vm, r->handle);
     if (is_awaited)
         notify(r, REALM_REQUEST_ENDED);
     timeout_finish(&r->body_stream.idle);
     timeout_finish(&r->wall);
+    if (r->program->realm != NULL)
+        r->program->realm->needs_sweep = true;
     ilist_remove(&r->node);
     script_program_unref(r->program);
     free(r->text);
@@ -460,6 +496,22 @@ void script_run_destroy(struct script_run *r)
     free(r->traceparent);
     free(r->tracestate);
     release(r);
+}
+
+bool script_run_defer_end(struct script_run *r)
+{
+    if (r->is_end_queued)
+        return true;
+    if ((ilist_empty(&r->pending) && !r->awaits_service) ||
+        !script_job_must_wait(r->program->realm))
+        return false;
+    r->has_dropped_awaited = drop_pending(r);
+    if (!r->has_dropped_awaited && !r->awaits_service)
+        return false;
+    r->is_dropped = true;
+    timeout_clear(&r->wall);
+    script_job_end(r);
+    return true;
 }
 
 void script_run_detach(struct script_run *r)
@@ -471,7 +523,9 @@ void script_run_detach(struct script_run *r)
     r->awaits_service = p->has_fetch_handler && p->has_service && !r->x->response_sent &&
                         r->function != SCRIPT_RESPONSE_MODIFIER;
     r->vm->bindings->body_drop(r); /* the body's cancel() may call ctx.waitUntil() */
-    if (r->unsettled <= 0 || p->realm == NULL || !script_wait_until_reserve_slot(r)) {
+    const bool continues =
+        r->unsettled > 0 && p->realm != NULL && script_wait_until_reserve_slot(r);
+    if (!continues && !script_run_defer_end(r)) {
         script_run_destroy(r);
         return;
     }

@@ -46,6 +46,8 @@ struct script_run {
     bool is_dropped;   /* destroy it even if promises are unsettled */
     /* a fetch() handler may have been awaiting the service when the request ended */
     bool awaits_service;
+    bool has_dropped_awaited; /* an awaited operation was dropped; JavaScript does not know yet */
+    bool is_end_queued;       /* see script_job_end() */
     struct ilist_node detached_node; /* in the VM's detached runs */
     struct ilist_node slot_node;     /* in the realm's detached runs; unlinked: holds no slot */
 
@@ -86,9 +88,23 @@ void script_run_end(struct script_run *r, enum script_status status, char *text,
 char *script_run_limit_text(const char *name, struct str function, enum script_status status,
                             const struct script_limits *l);
 
-/* Enters JavaScript to settle ticket. A NULL value means undefined. May destroy r. */
+/* Enters JavaScript to settle ticket, now or from the fair queue. A NULL value means undefined. May
+ * destroy r. */
 void script_run_settle(struct script_run *r, double ticket, enum script_run_settlement how,
                        JSValueRef value);
+
+/* Like script_run_settle(), but bypasses the fair queue. */
+void script_run_settle_now(struct script_run *r, double ticket, enum script_run_settlement how,
+                           JSValueRef value);
+
+/* Enter JavaScript for the call that script_run_call() began, or fail that call with SCRIPT_SHED.
+ * Both may destroy r. */
+void script_run_enter(struct script_run *r, struct str error_text);
+void script_run_shed(struct script_run *r);
+
+/* Prepares the destruction of a run whose request has ended. Returns true if that would enter
+ * JavaScript out of turn and was queued instead. The run must then be detached. */
+bool script_run_defer_end(struct script_run *r);
 
 /* Counts and logs an exceeded limit that the module sees as an exception. */
 void script_run_limit_exceeded(struct script_run *r, enum script_limit limit);

@@ -4,6 +4,8 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "codec/json/json.h"
+#include "script/script_job.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
 #include "script/vm_entry.h"
@@ -15,7 +17,9 @@ struct script_start {
     struct script_run *run; /* holds a reference to program */
     struct script_exchange x;
     struct arena arena;
-    struct ilist waiting; /* of struct script_waiter */
+    struct ilist waiting;        /* of struct script_waiter */
+    struct model_module *queued; /* partial copies, for a queued load; NULL: none */
+    size_t queued_count;
 };
 
 bool script_start_is_pending(const struct script_program *p)
@@ -49,6 +53,7 @@ static enum err_code code_of(enum script_status status)
     case SCRIPT_OK:
     case SCRIPT_THREW:
     case SCRIPT_WALL:
+    case SCRIPT_SHED:
     default:
         return ERR_INVALID;
     }
@@ -62,18 +67,12 @@ static void save_error(struct script_program *p, const struct err *error)
     *p->start_error = *error;
 }
 
-/* Called when the awaiting top-level code has finished. */
-static void on_done(void *user, const struct script_outcome *outcome)
+/* Ends the start, and wakes its waiters. */
+static void finish(struct script_start *s, const struct err *error)
 {
-    struct script_start *s = user;
     struct script_program *p = s->program;
-    struct err error = {0};
-    if (outcome->status != SCRIPT_OK)
-        (void)err_set(&error, code_of(outcome->status), "%.*s", STR_ARG(outcome->text));
-    else
-        (void)!script_program_link(p, &error);
-    if (error.code != ERR_OK)
-        save_error(p, &error);
+    if (error->code != ERR_OK)
+        save_error(p, error);
     struct ilist waiting;
     struct ilist_node *n = NULL;
     ilist_init(&waiting);
@@ -87,7 +86,19 @@ static void on_done(void *user, const struct script_outcome *outcome)
     }
 }
 
-void script_start_begin(struct script_program *p, struct script_module *module)
+/* Called when the awaiting top-level code has finished. */
+static void on_done(void *user, const struct script_outcome *outcome)
+{
+    struct script_start *s = user;
+    struct err error = {0};
+    if (outcome->status != SCRIPT_OK)
+        (void)err_set(&error, code_of(outcome->status), "%.*s", STR_ARG(outcome->text));
+    else
+        (void)!script_program_link(s->program, &error);
+    finish(s, &error);
+}
+
+static struct script_start *create(struct script_program *p)
 {
     struct script_start *s = mem_alloc(sizeof(*s));
     *s = (struct script_start){.program = p};
@@ -97,7 +108,46 @@ void script_start_begin(struct script_program *p, struct script_module *module)
     s->x.content_length = -1;
     s->run = script_run_create(p, &s->x);
     p->start = s;
+    return s;
+}
+
+void script_start_begin(struct script_program *p, struct script_module *module)
+{
+    struct script_start *s = p->start != NULL ? p->start : create(p);
     script_run_start(s->run, module, on_done, s);
+}
+
+static void load_queued(void *user)
+{
+    struct script_start *s = user;
+    struct script_program *p = script_program_ref(s->program);
+    const struct model_module **list = mem_calloc(s->queued_count, sizeof(*list));
+    struct err error = {0};
+    for (size_t i = 0; i < s->queued_count; i++)
+        list[i] = &s->queued[i];
+    (void)!script_program_load(p, list, s->queued_count, &error); /* may finish s */
+    free(list);
+    if (p->start != NULL && s->run->call == 0) /* no top-level code awaits */
+        finish(s, &error);
+    script_program_unref(p);
+}
+
+void script_start_queue(struct script_program *p, const struct model_module *const *modules,
+                        size_t count)
+{
+    struct script_start *s = create(p);
+    s->queued = mem_calloc(count, sizeof(*s->queued));
+    s->queued_count = count;
+    for (size_t i = 0; i < count; i++) {
+        s->queued[i].name = mem_strdup(modules[i]->name);
+        s->queued[i].compiled = json_incref(modules[i]->compiled);
+    }
+    /* The run is in a call, so that on_done() learns if the realm is abandoned meanwhile. */
+    s->run->calling = true;
+    s->run->function = SCRIPT_TOP_LEVEL;
+    s->run->done = on_done;
+    s->run->user = s;
+    script_job_load(s->run, load_queued);
 }
 
 void script_start_destroy(struct script_start *s)
@@ -105,5 +155,10 @@ void script_start_destroy(struct script_start *s)
     script_run_destroy(s->run);
     buf_finish(&s->x.response_body);
     arena_finish(&s->arena);
+    for (size_t i = 0; i < s->queued_count; i++) {
+        free(s->queued[i].name);
+        json_decref(s->queued[i].compiled);
+    }
+    free(s->queued);
     free(s);
 }

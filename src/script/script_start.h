@@ -15,4 +15,9 @@ void script_start_begin(struct script_program *p, struct script_module *module);
 /* Aborts the start without notifying waiters, and releases its reference to p. */
 void script_start_destroy(struct script_start *s);
 
+/* Makes the program pending until the fair queue lets script_program_load() run. Copies what it
+ * needs of the modules. */
+void script_start_queue(struct script_program *p, const struct model_module *const *modules,
+                        size_t count);
+
 #endif

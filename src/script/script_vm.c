@@ -14,6 +14,7 @@
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/process_memory.h"
 #include "script/realm.h"
+#include "script/realm_eviction.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
@@ -27,6 +28,9 @@ enum {
     COLLECT_TICKS_MAX = 5, /* housekeeping ticks between full collections */
     COLLECT_SHARE = 200,   /* full collections take at most 1/200 of the time */
 };
+
+/* Memory of a realm itself, which does not count against the heap limit. */
+static const size_t REALM_ALLOWANCE = (size_t)1 << 20;
 
 /* Growth since the last full collection that triggers the next one early. */
 static const size_t COLLECT_STEP = (size_t)3 << 20;
@@ -82,9 +86,27 @@ size_t script_vm_growth(const struct script_vm *vm)
     return now > vm->base_bytes ? now - vm->base_bytes : 0;
 }
 
+size_t script_vm_budget(const struct script_vm *vm)
+{
+    const size_t realms = vm->current != NULL ? vm->current->realms.count : 0;
+    return vm->limits.heap_bytes + (realms * REALM_ALLOWANCE);
+}
+
 bool script_vm_exceeds_heap(const struct script_vm *vm)
 {
-    return script_vm_growth(vm) > vm->limits.heap_bytes + vm->retired_bytes;
+    const size_t growth = script_vm_growth(vm);
+    return growth > script_vm_budget(vm) + vm->retired_bytes && growth > vm->leaks.ceiling_bytes;
+}
+
+uint64_t script_vm_resets(const struct script_vm *vm, enum script_reset reason)
+{
+    return vm->resets[reason];
+}
+
+void script_vm_note_contention(struct script_vm *vm)
+{
+    if (vm != NULL)
+        vm->queue.contended_ms = loop_now_ms(vm->loop);
 }
 
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit)
@@ -118,6 +140,7 @@ static void on_housekeeping(struct timeout *t)
     struct script_vm *vm = container_of(t, struct script_vm, housekeeping);
     for (int i = 0; i < GLIB_ITERATIONS && g_main_context_iteration(NULL, FALSE); i++) {
     }
+    realm_eviction_run(vm);
     if (vm->used && vm->current != NULL) {
         script_program_housekeep(vm->current);
         realm_housekeep(vm->current);
@@ -125,6 +148,11 @@ static void on_housekeeping(struct timeout *t)
         vm->used = false;
     }
     timeout_set(&vm->housekeeping, HOUSEKEEPING_MS);
+}
+
+static void on_eviction(struct loop_task *t)
+{
+    realm_eviction_run(container_of(t, struct script_vm, eviction));
 }
 
 static void settle_all(struct ilist *ready)
@@ -158,7 +186,10 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     vm->fetches = host->fetch != NULL ? fetch_pool_create(loop, host->fetch) : NULL;
     vm->host.fetch = NULL;
     vm->deferred.run = on_deferred;
+    vm->eviction.run = on_eviction;
     script_clock_init(&vm->clock);
+    script_queue_init(&vm->queue, loop);
+    leak_guard_init(vm);
     ilist_init(&vm->finished);
     ilist_init(&vm->spare);
     ilist_init(&vm->state_ready);
@@ -193,6 +224,9 @@ void script_vm_destroy(struct script_vm *vm)
     timeout_finish(&vm->housekeeping);
     fetch_pool_destroy(vm->fetches);
     js_engine_finish(vm);
+    loop_unschedule(&vm->eviction);
+    leak_guard_finish(vm);
+    script_queue_finish(&vm->queue);
     free(vm->outbox);
     script_run_free_spare(vm);
     free(vm->slots);

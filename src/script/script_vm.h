@@ -9,10 +9,12 @@
 #include "io/loop.h"
 #include "io/timeout.h"
 #include "script/js_engine.h"
+#include "script/leak_guard.h"
 #include "script/outbox.h"
 #include "script/script.h"
 #include "script/script_bindings.h"
 #include "script/script_clock.h"
+#include "script/script_queue.h"
 
 struct vm_entry;
 struct fetch_pool;
@@ -35,7 +37,13 @@ struct script_vm {
     uint64_t programs_created; /* source of program numbers */
     struct fetch_pool *fetches;
     uint64_t limit_hits[SCRIPT_LIMIT_COUNT];
+    uint64_t resets[SCRIPT_RESET_COUNT];
     struct script_clock clock;
+    struct script_queue queue;
+    struct leak_guard leaks;
+    uint64_t uses;                     /* source of realm.last_use */
+    struct loop_task eviction;         /* calls realm_eviction_run() */
+    uint64_t next_eviction_warning_ms; /* limits the log rate */
 
     struct script_slot *slots;
     uint32_t slot_count;
@@ -109,7 +117,10 @@ uint32_t script_vm_slot(double handle);
 /* Returns the growth of resident memory since script_vm_start(), in bytes. */
 size_t script_vm_growth(const struct script_vm *vm);
 
-/* Returns true if that growth exceeds the heap limit. */
+/* Returns the allowed growth: the heap limit, plus an allowance for each realm. */
+size_t script_vm_budget(const struct script_vm *vm);
+
+/* Returns true if the growth exceeds the budget. */
 bool script_vm_exceeds_heap(const struct script_vm *vm);
 
 #endif

@@ -62,6 +62,8 @@ void script_wait_until_add(struct script_run *r)
     struct script_vm *vm = r->vm;
     assert(r->x == NULL && !ilist_linked(&r->detached_node));
     ilist_push(&vm->detached, &r->detached_node);
+    if (r->is_end_queued)
+        return; /* it needs no slot */
     struct realm *realm = r->program->realm;
     if (r->is_cancelled)
         ilist_push_front(&realm->detached, &r->slot_node);
@@ -112,11 +114,19 @@ static void destroy(struct script_run *r)
     script_run_destroy(r);
 }
 
+void script_wait_until_destroy(struct script_run *r)
+{
+    struct script_vm *vm = r->vm;
+    destroy(r);
+    if (vm->on_idle != NULL)
+        loop_schedule(vm->loop, &vm->deferred);
+}
+
 void script_wait_until_sweep(struct script_vm *vm)
 {
     ilist_for_each_safe (n, next, &vm->detached) {
         struct script_run *r = container_of(n, struct script_run, detached_node);
-        if (r->unsettled <= 0 || r->is_dropped)
+        if ((r->unsettled <= 0 || r->is_dropped) && !script_run_defer_end(r))
             destroy(r);
     }
     if (ilist_empty(&vm->detached) && vm->on_idle != NULL) {

@@ -29,4 +29,7 @@ void script_wait_until_sweep(struct script_vm *vm);
 /* Destroys all detached runs when the VM shuts down. */
 void script_wait_until_drop_all(struct script_vm *vm);
 
+/* Destroys one detached run. */
+void script_wait_until_destroy(struct script_run *r);
+
 #endif

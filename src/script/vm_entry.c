@@ -10,6 +10,7 @@
 
 #include <assert.h>
 
+#include "base/now.h"
 #include "base/time_units.h"
 #include "script/jsc/clock_gettime.h"
 #include "script/jsc/jsc_private.h"
@@ -122,8 +123,8 @@ static void set_module(struct vm_entry *e, const struct script_module *module)
     outbox_set_body_max(e->vm->outbox, module->limits.body_max);
 }
 
-void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
-                    const struct script_module *module, struct str function)
+static void begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
+                  const struct script_module *module, struct str function)
 {
     struct script_vm *vm = realm->vm;
     assert(vm->entry == NULL);
@@ -152,9 +153,17 @@ void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_progr
     report_running(e);
 }
 
+void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
+                    const struct script_module *module, struct str function)
+{
+    begin(e, realm, p, module, function);
+    e->began_ns = now_mono_ns();
+}
+
 void vm_entry_begin_run(struct vm_entry *e, struct script_run *r)
 {
-    vm_entry_begin(e, r->program->realm, r->program, r->module, script_function_name(r->function));
+    begin(e, r->program->realm, r->program, r->module, script_function_name(r->function));
+    e->began_ns = r->meter.resumed_ns;
     e->site.request = script_run_request_id(r);
     e->site.trace = script_run_trace_id(r);
     e->run = r;
@@ -289,6 +298,8 @@ enum script_status vm_entry_end(struct vm_entry *e)
         vm->host.running(vm->host.user, NULL);
     if (e->stopped != SCRIPT_OK)
         recover(e->realm);
+    if (!e->is_for_request)
+        realm_charge(e->realm, e->began_ns, now_mono_ns(), false);
     collect_after_failure(e);
     if (e->stopped == SCRIPT_HEAP && e->realm->engine == vm->current)
         js_engine_schedule_recycle(vm);

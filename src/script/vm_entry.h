@@ -16,6 +16,7 @@ struct vm_entry {
     struct script_program *program; /* whose code runs; NULL: only the runtime library's */
     struct script_call_site site;
     uint64_t cpu_ms;            /* CPU limit */
+    uint64_t began_ns;          /* monotonic clock at the start */
     uint64_t started_ns;        /* thread CPU clock at the start; 0: not read yet */
     enum script_status stopped; /* SCRIPT_OK: not terminated */
     bool collected;             /* a garbage collection was requested */
@@ -36,7 +37,8 @@ struct vm_entry {
 void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
                     const struct script_module *module, struct str function);
 
-/* Begins an entry for the code of a request. */
+/* Begins an entry for the code of a request, whose meter must be running. The caller charges the
+ * realm for it. */
 void vm_entry_begin_run(struct vm_entry *e, struct script_run *r);
 
 /* Switches to the code of another request, which a shared promise woke. r is NULL if that request

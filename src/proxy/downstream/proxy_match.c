@@ -70,6 +70,10 @@ enum proxy_action proxy_match_namespace(struct proxy_request *r)
     if (r->ns == NULL)
         return proxy_error_reject(r, PROXY_CODE_NO_NAMESPACE, "no namespace serves this host",
                                   no_detail);
+    if ((uintptr_t)r->ns != r->proxy->last_namespace) {
+        r->proxy->last_namespace = (uintptr_t)r->ns;
+        script_vm_note_contention(catalog_vm(r->proxy->catalog));
+    }
     return PROXY_NEXT;
 }
 

@@ -4,6 +4,7 @@
 
 #include "proxy/modules/module_error.h"
 #include "proxy/observe/proxy_trace.h"
+#include "proxy/proxy_error.h"
 
 enum { ERROR_TEXT_MAX = 4096 };
 
@@ -47,6 +48,18 @@ enum proxy_action module_call_begin(struct proxy_request *r, enum script_functio
     return PROXY_NEXT;
 }
 
+enum proxy_action module_call_shed(struct proxy_request *r, uint32_t retry_after_s)
+{
+    const struct proxy_failure f = {
+        .code = PROXY_CODE_MODULE_OVERLOADED,
+        .message = "the modules of this namespace are overloaded",
+        .limit = script_limit_name(SCRIPT_LIMIT_QUEUE),
+        .retry_after_s = retry_after_s,
+        .skip_error_handler = true,
+    };
+    return proxy_error_fail(r, &f);
+}
+
 enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code code,
                                      const char *text)
 {
@@ -76,6 +89,8 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
         f.code = PROXY_CODE_MODULE_TIMEOUT;
         f.message = "module timed out";
         break;
+    case SCRIPT_SHED:
+        return module_call_shed(r, 1);
     case SCRIPT_OK:
     case SCRIPT_THREW:
         break;

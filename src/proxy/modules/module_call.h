@@ -35,4 +35,7 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
 enum proxy_action module_call_reject_result(struct proxy_request *r, enum proxy_code code,
                                             const char *text, struct str detail);
 
+/* Rejects the request because its namespace is overloaded. This is not an error of a module. */
+enum proxy_action module_call_shed(struct proxy_request *r, uint32_t retry_after_s);
+
 #endif

@@ -93,6 +93,9 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
         return proxy_error_reject(r, PROXY_CODE_ROUTE_CHANGED,
                                   "route changed during the request; try again", (struct str){0});
     }
+    const uint32_t retry_after_s = script_program_admit(program);
+    if (retry_after_s > 0)
+        return module_call_shed(r, retry_after_s);
     r->modules = arena_alloc(&r->down->arena, sizeof(*r->modules));
     if (r->modules == NULL)
         return proxy_error_out_of_memory(r);

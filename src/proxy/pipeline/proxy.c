@@ -83,4 +83,7 @@ void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)
         script_vm_limit_hits(vm, SCRIPT_LIMIT_##symbol);
     SCRIPT_LIMITS(X)
 #undef X
+    ret->counts[PROXY_COUNTER_MODULE_RESET_EVICTED] = script_vm_resets(vm, SCRIPT_RESET_EVICTED);
+    ret->counts[PROXY_COUNTER_MODULE_RESET_RELEASED] = script_vm_resets(vm, SCRIPT_RESET_RELEASED);
+    ret->counts[PROXY_COUNTER_MODULE_RESET_RECYCLED] = script_vm_resets(vm, SCRIPT_RESET_RECYCLED);
 }

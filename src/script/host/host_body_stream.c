@@ -73,7 +73,7 @@ void host_body_stream_drop(struct script_run *r)
     f->finished = true;
     timeout_clear(&f->idle);
     const JSValueRef text = jsvalue_text(script_run_context(r), STR("the client disconnected"));
-    script_run_settle(r, ticket, SCRIPT_RUN_REJECT, text);
+    script_run_settle_now(r, ticket, SCRIPT_RUN_REJECT, text); /* the run is about to end */
 }
 
 void host_body_stream_detach(struct script_run *r, const struct script_exchange *x)

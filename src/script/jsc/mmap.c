@@ -14,12 +14,18 @@
 #include "script/jsc/process_memory.h"
 
 static _Atomic(size_t) resident_max; /* resident bytes; 0: no limit */
+static _Atomic(size_t) allowance;
 static _Atomic(uint64_t) denials;
 
 void mmap_limit(size_t budget)
 {
     if (PROCESS_MEMORY_LIMITABLE)
         resident_max = process_memory_resident() + budget;
+}
+
+void mmap_set_allowance(size_t bytes)
+{
+    allowance = bytes;
 }
 
 uint64_t mmap_denials(void)
@@ -44,7 +50,7 @@ static bool is_within_limit(size_t size)
 {
     const size_t all = resident_max;
     const size_t max = size == CHUNK || all < SMALL_RESERVE ? all : all - SMALL_RESERVE;
-    return all == 0 || process_memory_resident() + size <= max;
+    return all == 0 || process_memory_resident() + size <= max + allowance;
 }
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */

@@ -11,6 +11,9 @@
  * ones cannot use. Has no effect under AddressSanitizer. */
 void mmap_limit(size_t budget);
 
+/* Sets how many bytes are allowed in addition to that budget. */
+void mmap_set_allowance(size_t bytes);
+
 /* Returns how many of JavaScriptCore's allocations were denied. */
 uint64_t mmap_denials(void);
 

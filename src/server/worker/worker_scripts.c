@@ -83,6 +83,12 @@ static void script_vm_recreated(void *user)
     catalog_relink(w->catalog);
 }
 
+static void script_retired(void *user, struct str ns)
+{
+    struct worker *w = user;
+    catalog_relink_namespace(w->catalog, ns);
+}
+
 static void script_state(void *user, const struct script_state_request *request,
                          script_state_done done, void *done_user)
 {
@@ -139,6 +145,8 @@ void worker_scripts_open(struct worker *w)
                                .called = script_called,
                                .trip_breaker = script_trip_breaker,
                                .recycled = script_vm_recreated,
+                               .retired = script_retired,
+                               .is_fair = true,
                                .fetch = &fetch};
     w->vm = script_vm_create(w->loop, &limits, &host, host_bindings_table());
 }

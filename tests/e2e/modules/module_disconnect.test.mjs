@@ -50,7 +50,11 @@ async function leave(path, ready, { host = '127.0.0.1', method = 'GET', rest = '
     socket.resetAndDestroy();
 }
 
-const firstBytes = (socket) => new Promise((done) => socket.once('data', done));
+// Waits for the first bytes of the body. The head may leave before a module's stream is pulled.
+const firstBytes = (socket) => new Promise((done) => {
+    let received = '';
+    socket.on('data', (data) => /\r\n\r\n[^]/.test(received += data) && done());
+});
 
 test('a disconnect aborts request.signal and cancels the request to the service', async () => {
     await serve('service', program(`

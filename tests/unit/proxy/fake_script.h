@@ -83,6 +83,24 @@ enum script_limit script_limit_of_link_error(enum err_code rc)
     return rc == ERR_TIMEOUT ? SCRIPT_LIMIT_CPU : SCRIPT_LIMIT_COUNT;
 }
 
+uint64_t script_vm_resets(const struct script_vm *vm, enum script_reset reason)
+{
+    (void)vm;
+    (void)reason;
+    return 0;
+}
+
+void script_vm_note_contention(struct script_vm *vm)
+{
+    (void)vm;
+}
+
+uint32_t script_program_admit(const struct script_program *p)
+{
+    (void)p;
+    return 0;
+}
+
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit)
 {
     (void)vm;

@@ -1,0 +1,150 @@
+#include "script/script_job.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "base/time_units.h"
+#include "script/script_pending.h"
+#include "script/script_wait_until.h"
+
+struct script_job {
+    struct script_pending pending;
+    struct script_queue_item item;
+    struct script_run *run;
+    uint32_t call; /* sequence number of the call */
+    struct str error_text;
+    void (*load)(void *user);
+    double ticket; /* to settle; 0: the job settles none */
+    enum script_run_settlement how;
+    JSValueRef value; /* protected from garbage collection; may be NULL */
+};
+
+static void set_value(struct script_job *j, JSValueRef value)
+{
+    if (value != NULL)
+        JSValueProtect(script_run_context(j->run), value);
+    if (j->value != NULL)
+        JSValueUnprotect(script_run_context(j->run), j->value);
+    j->value = value;
+}
+
+static void drop(struct script_pending *p)
+{
+    struct script_job *j = container_of(p, struct script_job, pending);
+    j->run->is_end_queued = false;
+    ilist_remove(&p->node);
+    script_queue_remove(&j->item);
+    set_value(j, NULL);
+    free(j);
+}
+
+static const struct script_pending_kind kind = {.drop = drop};
+
+static struct script_job *add(struct script_run *r,
+                              void (*run)(struct script_queue_item *item, uint64_t waited_ns))
+{
+    struct script_job *j = mem_alloc(sizeof(*j));
+    j->pending.kind = &kind;
+    j->item.run = run;
+    j->run = r;
+    ilist_push_front(&r->pending, &j->pending.node);
+    script_queue_add(&r->vm->queue, &r->program->realm->share, &j->item);
+    return j;
+}
+
+/* Frees the job and returns a copy. The garbage collector finds the value on the stack. */
+static struct script_job take(struct script_queue_item *item)
+{
+    struct script_job *j = container_of(item, struct script_job, item);
+    const struct script_job copy = *j;
+    ilist_remove(&j->pending.node);
+    set_value(j, NULL);
+    free(j);
+    return copy;
+}
+
+/* Returns true if nothing has happened for the request yet, so that the client can repeat it. */
+static bool may_shed(const struct script_run *r)
+{
+    return r->call == 1 &&
+           (r->function == SCRIPT_REQUEST_MODIFIER || r->function == SCRIPT_FETCH_UPSTREAM ||
+            r->function == SCRIPT_REQUEST_HANDLER);
+}
+
+static void run_call(struct script_queue_item *item, uint64_t waited_ns)
+{
+    const struct script_job j = take(item);
+    struct script_run *r = j.run;
+    const uint64_t limit_ns = r->vm->limits.queue_ms * NS_PER_MS;
+    if (!r->calling || r->call != j.call)
+        return; /* the call was cancelled, or a limit ended it */
+    if (limit_ns > 0 && waited_ns > limit_ns && may_shed(r)) {
+        script_run_shed(r);
+        return;
+    }
+    script_timing_resume(r);
+    script_run_enter(r, j.error_text);
+}
+
+void script_job_call(struct script_run *r, struct str error_text)
+{
+    struct script_job *j = add(r, run_call);
+    j->pending.is_unawaited = true;
+    j->call = r->call;
+    j->error_text = error_text;
+}
+
+static void run_settle(struct script_queue_item *item, uint64_t waited_ns)
+{
+    (void)waited_ns;
+    const struct script_job j = take(item);
+    script_run_settle_now(j.run, j.ticket, j.how, j.value);
+}
+
+static struct script_job *find_repeating(const struct script_run *r, double ticket)
+{
+    ilist_for_each (n, &r->pending) {
+        struct script_job *j = container_of(n, struct script_job, pending.node);
+        if (j->pending.kind == &kind && j->how == SCRIPT_RUN_AGAIN && !(j->ticket < ticket) &&
+            !(j->ticket > ticket))
+            return j;
+    }
+    return NULL;
+}
+
+void script_job_settle(struct script_run *r, double ticket, enum script_run_settlement how,
+                       JSValueRef value)
+{
+    struct script_job *j = how == SCRIPT_RUN_AGAIN ? find_repeating(r, ticket) : NULL;
+    if (j == NULL)
+        j = add(r, run_settle);
+    j->ticket = ticket;
+    j->how = how;
+    set_value(j, value);
+}
+
+static void run_load(struct script_queue_item *item, uint64_t waited_ns)
+{
+    (void)waited_ns;
+    const struct script_job j = take(item);
+    j.load(j.run->user);
+}
+
+void script_job_load(struct script_run *r, void (*load)(void *user))
+{
+    struct script_job *j = add(r, run_load);
+    j->pending.is_unawaited = true;
+    j->load = load;
+}
+
+static void run_end(struct script_queue_item *item, uint64_t waited_ns)
+{
+    (void)waited_ns;
+    script_wait_until_destroy(take(item).run);
+}
+
+void script_job_end(struct script_run *r)
+{
+    (void)add(r, run_end);
+    r->is_end_queued = true;
+}

@@ -1,0 +1,31 @@
+/* Jobs: the work of a run that waits in the fair queue (script_queue.h). A job is a pending
+ * operation of its run, so it is dropped with the run. */
+#ifndef SCRIPT_SCRIPT_JOB_H
+#define SCRIPT_SCRIPT_JOB_H
+
+#include "script/realm.h"
+#include "script/script_program.h"
+#include "script/script_run.h"
+#include "script/script_vm.h"
+
+/* Returns true if JavaScript of that realm must be queued. realm may be NULL. */
+static inline bool script_job_must_wait(const struct realm *realm)
+{
+    return realm != NULL && realm->vm->host.is_fair &&
+           script_queue_must_wait(&realm->vm->queue, &realm->share);
+}
+
+/* Queues script_run_enter() for the current call. error_text must stay valid during the call. */
+void script_job_call(struct script_run *r, struct str error_text);
+
+/* Queues script_run_settle_now(). A repeating ticket has at most one job, with the latest value. */
+void script_job_settle(struct script_run *r, double ticket, enum script_run_settlement how,
+                       JSValueRef value);
+
+/* Queues load(r->user), which runs the top-level code of a program. */
+void script_job_load(struct script_run *r, void (*load)(void *user));
+
+/* Queues the destruction of a detached run, which rejects what its code still awaits. */
+void script_job_end(struct script_run *r);
+
+#endif

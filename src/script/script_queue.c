@@ -1,0 +1,177 @@
+#include "script/script_queue.h"
+
+#include <assert.h>
+
+#include "base/container.h"
+#include "base/now.h"
+#include "base/time_units.h"
+
+enum {
+    LONG_RUN_NS = 8000000,
+    SLOW_FACTOR = 10,    /* a long run makes its namespace slow for this multiple of its duration */
+    CONTENDED_MS = 1000, /* contention ends this long after the last change of namespace */
+    GAP_DIVISOR = 20,    /* the gap is this fraction of the long run, within these bounds: */
+    GAP_MIN_NS = 1000000,
+    GAP_MAX_NS = 5000000,
+    MEAN_WEIGHT = 8,
+    BACKLOG_DIVISOR = 8, /* see script_queue_excess_ns() */
+};
+
+void script_queue_share_init(struct script_share *s)
+{
+    *s = (struct script_share){0};
+    ilist_init(&s->items);
+}
+
+void script_queue_share_finish(struct script_share *s)
+{
+    assert(s->count == 0);
+    ilist_remove(&s->node);
+}
+
+void script_queue_add(struct script_queue *q, struct script_share *s,
+                      struct script_queue_item *item)
+{
+    assert(item->share == NULL && item->run != NULL);
+    if (!ilist_linked(&s->node)) {
+        ilist_push(&q->shares, &s->node);
+        if (s->used_ns < q->floor_ns)
+            s->used_ns = q->floor_ns;
+    }
+    item->share = s;
+    item->queued_at_ns = s->used_ns;
+    ilist_push(&s->items, &item->node);
+    s->count++;
+    loop_schedule(q->loop, &q->task);
+}
+
+void script_queue_remove(struct script_queue_item *item)
+{
+    if (item->share == NULL)
+        return;
+    ilist_remove(&item->node);
+    item->share->count--;
+    item->share = NULL;
+}
+
+static struct script_queue_item *oldest(const struct script_share *s)
+{
+    return container_of(s->items.head.next, struct script_queue_item, node);
+}
+
+/* One outlier, such as a garbage collection, inflates the mean. So the estimate counts only once
+ * the oldest item has really waited for a part of the limit. */
+uint64_t script_queue_excess_ns(const struct script_share *s, uint64_t limit_ns)
+{
+    const uint64_t estimate = s->count * s->mean_ns;
+    if (estimate <= limit_ns || s->used_ns - oldest(s)->queued_at_ns < limit_ns / BACKLOG_DIVISOR)
+        return 0;
+    return estimate;
+}
+
+static void begin_pause(struct script_queue *q, uint64_t now_ns, uint64_t took_ns)
+{
+    const uint64_t gap = took_ns / GAP_DIVISOR;
+    q->pause_until_ns = now_ns + took_ns;
+    q->pause_gap_ns = gap < GAP_MIN_NS ? GAP_MIN_NS : gap > GAP_MAX_NS ? GAP_MAX_NS : gap;
+    q->pause_turn = loop_turns(q->loop);
+    q->pause_events = loop_events(q->loop);
+    q->pause_event_ns = now_ns;
+}
+
+void script_queue_charge(struct script_queue *q, struct script_share *s, uint64_t began_ns,
+                         uint64_t ended_ns, bool is_for_request)
+{
+    const uint64_t took = ended_ns - began_ns;
+    const uint64_t turn = loop_turns(q->loop);
+    s->turn_ns = (s->turn == turn ? s->turn_ns : 0) + took;
+    s->turn = turn;
+    if (is_for_request)
+        s->mean_ns = (s->mean_ns * (MEAN_WEIGHT - 1) + took) / MEAN_WEIGHT;
+    if (took <= LONG_RUN_NS)
+        return;
+    s->slow_until_ms = (ended_ns + took * SLOW_FACTOR) / NS_PER_MS;
+    begin_pause(q, ended_ns, took);
+}
+
+static bool is_contended(const struct script_queue *q)
+{
+    return q->contended_ms != 0 && loop_now_ms(q->loop) - q->contended_ms < CONTENDED_MS;
+}
+
+/* Ends the pause if the loop has run out of events, or arranges the next check. A request needs
+ * several turns, with short waits for its peers in between. The thread idles through such a gap only
+ * under contention, so a namespace that is alone loses no throughput. */
+static void check_pause(struct script_queue *q, uint64_t now_ns)
+{
+    const bool is_busy =
+        q->pause_turn == loop_turns(q->loop) || q->pause_events != loop_events(q->loop);
+    q->pause_turn = loop_turns(q->loop);
+    q->pause_events = loop_events(q->loop);
+    if (is_busy)
+        q->pause_event_ns = now_ns;
+    if (now_ns < q->pause_until_ns && is_busy)
+        loop_schedule(q->loop, &q->task);
+    else if (now_ns < q->pause_until_ns && is_contended(q) &&
+             now_ns - q->pause_event_ns < q->pause_gap_ns)
+        timeout_set_from_now(&q->pause_check, 1);
+    else
+        q->pause_until_ns = 0;
+}
+
+/* Returns the share that may run next, or NULL. */
+static struct script_share *next_share(struct script_queue *q)
+{
+    struct script_share *least = NULL;
+    ilist_for_each_safe (n, next, &q->shares) {
+        struct script_share *s = container_of(n, struct script_share, node);
+        if (s->count == 0)
+            ilist_remove(n);
+        else if ((least == NULL || s->used_ns < least->used_ns) &&
+                 !(q->pause_until_ns != 0 && script_queue_is_slow(q, s)))
+            least = s;
+    }
+    return least;
+}
+
+static void on_task(struct loop_task *t)
+{
+    struct script_queue *q = container_of(t, struct script_queue, task);
+    uint64_t now = now_mono_ns();
+    const uint64_t end_ns = now + SCRIPT_QUEUE_QUANTUM_NS;
+    if (q->pause_until_ns != 0)
+        check_pause(q, now);
+    struct script_share *s = NULL;
+    while ((s = next_share(q)) != NULL) {
+        struct script_queue_item *item = oldest(s);
+        const uint64_t began = now;
+        q->floor_ns = s->used_ns > q->floor_ns ? s->used_ns : q->floor_ns;
+        script_queue_remove(item);
+        item->run(item, s->used_ns - item->queued_at_ns);
+        now = now_mono_ns();
+        s->used_ns += now - began;
+        if (now >= end_ns) {
+            loop_schedule(q->loop, t);
+            return;
+        }
+    }
+}
+
+static void on_pause_check(struct timeout *t)
+{
+    struct script_queue *q = container_of(t, struct script_queue, pause_check);
+    loop_schedule(q->loop, &q->task);
+}
+
+void script_queue_init(struct script_queue *q, struct loop *loop)
+{
+    *q = (struct script_queue){.loop = loop, .task.run = on_task};
+    ilist_init(&q->shares);
+    timeout_init(&q->pause_check, loop, on_pause_check);
+}
+
+void script_queue_finish(struct script_queue *q)
+{
+    loop_unschedule(&q->task);
+    timeout_finish(&q->pause_check);
+}

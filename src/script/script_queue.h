@@ -1,0 +1,87 @@
+/* Fair queue: shares a worker's thread between the JavaScript of its namespaces, and between
+ * JavaScript and the event loop. See docs/internals/decisions/0045-fair-queue.md.
+ *
+ * JavaScript runs at once, unless its namespace has used its quantum in this turn of the loop or
+ * recently had a long run. Then it waits, and the waiting namespace that has run least is next.
+ * After a long run, slow namespaces pause while the loop has events, at most for the run's
+ * duration. */
+#ifndef SCRIPT_SCRIPT_QUEUE_H
+#define SCRIPT_SCRIPT_QUEUE_H
+
+#include "base/ilist.h"
+#include "io/loop.h"
+#include "io/timeout.h"
+
+enum { SCRIPT_QUEUE_QUANTUM_NS = 2000000 };
+
+/* The share of one namespace. */
+struct script_share {
+    struct ilist items;     /* of struct script_queue_item, oldest first */
+    uint32_t count;         /* of items */
+    struct ilist_node node; /* in the queue's shares; it may stay there without items */
+    uint64_t used_ns;       /* virtual time: advances by the duration of its queued work */
+    uint64_t turn;          /* the turn of the loop in which it last ran */
+    uint64_t turn_ns;       /* time used in that turn */
+    uint64_t slow_until_ms; /* all its work is queued until then; 0: it never had a long run */
+    uint64_t mean_ns;       /* moving average of its runs for requests */
+};
+
+/* Waiting work, embedded in its owner. */
+struct script_queue_item {
+    struct ilist_node node;
+    struct script_share *share; /* NULL: not queued */
+    uint64_t queued_at_ns;      /* the share's used_ns when it was queued */
+    /* waited_ns: the time that its own namespace has run since it was queued. */
+    void (*run)(struct script_queue_item *item, uint64_t waited_ns);
+};
+
+struct script_queue {
+    struct loop *loop;
+    struct ilist shares;
+    struct loop_task task;
+    uint64_t floor_ns;       /* used_ns of the share that ran last; idle shares save no credit */
+    uint64_t contended_ms;   /* when requests last alternated between namespaces; 0: never */
+    uint64_t pause_until_ns; /* latest end of the pause after a long run; 0: no pause */
+    uint64_t pause_gap_ns;   /* under contention, the pause ends after this long without events */
+    uint64_t pause_turn;     /* loop_turns() at the last check */
+    uint64_t pause_events;   /* loop_events() at the last check */
+    uint64_t pause_event_ns; /* when a check last saw new events */
+    struct timeout pause_check;
+};
+
+void script_queue_init(struct script_queue *q, struct loop *loop);
+void script_queue_finish(struct script_queue *q);
+
+void script_queue_share_init(struct script_share *s);
+
+/* The share must have no items. */
+void script_queue_share_finish(struct script_share *s);
+
+static inline bool script_queue_is_slow(const struct script_queue *q, const struct script_share *s)
+{
+    return s->slow_until_ms != 0 && loop_now_ms(q->loop) < s->slow_until_ms;
+}
+
+/* Returns true if work of that share must be queued instead of running now. */
+static inline bool script_queue_must_wait(const struct script_queue *q,
+                                          const struct script_share *s)
+{
+    return s->count > 0 || script_queue_is_slow(q, s) ||
+           (s->turn_ns > SCRIPT_QUEUE_QUANTUM_NS && s->turn == loop_turns(q->loop));
+}
+
+/* Queues an item whose run member is set. It is removed before run is called. */
+void script_queue_add(struct script_queue *q, struct script_share *s,
+                      struct script_queue_item *item);
+
+/* No effect if the item is not queued. */
+void script_queue_remove(struct script_queue_item *item);
+
+/* Accounts for a run of JavaScript, queued or not. Only runs for requests count for the mean. */
+void script_queue_charge(struct script_queue *q, struct script_share *s, uint64_t began_ns,
+                         uint64_t ended_ns, bool is_for_request);
+
+/* Returns the estimated duration of the share's waiting work, or 0 if that is within limit_ns. */
+uint64_t script_queue_excess_ns(const struct script_share *s, uint64_t limit_ns);
+
+#endif
