@@ -13,6 +13,7 @@ interface Node {
     alive: boolean | null; // null: unknown without a quorum
     version?: string;
     problem?: string;
+    warning?: string;
 }
 interface Status {
     enabled: boolean;
@@ -36,7 +37,7 @@ function Member({ n, of }: { n: Node; of: Status }) {
     const isThis = n.id === of.node_id;
     const lag = isThis ? (of.commit_index ?? 0) - (of.last_applied_log ?? 0) : 0;
     const role = n.is_leader ? 'leader' : n.learner ? 'learner' : n.votes ? 'voter' : 'non-voting';
-    const fault = n.alive === false ? 'down' : n.alive && n.problem;
+    const fault = n.alive === false ? 'down' : n.alive === null && !isThis ? 'unknown' : n.alive && (n.problem ?? n.warning);
     return (
         <li>
             <b class="mono">{n.id}</b>

@@ -39,7 +39,9 @@ bool broadcast_read(const struct engine_proposal *p, struct broadcast *ret)
     *ret = (struct broadcast){.topic = p->ops[0].key,
                               .bytes = p->ops[0].value,
                               .is_exact = str_eq(p->id, EXACT),
-                              .age_ms = now > sent ? now - sent : 0};
+                              .age_ms = now > sent ? now - sent : 0,
+                              .age_max_ms = UINT64_MAX,
+                              .sent_ms = (int64_t)sent};
     return true;
 }
 

@@ -13,9 +13,11 @@ struct broadcast {
     struct str bytes;
     bool is_exact; /* on delivery, the stores of all nodes are at the same revision */
     bool is_own;   /* set on delivery: this node sent it */
-    /* Set on delivery, from the clocks of two machines. A node that is catching up receives old
-     * broadcasts. */
+    /* Set on delivery. A node that is catching up receives old broadcasts. Only their age depends
+     * on the clocks of two machines. */
     uint64_t age_ms;
+    uint64_t age_max_ms; /* set on delivery, from this node's clock alone; UINT64_MAX: unknown */
+    int64_t sent_ms;     /* set on delivery: the sender's wall clock */
 };
 
 /* Sends a copy of n through a replicated commit engine. ENGINE_CONFLICT means success: it was

@@ -9,6 +9,7 @@
 
 enum {
     PAIR_SIZE = 2 * STORE_U64_SIZE,
+    LAST_BATCH_SIZE = PAIR_SIZE + STORE_U64_SIZE + SHARED_LOG_SESSION_LEN,
     KEY_SIZE = 8 + SHARED_LOG_SESSION_LEN + STORE_U64_SIZE,
     JOINED_MAX = 256 * 1024 * 1024,
     SWEEP_EVERY = 4096, /* batches between two sweeps for expired sessions */
@@ -47,6 +48,7 @@ struct log_applier_batch *log_applier_create(const struct shared_log_batch *b)
     r->position = b->position;
     memcpy(r->session, b->session.p, SHARED_LOG_SESSION_LEN);
     r->number = b->number;
+    r->earliest_ms = b->earliest_ms;
     r->bytes = mem_dup(b->bytes.p, b->bytes.len);
     r->len = b->bytes.len;
     return r;
@@ -236,6 +238,18 @@ enum err_code log_applier_put_position(struct store_write *w, const struct share
     return store_put(w, STORE_META, POSITION_KEY, pair(p->count, p->mark, value), e);
 }
 
+/* A batch that came too late is not recorded in its session, so it identifies no history. */
+static enum err_code put_last_batch(struct store_write *w, const struct log_applier_batch *r,
+                                    struct err *e)
+{
+    char value[LAST_BATCH_SIZE];
+    (void)pair(r->position.count, r->position.mark, value);
+    store_u64_key(r->state == LOG_APPLIER_TOO_LATE ? 0 : r->number, value + PAIR_SIZE);
+    memcpy(value + PAIR_SIZE + STORE_U64_SIZE, r->session, SHARED_LOG_SESSION_LEN);
+    return store_put(w, STORE_META, LOG_APPLIER_LAST_BATCH_KEY, (struct str){value, sizeof(value)},
+                     e);
+}
+
 static enum err_code apply(struct store *store, struct log_applier_batch *const *records, size_t n,
                            const struct state_machine_retention *keep,
                            const struct store_clock *clock, struct err *e)
@@ -260,6 +274,8 @@ static enum err_code apply(struct store *store, struct log_applier_batch *const 
     }
     if (code == ERR_OK)
         code = log_applier_put_position(w, &records[n - 1]->position, e);
+    if (code == ERR_OK)
+        code = put_last_batch(w, records[n - 1], e);
     if (code == ERR_OK)
         return store_write_commit(w, e);
     store_write_abort(w);
@@ -291,9 +307,21 @@ bool log_applier_position(struct store_read *read, struct shared_log_position *r
     struct str value = {0};
     if (!store_get(read, STORE_META, POSITION_KEY, &value) || value.len != PAIR_SIZE)
         return false;
-    *ret = (struct shared_log_position){store_u64_of(value),
-                                        store_u64_of(str_skip(value, STORE_U64_SIZE))};
+    *ret = (struct shared_log_position){.count = store_u64_of(value),
+                                        .mark = store_u64_of(str_skip(value, STORE_U64_SIZE))};
+    struct str last = {0}; /* stale if an older version has applied batches since */
+    if (store_get(read, STORE_META, LOG_APPLIER_LAST_BATCH_KEY, &last) &&
+        last.len == LAST_BATCH_SIZE && str_starts(last, value)) {
+        ret->number = store_u64_of(str_skip(last, PAIR_SIZE));
+        memcpy(ret->session, last.p + PAIR_SIZE + STORE_U64_SIZE, sizeof(ret->session));
+    }
     return true;
+}
+
+uint64_t log_applier_written_session(struct store_write *w, struct str session)
+{
+    char key[KEY_SIZE];
+    return store_write_get_number(w, key_of(SESSION, session, key));
 }
 
 uint64_t log_applier_session(struct store_read *read, struct str session)

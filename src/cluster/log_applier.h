@@ -4,6 +4,7 @@
  *
  * META keys in addition to those of engine/state_machine.h; numbers are big-endian u64:
  *   "place"                  log position: number of applied batches, and the log's mark
+ *   "place_by"               that position again, then the number and session of its batch
  *   "place_in"               hash of that log's name
  *   "session\0" SESSION      number of the session's last batch, and its index in the log
  *   "part\0" SESSION NUMBER  fragments received so far of proposals that span batches */
@@ -21,6 +22,8 @@ enum {
     LOG_APPLIER_MAX_LAG = 100 * 1000,
 };
 
+#define LOG_APPLIER_LAST_BATCH_KEY STR("place_by")
+
 enum log_applier_state {
     LOG_APPLIER_DONE,      /* outcomes has the outcome of each proposal */
     LOG_APPLIER_PART,      /* stored until the last fragment arrives */
@@ -35,6 +38,7 @@ struct log_applier_batch {
     struct shared_log_position position;
     char session[SHARED_LOG_SESSION_LEN + 1];
     uint64_t number;
+    uint64_t earliest_ms; /* as in struct shared_log_batch */
     char *bytes;
     size_t len;
     enum log_applier_state state;
@@ -62,5 +66,6 @@ enum err_code log_applier_put_position(struct store_write *w, const struct share
 
 /* Returns the number of the session's last applied batch, or 0. */
 uint64_t log_applier_session(struct store_read *read, struct str session);
+uint64_t log_applier_written_session(struct store_write *w, struct str session);
 
 #endif

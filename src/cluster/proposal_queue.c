@@ -473,6 +473,19 @@ void proposal_queue_on_loaded(struct proposal_queue *o)
         next_part(o);
 }
 
+void proposal_queue_abandon(struct proposal_queue *o, const struct err *why)
+{
+    timeout_clear(&o->retry);
+    o->in_flight = false;
+    while (!ilist_empty(&o->sent)) {
+        struct job *j = container_of(o->sent.head.next, struct job, node);
+        expire(o, j, true);
+        (void)err_set(&j->result.error, j->result.error.code, "%s", why->msg);
+    }
+    while (!ilist_empty(&o->waiting))
+        reject(o, container_of(o->waiting.head.next, struct job, node), why);
+}
+
 /* --- jobs --- */
 
 /* Returns true if jobs are accepted now; otherwise sets *e. */

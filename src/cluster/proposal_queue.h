@@ -41,6 +41,10 @@ bool proposal_queue_is_own(const struct proposal_queue *o, const struct log_appl
 /* Call after a batch was applied and reported on this node. */
 void proposal_queue_on_applied(struct proposal_queue *o, const struct log_applier_batch *r);
 
+/* Completes all jobs and gives up the in-flight batch, because the log is not the one that it was
+ * sent to. Unsent jobs are rejected with why. */
+void proposal_queue_abandon(struct proposal_queue *o, const struct err *why);
+
 /* Call after a snapshot was loaded; it may contain the in-flight batch. */
 void proposal_queue_on_loaded(struct proposal_queue *o);
 

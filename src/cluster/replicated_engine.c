@@ -6,7 +6,10 @@
  * must never skip a batch.
  *
  * If the log no longer has the next batch, the node loads the snapshot. The first node of a new log
- * writes the snapshot from its own store. */
+ * writes the snapshot from its own store.
+ *
+ * If neither the log nor its snapshot continues the store's history, the node has diverged. It
+ * keeps its store, rejects proposals, and checks every second for the right log or a recovery. */
 #include "cluster/replicated_engine.h"
 
 #include <assert.h>
@@ -16,6 +19,7 @@
 #include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/lineage.h"
 #include "cluster/log_applier.h"
 #include "cluster/proposal_queue.h"
 #include "cluster/snapshot_loader.h"
@@ -36,6 +40,7 @@ enum {
     SWEEP_MS = 10 * 60 * 1000,
     LEGACY_FORMAT = 3, /* store format of versions that publish no node description */
     RETRY_MS = 1000,   /* after a failure */
+    POLL_MS = 20,      /* for the first node list */
     SNAPSHOT_BYTES = 64 * 1024 * 1024,
     SNAPSHOT_INTERVAL_MS = 100, /* minimum interval, because the log may report its new size late */
     SNAPSHOT_RETRY_MS = 10 * 1000, /* after a failed snapshot */
@@ -65,13 +70,18 @@ struct replicated {
     struct err outcome;
 
     struct err problem; /* OK: none */
+    bool is_diverged;
+    bool is_duplicate;
     struct timeout retry;
     struct timeout sweep;
     struct stage_sweep stages;
     uint64_t oldest_format;
 
     struct snapshot_loader *loader;
+    struct snapshot_loader_state loading;
     struct snapshot_maker *maker;
+    void (*on_snapshot)(void *user, const struct err *e); /* of replicated_engine_snapshot() */
+    void *on_snapshot_user;
     uint64_t snapshot_bytes; /* log size that triggers the next snapshot */
     uint64_t snapshot_bytes_min;
     uint64_t snapshot_ms; /* earliest time of the next snapshot */
@@ -83,7 +93,19 @@ struct replicated {
     void *closed_user;
 };
 
+static const struct err DIVERGED = {
+    .code = ERR_UNAVAILABLE,
+    .msg =
+        "this node is ahead of the cluster log, which was wiped or set back: it serves its state "
+        "and rejects changes; run dgate-cli cluster recover NODE against the node whose state "
+        "the cluster should keep"};
+static const struct err DUPLICATE = {
+    .code = ERR_UNAVAILABLE,
+    .msg =
+        "another live node has this node_id: give this node a node_id of its own and restart it"};
+
 static void step(struct replicated *r);
+static void follow(struct replicated *r);
 
 /* --- failures --- */
 
@@ -102,12 +124,33 @@ static void recover(struct replicated *r)
         return;
     log_info("cluster", "this node has resumed replicating");
     r->problem = (struct err){0};
-    proposal_queue_set_rejection(r->queue, NULL);
+    r->is_diverged = false;
+    r->loading = (struct snapshot_loader_state){.backup_dir = r->loading.backup_dir};
+    proposal_queue_set_rejection(r->queue, r->is_duplicate ? &DUPLICATE : NULL);
+}
+
+static void diverge(struct replicated *r)
+{
+    r->is_diverged = true;
+    proposal_queue_abandon(r->queue, &DIVERGED);
+    fail(r, &DIVERGED);
+}
+
+static void set_duplicate(struct replicated *r, bool is_duplicate)
+{
+    if (is_duplicate && !r->is_duplicate)
+        log_error("cluster", "%s", DUPLICATE.msg);
+    r->is_duplicate = is_duplicate;
+    if (r->problem.code == ERR_OK)
+        proposal_queue_set_rejection(r->queue, is_duplicate ? &DUPLICATE : NULL);
 }
 
 static void on_retry(struct timeout *t)
 {
-    step(container_of(t, struct replicated, retry));
+    struct replicated *r = container_of(t, struct replicated, retry);
+    if (r->is_diverged && !r->is_following && r->maker == NULL && !r->closing)
+        follow(r);
+    step(r);
 }
 
 /* --- applying --- */
@@ -129,6 +172,10 @@ static void notify_applied(struct replicated *r, const struct log_applier_batch 
         struct broadcast message;
         if (r->on_broadcast != NULL && broadcast_read(&record->proposals.v[i], &message)) {
             message.is_own = !others;
+            if (record->earliest_ms != 0)
+                message.age_max_ms = loop_now_ms(r->loop) - record->earliest_ms;
+            if (message.age_ms > message.age_max_ms)
+                message.age_ms = message.age_max_ms;
             r->on_broadcast(r->engine.user, &message);
         }
         if (!o->applied)
@@ -169,6 +216,8 @@ static void on_batches_applied(void *user)
         }
         notify_applied(r, record);
         r->position = record->position;
+        r->position.number = record->number;
+        memcpy(r->position.session, record->session, sizeof(r->position.session));
         r->records_bytes -= record->len;
         proposal_queue_on_applied(r->queue, record);
         log_applier_destroy(record);
@@ -212,18 +261,6 @@ static void drop_records(struct replicated *r)
 
 /* --- snapshots --- */
 
-static uint64_t read_revision(struct replicated *r)
-{
-    struct store_read *read = NULL;
-    struct str value = {0};
-    if (store_read_begin(r->store, &read, NULL) != ERR_OK)
-        return r->revision;
-    const uint64_t revision =
-        store_get(read, STORE_META, STR("revision"), &value) ? store_u64_of(value) : 0;
-    store_read_end(read);
-    return revision;
-}
-
 static void follow(struct replicated *r)
 {
     r->is_following = true;
@@ -243,6 +280,9 @@ static void on_snapshot_written(void *user, uint64_t bytes, const struct err *e)
     struct replicated *r = user;
     r->maker = NULL;
     r->snapshot_ms = loop_now_ms(r->loop) + SNAPSHOT_RETRY_MS;
+    if (r->on_snapshot != NULL)
+        r->on_snapshot(r->on_snapshot_user, e);
+    r->on_snapshot = NULL;
     if (e->code == ERR_OK)
         schedule_next_snapshot(r, bytes);
     else if (e->code == ERR_CONFLICT) /* another node was faster */
@@ -256,7 +296,65 @@ static void on_snapshot_written(void *user, uint64_t bytes, const struct err *e)
 
 static void make_snapshot(struct replicated *r)
 {
-    r->maker = snapshot_maker_start(r->loop, r->store, r->log, on_snapshot_written, r);
+    r->maker = snapshot_maker_start(r->loop, r->store, r->log, 0, on_snapshot_written, r);
+}
+
+bool replicated_engine_snapshot(struct engine *g, uint64_t recovery,
+                                void (*done)(void *user, const struct err *e), void *user)
+{
+    struct replicated *r = container_of(g, struct replicated, engine);
+    if (r->closing || r->maker != NULL || r->loader != NULL)
+        return false;
+    r->on_snapshot = done;
+    r->on_snapshot_user = user;
+    r->maker = snapshot_maker_start(r->loop, r->store, r->log, recovery, on_snapshot_written, r);
+    return true;
+}
+
+static bool find_diverged(void *user, const struct shared_log_node *n)
+{
+    bool *found = user;
+    json_t *description = json_text_parse(n->description, NULL);
+    *found = json_is_true(json_object_get(description, "diverged"));
+    json_decref(description);
+    return !*found;
+}
+
+bool replicated_engine_has_diverged_node(const struct engine *g)
+{
+    bool found = false;
+    replicated_engine_each_node(g, find_diverged, &found);
+    return found;
+}
+
+/* An empty log with diverged nodes was wiped: the cluster's state is theirs, not this node's. */
+static void bootstrap(struct replicated *r)
+{
+    struct shared_log_status status = {0};
+    struct err e = {0};
+    shared_log_status(r->log, &status);
+    if (!status.writable) {
+        timeout_set(&r->retry, POLL_MS);
+    } else if (replicated_engine_has_diverged_node(&r->engine)) {
+        (void)err_set(&e, ERR_UNAVAILABLE,
+                      "the cluster log was wiped, but other nodes have its state: run dgate-cli "
+                      "cluster recover NODE against one of them");
+        fail(r, &e);
+    } else {
+        log_info("cluster", "this node bootstraps the cluster");
+        make_snapshot(r); /* then it is loaded, as on all nodes */
+    }
+}
+
+static void on_load_failed(struct replicated *r, const struct err *e)
+{
+    const bool is_foreign = e->code == ERR_NOT_FOUND || e->code == ERR_CONFLICT;
+    if (e->code == ERR_NOT_FOUND && r->bootstraps && !r->has_position)
+        bootstrap(r);
+    else if (r->has_position && !r->loading.is_left_behind && (is_foreign || r->is_diverged))
+        diverge(r);
+    else
+        fail(r, e);
 }
 
 static void on_loaded(void *user, const struct shared_log_position *position, uint64_t bytes,
@@ -264,13 +362,8 @@ static void on_loaded(void *user, const struct shared_log_position *position, ui
 {
     struct replicated *r = user;
     r->loader = NULL;
-    if (e->code == ERR_NOT_FOUND && r->bootstraps && !r->has_position) {
-        log_info("cluster", "this node bootstraps the cluster");
-        make_snapshot(r); /* then it is loaded, as on all nodes */
-        return;
-    }
     if (e->code != ERR_OK && e->code != ERR_CANCELED)
-        fail(r, e);
+        on_load_failed(r, e);
     if (e->code != ERR_OK) {
         step(r);
         return;
@@ -278,8 +371,10 @@ static void on_loaded(void *user, const struct shared_log_position *position, ui
     recover(r);
     schedule_next_snapshot(r, bytes);
     r->has_position = true;
-    r->position = *position;
-    r->revision = read_revision(r);
+    struct lineage loaded = {.position = *position, .revision = r->revision};
+    (void)!lineage_read(r->store, &loaded, NULL);
+    r->position = loaded.position;
+    r->revision = loaded.revision;
     log_info("cluster", "loaded the cluster snapshot at revision %llu",
              (unsigned long long)r->revision);
     commit_notify_reset(&r->engine, r->revision);
@@ -291,8 +386,7 @@ static void on_loaded(void *user, const struct shared_log_position *position, ui
 static void load_snapshot(struct replicated *r)
 {
     drop_records(r);
-    r->loader = snapshot_loader_start(r->loop, r->store, r->log,
-                                      r->has_position ? r->position.count : 0, on_loaded, r);
+    r->loader = snapshot_loader_start(r->loop, r->store, r->log, &r->loading, on_loaded, r);
 }
 
 static bool wants_snapshot(const struct replicated *r)
@@ -409,6 +503,12 @@ static bool update_oldest_format(void *user, const struct shared_log_node *n)
 static void on_changed(void *user)
 {
     struct replicated *r = user;
+    struct shared_log_status status = {0};
+    if (r->log != NULL)
+        shared_log_status(r->log, &status);
+    if (r->is_diverged && r->is_following && !status.is_unverified)
+        recover(r); /* the right log is back */
+    set_duplicate(r, status.is_duplicate);
     r->oldest_format = 0;
     replicated_engine_each_node(&r->engine, update_oldest_format, r);
     proposal_queue_on_changed(r->queue);
@@ -440,12 +540,14 @@ static bool replicated_barrier(struct engine *g, engine_done_fn done, void *user
 void replicated_engine_status_get(const struct engine *g, struct replicated_engine_status *ret)
 {
     const struct replicated *r = (const void *)g;
-    *ret = (struct replicated_engine_status){.is_following =
-                                                 r->is_following && r->problem.code == ERR_OK,
-                                             .position = r->position,
-                                             .problem = r->problem.msg};
+    *ret = (struct replicated_engine_status){
+        .is_diverged = r->is_diverged,
+        .is_excluded = r->is_duplicate || r->loading.is_left_behind,
+        .position = r->position,
+        .problem = r->is_duplicate ? DUPLICATE.msg : r->problem.msg};
     if (r->log != NULL)
         shared_log_status(r->log, &ret->log);
+    ret->is_following = r->is_following && ret->problem[0] == '\0' && !ret->log.is_unverified;
 }
 
 void replicated_engine_describe(struct engine *g, struct str description)
@@ -513,6 +615,15 @@ static enum err_code read_position(struct replicated *r, struct err *e)
     return ERR_OK;
 }
 
+enum err_code replicated_engine_has_followed(struct store *store, bool *ret, struct err *e)
+{
+    struct lineage own;
+    const enum err_code code = lineage_read(store, &own, e);
+    if (code == ERR_OK)
+        *ret = own.has_position;
+    return code;
+}
+
 static void no_batch(void *user, const struct shared_log_batch *b)
 {
     (void)user;
@@ -570,6 +681,7 @@ enum err_code replicated_engine_create(struct loop *loop, struct store *store,
                                                .ids = ENGINE_IDS_RETAINED,
                                                .history_bytes = options->history_bytes};
     r->bootstraps = options->bootstraps;
+    r->loading.backup_dir = options->backup_dir;
     r->on_broadcast = options->on_broadcast;
     r->snapshot_bytes_min = bytes_min > 0 ? bytes_min : SNAPSHOT_BYTES;
     r->snapshot_bytes = r->snapshot_bytes_min;

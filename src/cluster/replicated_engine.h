@@ -15,10 +15,12 @@ struct replicated_engine_options {
     /* Bootstrap a log without a snapshot from this store. Otherwise the node waits for a
      * snapshot. */
     bool bootstraps;
-    bool joins;              /* reset the store's position in the log that it followed before */
-    struct str name;         /* The log's name. A position in a log of another name is reset too. */
-    uint64_t snapshot_bytes; /* log size that triggers a new snapshot; 0: the default */
-    uint32_t timeout_ms;     /* timeout of proposals, lookups and barriers; 0: the default */
+    bool joins;      /* reset the store's position in the log that it followed before */
+    struct str name; /* The log's name. A position in a log of another name is reset too. */
+    const char
+        *backup_dir; /* gets a copy of the store before it is discarded; borrowed; may be NULL */
+    uint64_t snapshot_bytes;      /* log size that triggers a new snapshot; 0: the default */
+    uint32_t timeout_ms;          /* timeout of proposals, lookups and barriers; 0: the default */
     engine_applied_fn on_applied; /* as in engine.h; may be NULL */
     /* includes this node's broadcasts; may be NULL */
     void (*on_broadcast)(void *user, const struct broadcast *n);
@@ -34,8 +36,14 @@ enum err_code replicated_engine_create(struct loop *loop, struct store *store,
                                        struct engine **ret, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Sets *ret to whether the store has a position in some cluster's log. */
+enum err_code replicated_engine_has_followed(struct store *store, bool *ret, struct err *e)
+    __attribute__((warn_unused_result));
+
 struct replicated_engine_status {
-    bool is_following;                   /* the node is applying the log */
+    bool is_following; /* the node is applying the log */
+    bool is_diverged;  /* it has changes that the log lacks, and waits for a recovery */
+    bool is_excluded;  /* its state or its id is not the cluster's, so it should get no traffic */
     struct shared_log_position position; /* applied up to here */
     const char *problem; /* why it is not following, or ""; valid until the next loop iteration */
     struct shared_log_status log;
@@ -44,8 +52,17 @@ struct replicated_engine_status {
 /* g must come from replicated_engine_create(). */
 void replicated_engine_status_get(const struct engine *g, struct replicated_engine_status *ret);
 
+/* Writes a snapshot now; recovery is as for snapshot_maker_start(). Returns false, without calling
+ * done, if the engine is busy. */
+bool replicated_engine_snapshot(struct engine *g, uint64_t recovery,
+                                void (*done)(void *user, const struct err *e), void *user)
+    __attribute__((warn_unused_result));
+
+/* Returns true if a live node describes itself as diverged. */
+bool replicated_engine_has_diverged_node(const struct engine *g);
+
 /* Like shared_log_describe() and shared_log_each_node(). "format" in a description is the node's
- * STORE_FORMAT. */
+ * STORE_FORMAT, and "diverged" is true while it is. */
 void replicated_engine_describe(struct engine *g, struct str description);
 void replicated_engine_each_node(const struct engine *g,
                                  bool (*fn)(void *user, const struct shared_log_node *n),

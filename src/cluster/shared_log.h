@@ -22,6 +22,10 @@ enum {
 struct shared_log_position {
     uint64_t count; /* batches up to and including this one; 0: before the first */
     uint64_t mark;  /* the implementation's id of the position (etcd: mod_revision) */
+    /* The batch at this position. Count and mark repeat in a log that was restored from a backup;
+     * these do not. number is 0 if the batch is unknown. */
+    char session[SHARED_LOG_SESSION_LEN];
+    uint64_t number;
 };
 
 struct shared_log_batch {
@@ -30,7 +34,8 @@ struct shared_log_batch {
     /* Sequence number within the session, from 1. A retried append may arrive twice; the commit
      * engine deduplicates. */
     uint64_t number;
-    struct str bytes; /* like session, valid during the call */
+    struct str bytes;     /* like session, valid during the call */
+    uint64_t earliest_ms; /* loop time before which it was not in the log; 0: unknown */
 };
 
 /* The current snapshot. */
@@ -38,6 +43,9 @@ struct shared_log_snapshot {
     struct str id; /* SHARED_LOG_SESSION_LEN characters */
     uint64_t chunks;
     struct shared_log_position position; /* last batch that it includes */
+    /* For shared_log_put_snapshot(): the snapshot comes from another history. The log gives it a
+     * new position after its last batch, which no follower can pass. */
+    bool replaces_log;
 };
 
 enum shared_log_outcome {
@@ -53,14 +61,16 @@ typedef void (*shared_log_done_fn)(void *user, enum shared_log_outcome outcome,
 struct shared_log_events {
     /* Delivers the batches after the position given to follow(), in order and without gaps. */
     void (*batch)(void *user, const struct shared_log_batch *b);
-    /* The log was compacted past that position, or ends before it. No batch arrives until the next
-     * follow(). */
+    /* The log was compacted past that position, or does not contain it. No batch arrives until the
+     * next follow(). */
     void (*truncated)(void *user);
     void (*changed)(void *user); /* shared_log_status() or the node list has changed */
 };
 
 struct shared_log_status {
-    bool writable; /* a quorum is reachable */
+    bool writable;      /* a quorum is reachable */
+    bool is_unverified; /* the followed position is not known to be in this log */
+    bool is_duplicate;  /* another live node had this node's id first */
     /* This node is the coordinator, which runs singleton tasks such as snapshots and sweeps. Two
      * nodes may be for a moment. */
     bool is_coordinator;

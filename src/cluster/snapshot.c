@@ -18,6 +18,7 @@ enum {
 
 #define CLOCK_KEY    STR("clock")
 #define POSITION_KEY STR("place")
+#define LOG_NAME_KEY STR("place_in")
 
 /* --- writing --- */
 
@@ -29,6 +30,7 @@ struct snapshot_writer {
     size_t from_len;
     struct buf record;
     struct buf out;
+    uint64_t recovery; /* 0: a regular snapshot */
     bool ended;
 };
 
@@ -105,6 +107,25 @@ static bool write_key(void *user, struct str key, struct str value)
     return true;
 }
 
+void snapshot_writer_set_recovery(struct snapshot_writer *w, uint64_t recovery)
+{
+    w->recovery = recovery;
+}
+
+/* These records override the store's. Its last batch is not in the log that the snapshot starts. */
+static void write_recovery(struct snapshot_writer *w)
+{
+    char number[STORE_U64_SIZE];
+    store_u64_key(w->recovery, number);
+    const bool ok = ipc_write_u8(&w->record, STORE_META + 1) &&
+                    ipc_write_bytes(&w->record, LINEAGE_RECOVERY_KEY) &&
+                    ipc_write_bytes(&w->record, (struct str){number, sizeof(number)}) &&
+                    ipc_write_u8(&w->record, STORE_META + 1) &&
+                    ipc_write_bytes(&w->record, LOG_APPLIER_LAST_BATCH_KEY) &&
+                    ipc_write_bytes(&w->record, STR(""));
+    assert(ok);
+}
+
 /* Compresses keys until a chunk is full or the store ends. */
 static void fill(struct snapshot_writer *w)
 {
@@ -118,6 +139,8 @@ static void fill(struct snapshot_writer *w)
             w->table++;
     }
     if (w->table == STORE_TABLE_COUNT && !w->ended) {
+        if (w->recovery != 0)
+            write_recovery(w);
         const bool ok = ipc_write_u8(&w->record, 0);
         assert(ok);
         compress(w, COMPRESSOR_END);
@@ -225,8 +248,19 @@ static enum err_code clear(struct store_write *w, struct err *e)
     return code;
 }
 
+static enum err_code check_lineage(const struct lineage *own, struct store_write *w,
+                                   const struct shared_log_position *position, struct err *e)
+{
+    const enum lineage_verdict verdict = lineage_compare(own, w, position);
+    if (verdict == LINEAGE_CONTINUES)
+        return ERR_OK;
+    return err_set(e, verdict == LINEAGE_REPLACES ? ERR_CHANGED : ERR_CONFLICT,
+                   "the cluster snapshot lacks changes that this node has");
+}
+
 enum err_code snapshot_load(struct store *store, const struct buf *chunks, size_t n,
-                            const struct shared_log_position *position, struct err *e)
+                            const struct shared_log_position *position, const struct lineage *own,
+                            struct err *e)
 {
     struct store_write *w = NULL;
     struct str value = {0};
@@ -235,13 +269,18 @@ enum err_code snapshot_load(struct store *store, const struct buf *chunks, size_
         return code;
     const bool has_clock = store_write_get(w, STORE_META, CLOCK_KEY, &value);
     char *clock = has_clock ? mem_dup(value.p, value.len) : NULL;
+    const uint64_t log_name = store_write_get_number(w, LOG_NAME_KEY);
     code = clear(w, e);
     if (code == ERR_OK)
         code = load_chunks(w, chunks, n, e);
     if (code == ERR_OK)
         code = store_encryption_check(w, e);
+    if (code == ERR_OK && own != NULL)
+        code = check_lineage(own, w, position, e);
     if (code == ERR_OK && has_clock)
         code = store_put(w, STORE_META, CLOCK_KEY, (struct str){clock, value.len}, e);
+    if (code == ERR_OK) /* nodes that joined under different CAs name the log differently */
+        code = store_put_number(w, LOG_NAME_KEY, log_name, e);
     if (code == ERR_OK)
         code = log_applier_put_position(w, position, e);
     free(clock);

@@ -8,6 +8,7 @@
 #define CLUSTER_SNAPSHOT_H
 
 #include "base/buf.h"
+#include "cluster/lineage.h"
 #include "cluster/shared_log.h"
 #include "store/store.h"
 
@@ -20,14 +21,18 @@ enum err_code snapshot_writer_create(struct store *store, struct snapshot_writer
     __attribute__((warn_unused_result));
 void snapshot_writer_destroy(struct snapshot_writer *w); /* w may be NULL */
 
+/* Makes the snapshot that of a recovery with this number. Call before the first chunk. */
+void snapshot_writer_set_recovery(struct snapshot_writer *w, uint64_t recovery);
+
 /* Replaces the content of out with the next chunk. Returns false at the end. */
 bool snapshot_writer_next(struct snapshot_writer *w, struct buf *out);
 
 /* Replaces the store's content with the snapshot and sets the log position, in one transaction.
  * Preserves the clock. Returns UNAVAILABLE if the snapshot needs a newer version, INVALID if it is
- * corrupt. */
+ * corrupt. Unless own is NULL, the snapshot must continue that history: otherwise returns CHANGED
+ * for LINEAGE_REPLACES and CONFLICT for LINEAGE_DIVERGES. */
 enum err_code snapshot_load(struct store *store, const struct buf *chunks, size_t n,
-                            const struct shared_log_position *position, struct err *e)
-    __attribute__((warn_unused_result));
+                            const struct shared_log_position *position, const struct lineage *own,
+                            struct err *e) __attribute__((warn_unused_result));
 
 #endif

@@ -19,7 +19,8 @@ struct snapshot_loader {
         VEC_OF(struct buf);
     } chunks;
     uint64_t bytes;
-    uint64_t min_count;
+    struct snapshot_loader_state *state;
+    bool is_left_behind;
     bool canceled;
     struct err error;
     snapshot_loader_fn done;
@@ -52,18 +53,41 @@ static void cancel(struct snapshot_loader *l)
     end(l);
 }
 
+static enum err_code discard_and_load(struct snapshot_loader *l, const struct lineage *own)
+{
+    const char *dir = l->state->backup_dir;
+    if (dir != NULL && lineage_save_backup(l->store, own, dir, &l->error) != ERR_OK) {
+        err_context(&l->error, "cannot back up this node's state before adopting the cluster's");
+        return l->error.code;
+    }
+    return snapshot_load(l->store, l->chunks.v, l->chunks.n, &l->snapshot.position, NULL,
+                         &l->error);
+}
+
 /* Runs on a pool thread. */
 static void load(void *user)
 {
     struct snapshot_loader *l = user;
-    if (snapshot_load(l->store, l->chunks.v, l->chunks.n, &l->snapshot.position, &l->error) ==
-        ERR_OK)
-        l->error.code = ERR_OK;
+    struct lineage own;
+    enum err_code code = lineage_read(l->store, &own, &l->error);
+    if (code == ERR_OK) {
+        code = snapshot_load(l->store, l->chunks.v, l->chunks.n, &l->snapshot.position, &own,
+                             &l->error);
+    }
+    if (code == ERR_CHANGED) {
+        code = discard_and_load(l, &own);
+        l->is_left_behind = code != ERR_OK;
+    }
+    l->error.code = code;
 }
 
 static void on_loaded(void *user)
 {
-    end(user);
+    struct snapshot_loader *l = user;
+    l->state->is_left_behind = l->is_left_behind;
+    if (l->error.code == ERR_CONFLICT)
+        memcpy(l->state->rejected, l->id, sizeof(l->id));
+    end(l);
 }
 
 static void get_snapshot(struct snapshot_loader *l);
@@ -110,10 +134,8 @@ static void on_snapshot(void *user, const struct shared_log_snapshot *s, const s
     else if (s == NULL) {
         (void)err_set(&l->error, ERR_NOT_FOUND,
                       "the cluster has no state yet: waiting for the bootstrap node");
-    } else if (s->position.count < l->min_count) {
-        (void)err_set(&l->error, ERR_CONFLICT,
-                      "the cluster log is older than this node's state: it was lost, or restored "
-                      "from a backup");
+    } else if (str_eq(s->id, str_of(l->state->rejected))) {
+        (void)err_set(&l->error, ERR_CONFLICT, "the cluster snapshot was rejected before");
     }
     if (s == NULL || l->error.code != ERR_OK) {
         end(l);
@@ -133,14 +155,15 @@ static void get_snapshot(struct snapshot_loader *l)
 }
 
 struct snapshot_loader *snapshot_loader_start(struct loop *loop, struct store *store,
-                                              struct shared_log *log, uint64_t min_count,
+                                              struct shared_log *log,
+                                              struct snapshot_loader_state *state,
                                               snapshot_loader_fn done, void *user)
 {
     struct snapshot_loader *l = mem_alloc(sizeof(*l));
     l->loop = loop;
     l->store = store;
     l->log = log;
-    l->min_count = min_count;
+    l->state = state;
     l->done = done;
     l->user = user;
     get_snapshot(l);

@@ -12,10 +12,18 @@ struct loop;
 typedef void (*snapshot_loader_fn)(void *user, const struct shared_log_position *position,
                                    uint64_t bytes, const struct err *e);
 
-/* min_count is the number of batches that the store has applied. An older snapshot is rejected
- * (CONFLICT). */
+/* The state that outlives one attempt. */
+struct snapshot_loader_state {
+    const char *backup_dir; /* receives a copy of a store before it is discarded; NULL: none */
+    char rejected[SHARED_LOG_SESSION_LEN + 1]; /* id of the last snapshot that was a CONFLICT */
+    bool is_left_behind; /* the last attempt had to discard the store, and failed */
+};
+
+/* Rejects a snapshot of another history with CONFLICT, unless it results from a later recovery.
+ * state is borrowed. */
 struct snapshot_loader *snapshot_loader_start(struct loop *loop, struct store *store,
-                                              struct shared_log *log, uint64_t min_count,
+                                              struct shared_log *log,
+                                              struct snapshot_loader_state *state,
                                               snapshot_loader_fn done, void *user);
 
 /* Stops the loader soon; done is still called. */

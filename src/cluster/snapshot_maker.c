@@ -25,6 +25,7 @@ struct snapshot_maker {
     bool last; /* all chunks are written: the snapshot record is next */
     char id[SHARED_LOG_SESSION_LEN + 1];
     struct shared_log_snapshot snapshot;
+    uint64_t recovery;
     uint64_t bytes;
     unsigned attempts;
     struct timeout timer;
@@ -53,9 +54,12 @@ static void end(struct snapshot_maker *m)
 static void make_chunk(void *user)
 {
     struct snapshot_maker *m = user;
-    if (m->writer == NULL &&
-        snapshot_writer_create(m->store, &m->writer, &m->snapshot.position, &m->error) != ERR_OK)
-        return;
+    if (m->writer == NULL) {
+        if (snapshot_writer_create(m->store, &m->writer, &m->snapshot.position, &m->error) !=
+            ERR_OK)
+            return;
+        snapshot_writer_set_recovery(m->writer, m->recovery);
+    }
     m->last = !snapshot_writer_next(m->writer, &m->chunk);
 }
 
@@ -108,13 +112,15 @@ static void on_timer(struct timeout *t)
 }
 
 struct snapshot_maker *snapshot_maker_start(struct loop *loop, struct store *store,
-                                            struct shared_log *log, snapshot_maker_fn done,
-                                            void *user)
+                                            struct shared_log *log, uint64_t recovery,
+                                            snapshot_maker_fn done, void *user)
 {
     struct snapshot_maker *m = mem_alloc(sizeof(*m));
     m->loop = loop;
     m->store = store;
     m->log = log;
+    m->recovery = recovery;
+    m->snapshot.replaces_log = recovery != 0;
     m->done = done;
     m->user = user;
     log_session_new(m->id);

@@ -12,9 +12,10 @@ struct loop;
  * CANCELED; or another error. The maker is already freed. */
 typedef void (*snapshot_maker_fn)(void *user, uint64_t bytes, const struct err *e);
 
+/* Unless recovery is 0, the snapshot replaces the log, as the recovery with that number. */
 struct snapshot_maker *snapshot_maker_start(struct loop *loop, struct store *store,
-                                            struct shared_log *log, snapshot_maker_fn done,
-                                            void *user);
+                                            struct shared_log *log, uint64_t recovery,
+                                            snapshot_maker_fn done, void *user);
 
 /* Stops the maker soon; done is still called. */
 void snapshot_maker_cancel(struct snapshot_maker *m);

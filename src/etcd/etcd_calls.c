@@ -120,9 +120,12 @@ void etcd_calls_append(struct etcd_calls *c, const struct shared_log_batch *b, u
     buf_init(&bytes, sizeof(head));
     (void)!buf_addf(&bytes, "%llu", (unsigned long long)total);
     const struct str batch = etcd_keys_batch(c->keys, &call->batch, b->session, b->number);
+    const struct str head_key = etcd_keys_format(c->keys, &head, "head");
     etcd_message_if_created(&message, batch, 0);
+    if (b->position.count > 0)
+        etcd_message_if_version_above(&message, head_key, b->position.count - 1);
     etcd_message_then_put(&message, batch, b->bytes, 0);
-    etcd_message_then_put(&message, etcd_keys_format(c->keys, &head, "head"), buf_str(&bytes), 0);
+    etcd_message_then_put(&message, head_key, buf_str(&bytes), 0);
     call->done = done;
     send_request(call, ETCD_TXN, &message, on_appended);
     buf_finish(&bytes);
@@ -165,13 +168,26 @@ static void on_replaced(void *user, const struct etcd_response *a)
     }
 }
 
-static void replace(struct call *call, uint64_t modified)
+/* Advances the head without a batch, and gives the snapshot that position. */
+static void skip_position(struct call *call, const struct etcd_pair *head, struct buf *message)
+{
+    struct etcd_key key;
+    char digits[STR_DIGITS_MAX];
+    const struct str name = etcd_keys_format(call->owner->keys, &key, "head");
+    call->snapshot.position = (struct shared_log_position){.count = head->version + 1};
+    etcd_message_if_modified(message, name, head->modified);
+    etcd_message_then_put(message, name, str_from_u64(call->snapshot.total, digits), 0);
+}
+
+static void replace(struct call *call, uint64_t modified, const struct etcd_pair *head)
 {
     struct etcd_key key;
     struct buf message;
     struct buf text;
     buf_init(&message, REQUEST_MAX);
     buf_init(&text, sizeof(key));
+    if (call->snapshot.replaces_log)
+        skip_position(call, head, &message);
     etcd_snapshot_write(&call->snapshot, &text);
     const struct str current = etcd_keys_format(call->owner->keys, &key, "snapshot");
     etcd_message_if_modified(&message, current, modified);
@@ -186,11 +202,14 @@ static void on_snapshot_checked(void *user, const struct etcd_response *a)
     struct etcd_txn_response txn;
     struct etcd_range_response current = {0};
     struct etcd_range_response chunks = {0};
+    struct etcd_range_response heads = {0};
+    struct etcd_pair head = {0};
     struct err e = a->error;
     call->request = NULL;
     if (e.code == ERR_OK && (!etcd_message_read_txn(a->message, &txn) ||
                              !etcd_message_next_range(&txn.rest, &current) ||
-                             !etcd_message_next_range(&txn.rest, &chunks)))
+                             !etcd_message_next_range(&txn.rest, &chunks) ||
+                             !etcd_message_next_range(&txn.rest, &heads)))
         (void)err_set(&e, ERR_UNAVAILABLE, "malformed response from etcd");
     if (e.code != ERR_OK) {
         finish(call, SHARED_LOG_REJECTED, &e);
@@ -199,14 +218,16 @@ static void on_snapshot_checked(void *user, const struct etcd_response *a)
     const struct etcd_snapshot now = etcd_snapshot_read(current.rest);
     if (memcmp(now.id, call->snapshot.id, sizeof(now.id)) == 0) {
         finish(call, SHARED_LOG_DONE, &e);
-    } else if (etcd_snapshot_exists(&now) && now.position.count >= call->snapshot.position.count) {
+    } else if (!call->snapshot.replaces_log && etcd_snapshot_exists(&now) &&
+               now.position.count >= call->snapshot.position.count) {
         (void)err_set(&e, ERR_CONFLICT, "a snapshot of the same or a later log position exists");
         finish(call, SHARED_LOG_REJECTED, &e);
     } else if (chunks.count != call->snapshot.chunks) {
         (void)err_set(&e, ERR_CONFLICT, "chunks of the snapshot are missing");
         finish(call, SHARED_LOG_REJECTED, &e);
     } else {
-        replace(call, now.modified);
+        (void)etcd_message_next_pair(&heads.rest, &head);
+        replace(call, now.modified, &head);
     }
 }
 
@@ -226,6 +247,8 @@ void etcd_calls_put_snapshot(struct etcd_calls *c, const struct etcd_snapshot *s
                             &(struct etcd_range){.key = all,
                                                  .end = etcd_message_prefix_end(all, end.text),
                                                  .count_only = true});
+    etcd_message_then_range(&message,
+                            &(struct etcd_range){.key = etcd_keys_format(c->keys, &key, "head")});
     call->done = done;
     call->snapshot = *s;
     send_request(call, ETCD_TXN, &message, on_snapshot_checked);

@@ -20,7 +20,8 @@ struct etcd_calls *etcd_calls_create(struct etcd_client *client, const struct et
 /* Completes all pending calls and frees c. Their callbacks must not start new calls. */
 void etcd_calls_destroy(struct etcd_calls *c);
 
-/* These implement struct shared_log_impl. total is the size of all batches, including this one. */
+/* These implement struct shared_log_impl. total is the size of all batches, including this one.
+ * A batch is written only to a log that reaches b->position. */
 void etcd_calls_append(struct etcd_calls *c, const struct shared_log_batch *b, uint64_t total,
                        shared_log_done_fn done, void *user);
 void etcd_calls_put_chunk(struct etcd_calls *c, struct str id, uint64_t n, struct str bytes,

@@ -25,6 +25,7 @@ struct resolver;
     X(MEMBERS, "/etcdserverpb.Cluster/MemberList", true)                                           \
     X(ADD_MEMBER, "/etcdserverpb.Cluster/MemberAdd", false)                                        \
     X(REMOVE_MEMBER, "/etcdserverpb.Cluster/MemberRemove", false)                                  \
+    X(UPDATE_MEMBER, "/etcdserverpb.Cluster/MemberUpdate", true)                                   \
     X(PROMOTE_MEMBER, "/etcdserverpb.Cluster/MemberPromote", false)                                \
     X(AUTHENTICATE, "/etcdserverpb.Auth/Authenticate", true)                                       \
     X(STATUS, "/etcdserverpb.Maintenance/Status", true)                                            \

@@ -24,9 +24,16 @@ enum {
     POLL_INTERVAL_MS = 1000,
     POLL_TIMEOUT_MS = 1500,
     REQUEST_MAX = 4096,
+    SIGHTINGS = 4,
     /* Overhead charged per batch. etcd needs an eighth of this, but every batch costs time when a
      * node catches up. It limits the log of a small state to 32,768 batches. */
     BATCH_COST = 2048,
+};
+
+/* The log had at most count batches at that loop time. */
+struct sighting {
+    uint64_t count;
+    uint64_t at_ms;
 };
 
 struct etcd_log {
@@ -41,6 +48,8 @@ struct etcd_log {
     struct etcd_compaction *compaction;
     struct etcd_defrag *defrag;
     struct etcd_request *poll_state;
+    struct sighting poll_start;           /* last.count when that poll was sent */
+    struct sighting sightings[SIGHTINGS]; /* of the last polls, newest first */
     struct timeout timer;
     bool writable;
     uint64_t term;
@@ -68,6 +77,20 @@ static const struct etcd_log *etcd_log_of_const(const struct shared_log *log)
 
 /* --- polling --- */
 
+static void update_head(struct etcd_log *l, const struct etcd_pair *head)
+{
+    const bool went_back = head->version < l->poll_start.count;
+    uint64_t total = 0;
+    if (str_to_u64(head->value, UINT64_MAX, &total) && total > l->total)
+        l->total = total;
+    if (head->version > l->last.count || went_back)
+        l->last = (struct shared_log_position){.count = head->version, .mark = head->modified};
+    if (went_back)
+        etcd_watch_verify(l->follow);
+    memmove(l->sightings + 1, l->sightings, sizeof(l->sightings) - sizeof(l->sightings[0]));
+    l->sightings[0] = (struct sighting){.count = head->version, .at_ms = l->poll_start.at_ms};
+}
+
 static void on_polled(void *user, const struct etcd_response *a)
 {
     struct etcd_log *l = user;
@@ -77,7 +100,6 @@ static void on_polled(void *user, const struct etcd_response *a)
     struct etcd_range_response chosen;
     struct etcd_range_response nodes;
     struct etcd_pair head = {0};
-    uint64_t total = 0;
     l->poll_state = NULL;
     const bool ok = a->error.code == ERR_OK && etcd_message_read_txn(a->message, &txn) &&
                     etcd_message_next_range(&txn.rest, &heads) &&
@@ -93,10 +115,7 @@ static void on_polled(void *user, const struct etcd_response *a)
     l->writable = ok;
     if (ok) {
         (void)etcd_message_next_pair(&heads.rest, &head);
-        if (str_to_u64(head.value, UINT64_MAX, &total) && total > l->total)
-            l->total = total;
-        if (head.version > l->last.count)
-            l->last = (struct shared_log_position){.count = head.version, .mark = head.modified};
+        update_head(l, &head);
         l->snapshot = etcd_snapshot_read(snapshot.rest);
         changed = changed || l->term != txn.term;
         changed = etcd_nodes_update(l->nodes, chosen.rest, nodes.rest) || changed;
@@ -127,6 +146,7 @@ static void poll_state(struct etcd_log *l)
         &(struct etcd_range){.key = nodes, .end = etcd_message_prefix_end(nodes, end.text)});
     const struct etcd_request_spec q = {
         .method = ETCD_TXN, .message = buf_str(&message), .timeout_ms = POLL_TIMEOUT_MS};
+    l->poll_start = (struct sighting){.count = l->last.count, .at_ms = loop_now_ms(l->loop)};
     l->poll_state = etcd_client_send(l->client, &q, on_polled, l);
     buf_finish(&message);
 }
@@ -137,6 +157,7 @@ static void on_timer(struct timeout *t)
     timeout_set(&l->timer, POLL_INTERVAL_MS);
     if (l->poll_state == NULL)
         poll_state(l);
+    etcd_nodes_set_eligible(l->nodes, !etcd_watch_is_lost(l->follow));
     etcd_nodes_tick(l->nodes);
     etcd_leader_tick(l->leader, l->term);
     if (etcd_nodes_is_coordinator(l->nodes)) {
@@ -156,7 +177,18 @@ static void on_batch(void *user, const struct shared_log_batch *b)
         l->last = b->position;
         l->total += b->bytes.len + BATCH_COST;
     }
-    l->log.events->batch(l->log.user, b);
+    struct shared_log_batch dated = *b;
+    for (size_t i = 0; i < SIGHTINGS && dated.earliest_ms == 0; i++) {
+        if (l->sightings[i].count < b->position.count)
+            dated.earliest_ms = l->sightings[i].at_ms;
+    }
+    l->log.events->batch(l->log.user, &dated);
+}
+
+static void on_verified(void *user)
+{
+    struct etcd_log *l = user;
+    l->log.events->changed(l->log.user);
 }
 
 static void on_truncated(void *user)
@@ -181,7 +213,10 @@ static void log_append(struct shared_log *log, struct str session, uint64_t numb
                        struct str bytes, shared_log_done_fn done, void *user)
 {
     struct etcd_log *l = etcd_log_of(log);
-    const struct shared_log_batch b = {.session = session, .number = number, .bytes = bytes};
+    const struct shared_log_batch b = {.position.count = etcd_watch_count(l->follow),
+                                       .session = session,
+                                       .number = number,
+                                       .bytes = bytes};
     etcd_calls_append(l->calls, &b, l->total + bytes.len + BATCH_COST, done, user);
 }
 
@@ -226,6 +261,8 @@ static void log_status(const struct shared_log *log, struct shared_log_status *r
     const uint64_t before = l->snapshot.total;
     *ret =
         (struct shared_log_status){.writable = l->writable,
+                                   .is_unverified = etcd_watch_is_unverified(l->follow),
+                                   .is_duplicate = etcd_nodes_is_duplicate(l->nodes),
                                    .is_coordinator = etcd_nodes_is_coordinator(l->nodes),
                                    .bytes = l->total > before ? l->total - before : 0,
                                    .last = l->last,
@@ -311,6 +348,7 @@ struct shared_log *etcd_log_create(const struct etcd_log_options *options)
                                                              .keys = &l->keys,
                                                              .batch = on_batch,
                                                              .truncated = on_truncated,
+                                                             .verified = on_verified,
                                                              .user = l});
     l->nodes = etcd_nodes_create(l->client, &l->keys, options->node_id);
     l->leader = etcd_leader_create(l->client);

@@ -19,10 +19,13 @@ enum ranged { RANGED_PAIR = 2, RANGED_MORE = 3, RANGED_COUNT = 4 };
 enum txn { TXN_COMPARE = 1, TXN_THEN = 2, TXN_ELSE = 3, TXN_SUCCEEDED = 2, TXN_RESPONSE = 3 };
 enum operation { DO_RANGE = 1, DO_PUT = 2, DO_DELETE = 3 };
 enum compare {
+    COMPARE_RESULT = 1,
     COMPARE_TARGET = 2,
     COMPARE_KEY = 3,
+    COMPARE_VERSION = 4,
     COMPARE_CREATED = 5,
     COMPARE_MODIFIED = 6,
+    RESULT_GREATER = 1,
     TARGET_CREATED = 1,
     TARGET_MODIFIED = 2,
 };
@@ -82,6 +85,15 @@ void etcd_message_if_created(struct buf *b, struct str key, uint64_t revision)
 void etcd_message_if_modified(struct buf *b, struct str key, uint64_t revision)
 {
     compare(b, key, TARGET_MODIFIED, COMPARE_MODIFIED, revision);
+}
+
+void etcd_message_if_version_above(struct buf *b, struct str key, uint64_t version)
+{
+    const size_t at = protobuf_begin(b, TXN_COMPARE);
+    protobuf_put_number(b, COMPARE_RESULT, RESULT_GREATER);
+    protobuf_put_bytes(b, COMPARE_KEY, key);
+    protobuf_put_number(b, COMPARE_VERSION, version);
+    protobuf_end(b, at);
 }
 
 void etcd_message_then_put(struct buf *b, struct str key, struct str value, uint64_t lease)
@@ -161,6 +173,12 @@ void etcd_message_add_member(struct buf *b, struct str peer_url, bool is_learner
 void etcd_message_member(struct buf *b, uint64_t id)
 {
     protobuf_put_number(b, 1, id);
+}
+
+void etcd_message_update_member(struct buf *b, uint64_t id, struct str peer_url)
+{
+    protobuf_put_number(b, 1, id);
+    protobuf_put_bytes(b, 2, peer_url);
 }
 
 void etcd_message_disarm(struct buf *b, uint64_t member, uint64_t alarm)
@@ -377,6 +395,12 @@ struct str etcd_message_read_token(struct str message)
     struct str token = {0};
     (void)next_of(&message, 2, &token);
     return token;
+}
+
+uint64_t etcd_message_responder(struct str message)
+{
+    struct str header;
+    return next_of(&message, HEADER, &header) ? number_of(header, HEADER_MEMBER) : 0;
 }
 
 bool etcd_message_next_alarm(struct str *rest, struct etcd_alarm *ret)

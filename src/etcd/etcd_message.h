@@ -36,6 +36,7 @@ struct str etcd_message_prefix_end(struct str prefix, char *to);
 void etcd_message_range(struct buf *b, const struct etcd_range *r);
 void etcd_message_if_created(struct buf *b, struct str key, uint64_t revision);
 void etcd_message_if_modified(struct buf *b, struct str key, uint64_t revision);
+void etcd_message_if_version_above(struct buf *b, struct str key, uint64_t version);
 void etcd_message_then_put(struct buf *b, struct str key, struct str value, uint64_t lease);
 void etcd_message_then_delete(struct buf *b, struct str key, struct str end);
 void etcd_message_then_range(struct buf *b, const struct etcd_range *r);
@@ -48,6 +49,7 @@ void etcd_message_lease(struct buf *b, uint64_t id); /* for LeaseKeepAlive and L
 void etcd_message_add_member(struct buf *b, struct str peer_url, bool is_learner);
 void etcd_message_member(struct buf *b,
                          uint64_t id); /* for MemberRemove, MemberPromote and MoveLeader */
+void etcd_message_update_member(struct buf *b, uint64_t id, struct str peer_url);
 void etcd_message_disarm(struct buf *b, uint64_t member, uint64_t alarm);
 void etcd_message_authenticate(struct buf *b, struct str user, struct str password);
 
@@ -116,6 +118,9 @@ bool etcd_message_next_member(struct str *rest, struct etcd_member *ret);
 
 /* Returns the token of an Authenticate response; empty if it has none. */
 struct str etcd_message_read_token(struct str message);
+
+/* Returns the id of the member that sent a response, or 0. */
+uint64_t etcd_message_responder(struct str message);
 
 /* An active alarm. */
 struct etcd_alarm {

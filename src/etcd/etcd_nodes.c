@@ -1,3 +1,6 @@
+/* A starting node takes over the key with its id, which usually remains from its previous process.
+ * A running node that has lost its key takes it back. So a node that finds the key under the lease
+ * that it took it from knows that another node had its id first, and yields. */
 #include "etcd/etcd_nodes.h"
 
 #include <stdlib.h>
@@ -7,6 +10,7 @@
 #include "etcd/etcd_client.h"
 #include "etcd/etcd_keys.h"
 
+enum { MISSES_MAX = 2 };
 enum { LEASE_S = 5, TIMEOUT_MS = 3000, LEAVE_MS = 300, REQUEST_MAX = 64 * 1024 };
 
 struct node {
@@ -24,6 +28,12 @@ struct etcd_nodes {
     bool is_registered;           /* etcd has this node's description */
     bool is_vacant;               /* there is no coordinator */
     bool is_coordinator;
+    bool is_ineligible;
+    bool has_registered;  /* at least once */
+    uint64_t predecessor; /* the key's lease before the first registration; 0: none */
+    uint64_t taken_at;    /* etcd's revision at the first registration */
+    unsigned misses;      /* consecutive polls in which the key was not under this node's lease */
+    bool is_duplicate;
     struct all {
         VEC_OF(struct node);
     } all;
@@ -91,7 +101,8 @@ static void on_lease(void *user, const struct etcd_response *a)
         return;
     n->is_registered = n->is_registered && n->lease == lease.id && lease.seconds > 0;
     n->lease = lease.seconds > 0 ? lease.id : 0;
-    if (!n->is_registered) /* register now: other nodes do not wait for an unknown node */
+    if (!n->is_registered &&
+        !n->is_duplicate) /* register now: other nodes do not wait for an unknown node */
         etcd_nodes_tick(n);
 }
 
@@ -102,12 +113,22 @@ static void on_registered(void *user, const struct etcd_response *a)
     if (a->error.code == ERR_NOT_FOUND)
         n->lease = 0;
     n->is_registered = n->is_registered && a->error.code == ERR_OK;
+    struct etcd_txn_response txn;
+    struct etcd_range_response before;
+    struct etcd_pair pair = {0};
+    if (n->has_registered || a->error.code != ERR_OK || !etcd_message_read_txn(a->message, &txn))
+        return;
+    n->has_registered = true;
+    if (etcd_message_next_range(&txn.rest, &before) && etcd_message_next_pair(&before.rest, &pair))
+        n->predecessor = pair.lease != n->lease ? pair.lease : 0;
+    n->taken_at = txn.revision;
 }
 
 static void register_node(struct etcd_nodes *n, struct buf *message)
 {
     struct etcd_key key;
     const struct str own = etcd_keys_format(n->keys, &key, "nodes/%s", n->own_id);
+    etcd_message_then_range(message, &(struct etcd_range){.key = own});
     etcd_message_then_put(message, own, str_of(n->description), n->lease);
     n->is_registered = true;
     send_request(n, ETCD_TXN, message, TIMEOUT_MS, on_registered);
@@ -139,9 +160,9 @@ void etcd_nodes_tick(struct etcd_nodes *n)
     if (n->lease == 0) {
         etcd_message_grant(&message, LEASE_S);
         send_request(n, ETCD_GRANT, &message, TIMEOUT_MS, on_lease);
-    } else if (!n->is_registered) {
+    } else if (!n->is_registered && !n->is_duplicate) {
         register_node(n, &message);
-    } else if (n->is_vacant) {
+    } else if (n->is_vacant && !n->is_ineligible && !n->is_duplicate) {
         campaign(n, &message);
     } else {
         etcd_message_lease(&message, n->lease);
@@ -198,18 +219,56 @@ static struct all read_nodes(const struct etcd_nodes *n, struct str rest)
     return all;
 }
 
+/* Returns true if is_duplicate has changed. */
+static bool check_own_key(struct etcd_nodes *n, struct str nodes)
+{
+    struct etcd_key key;
+    struct etcd_pair pair;
+    struct etcd_pair own = {0};
+    const struct str name = etcd_keys_format(n->keys, &key, "nodes/%s", n->own_id);
+    const bool was_duplicate = n->is_duplicate;
+    while (etcd_message_next_pair(&nodes, &pair)) {
+        if (str_eq(pair.key, name))
+            own = pair;
+    }
+    n->is_duplicate =
+        n->predecessor != 0 && own.lease == n->predecessor && own.modified > n->taken_at;
+    n->misses = own.lease != n->lease ? n->misses + 1 : 0;
+    if (n->misses == MISSES_MAX) { /* one poll may be older than the registration */
+        n->misses = 0;
+        n->is_registered = false;
+    }
+    return n->is_duplicate != was_duplicate;
+}
+
 bool etcd_nodes_update(struct etcd_nodes *n, struct str chosen, struct str nodes)
 {
     struct etcd_pair pair = {0};
     struct all all = read_nodes(n, nodes);
     const bool exists = etcd_message_next_pair(&chosen, &pair);
     const bool is_coordinator = exists && n->lease != 0 && pair.lease == n->lease;
-    const bool changed = is_coordinator != n->is_coordinator || !same(&all, &n->all);
+    const bool changed =
+        check_own_key(n, nodes) || is_coordinator != n->is_coordinator || !same(&all, &n->all);
     n->is_vacant = !exists;
     n->is_coordinator = is_coordinator;
     free_nodes(&n->all);
     n->all = all;
     return changed;
+}
+
+/* The coordinator's key expires with the abandoned lease. */
+void etcd_nodes_set_eligible(struct etcd_nodes *n, bool is_eligible)
+{
+    n->is_ineligible = !is_eligible;
+    if (!is_eligible && n->is_coordinator && n->request == NULL) {
+        n->lease = 0;
+        n->is_coordinator = false;
+    }
+}
+
+bool etcd_nodes_is_duplicate(const struct etcd_nodes *n)
+{
+    return n->is_duplicate;
 }
 
 bool etcd_nodes_step_down(struct etcd_nodes *n)

@@ -17,6 +17,12 @@ void etcd_nodes_destroy(struct etcd_nodes *n); /* n may be NULL */
 
 void etcd_nodes_describe(struct etcd_nodes *n, struct str description);
 
+/* A node that is not eligible neither becomes nor stays the coordinator. */
+void etcd_nodes_set_eligible(struct etcd_nodes *n, bool is_eligible);
+
+/* Returns true while another live node has this node's id, and had it first. */
+bool etcd_nodes_is_duplicate(const struct etcd_nodes *n);
+
 /* Call once a second: keeps the lease alive. */
 void etcd_nodes_tick(struct etcd_nodes *n);
 

@@ -4,7 +4,10 @@
 
 struct etcd_snapshot etcd_snapshot_from_shared(const struct shared_log_snapshot *s, uint64_t total)
 {
-    struct etcd_snapshot ret = {.chunks = s->chunks, .position = s->position, .total = total};
+    struct etcd_snapshot ret = {.chunks = s->chunks,
+                                .position = s->position,
+                                .total = total,
+                                .replaces_log = s->replaces_log};
     assert(s->id.len == sizeof(ret.id));
     memcpy(ret.id, s->id.p, sizeof(ret.id));
     return ret;
@@ -46,6 +49,9 @@ struct etcd_snapshot etcd_snapshot_read(struct str rest)
     if (!next_number(&numbers, &s.chunks) || !next_number(&numbers, &s.position.count) ||
         !next_number(&numbers, &s.position.mark) || !next_number(&numbers, &s.total))
         return (struct etcd_snapshot){.modified = pair.modified};
+    s.replaces_log = s.position.count > 0 && s.position.mark == 0;
+    if (s.replaces_log)
+        s.position.mark = s.modified;
     return s;
 }
 

@@ -11,6 +11,9 @@ struct etcd_snapshot {
     struct shared_log_position position;
     uint64_t total;    /* approximate size of all batches up to the position */
     uint64_t modified; /* the key's mod_revision; not part of the value */
+    /* It was written together with "head", at a position without a batch. The value then has the
+     * mark 0, which stands for modified. */
+    bool replaces_log;
 };
 
 struct etcd_snapshot etcd_snapshot_from_shared(const struct shared_log_snapshot *s, uint64_t total);

@@ -7,7 +7,10 @@
  *
  * A watch can stall silently: its member hangs, is partitioned, or loses events (etcd 3.4 before
  * 3.4.31). The owner therefore reports the log's length, and the watch restarts if nothing
- * arrives. */
+ * arrives.
+ *
+ * etcd may have been restored or wiped whenever the connection was broken, so each restart first
+ * checks that the last delivered batch is still in the log. */
 #include "etcd/etcd_watch.h"
 
 #include <stdlib.h>
@@ -18,6 +21,7 @@
 #include "base/vec.h"
 #include "etcd/etcd_client.h"
 #include "etcd/etcd_keys.h"
+#include "etcd/etcd_snapshot.h"
 #include "io/timeout.h"
 
 enum {
@@ -56,6 +60,8 @@ struct etcd_watch {
     struct shared_log_position last; /* of the last delivered batch */
     uint64_t epoch;                  /* changes whenever a step is aborted or started */
     bool paused;
+    bool is_unverified;
+    bool is_lost;
 
     struct etcd_request *request;
     struct grpc_call *watch;
@@ -98,7 +104,25 @@ static void truncated(struct etcd_watch *f)
 {
     clear(f);
     f->step = STOPPED;
+    f->is_unverified = true;
+    f->is_lost = true;
     f->owner.truncated(f->owner.user);
+}
+
+static void verified(struct etcd_watch *f, enum step next)
+{
+    const bool is_news = f->is_unverified;
+    f->is_unverified = false;
+    f->is_lost = false;
+    schedule_step(f, next, 0);
+    if (is_news)
+        f->owner.verified(f->owner.user);
+}
+
+static void verify_after(struct etcd_watch *f, uint64_t ms)
+{
+    f->is_unverified = true;
+    schedule_step(f, COMPARE, ms);
 }
 
 /* Delivers a batch. Returns false if the owner restarted or stopped the watch in the callback. */
@@ -106,6 +130,8 @@ static bool deliver(struct etcd_watch *f, const struct shared_log_batch *b)
 {
     const uint64_t epoch = f->epoch;
     f->last = b->position;
+    f->last.number = b->number;
+    memcpy(f->last.session, b->session.p, sizeof(f->last.session));
     f->owner.batch(f->owner.user, b);
     return f->epoch == epoch;
 }
@@ -122,38 +148,66 @@ static void send_request(struct etcd_watch *f, enum etcd_method method, const st
 
 /* --- checking the position --- */
 
+/* Returns false if the log certainly does not continue at the position. batch is the key of the
+ * position's batch, zeroed if it is absent. */
+static bool may_continue(const struct shared_log_position *at, const struct etcd_pair *head,
+                         const struct etcd_snapshot *s, const struct etcd_pair *batch)
+{
+    if (head->version < at->count || (head->version == at->count && head->modified != at->mark))
+        return false;
+    if (at->count > 0 && s->position.count == at->count)
+        return s->position.mark == at->mark && !(s->replaces_log && at->number != 0);
+    if (s->position.count > at->count && s->replaces_log)
+        return false;
+    return at->number == 0 || batch->modified == at->mark;
+}
+
 static void on_compared(void *user, const struct etcd_response *a)
 {
     struct etcd_watch *f = user;
-    struct etcd_range_response range;
+    struct etcd_txn_response txn;
+    struct etcd_range_response heads;
+    struct etcd_range_response snapshots;
+    struct etcd_range_response batches;
     struct etcd_pair head = {0};
+    struct etcd_pair batch = {0};
     f->request = NULL;
-    if (a->error.code != ERR_OK || !etcd_message_read_range(a->message, &range)) {
-        schedule_step(f, COMPARE, PAUSE_MS);
+    if (a->error.code != ERR_OK || !etcd_message_read_txn(a->message, &txn) ||
+        !etcd_message_next_range(&txn.rest, &heads) ||
+        !etcd_message_next_range(&txn.rest, &snapshots)) {
+        verify_after(f, PAUSE_MS);
         return;
     }
-    (void)etcd_message_next_pair(&range.rest, &head);
-    f->since = f->last.mark + 1;
-    if (head.version < f->last.count ||
-        (head.version == f->last.count && head.modified != f->last.mark)) {
+    const struct etcd_snapshot snapshot = etcd_snapshot_read(snapshots.rest);
+    (void)etcd_message_next_pair(&heads.rest, &head);
+    if (etcd_message_next_range(&txn.rest, &batches))
+        (void)etcd_message_next_pair(&batches.rest, &batch);
+    if (!may_continue(&f->last, &head, &snapshot, &batch)) {
         truncated(f);
-    } else if (head.version - f->last.count > (f->last.count > 0 ? WATCH_LAG_MAX : 0)) {
-        schedule_step(f, LIST, 0);
+    } else if (head.version - f->last.count > (f->last.number > 0 ? WATCH_LAG_MAX : 0)) {
+        schedule_step(f, LIST, 0); /* which also counts the batches after an unknown one */
     } else {
-        if (f->last.count == 0)
-            f->since = range.revision + 1;
-        schedule_step(f, WATCH, 0);
+        f->since = (head.version == f->last.count ? txn.revision : f->last.mark) + 1;
+        verified(f, WATCH);
     }
 }
 
 static void compare(struct etcd_watch *f)
 {
+    const struct etcd_keys *keys = f->owner.keys;
     struct etcd_key key;
     struct buf message;
     buf_init(&message, REQUEST_MAX);
-    etcd_message_range(&message,
-                       &(struct etcd_range){.key = etcd_keys_format(f->owner.keys, &key, "head")});
-    send_request(f, ETCD_RANGE, &message, on_compared);
+    etcd_message_then_range(&message,
+                            &(struct etcd_range){.key = etcd_keys_format(keys, &key, "head")});
+    etcd_message_then_range(&message,
+                            &(struct etcd_range){.key = etcd_keys_format(keys, &key, "snapshot")});
+    if (f->last.number > 0) {
+        const struct str session = {f->last.session, sizeof(f->last.session)};
+        const struct str batch = etcd_keys_batch(keys, &key, session, f->last.number);
+        etcd_message_then_range(&message, &(struct etcd_range){.key = batch, .keys_only = true});
+    }
+    send_request(f, ETCD_TXN, &message, on_compared);
     buf_finish(&message);
 }
 
@@ -195,7 +249,7 @@ static void on_listed(void *user, const struct etcd_response *a)
     if (a->error.code != ERR_OK || !etcd_message_read_txn(a->message, &txn) ||
         !etcd_message_next_range(&txn.rest, &heads) ||
         !etcd_message_next_range(&txn.rest, &batches)) {
-        schedule_step(f, LIST, PAUSE_MS);
+        verify_after(f, PAUSE_MS);
         return;
     }
     (void)etcd_message_next_pair(&heads.rest, &head);
@@ -206,7 +260,7 @@ static void on_listed(void *user, const struct etcd_response *a)
     }
     f->since = txn.revision + 1;
     log_debug("cluster", "reading %zu batches from etcd keys instead of the watch", f->found.n);
-    schedule_step(f, READ, 0);
+    verified(f, READ);
 }
 
 static void list(struct etcd_watch *f)
@@ -233,7 +287,7 @@ static void on_read(void *user, const struct etcd_response *a)
     struct etcd_range_response range;
     f->request = NULL;
     if (a->error.code != ERR_OK || !etcd_message_read_txn(a->message, &txn)) {
-        schedule_step(f, READ, PAUSE_MS);
+        verify_after(f, PAUSE_MS);
         return;
     }
     f->are_small = a->message.len < SMALL_RESPONSE;
@@ -300,10 +354,11 @@ static bool handle_event(struct etcd_watch *f, const struct etcd_pair *pair)
         schedule_step(f, LIST, 0);
         return false;
     }
-    const struct shared_log_batch whole = {.position = {pair->version, pair->modified},
-                                           .session = b->session,
-                                           .number = b->number,
-                                           .bytes = b->bytes};
+    const struct shared_log_batch whole = {
+        .position = {.count = pair->version, .mark = pair->modified},
+        .session = b->session,
+        .number = b->number,
+        .bytes = b->bytes};
     *b = (struct shared_log_batch){0};
     return deliver(f, &whole);
 }
@@ -328,7 +383,7 @@ static void on_watched(void *user, struct str message)
     struct etcd_pair pair;
     bool deleted = false;
     if (!etcd_message_read_watch(message, &watch) || watch.canceled) {
-        schedule_step(f, watch.compacted > 0 ? LIST : WATCH, watch.compacted > 0 ? 0 : PAUSE_MS);
+        schedule_step(f, watch.compacted > 0 ? LIST : COMPARE, watch.compacted > 0 ? 0 : PAUSE_MS);
         return;
     }
     while (etcd_message_next_event(&watch.rest, &pair, &deleted))
@@ -343,7 +398,7 @@ static void on_watch_end(void *user, const struct grpc_call_end *end)
     f->watch = NULL;
     if (end->peer_failed && f->generation == etcd_client_generation(f->owner.client))
         etcd_client_fail_over(f->owner.client);
-    schedule_step(f, WATCH, PAUSE_MS);
+    verify_after(f, PAUSE_MS);
 }
 
 static void watch(struct etcd_watch *f)
@@ -406,7 +461,28 @@ void etcd_watch_start(struct etcd_watch *f, struct shared_log_position position)
 {
     f->last = position;
     f->since = 0;
-    schedule_step(f, COMPARE, 0);
+    verify_after(f, 0);
+}
+
+void etcd_watch_verify(struct etcd_watch *f)
+{
+    if (f->step != STOPPED)
+        verify_after(f, 0);
+}
+
+bool etcd_watch_is_unverified(const struct etcd_watch *f)
+{
+    return f->is_unverified;
+}
+
+bool etcd_watch_is_lost(const struct etcd_watch *f)
+{
+    return f->is_lost;
+}
+
+uint64_t etcd_watch_count(const struct etcd_watch *f)
+{
+    return f->last.count;
 }
 
 void etcd_watch_stop(struct etcd_watch *f)
@@ -432,5 +508,5 @@ void etcd_watch_check_progress(struct etcd_watch *f, uint64_t count)
     f->stalls = waits && !moved ? f->stalls + 1 : 0;
     if (waits &&
         (f->stalls > STALLS_MAX || f->generation != etcd_client_generation(f->owner.client)))
-        schedule_step(f, count > f->last.count + WATCH_LAG_MAX ? LIST : WATCH, 0);
+        schedule_step(f, COMPARE, 0);
 }

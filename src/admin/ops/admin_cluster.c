@@ -9,6 +9,7 @@
 #include "codec/ip_address.h"
 #include "codec/json/json.h"
 
+enum { PING_FORMAT = 6 };    /* nodes of an earlier store format reject a ping */
 enum { COMPARE_MS = 15000 }; /* time for a node to read its whole store */
 
 static const char join_path[] = "/api/v1/cluster/join";
@@ -38,10 +39,56 @@ bool admin_cluster_may_join(struct admin_request *rq)
     return has_cluster(rq);
 }
 
+/* A lease outlives its node by seconds, so only a response shows that a node is up. responses is
+ * NULL if the query failed. A node with a problem is not shown as up anyway, and may not respond. */
+static void correct_liveness(json_t *status, const json_t *responses)
+{
+    const json_t *members = json_object_get(status, "members");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        json_t *m = json_array_get(members, i);
+        const json_t *id = json_object_get(m, "id");
+        if (!json_is_true(json_object_get(m, "alive")) || json_object_get(m, "problem") != NULL ||
+            json_equal(id, json_object_get(status, "node_id")))
+            continue;
+        const json_t *response = json_object_get(responses, json_string_value(id));
+        if (responses == NULL)
+            (void)json_object_set_new(m, "alive", json_null());
+        else if (json_object_get(response, "error") != NULL &&
+                 json_integer_value(json_object_get(m, "format")) >= PING_FORMAT)
+            (void)json_object_set_new(m, "alive", json_false());
+    }
+}
+
+static void on_pinged(void *user, json_t *responses, const struct err *e)
+{
+    struct admin_request *rq = user;
+    (void)e;
+    if (!admin_request_end_change(rq))
+        return;
+    json_t *status = host_of(rq)->status(host_of(rq)->user);
+    correct_liveness(status, responses);
+    admin_response_data(rq, 200, status);
+}
+
 void admin_cluster_status(struct admin_request *rq)
 {
     const struct admin_cluster_host *h = host_of(rq);
-    admin_response_data(rq, 200, h->status(h->user));
+    const struct str nodes = admin_request_param(rq, ADMIN_REQUEST_NODES);
+    if (nodes.len > 0 && !str_eq(nodes, STR("all"))) {
+        admin_response_error(rq, ADMIN_CODE_INVALID_PARAMETER, "nodes: expected all, got \"%.*s\"",
+                             STR_ARG(nodes));
+        return;
+    }
+    const bool verifies = h->query != NULL && nodes.len > 0;
+    json_t *status = h->status(h->user);
+    if (verifies && json_is_true(json_object_get(status, "can_write"))) {
+        json_decref(status);
+        admin_nodes_query(rq, json_pack("{s:s}", "for", "ping"), 0, on_pinged);
+        return;
+    }
+    if (verifies)
+        correct_liveness(status, NULL);
+    admin_response_data(rq, 200, status);
 }
 
 void admin_cluster_members(struct admin_request *rq)

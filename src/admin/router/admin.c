@@ -376,12 +376,21 @@ static const struct endpoint *find_fixed(const struct fixed_path *v, size_t n, s
     return NULL;
 }
 
+/* Returns true for the API of a node that waits to join a cluster, and has no store yet. */
+static bool is_waiting(const struct admin_request *rq)
+{
+    const struct admin_options *o = &rq->admin->options;
+    return o->store == NULL && o->cluster.admit_node != NULL;
+}
+
 static const struct endpoint *find_endpoint(struct admin_request *rq, struct str path)
 {
     const struct admin_options *o = &rq->admin->options;
     const struct endpoint *e = find_fixed(health_paths, ARRAY_LEN(health_paths), path);
     if (e == NULL && (o->metrics != NULL || !o->health_only))
         e = find_fixed(metrics_paths, ARRAY_LEN(metrics_paths), path);
+    if (e == NULL && is_waiting(rq) && rq->is_join)
+        e = find_fixed(server_paths, ARRAY_LEN(server_paths), path);
     if (e != NULL || o->health_only)
         return e;
     e = find_fixed(server_paths, ARRAY_LEN(server_paths), path);
@@ -543,7 +552,10 @@ static void on_authenticated(struct admin_request *rq)
     if (!check_host_and_origin(rq, path))
         return;
     const struct endpoint *e = find_endpoint(rq, path);
-    if (e == NULL) {
+    if (e == NULL && is_waiting(rq)) {
+        admin_response_error(rq, ADMIN_CODE_NODE_UNAVAILABLE,
+                             "this node is waiting to join its cluster: its log says for what");
+    } else if (e == NULL) {
         admin_response_error(rq, ADMIN_CODE_ENDPOINT_NOT_FOUND, "no endpoint at %.*s",
                              STR_ARG(path));
     } else {

@@ -27,8 +27,8 @@ static const struct usage USAGE = {
             "replaces the cluster CA and all node certificates. promote "
             "NODE makes a non-voting node a voter. transfer NODE transfers leadership. snapshot "
             "FILE saves every change that any node has acknowledged, and restore FILE restores "
-            "that state on all nodes. recover NODE (alias: found-again) makes the last surviving "
-            "node a single-node cluster after quorum loss.",
+            "that state on all nodes. recover NODE (alias: found-again) continues the cluster with "
+            "that node's state, after the loss of the quorum or of etcd's data.",
 };
 
 static const struct client_request GET_STATUS = {.method = "GET", .path = "/api/v1/cluster/status"};
@@ -36,7 +36,8 @@ static const struct client_request GET_STATUS = {.method = "GET", .path = "/api/
 static enum exit_status show(struct client *c, const struct global_options *g, const char *unused)
 {
     struct client_response response = {0};
-    const enum exit_status status = api_call_send(c, &GET_STATUS, &response);
+    const struct client_request get = {.method = "GET", .path = "/api/v1/cluster/status?nodes=all"};
+    const enum exit_status status = api_call_send(c, &get, &response);
     (void)unused;
     if (status == EXIT_STATUS_OK && (g->format == GLOBAL_OPTIONS_TABLE ||
                                      (g->format == GLOBAL_OPTIONS_AUTO && terminal_is_stdout())))
@@ -219,12 +220,29 @@ static enum exit_status transfer(struct client *c, const struct global_options *
     return status;
 }
 
+static bool has_diverged_node(const json_t *status)
+{
+    const json_t *members = json_object_get(status, "members");
+    bool found = json_is_true(json_object_get(status, "diverged"));
+    for (size_t i = 0; i < json_array_size(members); i++)
+        found = found || json_is_true(json_object_get(json_array_get(members, i), "diverged"));
+    return found;
+}
+
 static enum exit_status recover(struct client *c, const struct global_options *g, const char *node)
 {
+    struct client_response before = {0};
     (void)g;
-    const enum exit_status status =
-        post_operation(c, "/api/v1/cluster/found-again", "node_id", node);
-    if (status == EXIT_STATUS_OK) {
+    enum exit_status status = api_call_send(c, &GET_STATUS, &before);
+    const bool is_log_lost = has_diverged_node(json_object_get(before.json, "data"));
+    client_response_finish(&before);
+    if (status == EXIT_STATUS_OK)
+        status = post_operation(c, "/api/v1/cluster/found-again", "node_id", node);
+    if (status == EXIT_STATUS_OK && is_log_lost) {
+        diag_note("the cluster continues with the state of %s. Nodes with other changes save a "
+                  "backup, then adopt it",
+                  node);
+    } else if (status == EXIT_STATUS_OK) {
         diag_note("%s is now the only member. Changes that only the lost nodes had are gone. "
                   "Before you start a lost node again, delete cluster/ in its storage directory",
                   node);

@@ -51,6 +51,11 @@ void cluster_table_print(const json_t *status)
     table_print(t, terminal_width());
     table_destroy(t);
     cluster_rotation_print(status);
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *m = json_array_get(members, i);
+        if (text_of(m, "warning").len > 0)
+            diag_note("%.*s: %.*s", STR_ARG(text_of(m, "id")), STR_ARG(text_of(m, "warning")));
+    }
     const struct str problem = text_of(status, "problem");
     const struct str node = text_of(status, "node_id");
     if (problem.len > 0)

@@ -2,6 +2,7 @@
  * at a time. Every failure is therefore retried. */
 #include "etcd/managed/etcd_join.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/container.h"
@@ -22,7 +23,8 @@ struct etcd_join {
     struct etcd_cluster_version *version; /* the request for it */
     bool version_fits;
     struct timeout timer;
-    char problem[ERR_MESSAGE_MAX]; /* the last one logged */
+    char learner[ERR_MESSAGE_MAX / 2]; /* peer URL of another server that is joining, or "" */
+    char problem[ERR_MESSAGE_MAX];     /* the last one logged */
 };
 
 static void destroy(struct etcd_join *j)
@@ -65,7 +67,10 @@ static void on_changed(void *user, const struct etcd_response *a)
 {
     struct etcd_join *j = user;
     j->request = NULL;
-    retry(j, &a->error);
+    struct err e = a->error;
+    if (e.code != ERR_OK && j->learner[0] != '\0')
+        err_context(&e, "the server at %s is joining, and is dropped if it has died", j->learner);
+    retry(j, &e);
 }
 
 static void add(struct etcd_join *j)
@@ -119,9 +124,12 @@ static void on_members(void *user, const struct etcd_response *a)
         retry(j, &a->error);
         return;
     }
+    j->learner[0] = '\0';
     while (etcd_message_next_member(&rest, &m)) {
         const bool same_url = str_eq(m.peer_url, str_of(j->peer_url));
         const bool same_name = str_eq(m.name, str_of(j->name));
+        if (m.is_learner && !same_url)
+            (void)snprintf(j->learner, sizeof(j->learner), "%.*s", STR_ARG(m.peer_url));
         if (same_url && (same_name || m.name.len == 0)) {
             self = m;
         } else if (same_url || same_name) {

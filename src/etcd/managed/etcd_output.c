@@ -21,6 +21,7 @@ struct etcd_output {
     struct poller *poller;
     struct buf line;
     bool is_removed;
+    bool is_damaged;
     bool is_quiet;
     struct {
         uint64_t hash; /* of a message */
@@ -34,6 +35,28 @@ static const char *const routine[] = {
     "established TCP streaming connection with remote peer",
     "closed TCP streaming connection with remote peer", "request stats",
     "Running http and grpc server on single port. This is not recommended for production."};
+
+/* Fatal errors that no restart cures. The first two mean that the member has forgotten entries that
+ * it had acknowledged. */
+static const char *const damage[] = {"Was the raft log corrupted, truncated, or lost?",
+                                     "state.commit",
+                                     "crc mismatch",
+                                     "wal: file not found",
+                                     "wal: snapshot not found",
+                                     "wal: max entry size limit exceeded",
+                                     "failed to recover v3 backend from snapshot",
+                                     "invalid database"};
+
+static bool reports_damage(struct str line)
+{
+    for (size_t i = 0; i < ARRAY_LEN(damage); i++) {
+        if (str_contains(line, str_of(damage[i])))
+            return str_starts(line, STR("panic: ")) ||
+                   str_contains(line, STR("\"level\":\"panic\"")) ||
+                   str_contains(line, STR("\"level\":\"fatal\""));
+    }
+    return false;
+}
 
 /* Suppresses routine and repeated messages: without a quorum, etcd logs the same one several times
  * a second. */
@@ -63,8 +86,9 @@ static void log_line(struct etcd_output *o, struct str line)
     const struct str message = json_text_str(json_object_get(json, "msg"));
     const struct str why = json_text_str(json_object_get(json, "error"));
     enum log_level level = LOG_WARN;
-    if (message.len == 0) { /* plain text, written before etcd's logger starts */
-        const bool is_shown = !o->is_quiet && !str_contains(line, STR("[core] "));
+    o->is_damaged = o->is_damaged || reports_damage(line);
+    if (message.len == 0) { /* plain text: from before etcd's logger starts, or a stack trace */
+        const bool is_shown = !o->is_quiet && !o->is_damaged && !str_contains(line, STR("[core] "));
         log_write(is_shown ? LOG_WARN : LOG_DEBUG, "etcd", "%.*s", STR_ARG(line));
         json_decref(json);
         return;
@@ -133,6 +157,13 @@ bool etcd_output_is_removed(struct etcd_output *o)
     while (read_some(o))
         continue;
     return o->is_removed;
+}
+
+bool etcd_output_is_damaged(struct etcd_output *o)
+{
+    while (read_some(o))
+        continue;
+    return o->is_damaged;
 }
 
 void etcd_output_mute(struct etcd_output *o)

@@ -14,6 +14,9 @@ struct etcd_output *etcd_output_open(struct loop *loop, int fd);
  * it would be pointless. */
 bool etcd_output_is_removed(struct etcd_output *o);
 
+/* Like etcd_output_is_removed(), for a report that the member's data is damaged or outdated. */
+bool etcd_output_is_damaged(struct etcd_output *o);
+
 /* Logs all further output at debug level, because etcd is stopping. */
 void etcd_output_mute(struct etcd_output *o);
 

@@ -26,6 +26,7 @@ enum {
     ARGUMENT_MAX = 64 * 1024,
     PAUSE_MS = 500,
     PAUSE_MAX_MS = 10000,
+    FAILING_PAUSE_MS = 8 * PAUSE_MS, /* after three exits */
     STOP_MS = 1500,
     RESTART_STOP_MS = 200, /* etcd would wait for the watches of other nodes */
     DECIMAL = 10,
@@ -168,6 +169,7 @@ static void on_exited(void *user, int64_t status, int signum)
         return;
     }
     const bool is_removed = etcd_output_is_removed(p->output);
+    const bool is_damaged = etcd_output_is_damaged(p->output);
     etcd_output_close(p->output);
     p->output = NULL;
     if (p->restarts) {
@@ -178,6 +180,10 @@ static void on_exited(void *user, int64_t status, int signum)
     if (is_removed) {
         log_error("cluster", "this node was removed from the cluster");
         p->options.removed(p->options.user);
+        return;
+    }
+    if (is_damaged && p->options.damaged != NULL) {
+        p->options.damaged(p->options.user);
         return;
     }
     log_error("cluster", signum != 0 ? "etcd was ended by signal %d" : "etcd ended with status %d",
@@ -302,6 +308,12 @@ void etcd_process_stop(struct etcd_process *p, void (*stopped)(void *user), void
         return;
     }
     terminate(p);
+}
+
+bool etcd_process_is_failing(const struct etcd_process *p)
+{
+    return p->pause_ms >= FAILING_PAUSE_MS &&
+           (p->child == NULL || loop_now_ms(p->options.loop) - p->started_ms <= PAUSE_MAX_MS);
 }
 
 void etcd_process_destroy(struct etcd_process *p)

@@ -29,6 +29,9 @@ struct etcd_process_options {
     const char *members; /* initial cluster, including this member: "NAME=https://HOST:PORT,..." */
     bool joins;          /* the first start joins an existing cluster */
     void (*removed)(void *user); /* the member was removed from the cluster and has exited */
+    /* It has exited, and cannot continue from its data. Like removed, it may destroy the process.
+     * NULL: restart it anyway. */
+    void (*damaged)(void *user);
     void *user;
 };
 
@@ -51,6 +54,9 @@ bool etcd_process_is_restarting(const struct etcd_process *p);
 
 /* Stops etcd within two seconds. p is already freed when stopped is called. */
 void etcd_process_stop(struct etcd_process *p, void (*stopped)(void *user), void *user);
+
+/* Returns true if etcd has exited several times in a row, soon after its start. */
+bool etcd_process_is_failing(const struct etcd_process *p);
 
 /* Kills etcd immediately. p may be NULL. */
 void etcd_process_destroy(struct etcd_process *p);

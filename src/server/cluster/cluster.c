@@ -25,21 +25,17 @@
 #include "io/loop.h"
 #include "io/signals.h"
 #include "process/launch.h"
+#include "server/cluster/cluster_check.h"
 #include "server/cluster/cluster_internal.h"
+#include "server/cluster/cluster_rejoin.h"
 #include "server/cluster/cluster_secrets.h"
+#include "server/cluster/cluster_start.h"
 #include "server/cluster/external_etcd.h"
 #include "server/cluster/join_client.h"
 #include "server/cluster/node_certs.h"
 #include "server/cluster/revocation.h"
 
-static void write_url(char to[CLUSTER_URL_SIZE], const char *host, int64_t port)
-{
-    const bool is_v6 = strchr(host, ':') != NULL;
-    (void)snprintf(to, CLUSTER_URL_SIZE, "https://%s%s%s:%u", is_v6 ? "[" : "", host,
-                   is_v6 ? "]" : "", (unsigned)port);
-}
-
-static void wake(struct cluster *c)
+void cluster_wake(struct cluster *c)
 {
     if (c->waiting)
         loop_stop(c->options.loop);
@@ -62,7 +58,7 @@ static void on_admitted(void *user, const struct err *e)
     struct cluster *c = user;
     c->admission = NULL;
     c->error = *e;
-    wake(c);
+    cluster_wake(c);
 }
 
 static void on_term(void *user, int signum)
@@ -70,11 +66,10 @@ static void on_term(void *user, int signum)
     struct cluster *c = user;
     (void)signum;
     (void)err_set(&c->error, ERR_CANCELED, "the server was stopped before it joined the cluster");
-    wake(c);
+    cluster_wake(c);
 }
 
-/* Runs the loop until wake() is called. */
-static enum err_code run_until_woken(struct cluster *c, struct err *e)
+enum err_code cluster_wait(struct cluster *c, struct err *e)
 {
     struct signals *term = signals_watch(c->options.loop, SIGTERM, on_term, c);
     struct signals *retire = signals_watch(c->options.loop, LAUNCH_SIGNAL_RETIRE, on_term, c);
@@ -88,26 +83,24 @@ static enum err_code run_until_woken(struct cluster *c, struct err *e)
 
 static enum err_code get_certificate(struct cluster *c, struct err *e)
 {
+    bool bootstraps = false;
     if (cluster_files_is_admitted(&c->files))
         return ERR_OK;
-    c->admission = join_client_start(&(struct join_client_options){
-        .server = &c->options,
-        .self = cluster_identity(c),
-        .files = &c->files,
-        .addresses = c->config->join,
-        .retry = c->config->bootstrap ? JOIN_CLIENT_IF_REACHABLE : JOIN_CLIENT_FOREVER,
-        .done = on_admitted,
-        .user = c});
-    const enum err_code code = run_until_woken(c, e);
-    if (code != ERR_NOT_FOUND)
+    const enum err_code code = cluster_start_elect(c, &bootstraps, e);
+    if (code != ERR_OK)
         return code;
-    if (c->config->watch_only) {
-        return err_set(
-            e, ERR_INVALID,
-            "cluster.watch_only: cluster.join must name another server, a voting member");
+    if (bootstraps) {
+        log_info("cluster", "bootstrapping the cluster \"%s\"", c->config->name);
+        return cluster_files_bootstrap(&c->files, c->config->name, c->node, c->config->host, e);
     }
-    log_info("cluster", "bootstrapping the cluster \"%s\"", c->config->name);
-    return cluster_files_bootstrap(&c->files, c->config->name, c->node, c->config->host, e);
+    c->admission = join_client_start(&(struct join_client_options){.server = &c->options,
+                                                                   .self = cluster_identity(c),
+                                                                   .files = &c->files,
+                                                                   .addresses = c->config->join,
+                                                                   .retry = JOIN_CLIENT_FOREVER,
+                                                                   .done = on_admitted,
+                                                                   .user = c});
+    return cluster_wait(c, e);
 }
 
 /* Joining, step 2: etcd */
@@ -115,7 +108,12 @@ static enum err_code get_certificate(struct cluster *c, struct err *e)
 static void on_removed(void *user)
 {
     struct cluster *c = user;
+    if (c->identity.is_learner && !c->files.is_revoked) { /* see learner_sweep.h */
+        cluster_rejoin_start(c, str_of(cluster_stored_voters(c)));
+        return;
+    }
     c->is_removed = true;
+    c->is_rejoining = false;
     if (c->members != NULL)
         etcd_members_leave(c->members);
     log_error("cluster",
@@ -137,11 +135,13 @@ static void on_revoked(struct cluster *c)
         log_error("cluster", "this node was removed from the cluster");
         on_removed(c);
     }
-    wake(c);
+    cluster_wake(c);
 }
 
 static enum err_code start_etcd(struct cluster *c, const char *members, bool joins, struct err *e)
 {
+    if (!c->files.has_data)
+        cluster_rejoin_on_new_member(c, joins);
     return etcd_process_start(
         &(struct etcd_process_options){.loop = c->options.loop,
                                        .binary = &c->program,
@@ -155,6 +155,7 @@ static enum err_code start_etcd(struct cluster *c, const char *members, bool joi
                                        .members = members,
                                        .joins = joins,
                                        .removed = on_removed,
+                                       .damaged = cluster_rejoin_on_damaged,
                                        .user = c},
         &c->process, e);
 }
@@ -168,10 +169,10 @@ static void on_joined(void *user, const char *members, const struct err *why)
         (void)!start_etcd(c, members, true, &c->error);
     if (!c->waiting && c->error.code != ERR_OK)
         log_error("cluster", "this node cannot become a voting member: %s", c->error.msg);
-    wake(c);
+    cluster_wake(c);
 }
 
-static void join_etcd(struct cluster *c)
+void cluster_join_etcd(struct cluster *c)
 {
     c->join = etcd_join_start(&(struct etcd_join_options){.loop = c->options.loop,
                                                           .client = c->client,
@@ -195,9 +196,16 @@ static enum err_code run_etcd(struct cluster *c, struct err *e)
         const enum err_code code = etcd_client_set_members(c->client, str_of(c->files.members), e);
         if (code != ERR_OK || is_non_voting(c))
             return code;
-        join_etcd(c);
-        return run_until_woken(c, e);
+        cluster_join_etcd(c);
+        if (c->is_rejoining) /* it has a state to serve meanwhile */
+            return ERR_OK;
+        c->options.on_waiting(c->options.user, c);
+        return cluster_wait(c, e);
     }
+    if (c->files.has_data && cluster_start_check_twin(c, e) != ERR_OK)
+        return e->code;
+    if (c->files.is_revoked) /* it has learned that meanwhile */
+        return ERR_OK;
     if (c->config->watch_only)
         log_warn("cluster",
                  "cluster.watch_only has no effect: this node is already a voting member");
@@ -205,7 +213,7 @@ static enum err_code run_etcd(struct cluster *c, struct err *e)
     /* A member that was stopped as a learner serves no requests, so the others must promote it. */
     struct buf urls;
     buf_init(&urls, CLUSTER_TEXT_MAX + CLUSTER_URL_SIZE);
-    (void)!buf_addf(&urls, "%s,%s", c->client_url, c->files.members);
+    (void)!buf_addf(&urls, "%s,%s", c->client_url, cluster_stored_voters(c));
     const enum err_code code = etcd_client_set_members(c->client, buf_str(&urls), e);
     buf_finish(&urls);
     return code == ERR_OK ? start_etcd(c, initial_cluster, false, e) : code;
@@ -227,33 +235,27 @@ static enum err_code find_etcd_binary(struct cluster *c, struct err *e)
 
 /* Opening and closing */
 
-/* Falls back to the host name, which is always a valid node name. */
-static void set_node_name(struct cluster *c)
-{
-    const char *node = c->options.config->node_id;
-    if (node[0] != '\0')
-        (void)snprintf(c->node, sizeof(c->node), "%s", node);
-    else if (gethostname(c->node, sizeof(c->node) - 1) != 0 || c->node[0] == '\0')
-        (void)snprintf(c->node, sizeof(c->node), "node");
-}
-
 /* Saves the voters to contact at the next start, in addition to the local etcd. */
 static void on_voters(void *user, struct str urls)
 {
     struct cluster *c = user;
     struct err e = {0};
+    cluster_rejoin_on_members(c, urls);
     if (!cluster_is_bootstrap_node(c) && cluster_files_save_members(&c->files, urls, &e) != ERR_OK)
         log_warn("cluster", "%s", e.msg);
 }
 
 static enum err_code open_managed(struct cluster *c, struct err *e)
 {
-    if (c->options.config->storage == CONFIG_STORAGE_MEMORY)
-        return err_set(e, ERR_INVALID, "a cluster node requires storage.type file");
-    enum err_code code = cluster_files_open(&c->files, c->options.config->storage_dir, e);
-    cluster_secrets_open(&c->files, c->options.config);
+    enum err_code code = cluster_check_config(c->options.config, c->options.admin_port, e);
+    if (code == ERR_OK)
+        code = cluster_files_open(&c->files, c->options.config->storage_dir, e);
+    if (code == ERR_OK)
+        cluster_secrets_open(&c->files, c->options.config);
     if (code == ERR_OK && !is_non_voting(c))
         code = find_etcd_binary(c, e);
+    if (code == ERR_OK)
+        code = cluster_start_prepare(c, e);
     if (code == ERR_OK)
         code = get_certificate(c, e);
     if (code != ERR_OK)
@@ -282,7 +284,10 @@ static enum err_code open_managed(struct cluster *c, struct err *e)
 static enum err_code read_file(const char *path, struct buf *text, struct err *e)
 {
     buf_init(text, CLUSTER_TEXT_MAX);
-    return path[0] == '\0' ? ERR_OK : file_text_read(path, text, e);
+    if (path[0] == '\0' || file_text_read(path, text, e) == ERR_OK)
+        return ERR_OK;
+    err_context(e, "cannot read %s", path);
+    return e->code;
 }
 
 /* Connects to an external etcd. */
@@ -310,9 +315,11 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
 {
     struct cluster *c = mem_alloc(sizeof(*c));
     *c = (struct cluster){.options = *options, .config = &options->config->cluster};
-    set_node_name(c);
-    write_url(c->client_url, c->config->host, c->config->client_port);
-    write_url(c->peer_url, c->config->host, c->config->peer_port);
+    const struct node_identity own = node_identity_of_config(options->config);
+    memcpy(c->node, own.name, sizeof(c->node));
+    memcpy(c->client_url, own.client_url, sizeof(c->client_url));
+    memcpy(c->peer_url, own.peer_url, sizeof(c->peer_url));
+    c->election = (struct bootstrap_election){.self = cluster_identity(c), .knows_cluster = true};
     const enum err_code code =
         c->config->endpoints[0] != '\0' ? open_external(c, e) : open_managed(c, e);
     const char *first_ca = c->files.first_ca != NULL ? c->files.first_ca : c->files.ca_cert;
@@ -342,7 +349,7 @@ bool cluster_is_bootstrap_node(const struct cluster *c)
 
 bool cluster_is_new(const struct cluster *c)
 {
-    return c->process != NULL && !c->files.has_data;
+    return c->process != NULL && !c->files.has_data && cluster_is_bootstrap_node(c);
 }
 
 struct str cluster_log_name(const struct cluster *c)
@@ -368,6 +375,7 @@ static void finish(struct cluster *c)
     cluster_files_finish(&c->next);
     etcd_binary_finish(&c->program);
     cluster_files_finish(&c->files);
+    node_identity_finish(&c->identity);
     free(c);
 }
 
@@ -441,11 +449,48 @@ enum err_code cluster_become_member(struct cluster *c, struct err *e)
         return ERR_OK;
     const enum err_code code = c->program.path == NULL ? find_etcd_binary(c, e) : ERR_OK;
     if (code == ERR_OK)
-        join_etcd(c);
+        cluster_join_etcd(c);
     return code;
 }
 
 bool cluster_is_etcd_unresponsive(const struct cluster *c)
 {
-    return c->process != NULL && c->members != NULL && etcd_members_is_local_down(c->members);
+    return c->is_rejoining ||
+           (c->process != NULL && c->members != NULL && etcd_members_is_local_down(c->members));
+}
+
+const char *cluster_stored_voters(const struct cluster *c)
+{
+    if (!cluster_is_bootstrap_node(c))
+        return c->files.members;
+    return c->identity.voters != NULL ? c->identity.voters : "";
+}
+
+bool cluster_has_moved(const struct cluster *c)
+{
+    return c->process != NULL && strcmp(c->identity.peer_url, c->peer_url) != 0;
+}
+
+const char *cluster_quorum_advice(const struct cluster *c)
+{
+    if (cluster_has_moved(c)) {
+        return "no quorum since cluster.host or cluster.peer_port changed: start all voting nodes "
+               "with all new addresses in cluster.join; if some are lost, run dgate-cli cluster "
+               "recover NODE";
+    }
+    return c->is_rejoining
+               ? "this node has lost its etcd data, and the others have no quorum to admit it: "
+                 "start them, or run dgate-cli cluster recover NODE against one of them"
+               : NULL;
+}
+
+const char *cluster_member_problem(const struct cluster *c)
+{
+    return c->process == NULL && c->join == NULL && c->error.code != ERR_OK ? c->error.msg : NULL;
+}
+
+const char *cluster_peer_url(const struct cluster *c)
+{
+    const bool runs = c->process != NULL ? !etcd_process_is_failing(c->process) : c->join != NULL;
+    return runs && !c->is_removed ? c->peer_url : "";
 }

@@ -22,7 +22,7 @@ struct shared_log *cluster_log(struct cluster *c);
 
 /* Returns true if this server bootstrapped the cluster. */
 bool cluster_is_bootstrap_node(const struct cluster *c);
-bool cluster_is_new(const struct cluster *c); /* true if it joined during this start */
+bool cluster_is_new(const struct cluster *c); /* true if it created its log during this start */
 const char *cluster_node_id(const struct cluster *c);
 
 /* Returns a name that is unique to this cluster's log. */
@@ -40,6 +40,15 @@ const char *cluster_access_problem(const struct cluster *c);
 
 /* Returns why this node permanently rejects changes, or NULL if it accepts them. */
 const char *cluster_rejection_reason(const struct cluster *c);
+
+/* Returns why this node has no quorum and what to do, if it knows more than that; or NULL. */
+const char *cluster_quorum_advice(const struct cluster *c);
+
+/* Returns why the local member could not be started, or NULL. */
+const char *cluster_member_problem(const struct cluster *c);
+
+/* Returns the peer URL of the member that this node runs or is about to run, or "". */
+const char *cluster_peer_url(const struct cluster *c);
 
 /* Starts joining as an etcd member, unless this node already is one. */
 enum err_code cluster_become_member(struct cluster *c, struct err *e)

@@ -4,31 +4,47 @@
 
 #include "base/container.h"
 #include "base/mem.h"
+#include "codec/prometheus.h"
 #include "io/timeout.h"
+#include "server/cluster/clock_skew.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_internal.h"
 #include "server/cluster/cluster_membership.h"
+#include "server/cluster/cluster_move.h"
 #include "server/cluster/cluster_queries.h"
 #include "server/cluster/cluster_status.h"
 #include "server/cluster/join_keys.h"
+#include "server/cluster/join_survey.h"
+#include "server/cluster/learner_sweep.h"
 
-enum { ANNOUNCE_INTERVAL_MS = 2000 };
+enum { ANNOUNCE_INTERVAL_MS = 1000 };
 
 struct cluster_admin {
     struct cluster *cluster;
     struct engine *engine;
     struct cluster_queries queries;
+    struct cluster_recovery recovery;
+    struct cluster_move move;
+    struct learner_sweep learners;
+    struct clock_skew clocks;
     struct timeout announce_timer;
 };
 
 static json_t *on_status(void *user)
 {
     const struct cluster_admin *a = user;
-    return cluster_status_get(a->cluster, a->engine);
+    json_t *status = cluster_status_get(a->cluster, a->engine);
+    clock_skew_annotate(&a->clocks, json_object_get(status, "members"));
+    return status;
 }
 
 static json_t *on_join(void *user, const json_t *request, bool is_local, struct err *e)
 {
     const struct cluster_admin *a = user;
+    if (join_survey_is_request(request) && a->cluster->members != NULL) {
+        const struct join_messages self = cluster_identity(a->cluster);
+        return join_survey_respond(&self, request, is_local, cluster_move_state(&a->move), e);
+    }
     if (join_keys_check(a->queries.store, request, e) != ERR_OK)
         return NULL;
     return cluster_membership_admit(a->cluster, request, is_local, e);
@@ -37,7 +53,9 @@ static json_t *on_join(void *user, const json_t *request, bool is_local, struct 
 static json_t *on_members(void *user)
 {
     const struct cluster_admin *a = user;
-    return cluster_status_members(a->cluster, a->engine);
+    json_t *members = cluster_status_members(a->cluster, a->engine);
+    clock_skew_annotate(&a->clocks, members);
+    return members;
 }
 
 static void on_command(void *user, enum admin_cluster_operation what, const char *name,
@@ -46,12 +64,15 @@ static void on_command(void *user, enum admin_cluster_operation what, const char
     static void (*const commands[])(struct cluster *, const char *, cluster_done_fn, void *) = {
         [ADMIN_CLUSTER_REMOVE] = cluster_membership_remove,
         [ADMIN_CLUSTER_TRANSFER] = cluster_membership_transfer,
-        [ADMIN_CLUSTER_RECOVER] = cluster_membership_recover,
         [ADMIN_CLUSTER_JOIN] = cluster_membership_join,
         [ADMIN_CLUSTER_ROTATE] = cluster_membership_rotate,
     };
-    const struct cluster_admin *a = user;
+    struct cluster_admin *a = user;
     struct err e = {0};
+    if (what == ADMIN_CLUSTER_RECOVER) {
+        cluster_recovery_start(&a->recovery, name, done, done_user);
+        return;
+    }
     json_t *members = on_members(user);
     const size_t nodes = json_array_size(members);
     json_decref(members);
@@ -117,12 +138,26 @@ struct admin_cluster_host cluster_admin_host(struct cluster_admin *a)
 void cluster_admin_on_broadcast(struct cluster_admin *a, const struct broadcast *n)
 {
     node_query_on_broadcast(a->queries.node_query, n);
+    clock_skew_on_broadcast(&a->clocks, n);
+}
+
+bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
+{
+    static const char skew[] = "dgate_cluster_clock_skew_seconds";
+    return a->cluster == NULL ||
+           (cluster_status_write(a->cluster, a->engine, out) &&
+            prometheus_family(out, skew, PROMETHEUS_GAUGE,
+                              "Largest difference between the clocks of this and a live node.") &&
+            prometheus_decimal(out, skew, clock_skew_max_ms(&a->clocks)));
 }
 
 static void on_announce(struct timeout *t)
 {
     struct cluster_admin *a = container_of(t, struct cluster_admin, announce_timer);
     cluster_status_announce(a->cluster, a->engine);
+    cluster_move_tick(&a->move);
+    learner_sweep_tick(&a->learners);
+    clock_skew_tick(&a->clocks);
     timeout_set(t, ANNOUNCE_INTERVAL_MS);
 }
 
@@ -144,6 +179,11 @@ struct cluster_admin *cluster_admin_create(const struct cluster_admin_options *o
                                                        .node_id = cluster_node_id(a->cluster),
                                                        .on_query = cluster_queries_handle,
                                                        .user = &a->queries});
+    a->recovery =
+        (struct cluster_recovery){.cluster = o->cluster, .engine = o->engine, .store = o->store};
+    a->move = (struct cluster_move){.recovery = &a->recovery};
+    a->learners = (struct learner_sweep){.cluster = o->cluster, .engine = o->engine};
+    a->clocks = (struct clock_skew){.engine = o->engine, .node = cluster_node_id(o->cluster)};
     timeout_init(&a->announce_timer, o->loop, on_announce);
     on_announce(&a->announce_timer);
     return a;
@@ -154,6 +194,10 @@ void cluster_admin_destroy(struct cluster_admin *a)
     if (a == NULL)
         return;
     timeout_finish(&a->announce_timer);
+    cluster_move_finish(&a->move);
+    cluster_recovery_finish(&a->recovery);
+    learner_sweep_finish(&a->learners);
+    clock_skew_finish(&a->clocks);
     cluster_queries_finish(&a->queries);
     node_query_destroy(a->queries.node_query);
     free(a);

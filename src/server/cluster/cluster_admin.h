@@ -32,6 +32,10 @@ void cluster_admin_destroy(struct cluster_admin *a);
 /* To be called from the engine's on_broadcast. */
 void cluster_admin_on_broadcast(struct cluster_admin *a, const struct broadcast *n);
 
+/* Appends the cluster metrics, if there is a cluster. Returns false if out is full. */
+bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
+    __attribute__((warn_unused_result));
+
 struct admin_cluster_host cluster_admin_host(struct cluster_admin *a);
 
 #endif

@@ -24,7 +24,8 @@ struct cluster_catch_up {
  * - when the node has caught up and its etcd votes (at most ten seconds are allowed for that), so
  *   that the next node can be stopped safely; or
  * - after ten seconds without a quorum, if the store has a state to serve. Without one it keeps
- *   waiting. */
+ *   waiting; or
+ * - as soon as it turns out to be ahead of the log. */
 void cluster_catch_up_start(struct cluster_catch_up *c, struct loop *loop);
 void cluster_catch_up_stop(struct cluster_catch_up *c); /* c may be zeroed */
 

@@ -189,6 +189,28 @@ bool cluster_files_leave(const char *storage_dir)
     return existed;
 }
 
+void cluster_files_drop_old_data(const struct cluster_files *f)
+{
+    char *old = path_of(f->dir, "data.old");
+    (void)nftw(old, remove_one, NFTW_FDS_MAX, FTW_DEPTH | FTW_PHYS);
+    free(old);
+}
+
+enum err_code cluster_files_set_data_aside(struct cluster_files *f, struct err *e)
+{
+    char *data = path_of(f->dir, "data");
+    char *old = path_of(f->dir, "data.old");
+    enum err_code code = ERR_OK;
+    cluster_files_drop_old_data(f);
+    if (rename(data, old) == 0 || errno == ENOENT)
+        f->has_data = false;
+    else
+        code = err_set(e, err_from_errno(errno), "cannot rename %s: %s", data, strerror(errno));
+    free(old);
+    free(data);
+    return code;
+}
+
 /* The certificate is written last, so it marks a complete set. */
 bool cluster_files_is_admitted(const struct cluster_files *f)
 {

@@ -39,6 +39,11 @@ void cluster_files_finish(struct cluster_files *f);
 /* Removes the directory recursively, to run standalone. Returns false if there was none. */
 bool cluster_files_leave(const char *storage_dir);
 
+/* Renames etcd's data directory to data.old, and removes that once it is not needed any more. */
+enum err_code cluster_files_set_data_aside(struct cluster_files *f, struct err *e)
+    __attribute__((warn_unused_result));
+void cluster_files_drop_old_data(const struct cluster_files *f);
+
 /* Returns true if this node has been admitted to a cluster. */
 bool cluster_files_is_admitted(const struct cluster_files *f);
 

@@ -3,11 +3,17 @@
 #define SERVER_CLUSTER_CLUSTER_INTERNAL_H
 
 #include "etcd/etcd_binary.h"
+#include "server/cluster/bootstrap_election.h"
 #include "server/cluster/cluster_files.h"
 #include "server/cluster/cluster_options.h"
 #include "server/cluster/join_messages.h"
+#include "server/cluster/node_identity.h"
 
-enum { CLUSTER_TEXT_MAX = 64 * 1024, CLUSTER_URL_SIZE = 320, CLUSTER_NODE_SIZE = 65 };
+enum {
+    CLUSTER_TEXT_MAX = 64 * 1024,
+    CLUSTER_URL_SIZE = NODE_IDENTITY_URL_SIZE,
+    CLUSTER_NODE_SIZE = NODE_IDENTITY_NAME_SIZE
+};
 
 struct cluster {
     struct cluster_options options;
@@ -21,6 +27,13 @@ struct cluster {
     struct etcd_members *members;
     char client_url[CLUSTER_URL_SIZE];
     char peer_url[CLUSTER_URL_SIZE];
+
+    struct node_identity identity;
+    bool is_identity_unsaved;
+    bool is_rejoining; /* a former member, whose new etcd member has not started yet */
+    struct bootstrap_election election;
+    bool is_elected;
+    struct etcd_twin *twin;
 
     struct join_client *admission;
     struct cluster_files next; /* of the cluster being joined */
@@ -46,5 +59,18 @@ static inline struct join_messages cluster_identity(const struct cluster *c)
                                   .node = c->node,
                                   .host = c->config->host};
 }
+
+/* Runs the loop until cluster_wake(), and returns the error in c. Only within cluster_open(). */
+enum err_code cluster_wait(struct cluster *c, struct err *e) __attribute__((warn_unused_result));
+void cluster_wake(struct cluster *c);
+
+/* Registers with etcd as a learner, then starts the local member. */
+void cluster_join_etcd(struct cluster *c);
+
+/* Returns the client URLs of the voters as last seen; "" if they are unknown. */
+const char *cluster_stored_voters(const struct cluster *c);
+
+/* Returns true while the local member has a peer URL that the others do not know. */
+bool cluster_has_moved(const struct cluster *c);
 
 #endif

@@ -10,6 +10,7 @@
 #include "server/cluster/ca_registry.h"
 #include "server/cluster/cluster_internal.h"
 #include "server/cluster/join_client.h"
+#include "server/cluster/join_survey.h"
 #include "server/cluster/node_certs.h"
 #include "server/cluster/readmission.h"
 #include "server/cluster/revocation.h"
@@ -77,6 +78,29 @@ json_t *cluster_membership_admit(struct cluster *c, const json_t *request, bool 
     return response;
 }
 
+json_t *cluster_membership_respond_waiting(const struct cluster *c, const json_t *request,
+                                           bool is_local, struct err *e)
+{
+    const struct join_messages identity = cluster_identity(c);
+    if (join_survey_is_request(request)) {
+        return join_survey_respond(&identity, request, is_local,
+                                   bootstrap_election_state(&c->election), e);
+    }
+    (void)err_set(e, ERR_UNAVAILABLE, "this node is not in the cluster yet: try again");
+    return NULL;
+}
+
+enum err_code cluster_membership_check_self(const struct cluster *c, const char *node,
+                                            struct err *e)
+{
+    if (strcmp(node, c->node) == 0)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "this node is \"%s\": to recover the cluster from \"%s\", send the request "
+                   "to that node",
+                   c->node, node);
+}
+
 static void add_member(void *user, const struct etcd_member *m)
 {
     char id[ETCD_MEMBERS_ID_SIZE];
@@ -140,7 +164,14 @@ static bool may_leave(const struct cluster *c, struct err *e)
 {
     if (!manages_members(c, e))
         return false;
-    if (c->process == NULL)
+    if (c->process == NULL && c->is_rejoining)
+        (void)err_set(e, ERR_CONFLICT,
+                      "this node has lost its etcd data: use another member; if there is none, "
+                      "remove %s and start this node without cluster.join",
+                      c->files.dir);
+    else if (c->process != NULL && c->identity.is_learner)
+        (void)err_set(e, ERR_CONFLICT, "this node is still joining: use a voting member");
+    else if (c->process == NULL)
         (void)err_set(e, ERR_CONFLICT, "this node is non-voting: use a voting member");
     else if (c->force_new != NULL)
         (void)err_set(e, ERR_CONFLICT, "this node is already recovering the cluster");
@@ -153,13 +184,7 @@ void cluster_membership_recover(struct cluster *c, const char *node, cluster_don
                                 void *user)
 {
     struct err e = {0};
-    if (!may_leave(c, &e)) {
-        done(user, &e);
-    } else if (strcmp(node, c->node) != 0) {
-        (void)err_set(&e, ERR_INVALID,
-                      "this node is \"%s\": to recover the cluster from \"%s\", send the request "
-                      "to that node",
-                      c->node, node);
+    if (!may_leave(c, &e) || cluster_membership_check_self(c, node, &e) != ERR_OK) {
         done(user, &e);
     } else {
         c->done = done;

@@ -10,6 +10,15 @@
 json_t *cluster_membership_admit(struct cluster *c, const json_t *request, bool is_local,
                                  struct err *e) __attribute__((warn_unused_result));
 
+/* Handles a join request while this node waits within cluster_open(). Only a survey succeeds. */
+json_t *cluster_membership_respond_waiting(const struct cluster *c, const json_t *request,
+                                           bool is_local, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Returns INVALID unless node, from which to recover the cluster, is this node. */
+enum err_code cluster_membership_check_self(const struct cluster *c, const char *node,
+                                            struct err *e) __attribute__((warn_unused_result));
+
 /* Returns the last known etcd members as a new reference:
  * [{"id":...,"addr":...,"learner":...,"votes":...}]. */
 json_t *cluster_membership_members(const struct cluster *c);

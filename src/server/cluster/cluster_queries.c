@@ -127,6 +127,10 @@ static enum err_code dispatch(struct cluster_queries *a, json_t *query, struct e
         return serve_call(a, fn, query, e);
     if (str_eq(what, STR("vote")))
         return promote(a, query, e);
+    if (str_eq(what, STR("ping"))) {
+        node_query_respond(a->node_query, query, json_object());
+        return ERR_OK;
+    }
     if (a->job_count == JOBS_MAX)
         return err_set(e, ERR_UNAVAILABLE, "the node already has %d queries in progress", JOBS_MAX);
     if (str_eq(what, STR("digest")))

@@ -1,6 +1,7 @@
 /* Cluster queries: this node's responses to cluster-wide queries (cluster/node_query.h). The "for"
  * member selects the query:
  *
+ *   "ping"                                  -> {}
  *   "digest"                                -> see engine/store_digest.h
  *   "stats" ("kind", "namespace", "seconds") -> {"series": see admin/status/admin_stats_merge.h}
  *   "vote" ("node" to promote)              -> {}

@@ -23,6 +23,10 @@ static const char *problem_of(const struct cluster *c, const struct replicated_e
         return cluster_access_problem(c);
     if (r->problem[0] != '\0')
         return r->problem;
+    if (cluster_member_problem(c) != NULL)
+        return cluster_member_problem(c);
+    if (!r->log.writable && cluster_quorum_advice(c) != NULL)
+        return cluster_quorum_advice(c);
     return r->log.writable && cluster_is_etcd_unresponsive(c)
                ? "the node's own etcd is not responding"
                : NULL;
@@ -60,8 +64,12 @@ json_t *cluster_status_get(const struct cluster *c, const struct engine *g)
         set(all, "problem", json_string(problem_of(c, &r)));
     else if (!r.log.writable)
         set(all, "problem", json_string("no quorum: this node serves its last state"));
-    if (cluster_rejection_reason(c) != NULL)
+    if (cluster_rejection_reason(c) != NULL) {
         set(all, "state", json_string("removed"));
+        set(all, "can_write", json_false());
+    }
+    if (r.is_diverged)
+        set(all, "diverged", json_true());
     set(all, "members", cluster_status_members(c, g));
     set(all, "certificates", revocation_status(c));
     return all;
@@ -84,6 +92,7 @@ static bool add_node(void *user, const struct shared_log_node *n)
                                               "addr", "", "learner", 0, "votes", 0));
     }
     json_t *description = json_text_parse(n->description, NULL);
+    (void)json_object_del(description, "peer_url");
     set(json_array_get(all, i), "alive", json_true());
     (void)json_object_update_missing(json_array_get(all, i), description);
     json_decref(description);
@@ -112,6 +121,9 @@ void cluster_status_announce(const struct cluster *c, struct engine *g)
     replicated_engine_status_get(g, &r);
     json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", STORE_FORMAT,
                              "problem", problem_of(c, &r));
+    set(self, "peer_url", json_string(cluster_peer_url(c)));
+    if (r.is_diverged)
+        set(self, "diverged", json_true());
     buf_init(&text, SHARED_LOG_DESCRIPTION_MAX);
     if (self != NULL && json_text_write(&text, self))
         replicated_engine_describe(g, buf_str(&text));
@@ -133,6 +145,13 @@ uint32_t cluster_status_nodes(const struct engine *g)
     return n > 0 ? n : 1;
 }
 
+bool cluster_status_is_excluded(const struct cluster *c, const struct engine *g)
+{
+    struct replicated_engine_status r = {0};
+    replicated_engine_status_get(g, &r);
+    return r.is_excluded || cluster_rejection_reason(c) != NULL;
+}
+
 bool cluster_status_write(const struct cluster *c, const struct engine *g, struct buf *out)
 {
     struct replicated_engine_status r = {0};
@@ -143,10 +162,11 @@ bool cluster_status_write(const struct cluster *c, const struct engine *g, struc
         uint64_t value;
     } all[] = {
         {"dgate_cluster_writable", "1 if this node accepts changes.",
-         r.is_following && r.log.writable},
+         r.is_following && r.log.writable && cluster_rejection_reason(c) == NULL},
         {"dgate_cluster_leader", "1 if this node is the leader.",
          str_eq(r.log.leader, str_of(cluster_node_id(c)))},
-        {"dgate_cluster_nodes", "Live nodes, as last seen.", cluster_status_nodes(g)},
+        {"dgate_cluster_nodes", "Live nodes; 1 without a quorum.",
+         r.log.writable ? cluster_status_nodes(g) : 1},
         {"dgate_cluster_behind_batches", "Batches of changes that this node has not applied yet.",
          r.log.last.count > r.position.count ? r.log.last.count - r.position.count : 0},
     };

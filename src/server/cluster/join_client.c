@@ -43,8 +43,7 @@ void join_client_cancel(struct join_client *a)
 
 static bool should_retry(const struct join_client *a)
 {
-    return a->options.retry == JOIN_CLIENT_FOREVER ||
-           (a->options.retry == JOIN_CLIENT_IF_REACHABLE && a->got_response);
+    return a->options.retry == JOIN_CLIENT_FOREVER;
 }
 
 static void on_response(void *user, const json_t *response, const struct err *why)

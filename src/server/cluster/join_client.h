@@ -7,8 +7,7 @@
 
 enum join_client_retry {
     JOIN_CLIENT_FOREVER,
-    JOIN_CLIENT_IF_REACHABLE, /* retry forever once any member has responded, else one pass */
-    JOIN_CLIENT_ONCE,         /* try each member once */
+    JOIN_CLIENT_ONCE, /* try each member once */
 };
 
 struct join_client_options {

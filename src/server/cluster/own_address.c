@@ -1,9 +1,11 @@
 #include "server/cluster/own_address.h"
 
 #include <ifaddrs.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/mem.h"
 #include "codec/ip_address.h"
 #include "upstream/upstream_url.h"
 
@@ -42,6 +44,33 @@ bool own_address_is(const char *address, const char *host, int64_t port)
     arena_init(&arena, TEXT_MAX);
     const bool same = upstream_url_parse(&arena, str_of(address), &url, NULL) == ERR_OK &&
                       url.port == port && is_ours(url.host, host);
+    arena_finish(&arena);
+    return same;
+}
+
+bool own_address_has_others(const char *list, const char *host, int64_t port)
+{
+    struct str rest = str_of(list);
+    struct str item;
+    bool found = false;
+    while (!found && str_next_item(&rest, &item)) {
+        char *address = mem_dup(item.p, item.len);
+        found = !own_address_is(address, host, port);
+        free(address);
+    }
+    return found;
+}
+
+bool own_address_resembles(const char *address, const char *node)
+{
+    struct arena arena;
+    struct upstream_url url = {0};
+    struct ip_address a;
+    arena_init(&arena, TEXT_MAX);
+    const bool same =
+        upstream_url_parse(&arena, str_of(address), &url, NULL) == ERR_OK &&
+        !ip_address_parse(url.host, &a) &&
+        str_eq_nocase(str_slice(url.host, 0, str_index(url.host, '.', 0)), str_of(node));
     arena_finish(&arena);
     return same;
 }

@@ -9,4 +9,10 @@
  * host name or one of its interface addresses. Does no DNS lookups. */
 bool own_address_is(const char *address, const char *host, int64_t port);
 
+/* Returns true if the comma-separated list has an address that does not match. */
+bool own_address_has_others(const char *list, const char *host, int64_t port);
+
+/* Returns true if address is a DNS name whose first label is node. */
+bool own_address_resembles(const char *address, const char *node);
+
 #endif

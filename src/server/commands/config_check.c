@@ -11,6 +11,7 @@
 #include "io/loop.h"
 #include "process/launch.h"
 #include "process/storage_dir.h"
+#include "server/commands/start_check.h"
 #include "server/control/compile_pool.h"
 #include "server/control/compile_setup.h"
 #include "server/control/init_resources.h"
@@ -183,6 +184,11 @@ bool config_check_run(struct config *c)
 {
     if (c->storage == CONFIG_STORAGE_FILE)
         storage_dir_log_dgate1(c->storage_dir);
+    struct err problem = {0};
+    if (start_check_run(c, &problem) != ERR_OK) {
+        log_error("config", "%s", problem.msg);
+        return false;
+    }
     if (!json_is_object(c->init_resources) && !storage_dir_has_store(c))
         return true;
     struct dry_run r = {.config = c, .launch_fd = -1, .served.run = on_served};

@@ -45,6 +45,7 @@
 #include "server/control/control_internal.h"
 #include "server/control/control_keys.h"
 #include "server/control/control_listeners.h"
+#include "server/control/control_waiting.h"
 #include "server/control/file_watch.h"
 #include "server/control/init_node.h"
 #include "server/control/init_resources.h"
@@ -252,7 +253,7 @@ static void on_retire(void *user, int signum)
 static void on_joined_cluster(void *user)
 {
     struct control *c = user;
-    log_info("cluster", "this server joined another cluster: restarting the control process");
+    log_info("cluster", "this server's cluster has changed: restarting the control process");
     c->status = LAUNCH_EXIT_RESTART;
     on_retire(c, 0);
 }
@@ -365,6 +366,7 @@ static enum err_code open_replicated(struct control *c, struct err *e)
         .bootstraps = cluster_is_bootstrap_node(c->cluster),
         .joins = cluster_is_new(c->cluster),
         .name = cluster_log_name(c->cluster),
+        .backup_dir = c->launch->config->storage_dir,
         .on_broadcast = on_broadcast,
         .on_applied = on_applied,
         .user = c};
@@ -392,16 +394,43 @@ static bool open_state(struct control *c, struct err *e)
     return (c->cluster != NULL ? open_replicated(c, e) : open_local(c, e)) == ERR_OK;
 }
 
+static void on_waiting(void *user, struct cluster *cluster)
+{
+    struct control *c = user;
+    if (c->waiting == NULL)
+        c->waiting = control_waiting_open(c, cluster);
+}
+
+static enum err_code read_membership(const struct control *c, bool *was_member, struct err *e)
+{
+    const size_t map = (size_t)c->launch->config->limits.store_map_mb * 1024 * 1024;
+    struct store *store = NULL;
+    enum err_code code = store_open(c->launch->store_dir, STORE_READ_WRITE, map, &store, e);
+    if (code == ERR_OK)
+        code = replicated_engine_has_followed(store, was_member, e);
+    store_close(store);
+    return code;
+}
+
 /* Runs before anything else is opened, because admission to the cluster can take long. */
 static enum err_code open_cluster(struct control *c, struct err *e)
 {
-    const struct cluster_options options = {.loop = c->loop,
-                                            .config = c->launch->config,
-                                            .resolver = c->resolver,
-                                            .admin_port = c->launch->admin_port,
-                                            .on_cluster_changed = on_joined_cluster,
-                                            .user = c};
-    return c->launch->config->cluster.enabled ? cluster_open(&options, &c->cluster, e) : ERR_OK;
+    if (!c->launch->config->cluster.enabled)
+        return ERR_OK;
+    struct cluster_options options = {.loop = c->loop,
+                                      .config = c->launch->config,
+                                      .resolver = c->resolver,
+                                      .admin_port = c->launch->admin_port,
+                                      .is_serving = scoreboard_any_serving(c->scoreboard),
+                                      .on_cluster_changed = on_joined_cluster,
+                                      .on_waiting = on_waiting,
+                                      .user = c};
+    enum err_code code = read_membership(c, &options.was_member, e);
+    if (code == ERR_OK)
+        code = cluster_open(&options, &c->cluster, e);
+    control_waiting_close(c->waiting);
+    c->waiting = NULL;
+    return code;
 }
 
 static void open_changes(struct control *c)
@@ -521,11 +550,14 @@ static void on_current(void *user)
 static void on_caught_up(void *user, bool is_current)
 {
     struct control *c = user;
-    if (!is_current) {
+    struct replicated_engine_status status = {0};
+    replicated_engine_status_get(c->engine, &status);
+    if (!is_current && !status.is_diverged && !status.is_excluded) {
         log_warn("cluster", "no quorum: serving this node's last state; changes to "
                             "proxy.init_resources are deferred until it returns");
-        defer_init(c);
     }
+    if (!is_current)
+        defer_init(c);
     if (is_current && !c->stopping)
         initialize(c);
     else
@@ -558,7 +590,8 @@ int control_run(struct launch *l)
     job_runner_start(c.jobs, JOB_START_PROCESS,
                      &(struct job_env){.loop = c.loop, .config = l->config});
     c.resolver = http_setup_resolver(c.loop, l->config);
-    if (open_cluster(&c, &e) != ERR_OK) {
+    if (scoreboard_map(LAUNCH_FD_SCOREBOARD, launch_slots(l), &c.scoreboard, &e) != ERR_OK ||
+        open_cluster(&c, &e) != ERR_OK) {
         log_error("cluster", "%s", e.msg);
         finish(&c);
         return e.code == ERR_CANCELED ? EXIT_SUCCESS : LAUNCH_EXIT_NO_STATE;
@@ -568,8 +601,7 @@ int control_run(struct launch *l)
     timeout_init(&c.worker_poll, c.loop, on_worker_poll);
     c.term = signals_watch(c.loop, SIGTERM, on_term, &c);
     c.retire = signals_watch(c.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &c);
-    if (scoreboard_map(LAUNCH_FD_SCOREBOARD, launch_slots(l), &c.scoreboard, &e) != ERR_OK ||
-        node_segment_map(LAUNCH_FD_NODE, &c.node, &e) != ERR_OK || !open_state(&c, &e)) {
+    if (node_segment_map(LAUNCH_FD_NODE, &c.node, &e) != ERR_OK || !open_state(&c, &e)) {
         log_error("state", "%s", e.msg);
         finish(&c);
         return LAUNCH_EXIT_NO_STATE;

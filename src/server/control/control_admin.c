@@ -13,7 +13,6 @@
 #include "process/scoreboard.h"
 #include "process/sockets.h"
 #include "process/version.h"
-#include "server/cluster/cluster.h"
 #include "server/cluster/cluster_admin.h"
 #include "server/cluster/cluster_status.h"
 #include "server/control/control_internal.h"
@@ -28,8 +27,9 @@ enum { ADMIN_CONNECTIONS_MAX = 1024, ADMIN_DRAIN_MAX = 64 * 1024 };
 static bool is_ready(void *user)
 {
     const struct control *c = user;
-    const bool is_removed = c->cluster != NULL && cluster_rejection_reason(c->cluster) != NULL;
-    return c->ready && !c->shutting_down && !is_removed && scoreboard_any_serving(c->scoreboard);
+    const bool is_excluded =
+        c->cluster != NULL && cluster_status_is_excluded(c->cluster, c->engine);
+    return c->ready && !c->shutting_down && !is_excluded && scoreboard_any_serving(c->scoreboard);
 }
 
 static bool write_metrics(void *user, struct buf *out)
@@ -37,7 +37,7 @@ static bool write_metrics(void *user, struct buf *out)
     const struct control *c = user;
     return metrics_write(out, c->scoreboard, c->node, version_text()) &&
            job_runner_write_metrics(c->jobs, out) &&
-           (c->cluster == NULL || cluster_status_write(c->cluster, c->engine, out));
+           cluster_admin_write_metrics(c->cluster_admin, out);
 }
 
 static void add_stats(void *user, json_t *row)

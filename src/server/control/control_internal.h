@@ -28,6 +28,7 @@ struct control {
     struct keyring_id wanted_key;
     struct init_retry *init_retry; /* NULL: proxy.init_resources was not deferred */
     struct cluster_catch_up catch_up;
+    struct control_waiting *waiting; /* while the cluster is being opened */
     struct engine *engine;
     struct change_sink *changes;
     struct kv_store *entries;

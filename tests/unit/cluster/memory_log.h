@@ -262,7 +262,7 @@ static inline void memory_log_deliver(struct loop_task *t)
     struct memory_batch b = h->batches.v[l->at - h->dropped];
     char *bytes = mem_dup(b.bytes, b.len);
     l->at++;
-    const struct shared_log_batch batch = {.position = {l->at, l->at * 3},
+    const struct shared_log_batch batch = {.position = {.count = l->at, .mark = l->at * 3},
                                            .session = {b.session, SHARED_LOG_SESSION_LEN},
                                            .number = b.number,
                                            .bytes = {bytes, b.len}};
@@ -304,7 +304,7 @@ static inline void memory_log_status(const struct shared_log *log, struct shared
     *ret = (struct shared_log_status){
         .writable = !l->partitioned,
         .is_coordinator = chosen == l,
-        .last = {memory_hub_end(h), memory_hub_end(h) * 3},
+        .last = {.count = memory_hub_end(h), .mark = memory_hub_end(h) * 3},
         .term = 1,
         .leader = str_of(chosen != NULL ? chosen->id : NULL),
     };

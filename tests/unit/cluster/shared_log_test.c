@@ -81,7 +81,8 @@ static void test_the_log_in_memory(void **state)
     assert_int_equal(append(loop, &l[1], 1, STR("y")), SHARED_LOG_DONE);
     turn(loop);
     assert_str(str_of(l[0].received), "1:x 2:y ");
-    const struct shared_log_snapshot s = {STR("00000000000000aa"), 0, {1, 3}};
+    const struct shared_log_snapshot s = {.id = STR("00000000000000aa"),
+                                          .position = {.count = 1, .mark = 3}};
     shared_log_put_snapshot(l[0].log, &s, on_done, &l[0]);
     turn(loop);
     shared_log_follow(l[1].log, (struct shared_log_position){0});

@@ -41,7 +41,8 @@ static bool compacts(enum etcd_ownership ownership)
     etcd_keys_init(&keys, STR("test"));
     const uint64_t before = put(batch);
     const uint64_t mark = put(batch);
-    const struct etcd_snapshot s = {.id = "x", .position = {1, mark}, .modified = mark};
+    const struct etcd_snapshot s = {
+        .id = "x", .position = {.count = 1, .mark = mark}, .modified = mark};
     struct etcd_compaction *c = etcd_compaction_create(client, &keys, ownership);
     while (exists(batch)) /* batches are deleted last, and in any case */
         etcd_compaction_tick(c, &s);

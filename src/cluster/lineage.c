@@ -1,0 +1,88 @@
+#include "cluster/lineage.h"
+
+#include <inttypes.h>
+
+#include "base/buf.h"
+#include "base/log.h"
+#include "cluster/log_applier.h"
+#include "store/store_dir.h"
+
+static uint64_t number_of(struct store_read *read, struct str key)
+{
+    struct str value = {0};
+    return store_get(read, STORE_META, key, &value) ? store_u64_of(value) : 0;
+}
+
+enum err_code lineage_read(struct store *store, struct lineage *ret, struct err *e)
+{
+    struct store_read *read = NULL;
+    struct str id = {0};
+    const enum err_code code = store_read_begin(store, &read, e);
+    if (code != ERR_OK)
+        return code;
+    *ret = (struct lineage){
+        .recovery = number_of(read, LINEAGE_RECOVERY_KEY),
+        .revision = number_of(read, STR("revision")),
+        .hash = number_of(read, STR("hash")),
+        .cluster = store_get(read, STORE_META, STR("cluster_id"), &id) ? str_hash(id) : 0};
+    ret->has_position = log_applier_position(read, &ret->position);
+    store_read_end(read);
+    return ERR_OK;
+}
+
+static bool is_same_cluster(const struct lineage *own, struct store_write *w)
+{
+    struct str id = {0};
+    return store_write_get(w, STORE_META, STR("cluster_id"), &id) && str_hash(id) == own->cluster;
+}
+
+/* A snapshot includes a batch if it has seen that batch's session get as far. */
+static bool has_last_batch(const struct lineage *own, struct store_write *w)
+{
+    const struct str session = {own->position.session, SHARED_LOG_SESSION_LEN};
+    return own->position.number > 0 &&
+           log_applier_written_session(w, session) >= own->position.number;
+}
+
+/* The log position must do if the last batch is unknown, or so old that its session has expired. */
+static bool follows(const struct lineage *own, struct store_write *w,
+                    const struct shared_log_position *position)
+{
+    if (position->count < own->position.count || !is_same_cluster(own, w))
+        return false;
+    return has_last_batch(own, w) || own->position.number == 0 ||
+           position->count - own->position.count > 2 * (uint64_t)LOG_APPLIER_MAX_LAG;
+}
+
+enum lineage_verdict lineage_compare(const struct lineage *own, struct store_write *w,
+                                     const struct shared_log_position *position)
+{
+    const uint64_t recovery = store_write_get_number(w, LINEAGE_RECOVERY_KEY);
+    if (own->has_position && recovery <= own->recovery) {
+        return recovery == own->recovery && follows(own, w, position) ? LINEAGE_CONTINUES
+                                                                      : LINEAGE_DIVERGES;
+    }
+    const bool is_equal = store_write_get_number(w, STR("revision")) == own->revision &&
+                          store_write_get_number(w, STR("hash")) == own->hash;
+    return own->revision == 0 || is_equal || has_last_batch(own, w) ? LINEAGE_CONTINUES
+                                                                    : LINEAGE_REPLACES;
+}
+
+enum err_code lineage_save_backup(struct store *store, const struct lineage *own,
+                                  const char *parent, struct err *e)
+{
+    struct buf dir;
+    buf_init(&dir, SIZE_MAX / 8);
+    (void)!buf_addf(&dir, "%s/discarded-%" PRIu64 "-%016" PRIx64, parent, own->revision, own->hash);
+    enum err_code code = store_dir_create(buf_cstr(&dir), e);
+    if (code == ERR_OK)
+        code = store_copy(store, buf_cstr(&dir), e);
+    if (code == ERR_OK) {
+        log_warn("cluster",
+                 "this node has changes that the cluster lacks: saved its state in %s before "
+                 "adopting the cluster's",
+                 buf_cstr(&dir));
+    }
+    buf_finish(&dir);
+    return code == ERR_CONFLICT ? ERR_OK : code;
+}

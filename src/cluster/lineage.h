@@ -1,0 +1,41 @@
+/* Lineage: the history that a store has followed. It decides whether a snapshot may replace the
+ * store. See docs/internals/decisions/0030-cluster-history.md. */
+#ifndef CLUSTER_LINEAGE_H
+#define CLUSTER_LINEAGE_H
+
+#include "cluster/shared_log.h"
+#include "store/store.h"
+
+/* The META key of the last recovery's number. Nodes of all versions accept changes of its
+ * prefix. */
+#define LINEAGE_RECOVERY_KEY STR("used\0recovery")
+
+struct lineage {
+    bool has_position;
+    struct shared_log_position position;
+    uint64_t recovery; /* grows with each recovery; 0: there was none */
+    uint64_t revision;
+    uint64_t hash;    /* of all changes */
+    uint64_t cluster; /* hash of the cluster id */
+};
+
+enum lineage_verdict {
+    LINEAGE_CONTINUES, /* the snapshot includes all changes of the store */
+    LINEAGE_REPLACES,  /* it does not, but a recovery or a join allows discarding them */
+    LINEAGE_DIVERGES,  /* it does not, and the store must stay as it is */
+};
+
+enum err_code lineage_read(struct store *store, struct lineage *ret, struct err *e)
+    __attribute__((warn_unused_result));
+
+/* Compares own with a snapshot of that position, which was just loaded into w. */
+enum lineage_verdict lineage_compare(const struct lineage *own, struct store_write *w,
+                                     const struct shared_log_position *position);
+
+/* Copies the store, whose lineage is own, to a new directory in parent, and logs its name. Does
+ * nothing if that copy exists. */
+enum err_code lineage_save_backup(struct store *store, const struct lineage *own,
+                                  const char *parent, struct err *e)
+    __attribute__((warn_unused_result));
+
+#endif

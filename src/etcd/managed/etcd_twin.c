@@ -1,0 +1,145 @@
+/* The other members know where the member ran last. Whatever responds there is asked for its name,
+ * because the address may belong to another member by now.
+ *
+ * A busy twin may not respond in time. So its node's lease counts too, once it has lasted longer
+ * than a dead node's would. */
+#include "etcd/managed/etcd_twin.h"
+
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/mem.h"
+#include "etcd/etcd_client.h"
+#include "etcd/etcd_keys.h"
+#include "io/timeout.h"
+
+/* Only a change of the address justifies a long wait. */
+enum { LIST_MS = 1000, MOVED_LIST_MS = 3000, PROBE_MS = 1500, UNMOVED_PROBE_MS = 400 };
+enum { LEASE_MS = 3000, LEASE_ROUNDS = 7, REQUEST_MAX = 4096 };
+
+struct etcd_twin {
+    struct etcd_twin_options in;
+    struct etcd_request *request;
+    char *url;       /* where a twin would run */
+    bool is_leased;  /* a node with the name was live at the last check */
+    unsigned rounds; /* of such checks */
+    struct timeout pause;
+};
+
+void etcd_twin_cancel(struct etcd_twin *t)
+{
+    if (t == NULL)
+        return;
+    etcd_client_cancel(t->request);
+    timeout_finish(&t->pause);
+    free(t->url);
+    free(t);
+}
+
+static void finish(struct etcd_twin *t, bool found)
+{
+    const struct etcd_twin_options in = t->in;
+    char *url = t->url;
+    t->url = NULL;
+    etcd_twin_cancel(t);
+    in.done(in.user, found ? url : NULL);
+    free(url);
+}
+
+static struct etcd_member find(const struct etcd_response *a, const char *name)
+{
+    struct str rest = a->message;
+    struct etcd_member m;
+    while (a->error.code == ERR_OK && etcd_message_next_member(&rest, &m)) {
+        if (str_eq(m.name, str_of(name)))
+            return m;
+    }
+    return (struct etcd_member){0};
+}
+
+static void on_probed(void *user, const struct etcd_response *a)
+{
+    struct etcd_twin *t = user;
+    const uint64_t id = find(a, t->in.name).id;
+    t->request = NULL;
+    if (id != 0 && id == etcd_message_responder(a->message))
+        finish(t, true);
+    else if (t->is_leased && t->rounds < LEASE_ROUNDS)
+        timeout_set(&t->pause, a->error.code == ERR_OK ? PROBE_MS : 0);
+    else
+        finish(t, t->is_leased);
+}
+
+/* Returns false if no twin can run at t->url. */
+static bool probe(struct etcd_twin *t)
+{
+    const bool is_own = strcmp(t->url, t->in.own_url) == 0;
+    if (is_own && t->in.is_own_url_local)
+        return false;
+    const struct etcd_request_spec q = {.method = ETCD_MEMBERS,
+                                        .member = str_of(t->url),
+                                        .timeout_ms = is_own ? UNMOVED_PROBE_MS : PROBE_MS};
+    t->request = etcd_client_send(t->in.client, &q, on_probed, t);
+    return true;
+}
+
+static void on_lease(void *user, const struct etcd_response *a)
+{
+    struct etcd_twin *t = user;
+    struct etcd_range_response range = {0};
+    t->request = NULL;
+    const bool is_known = a->error.code == ERR_OK && etcd_message_read_range(a->message, &range);
+    t->is_leased = is_known && range.count > 0;
+    t->rounds++;
+    if (!probe(t))
+        finish(t, false);
+}
+
+static void check_lease(struct timeout *timer)
+{
+    struct etcd_twin *t = container_of(timer, struct etcd_twin, pause);
+    struct etcd_keys keys;
+    struct etcd_key key;
+    struct buf message;
+    etcd_keys_init(&keys, str_of(t->in.cluster));
+    buf_init(&message, REQUEST_MAX);
+    etcd_message_range(
+        &message, &(struct etcd_range){.key = etcd_keys_format(&keys, &key, "nodes/%s", t->in.name),
+                                       .count_only = true});
+    const struct etcd_request_spec q = {
+        .method = ETCD_RANGE, .message = buf_str(&message), .timeout_ms = LEASE_MS};
+    t->request = etcd_client_send(t->in.client, &q, on_lease, t);
+    buf_finish(&message);
+}
+
+static void on_listed(void *user, const struct etcd_response *a)
+{
+    struct etcd_twin *t = user;
+    const struct str listed = find(a, t->in.name).client_url;
+    t->request = NULL;
+    if (listed.len > 0) {
+        free(t->url);
+        t->url = mem_dup(listed.p, listed.len);
+    }
+    if (listed.len > 0 && strcmp(t->url, t->in.own_url) != 0)
+        check_lease(&t->pause);
+    else if (!probe(t))
+        finish(t, false);
+}
+
+struct etcd_twin *etcd_twin_find(const struct etcd_twin_options *options)
+{
+    struct etcd_twin *t = mem_alloc(sizeof(*t));
+    *t = (struct etcd_twin){.in = *options, .url = mem_strdup(options->last_url)};
+    timeout_init(&t->pause, options->loop, check_lease);
+    if (options->has_others) {
+        const bool has_moved = strcmp(options->last_url, options->own_url) != 0;
+        const struct etcd_request_spec q = {.method = ETCD_MEMBERS,
+                                            .timeout_ms = has_moved ? MOVED_LIST_MS : LIST_MS};
+        t->request = etcd_client_send(options->client, &q, on_listed, t);
+    } else if (!probe(t)) {
+        etcd_twin_cancel(t);
+        return NULL;
+    }
+    return t;
+}

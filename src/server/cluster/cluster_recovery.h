@@ -1,0 +1,30 @@
+/* Cluster recovery: continues the cluster from this node, after the loss of the quorum or of the
+ * log. */
+#ifndef SERVER_CLUSTER_CLUSTER_RECOVERY_H
+#define SERVER_CLUSTER_CLUSTER_RECOVERY_H
+
+#include "server/cluster/cluster_options.h"
+
+struct cluster;
+struct engine;
+struct store;
+
+/* The owner sets the first three members, which are borrowed. */
+struct cluster_recovery {
+    struct cluster *cluster;
+    struct engine *engine;
+    struct store *store;
+    struct log_recovery *log;
+    cluster_done_fn done; /* NULL: none is running */
+    void *user;
+};
+
+/* node must name this node. Without a quorum it becomes the only member. With one, some live node
+ * must be ahead of the log; otherwise the error is CONFLICT. done is called once. */
+void cluster_recovery_start(struct cluster_recovery *r, const char *node, cluster_done_fn done,
+                            void *user);
+
+/* Call after the engine has closed. Completes a running recovery with UNAVAILABLE. */
+void cluster_recovery_finish(struct cluster_recovery *r);
+
+#endif

@@ -1,0 +1,22 @@
+/* Cluster rejoin: replaces this node's etcd member by a new one, when its data is of no use any
+ * more. The node keeps its store and serves meanwhile. Internal to the cluster node. */
+#ifndef SERVER_CLUSTER_CLUSTER_REJOIN_H
+#define SERVER_CLUSTER_CLUSTER_REJOIN_H
+
+#include "base/str.h"
+
+struct cluster;
+
+/* Stops etcd, sets its data aside, and joins through voters, a list of client URLs. */
+void cluster_rejoin_start(struct cluster *c, struct str voters);
+
+/* Handles an etcd that has exited because its data is damaged or outdated; user is the cluster. */
+void cluster_rejoin_on_damaged(void *user);
+
+/* Records that the local member starts without data, as a learner or as the first voter. */
+void cluster_rejoin_on_new_member(struct cluster *c, bool is_learner);
+
+/* Records a new member list, whose voters have these client URLs. */
+void cluster_rejoin_on_members(struct cluster *c, struct str voters);
+
+#endif
