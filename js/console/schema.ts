@@ -37,7 +37,7 @@ export function shapeOf(s: Schema): Shape {
     if (s.type === 'array') return 'list';
     if (s.type === 'boolean') return 'flag';
     if (s.type === 'integer' || s.type === 'number') return 'number';
-    if (s.type === 'string') return (s.maxLength ?? 0) >= 65536 ? 'long' : 'text';
+    if (s.type === 'string') return (s.maxLength ?? 0) >= 16384 ? 'long' : 'text';
     return 'json';
 }
 

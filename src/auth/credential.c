@@ -78,10 +78,10 @@ static size_t find_key(struct str text, size_t from, size_t *end)
     for (size_t at = from; at + UNMASKED_MAX < text.len; at++) {
         const struct str rest = str_skip(text, at);
         size_t len = 0;
-        if (rest.p[0] == PREFIX[0] && str_starts(rest, STR(PREFIX))) {
+        if (text.p[at] == PREFIX[0] && str_starts(rest, STR(PREFIX))) {
             while (len < rest.len && is_base64url(rest.p[len]))
                 len++;
-        } else if (rest.p[0] == JWT_PREFIX[0] && at >= no_jwt_before &&
+        } else if (text.p[at] == JWT_PREFIX[0] && at >= no_jwt_before &&
                    str_starts(rest, STR(JWT_PREFIX))) {
             len = end_of_jwt(rest, &no_jwt_before);
             no_jwt_before += at;

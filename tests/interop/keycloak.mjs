@@ -31,7 +31,7 @@ function writeRealm(origin) {
     const user = (username, more) => ({ username, enabled: true, firstName: username, lastName: 'Test', emailVerified: true, credentials: [{ type: 'password', value: 'password' }], ...more });
     const mapper = (protocolMapper, config) => ({ name: protocolMapper, protocol: 'openid-connect', protocolMapper, config });
     const realm = {
-        realm: 'home', enabled: true, revokeRefreshToken: true, groups: groups.map((name) => ({ name })), roles: { realm: [{ name: 'staff' }] },
+        realm: 'shop', enabled: true, revokeRefreshToken: true, groups: groups.map((name) => ({ name })), roles: { realm: [{ name: 'staff' }] },
         users: [user('ada', { email: 'ada@example.com', groups, realmRoles: ['staff'] }), user('bob', { email: 'bob@example.com' }), user('eve', { email: 'eve@other.example' })],
         clients: [{
             clientId: 'app', secret: 'the secret', directAccessGrantsEnabled: true, redirectUris: [`${origin}/_login`],
@@ -41,7 +41,7 @@ function writeRealm(origin) {
     };
     rmSync(join(home, 'data'), { recursive: true, force: true });
     mkdirSync(join(home, 'data', 'import'), { recursive: true });
-    writeFileSync(join(home, 'data', 'import', 'home-realm.json'), JSON.stringify(realm));
+    writeFileSync(join(home, 'data', 'import', 'shop-realm.json'), JSON.stringify(realm));
 }
 
 // Browsers reach Keycloak through this relay, and the gateway reaches it directly.
@@ -57,11 +57,11 @@ async function relay(port) {
 async function check({ gateway, browser, clock, token }) {
     const logIn = async (name, url) => {
         const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
-        page.setDefaultTimeout(120000);
+        page.setDefaultTimeout(60000);
         await page.goto(url);
         await page.fill('#username', name);
         await page.fill('#password', 'password');
-        await Promise.all([page.waitForURL(url), page.click('#kc-login')]);
+        await Promise.all([page.waitForURL((at) => at.href === url), page.click('#kc-login')]);
         return page;
     };
     const shown = async (page) => JSON.parse(await page.textContent('pre'));
@@ -107,7 +107,7 @@ const echo = (req, res) => res.setHeader('Content-Type', 'text/plain').end(JSON.
 async function token(username) {
     const body = String(new URLSearchParams({ grant_type: 'password', client_id: 'app', client_secret: 'the secret', username, password: 'password' }));
     const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };
-    return (await request(`${internalUrl}/realms/home/protocol/openid-connect/token`, { method: 'POST', headers, body, ca: ca.cert })).json.access_token;
+    return (await request(`${internalUrl}/realms/shop/protocol/openid-connect/token`, { method: 'POST', headers, body, ca: ca.cert })).json.access_token;
 }
 
 await withUpstream(echo, (upstream) => withGateway({}, async (gateway) => {
@@ -118,7 +118,7 @@ await withUpstream(echo, (upstream) => withGateway({}, async (gateway) => {
     const stopped = once(keycloak, 'close');
     let browser;
     try {
-        await until('Keycloak answers', async () => (await request(`${internalUrl}/realms/home`, { ca: ca.cert })).status === 200, 400000, 1000);
+        await until('Keycloak answers', async () => (await request(`${internalUrl}/realms/shop`, { ca: ca.cert })).status === 200, 400000, 1000);
         const auth = await applyRecipe(gateway, 'Keycloak', upstream, { 'https://id.example': publicUrl });
         for (const section of [auth.jwt, auth.login]) Object.assign(section, { internalUrl, tlsCa: ca.cert });
         Object.assign(auth.login, { accessTokenHeader: 'Authorization', emailDomains: ['example.com'] });

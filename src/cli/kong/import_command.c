@@ -9,6 +9,7 @@
 #include "cli/kong/kong_import.h"
 #include "cli/term/diag.h"
 #include "cli/term/value_file.h"
+#include "config/resources.h"
 
 enum { SPLIT, ROUTE_ORDER };
 
@@ -69,17 +70,29 @@ static void warn_if_not_empty(const char *folder)
     (void)closedir(dir);
 }
 
-static void check_size(const json_t *all, bool is_split, struct kong_report *report)
+/* Reports an output that apply would reject for its size. */
+static void check_size(json_t *all, bool is_split, struct kong_report *report)
 {
+    const char *kind = NULL;
+    const json_t *list = NULL;
+    json_object_foreach(all, kind, list)
+    {
+        if (!is_split && json_array_size(list) > RESOURCES_LIST_MAX) {
+            kong_report_unsupported(report, "output",
+                                    "%zu %s, but apply reads %d from one file; use --split",
+                                    json_array_size(list), kind, RESOURCES_LIST_MAX);
+        }
+    }
     if (json_dumpb(all, NULL, 0, JSON_COMPACT) < EXPORT_TEXT_APPLY_MAX)
         return;
-    if (is_split)
+    if (is_split) {
         kong_report_differs(report, "output",
                             "over 16 MiB; raise limits.admin_body_max to apply it");
-    else
+    } else {
         kong_report_unsupported(
             report, "output",
             "over the 16 MiB that apply reads; use --split, and raise limits.admin_body_max");
+    }
 }
 
 static enum kong_file_order find_order(const char *name)

@@ -376,10 +376,11 @@ static void share_limits(const struct account *a, size_t credentials, size_t pos
     (void)json_object_set_new(a->data, "limitKey",
                               username != NULL ? json_sprintf("consumer:%s", username)
                                                : json_sprintf("consumer#%zu", position));
-    if (c->limits_by_credential)
+    if (c->limits_by_credential) {
         kong_report_differs(
             c->report, a->where,
             "its credentials share their rate limit, also with limit_by: credential");
+    }
 }
 
 static void add_credentials(const struct account *a, const json_t *credentials,

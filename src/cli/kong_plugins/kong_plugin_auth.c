@@ -160,10 +160,11 @@ void kong_plugin_auth_jwt(struct kong_target *t, const json_t *config, const cha
         kong_report_differs(t->report, where,
                             "claims_to_verify lacks exp, but expired tokens get 401");
     }
-    if (!kong_json_contains(verified, "nbf"))
+    if (!kong_json_contains(verified, "nbf")) {
         kong_report_differs(
             t->report, where,
             "claims_to_verify lacks nbf, but tokens that are not valid yet get 401");
+    }
     if (expires_in_max > 0)
         (void)json_object_set_new(jwt, "maxExpiresIn",
                                   json_sprintf("%llds", (long long)expires_in_max));

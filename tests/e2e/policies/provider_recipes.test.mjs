@@ -10,7 +10,7 @@ const offline = (query) => query.scope.includes('offline_access');
 
 // origin and path form the issuer. id and access are token claims. refreshes tells if an authorization request gets a refresh token.
 const PROVIDERS = {
-    Keycloak: { origin: 'https://id.example', path: '/realms/home', id: { groups: staff }, access: { aud: 'account', azp: 'app', realm_access: { roles: staff } }, refreshes: () => true },
+    Keycloak: { origin: 'https://id.example', path: '/realms/shop', id: { groups: staff }, access: { aud: 'account', azp: 'app', realm_access: { roles: staff } }, refreshes: () => true },
     'Entra ID': { origin: 'https://login.microsoftonline.com', path: '/TENANT-ID/v2.0', id: { roles: staff }, access: { roles: staff }, refreshes: offline },
     Google: {
         origin: 'https://accounts.google.com', path: '', id: { groups: staff, email: 'ada@example.com', email_verified: true }, logout: /^\/goodbye$/,

@@ -30,6 +30,9 @@ static void test_masks(void **state)
         {"/dg_a_path_of_a_user/dg_x", "/dg_a_path_of_a_user/dg_x"},
         {"/%s?a=%s&b=%s", "/***?a=***&b=***"},
         {"%s", "***"},
+        {"?t=eyJhbGciOiJIUzI1NiJ9.e30.c2ln&k=%s", "?t=***&k=***"},
+        {"?cursor=eyJvZmZzZXQiOjEwMCwibGltaXQiOjEwfQ",
+         "?cursor=eyJvZmZzZXQiOjEwMCwibGltaXQiOjEwfQ"},
         {"?d=ddg_%s", "?d=d***"},
     };
     char key[CREDENTIAL_KEY_SIZE];

@@ -1,5 +1,6 @@
 #include "auth/signature.h"
 #include "base/buf.h"
+#include "base/container.h"
 #include "codec/base64.h"
 #include "testing.h"
 
@@ -100,13 +101,64 @@ static void test_weak_keys(void **state)
     assert_null(signature_key_rsa(STR(""), STR("\1\0\1")));
 }
 
+static void test_pem_keys(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *pem;
+        const char *algorithm; /* NULL: not usable */
+    } rows[] = {
+        {"-----BEGIN RSA PUBLIC KEY-----\n"
+         "MIIBCgKCAQEAoHa/dLQ3emb1DgWbEcTS+nMQ37hiboNCz2OjiVhLi7EQTRlrskSt\n"
+         "EewayjHOYsZoQ+7Mr9mYrjVtNzCg8c+ooOHaYDPmtfVsztrVgOnLK/Xj3/saWkT8\n"
+         "0tIFQBZ4Of02FmUtsN2gtcCn6NeNircfLCA+0qxURVllHOmRuhHj6GwvZazQMcya\n"
+         "DHHeVwPdHtsD0C9eNVp0ePo3uJnwUnLpy1TGQ4ixXANh761o2NUqylOwW9jGbZAv\n"
+         "IYQ95HLvlD1rzZwMn4TmzLPnEIAx3FeKSInYYc1/gLeR2HeLI+YzPaiTrZhJqOsJ\n"
+         "x9O8hQEnQLgJD6ucp8PS88vgMob2EFuk7wIDAQAB\n"
+         "-----END RSA PUBLIC KEY-----\n",
+         "PS256"},
+        {"-----BEGIN PUBLIC KEY-----\n"
+         "MCowBQYDK2VwAyEAqYPyru2zy+o2MsgQnCvZ9sHT9j/A60Hna2exzlX0tCo=\n"
+         "-----END PUBLIC KEY-----\n",
+         "EdDSA"},
+        {"-----BEGIN PUBLIC KEY-----\n"
+         "MHYwEAYHKoZIzj0CAQYFK4EEACIDYgAEdmZEJ0qVBDwtaI90+6quU6zzvZaZYSr2\n"
+         "QlQNPyVF3RwcqRHphiQuhKujCXuGq+ZiG7vl5vSGeiztCW3uWpUu1oR9YispWDVT\n"
+         "EiPusR0G8M5TO57OXdM4uC9rBPGupV5G\n"
+         "-----END PUBLIC KEY-----\n",
+         "ES384"},
+        {"-----BEGIN PUBLIC KEY-----\n"
+         "MFYwEAYHKoZIzj0CAQYFK4EEAAoDQgAEP6rvtgqI6dR2Oo6MEvPyZfBSMZTFcQfg\n"
+         "sYHtbCZqPDxussHhIZk3bF+b2rB2YeE7HPs1yGgbPV+xQyJ7x8Dd7g==\n"
+         "-----END PUBLIC KEY-----\n",
+         NULL},
+        {"-----BEGIN PUBLIC KEY-----\n"
+         "MIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQDYq3knviAqf8EMoRNyDzeeGeL5\n"
+         "3FBUTq1+Peq2WsVuUXdCdAFQZdSRgSdg/GvzmXpatl1qJDDQZpS3fzLRYaPSWQiw\n"
+         "eoWCMj8vcmw9SQ3EP68/8oxhpcOwodVEuEOcH64ZzhCdWH28HjzViy4kFyuZ0XDW\n"
+         "zrqCwWrma4tVBte3fQIDAQAB\n"
+         "-----END PUBLIC KEY-----\n",
+         NULL},
+        {"-----BEGIN CERTIFICATE-----\n"
+         "QUJD\n"
+         "-----END CERTIFICATE-----\n",
+         NULL},
+        {"", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct signature_key *k = signature_key_from_pem(str_of(rows[i].pem));
+        assert_int_equal(k != NULL, rows[i].algorithm != NULL);
+        assert_true(k == NULL || signature_key_supports(k, str_of(rows[i].algorithm)));
+        signature_key_destroy(k);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hmac),
-        cmocka_unit_test(test_ecdsa),
-        cmocka_unit_test(test_ed25519),
-        cmocka_unit_test(test_weak_keys),
+        cmocka_unit_test(test_hmac),     cmocka_unit_test(test_ecdsa),
+        cmocka_unit_test(test_ed25519),  cmocka_unit_test(test_weak_keys),
+        cmocka_unit_test(test_pem_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
