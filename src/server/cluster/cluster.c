@@ -310,6 +310,13 @@ static enum err_code open_external(struct cluster *c, struct err *e)
     return code;
 }
 
+void cluster_set_external_tls(struct cluster *c, const struct tls_client_config_source *pem)
+{
+    struct tls_client_config *tls = tls_client_config_create(pem);
+    etcd_client_set_tls(c->client, tls);
+    tls_client_config_release(tls);
+}
+
 enum err_code cluster_open(const struct cluster_options *options, struct cluster **ret,
                            struct err *e)
 {

@@ -11,11 +11,15 @@
 
 struct cluster;
 struct shared_log;
+struct tls_client_config_source;
 
 /* Runs the loop until this node is a member; blocks for as long as no other node responds. Returns
  * CANCELED if the server is stopped meanwhile. */
 enum err_code cluster_open(const struct cluster_options *options, struct cluster **ret,
                            struct err *e) __attribute__((warn_unused_result));
+
+/* Replaces the CA and the client certificate for later requests to an external etcd. */
+void cluster_set_external_tls(struct cluster *c, const struct tls_client_config_source *pem);
 
 /* Creates the shared log. Call once; the caller closes it. */
 struct shared_log *cluster_log(struct cluster *c);

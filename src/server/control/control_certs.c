@@ -2,10 +2,13 @@
 
 #include <string.h>
 
+#include "base/container.h"
 #include "base/log.h"
 #include "codec/json/json.h"
 #include "codec/x509/certificate.h"
+#include "http/tls/tls_client_config.h"
 #include "process/worker_links.h"
+#include "server/cluster/cluster.h"
 #include "server/control/cert_expiry.h"
 #include "server/control/control_internal.h"
 #include "server/control/file_watch.h"
@@ -54,6 +57,42 @@ static enum err_code on_admin_files(void *user, json_t *texts, struct err *e)
     return rc;
 }
 
+static enum err_code on_etcd_files(void *user, json_t *texts, struct err *e)
+{
+    const struct control *c = user;
+    const struct tls_client_config_source pem = {
+        .ca_pem = json_text_str(json_object_get(texts, "ca")),
+        .cert = json_text_str(json_object_get(texts, "cert")),
+        .key = json_text_str(json_object_get(texts, "key"))};
+    struct x509_store_st *ca = NULL;
+    struct certificate *cert = NULL;
+    enum err_code rc = pem.ca_pem.len > 0 ? certificate_read_ca_bundle(pem.ca_pem, &ca, e) : ERR_OK;
+    if (rc == ERR_OK && pem.cert.len > 0)
+        rc = certificate_read(pem.cert, pem.key, &cert, e);
+    certificate_free_ca_bundle(ca);
+    certificate_unref(cert);
+    if (rc != ERR_OK)
+        return rc;
+    cluster_set_external_tls(c->cluster, &pem);
+    log_info("tls", "loaded the certificate files for etcd");
+    return ERR_OK;
+}
+
+static void watch_etcd(struct control *c)
+{
+    const struct config_cluster *cluster = &c->launch->config->cluster;
+    const char *const files[][2] = {
+        {"ca", cluster->ca_file}, {"cert", cluster->cert_file}, {"key", cluster->key_file}};
+    json_t *paths = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        if (files[i][1][0] != '\0')
+            (void)json_object_set_new(paths, files[i][0], json_text_string(str_of(files[i][1])));
+    }
+    if (c->cluster != NULL && cluster->endpoints[0] != '\0' && json_object_size(paths) > 0)
+        file_watch_add(c->cert_files, "the etcd client", paths, on_etcd_files, c);
+    json_decref(paths);
+}
+
 static void watch(struct control *c, const char *label, const struct config_tls *t,
                   file_watch_fn fn)
 {
@@ -71,6 +110,7 @@ void control_certs_watch(struct control *c)
     c->cert_files = file_watch_create(c->loop);
     watch(c, "proxy.tls", proxy, on_proxy_files);
     watch(c, "admin.tls", &c->launch->config->admin.tls, on_admin_files);
+    watch_etcd(c);
     /* The workers may have the certificate of a reload that was rolled back. */
     if (proxy->enabled && proxy->cert_file[0] == '\0')
         worker_links_set_certificate(c->links, str_of(proxy->cert), str_of(proxy->key));

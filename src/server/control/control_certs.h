@@ -1,5 +1,5 @@
-/* Listener certificates: loads the files of proxy.tls and admin.tls again when they change. Workers
- * get the contents over their links, and never open the files. */
+/* Configured certificates: loads the files of proxy.tls, admin.tls and an external etcd again when
+ * they change. Workers get the contents over their links, and never open the files. */
 #ifndef SERVER_CONTROL_CONTROL_CERTS_H
 #define SERVER_CONTROL_CONTROL_CERTS_H
 

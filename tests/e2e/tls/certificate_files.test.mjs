@@ -1,9 +1,12 @@
 // Changed certificate files take effect without a reload, and cut no connection.
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
+import net from 'node:net';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import tls from 'node:tls';
 import { TestCa } from '../lib/certificates.mjs';
 import { freePort, request, temporaryDirectory, tlsPortOf, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { shown } from '../lib/tls_client.mjs';
@@ -36,7 +39,7 @@ const pair = (...names) => {
     return { cert, key };
 };
 
-describe('certificate files', { concurrency: 2 }, () => {
+describe('certificate files', { concurrency: 3 }, () => {
     it('of the listeners are loaded while a stream stays open', async () => {
         const files = volume(pair('first.test'));
         const keys = { cert_file: files.path('cert'), key_file: files.path('key') };
@@ -109,5 +112,37 @@ describe('certificate files', { concurrency: 2 }, () => {
             await until('the new CA admits its client', async () => (await request(`https://127.0.0.1:${port}/`, client)).status === 404);
             await until('the service has it', async () => (await read('service/s')).tlsCa === newCa.cert);
         });
+    });
+
+    it('for an external etcd are used from the next request on', async () => {
+        const [port, peerPort] = [await freePort(), await freePort()];
+        const [client, peer] = [port, peerPort].map((n) => `http://127.0.0.1:${n}`);
+        const dir = temporaryDirectory();
+        const etcd = spawn('etcd', ['--name=one', `--data-dir=${dir}`, `--listen-client-urls=${client}`, `--advertise-client-urls=${client}`,
+            `--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`, `--initial-cluster=one=${peer}`], { stdio: 'ignore' });
+        // Terminates TLS for etcd, to see the client certificates.
+        const seen = new Set();
+        const front = tls.createServer({ ...pair('127.0.0.1'), ca: ca.cert, requestCert: true, ALPNProtocols: ['h2'] }, (socket) => {
+            seen.add(socket.getPeerCertificate().subject.CN);
+            const back = net.connect(port, '127.0.0.1').on('error', () => socket.destroy());
+            socket.on('error', () => back.destroy()).pipe(back).pipe(socket);
+        });
+        try {
+            await new Promise((done) => front.listen(0, '127.0.0.1', done));
+            await until('etcd is healthy', async () => (await request(`${client}/health`)).status === 200);
+            const files = volume({ ...pair('first'), ca: ca.cert });
+            const cluster = { enabled: true, endpoints: `https://127.0.0.1:${front.address().port}`, ca_file: files.path('ca'), cert_file: files.path('cert'), key_file: files.path('key') };
+            await withGateway({ workers: 1, node_id: 'a', cluster }, async (gateway) => {
+                const at = gateway.log.length;
+                files.update({ ...pair('second'), ca: ca.cert });
+                await gateway.logged(/loaded the certificate files for etcd/, at);
+                await gateway.put('namespace', { name: 'after' });
+                assert.deepEqual([...seen], ['first', 'second']);
+            });
+        } finally {
+            etcd.kill('SIGKILL');
+            front.close();
+            rmSync(dir, { recursive: true, force: true });
+        }
     });
 });
