@@ -68,12 +68,13 @@ static void on_directory(void *user, const struct acme_response *response)
 {
     struct acme_ari *r = user;
     const struct str url = json_text_str(json_object_get(response->json, "renewalInfo"));
-    if (response->error != NULL || url.len == 0)
-        end(r, &(struct acme_ari_result){
-                   .error = response->error,
-                   .retry_after_s = response->error != NULL ? response->retry_after_s : 0});
-    else if (!buf_addf(&r->url, "%.*s%s%.*s", STR_ARG(url), str_ends(url, STR("/")) ? "" : "/",
-                       STR_ARG(buf_str(&r->id))))
+    if (response->error != NULL) {
+        end(r, &(struct acme_ari_result){.error = response->error,
+                                         .retry_after_s = response->retry_after_s});
+        return;
+    }
+    if (url.len == 0 || !buf_addf(&r->url, "%.*s%s%.*s", STR_ARG(url),
+                                  str_ends(url, STR("/")) ? "" : "/", STR_ARG(buf_str(&r->id))))
         end(r, &(struct acme_ari_result){0});
     else
         acme_client_get(r->acme_client, buf_str(&r->url), on_info, r);
