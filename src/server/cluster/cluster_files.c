@@ -233,10 +233,11 @@ enum err_code cluster_files_sign(const struct cluster_files *f, struct str csr, 
     const uint32_t days = f->cert == NULL ? CLUSTER_FILES_CA_DAYS : CLUSTER_FILES_NODE_DAYS;
     const struct cluster_ca_subject subject = {
         .name = node, .hosts = hosts, .host_count = ARRAY_LEN(hosts), .days = days};
-    if (f->ca_key == NULL)
+    if (f->ca_key == NULL) {
         return err_set(e, ERR_UNAVAILABLE,
                        "this node has no CA key, because it is non-voting or has only just "
                        "joined: use another member, or try again");
+    }
     return cluster_ca_sign(&ca, csr, &subject, cert, e);
 }
 
