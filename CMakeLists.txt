@@ -29,7 +29,7 @@ include(cmake/console.cmake)
 
 # One static library per folder of src/, in the layer order of src/LAYERS. A library links only
 # those before it.
-set(DGATE_FOLDERS base io node codec auth encryption store model route journal http script engine cluster etcd change config upstream
+set(DGATE_FOLDERS base io node codec auth encryption store model route journal http script engine cluster etcd change config bundle upstream
     acme policy catalog proxy process policies common telemetry admin)
 # The policies' schemas belong to the model library, so that the CLI has them without the proxy.
 file(GLOB_RECURSE DGATE_POLICY_SCHEMAS CONFIGURE_DEPENDS
@@ -86,7 +86,7 @@ list(FILTER cli_sources EXCLUDE REGEX "/main\\.c$")
 add_library(dgate_cli STATIC ${cli_sources})
 dgate_compile_options(dgate_cli)
 target_compile_definitions(dgate_cli PRIVATE DGATE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(dgate_cli PUBLIC dgate_config PkgConfig::CURL)
+target_link_libraries(dgate_cli PUBLIC dgate_bundle PkgConfig::CURL)
 add_executable(dgate-cli src/cli/main.c)
 dgate_compile_options(dgate-cli)
 target_link_options(dgate-cli PRIVATE -Wl,--as-needed)

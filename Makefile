@@ -72,7 +72,7 @@ soak-cluster: deps-test release ## like test-cluster, with 200 faults: three and
 	FAULTS=100 NODES=3 SEED=3 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 	FAULTS=100 NODES=5 SEED=5 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 
-interop: deps-test release ## run third-party conformance suites: h2spec, gRPC, http-cache-tests, Keycloak (needs Go, npm, Java and Maven)
+interop: deps-test release ## run third-party conformance suites: h2spec, gRPC, http-cache-tests, Keycloak, workerd (needs Go, npm, Java and Maven)
 	node tests/interop/h2spec.mjs
 	node tests/interop/grpc.mjs
 	node tests/interop/go_http.mjs
@@ -80,6 +80,7 @@ interop: deps-test release ## run third-party conformance suites: h2spec, gRPC, 
 	node tests/interop/keycloak.mjs
 	node tests/interop/alerts.mjs
 	node tests/interop/step_ca.mjs
+	node tests/interop/packages.mjs
 
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	node bench/bench.mjs

@@ -82,6 +82,12 @@ add_custom_command(
     COMMENT "Bundling js/runtime/main.ts"
     VERBATIM)
 dgate_js_embed(DGATE_JS_OBJECTS runtime ${DGATE_JS_DIR}/runtime.js)
+# Packages that few modules need, as a function that js/runtime/node/packages.ts evaluates on first
+# use. Async functions are lowered to then() calls, which propagate the async context.
+dgate_js_bundle(DGATE_JS_OBJECTS packages packages/main.ts --format=cjs --target=safari16.4
+    --supported:async-await=false --supported:async-generator=false --supported:for-await=false
+    --external:buffer --external:process --external:abort-controller
+    "--banner:js=(function(module,require){" "--footer:js=})")
 set(DGATE_JS_GZIP ON) # TypeScript's compiler: 3.6 MB
 dgate_js_bundle(DGATE_JS_OBJECTS compiler compiler/main.ts ${script})
 # The prelude of the modules that the validator generates, which the validator imports as text.
@@ -117,6 +123,12 @@ foreach(name dgate test web)
 endforeach()
 dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_hello ${CMAKE_SOURCE_DIR}/js/tool/init/hello.ts)
 dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_hello_test ${CMAKE_SOURCE_DIR}/js/tool/init/hello.test.ts)
+dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_hono ${CMAKE_SOURCE_DIR}/js/tool/init/hono/app.ts)
+dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_hono_test ${CMAKE_SOURCE_DIR}/js/tool/init/hono/app.test.ts)
+foreach(name hello hono)
+    dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_${name}_package ${CMAKE_SOURCE_DIR}/js/tool/init/${name}.package.json)
+    dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_${name}_resources ${CMAKE_SOURCE_DIR}/js/tool/init/${name}.yaml)
+endforeach()
 dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_project ${CMAKE_SOURCE_DIR}/js/tool/init/project.json)
 add_custom_target(dgate_js DEPENDS ${DGATE_JS_OBJECTS} ${DGATE_JS_TOOL_OBJECTS})
 

@@ -3,6 +3,7 @@
 import ts from "typescript";
 
 import { Bindings, type Subject } from "./bindings";
+import { isBundle } from "./bundled";
 import { escapes } from "./escapes";
 import { declaredNames } from "./modules";
 import { FUNCTIONS, importProblem } from "./names";
@@ -63,6 +64,7 @@ function isBlockingCall(callee: ts.Expression): boolean {
 class Analysis {
     readonly facts: Facts;
     readonly #bindings: Bindings;
+    readonly #isBundle: boolean;
     readonly #exports = new Set<string>();
     readonly #declared = new Set<string>(); // at the top level
     readonly #dgateNames = new Set<string>(); // identifiers that hold the "dgate" module
@@ -77,6 +79,7 @@ class Analysis {
         private readonly builtins: readonly string[],
     ) {
         this.#bindings = new Bindings(file);
+        this.#isBundle = isBundle(file.text);
         this.facts = {
             isModule: ts.isExternalModule(file),
             dgate1: ts.isExternalModule(file),
@@ -145,7 +148,8 @@ class Analysis {
         const declared = declaredNames(s);
         declared.forEach((n) => this.#declared.add(n));
         if (exported) declared.forEach((n) => this.#exports.add(n));
-        this.facts.functions.push(...declared.filter((n) => FUNCTIONS.includes(n)));
+        // The top level of a bundle also has the functions of packages, such as Hono's errorHandler.
+        if (!this.#isBundle) this.facts.functions.push(...declared.filter((n) => FUNCTIONS.includes(n)));
 
         if (ts.isExportAssignment(s)) this.#exports.add("default");
         if (ts.isExportDeclaration(s) && s.exportClause !== undefined && !s.isTypeOnly)
@@ -161,8 +165,6 @@ class Analysis {
         else if (ts.isExportDeclaration(node)) this.#exportDeclaration(node);
         else if (ts.isImportEqualsDeclaration(node)) this.#importEquals(node);
         else if (ts.isCallExpression(node)) this.#call(node);
-        else if (ts.isMetaProperty(node) && node.keywordToken === ts.SyntaxKind.ImportKeyword)
-            this.problems.add(node.getStart(), "import.meta is not available: a module has no URL");
         else if (ts.isPropertyAccessExpression(node)) this.#property(node);
         else if (ts.isElementAccessExpression(node)) this.#element(node);
         else if (ts.isIdentifier(node)) this.#identifier(node);
@@ -200,11 +202,7 @@ class Analysis {
 
     #call(node: ts.CallExpression): void {
         const callee = node.expression;
-        if (callee.kind === ts.SyntaxKind.ImportKeyword) {
-            const text = "import() is not available: modules are linked before they run, so use a static import";
-            this.problems.add(node.getStart(), text);
-        }
-        this.#refuseEval(callee);
+        if (!this.#isBundle) this.#refuseEval(callee); // in a package it may never run
         if (ts.isIdentifier(callee)) this.#callees.push(callee);
         if (ts.isPropertyAccessExpression(callee) && ts.isIdentifier(callee.expression))
             if (DGATE1_CALLS.has(callee.name.text)) this.facts.dgate1 = true;
@@ -242,6 +240,7 @@ class Analysis {
         if (name === "body" && !isAssigned(node)) this.#readsBodyProperty.push(this.#bodyOf(node.expression));
         if (name === "sleep" && ts.isIdentifier(node.expression) && isBlockingCall(node))
             if (this.#dgateNames.has(node.expression.text)) this.problems.add(node.name.getStart(), NO_SLEEP);
+        if (this.#isBundle) return; // "exports" and "module" are those of packages
         if (node.expression.getText() === "module" && name === "exports") this.#commonJs(node);
         if (node.expression.getText() === "exports") this.#exports.add(name);
         if (node.expression.getText() === "module.exports") this.#exports.add(name);

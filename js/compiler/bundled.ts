@@ -1,21 +1,34 @@
 // The source map that a bundler puts at the end of its output. Only what leads back to the original files is kept.
 
+import { digitValue, indexMappings } from "../shared/mappings";
+
 const COMMENT = /^\S+ sourceMappingURL=(?:data:application\/json;(?:charset=[\w-]+;)?base64,([\w+/=]+)|[^\s'"`]+)\s*$/;
-const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+// src/bundle/bundle.c has the same text.
+const BANNER = "/* DGate bundle */";
+const CHUNK = 8192;
+
+export function isBundle(source: string): boolean {
+    return source.startsWith(BANNER);
+}
 
 // One character for each byte.
 function decodeBase64(text: string): string {
-    const out: string[] = [];
+    const bytes = new Uint8Array(text.length);
+    let length = 0;
     let bits = 0;
     let value = 0;
-    for (const c of text.replace(/=+$/, "")) {
-        value = ((value << 6) | DIGITS.indexOf(c)) & 0xffffff;
+    for (let i = 0; i < text.length && text[i] !== "="; i++) {
+        value = ((value << 6) | digitValue(text.charCodeAt(i))) & 0xffffff;
         bits += 6;
         if (bits < 8) continue;
         bits -= 8;
-        out.push(String.fromCharCode((value >> bits) & 255));
+        bytes[length++] = value >> bits;
     }
-    return out.join("");
+    let out = "";
+    for (let at = 0; at < length; at += CHUNK)
+        out += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, Math.min(at + CHUNK, length))) as string;
+    return out;
 }
 
 interface SourceMap {
@@ -44,5 +57,5 @@ export function takeSourceMap(source: string): { source: string; files: string }
     const bare = source.slice(0, at);
     const { sources, mappings } = parse(comment[1] ?? "") ?? {};
     if (!Array.isArray(sources) || typeof mappings !== "string") return { source: bare, files: "" };
-    return { source: bare, files: `\n${JSON.stringify(sources.map(shown))}\n${mappings}` };
+    return { source: bare, files: `\n${JSON.stringify(sources.map(shown))}\n${mappings}\n${indexMappings(mappings)}` };
 }

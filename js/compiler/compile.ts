@@ -2,6 +2,7 @@
 
 import ts from "typescript";
 
+import { originalPosition } from "../shared/mappings";
 import { analyse, type Api } from "./analyse";
 import { takeSourceMap } from "./bundled";
 import { standardDecorators } from "./decorators";
@@ -96,7 +97,8 @@ class Compilation {
     }
 
     #refused(): CompileResult {
-        return { ok: false, problems: this.#problems.list() };
+        const located = (p: Problem): Problem => ({ ...p, ...originalPosition(`=${this.#files}`, p.line, p.column) });
+        return { ok: false, problems: this.#problems.list().map(located) };
     }
 
     // What TypeScript reads as JSX in files of that kind only.

@@ -3,6 +3,7 @@
 import ts from "typescript";
 
 import { instrumentAwaits, mayBeAsync } from "./awaits";
+import { mayImportDynamically, rewriteDynamicImports } from "./dynamic_imports";
 import { Edits } from "./edits";
 import type { Emitted } from "./modules";
 import { exportTail } from "./names";
@@ -70,13 +71,13 @@ function requiredNames(js: string): Set<string> {
 
 // After the emitter, which makes "await" of "await using".
 function instrumented(js: string, map: string, waits: boolean): { js: string; map: string } {
-    if (!mayBeAsync(js)) return { js, map };
+    if (!mayBeAsync(js) && !mayImportDynamically(js)) return { js, map };
     // Outside of ES modules the parser takes a top-level "await (x)" for a call.
     const marker = waits ? "\nexport {};" : "";
     const options = { languageVersion: ts.ScriptTarget.ESNext, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
     const file = ts.createSourceFile("/emitted.js", js + marker, options, false, ts.ScriptKind.JS);
     const edits = new Edits(file);
-    const hooks = instrumentAwaits(file, edits);
+    const hooks = instrumentAwaits(file, edits) + rewriteDynamicImports(file, edits);
     if (hooks === "") return { js, map };
     const { text, shifts } = edits.apply(`"use strict";${hooks}`);
     return { js: text.slice(0, text.length - marker.length), map: shiftMappings(map, shifts) };

@@ -4,6 +4,7 @@
 import ts from "typescript";
 
 import { instrumentAwaits } from "./awaits";
+import { rewriteDynamicImports } from "./dynamic_imports";
 import { Edits } from "./edits";
 import { exportTail } from "./names";
 import type { Problems } from "./problems";
@@ -298,7 +299,7 @@ export function emitJavaScript(
     keepsUnused: boolean,
 ): Emitted {
     const edits = new Edits(file);
-    const hooks = instrumentAwaits(file, edits);
+    const hooks = instrumentAwaits(file, edits) + rewriteDynamicImports(file, edits);
     const { head, tail, dropped } = ts.isExternalModule(file)
         ? new Rewriting(file, problems, keepsUnused, edits).run(functions)
         : { head: "", tail: exportTail(functions), dropped: new Set<string>() };

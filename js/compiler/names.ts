@@ -19,7 +19,11 @@ const BUILTINS = [
     "dgate/exp",
     "dgate/x",
 ];
-const NODE_BUILTINS = ["buffer", "console", "url", "util"];
+// src/model/module_source.c has the same list.
+const NODE_BUILTINS = [
+    ...["async_hooks", "buffer", "console", "crypto", "events", "process", "stream", "stream/promises", "stream/web"],
+    ...["string_decoder", "url", "util", "util/types"],
+];
 
 // What is wrong with an import's name, if anything. Names of other modules are checked when a route links them.
 // more are built in too, for who runs the compiler elsewhere than in a server.

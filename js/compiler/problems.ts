@@ -6,6 +6,7 @@ export interface Problem {
     line: number;
     column: number;
     text: string;
+    file?: string; // the original file of a bundled source
 }
 
 const MAX = 50;

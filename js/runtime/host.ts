@@ -221,8 +221,10 @@ export interface Host {
         ticket: number,
         head: string, // a line each for the method, the URL, and the headers' names and values
         redirect: Redirect,
-        body: Bytes | undefined,
+        body: Bytes | number | undefined, // a number: the length of a body that fetchWrite() sends; -1: unknown
     ): void;
+    // Sends at most 64 KiB, or the end for undefined. false: wait for writeTicket. undefined: the fetch has ended.
+    fetchWrite(handle: number, ticket: number, chunk: Uint8Array | undefined, writeTicket: number): boolean | undefined;
     // No effect once its response has come: then the stream of its body is cancelled.
     fetchCancel(handle: number, ticket: number): void;
 
@@ -236,6 +238,7 @@ export interface Host {
     bodyStream(handle: number, side: Side): number | undefined;
     // For the coding of the upstream's body; undefined when it has none that is known.
     decoder(handle: number): object | undefined;
+    decoderFor(isGzip: boolean): object; // else for deflate, with or without the zlib header
     // What comes next, or undefined when the next piece is needed; the piece is undefined while more may come of the last.
     decodeNext(decoder: object, piece: ArrayBuffer | undefined): ArrayBuffer | undefined;
     decodeEnd(decoder: object): void; // throws when the body may not end here
@@ -243,6 +246,10 @@ export interface Host {
     streamOut(handle: number, ticket: number): void;
     streamWrite(handle: number, data: Uint8Array): void;
     streamEnd(handle: number, error: string | undefined): void;
+
+    compressor(format: string): object | undefined;
+    compress(compressor: object, chunk: Uint8Array | undefined): ArrayBuffer; // at most 64 KiB; undefined: the end
+    packages(): (module: { exports: unknown }, require: (name: string) => unknown) => void; // js/packages/main.ts
 
     encode(text: string): ArrayBuffer;
     decode(bytes: ArrayBuffer | ArrayBufferView, fatal: boolean): string | undefined;

@@ -35,11 +35,17 @@ function queueMicrotask(callback: unknown): void {
     void Promise.resolve().then(() => (callback as () => void)());
 }
 
+function nextTick(callback: unknown, ...args: unknown[]): void {
+    if (typeof callback !== "function") throw new TypeError("process.nextTick() takes a function");
+    queueMicrotask(() => void callback(...args));
+}
+
 // host name, then names and values of the variables that the configuration lets modules see
 function makeProcess(flat: readonly string[]): object {
     const env: Record<string, string> = {};
     for (let i = 1; i + 1 < flat.length; i += 2) env[flat[i] as string] = flat[i + 1] as string;
-    return { env, host: flat[0] };
+    // version is the release of Node.js whose API the node: modules follow. Without versions.node, libraries do not take this for Node.js.
+    return { env, host: flat[0], nextTick, version: "v22.0.0", versions: {} };
 }
 
 const globals: Record<string, unknown> = {
@@ -60,6 +66,7 @@ for (const [name, value] of Object.entries(globals))
 for (const name of ["dispose", "asyncDispose"])
     if (!(name in Symbol)) Object.defineProperty(Symbol, name, { value: Symbol(`Symbol.${name}`) });
 Object.defineProperty(globalThis, "self", { value: globalThis, writable: true, enumerable: false, configurable: true });
+Object.defineProperty(globalThis, "global", { value: globalThis, writable: true, enumerable: false, configurable: true });
 defineLazily(["fetch"], () => ({ fetch }));
 defineLazily(["Headers"], () => ({ Headers }));
 defineLazily(["Request"], () => ({ Request }));

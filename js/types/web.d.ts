@@ -171,6 +171,20 @@ declare class TransformStream<I = any, O = any> {
     readonly writable: WritableStream<I>;
 }
 
+type CompressionFormat = "gzip" | "deflate" | "deflate-raw";
+
+declare class CompressionStream {
+    constructor(format: CompressionFormat);
+    readonly readable: ReadableStream<Uint8Array>;
+    readonly writable: WritableStream<DGateBufferSource>;
+}
+
+declare class DecompressionStream {
+    constructor(format: CompressionFormat);
+    readonly readable: ReadableStream<Uint8Array>;
+    readonly writable: WritableStream<DGateBufferSource>;
+}
+
 declare class ByteLengthQueuingStrategy implements QueuingStrategy<ArrayBufferView> {
     constructor(init: { highWaterMark: number });
     readonly highWaterMark: number;
@@ -275,11 +289,19 @@ declare const console: DGateConsole;
 
 /** The same as globalThis. */
 declare const self: typeof globalThis;
+/** The same as globalThis. */
+declare const global: typeof globalThis;
+declare const navigator: { readonly userAgent: string; readonly hardwareConcurrency: number; readonly language: string; readonly languages: readonly string[] };
 declare const process: {
     /** The environment variables that proxy.module_env allows modules to read. */
     readonly env: Record<string, string | undefined>;
     /** The machine's host name. */
     readonly host: string;
+    /** Calls callback in a microtask. */
+    nextTick<A extends unknown[]>(callback: (...args: A) => void, ...args: A): void;
+    /** The release of Node.js whose API the node: modules follow. */
+    readonly version: string;
+    readonly versions: Record<string, string | undefined>;
 };
 
 declare function fetch(input: string | URL | Request, options?: DGateFetchOptions): Promise<Response>;
@@ -330,6 +352,48 @@ declare class EventTarget {
         options?: boolean | { capture?: boolean },
     ): void;
     dispatchEvent(event: Event): boolean;
+}
+
+declare class MessageEvent<T = any> extends Event {
+    constructor(type: string, init?: { data?: T; origin?: string; lastEventId?: string; ports?: MessagePort[] });
+    readonly data: T;
+    readonly origin: string;
+    readonly lastEventId: string;
+    readonly source: null;
+    readonly ports: readonly MessagePort[];
+}
+
+declare class MessagePort extends EventTarget {
+    private constructor();
+    onmessage: ((event: MessageEvent) => void) | null;
+    postMessage(message: unknown, transfer?: ArrayBuffer[] | { transfer?: ArrayBuffer[] }): void;
+    start(): void;
+    close(): void;
+}
+
+declare class MessageChannel {
+    readonly port1: MessagePort;
+    readonly port2: MessagePort;
+}
+
+type DGateUrlPart = "protocol" | "username" | "password" | "hostname" | "port" | "pathname" | "search" | "hash";
+type URLPatternInput = string | URL | Partial<Record<DGateUrlPart | "baseURL", string>>;
+type URLPatternResult = Record<DGateUrlPart, { input: string; groups: Record<string, string | undefined> }> & { inputs: URLPatternInput[] };
+
+declare class URLPattern {
+    constructor(pattern?: URLPatternInput, options?: { ignoreCase?: boolean });
+    constructor(pattern: string, baseURL: string, options?: { ignoreCase?: boolean });
+    readonly protocol: string;
+    readonly username: string;
+    readonly password: string;
+    readonly hostname: string;
+    readonly port: string;
+    readonly pathname: string;
+    readonly search: string;
+    readonly hash: string;
+    readonly hasRegExpGroups: boolean;
+    test(input?: URLPatternInput, baseURL?: string): boolean;
+    exec(input?: URLPatternInput, baseURL?: string): URLPatternResult | null;
 }
 
 declare class AbortSignal extends EventTarget {
@@ -440,6 +504,8 @@ type DGateAlgorithm = string | { name: string; [parameter: string]: unknown };
 /** The supported subset of the Web Cryptography API: docs/reference/module-api/crypto.md. */
 interface DGateSubtleCrypto {
     digest(algorithm: DGateAlgorithm, data: DGateBufferSource): Promise<ArrayBuffer>;
+    /** Compares in constant time. Throws if the lengths differ. */
+    timingSafeEqual(a: DGateBufferSource, b: DGateBufferSource): boolean;
     /** Returns a key pair for RSA, elliptic curves, Ed25519, Ed448, X25519 and X448. */
     generateKey<T extends CryptoKey | { publicKey: CryptoKey; privateKey: CryptoKey } = CryptoKey>(
         algorithm: DGateAlgorithm,
@@ -643,6 +709,12 @@ declare module "util" {
      * next value, %c skips one, and %% is "%".
      */
     export function format(...values: unknown[]): string;
+    export function inspect(value: unknown, options?: { depth?: number | null }): string;
+    export function promisify(f: (...args: any[]) => unknown): (...args: any[]) => Promise<any>;
+    export function callbackify(f: (...args: any[]) => Promise<unknown>): (...args: any[]) => void;
+    export function deprecate<F extends (...args: any[]) => unknown>(f: F, message: string): F;
+    export function inherits(child: unknown, parent: unknown): void;
+    export const types: Record<`is${string}`, (value: unknown) => boolean>;
     const util: typeof import("util");
     export default util;
 }
@@ -651,3 +723,112 @@ declare module "node:util" {
     export * from "util";
     export { default } from "util";
 }
+
+declare module "node:async_hooks" {
+    export class AsyncLocalStorage<T> {
+        constructor(options?: { name?: string; defaultValue?: T });
+        static bind<F extends (...args: any[]) => unknown>(f: F): F;
+        static snapshot(): <R, A extends unknown[]>(f: (...args: A) => R, ...args: A) => R;
+        getStore(): T | undefined;
+        run<R, A extends unknown[]>(store: T, f: (...args: A) => R, ...args: A): R;
+        exit<R, A extends unknown[]>(f: (...args: A) => R, ...args: A): R;
+    }
+    export class AsyncResource {
+        constructor(type?: string);
+        static bind<F extends (...args: any[]) => unknown>(f: F): F;
+        bind<F extends (...args: any[]) => unknown>(f: F): F;
+        runInAsyncScope<R, A extends unknown[]>(f: (...args: A) => R, self?: unknown, ...args: A): R;
+    }
+}
+
+/** A subset of Node.js's crypto module: docs/reference/module-api/node.md. */
+declare module "node:crypto" {
+    type Data = string | DGateBufferSource;
+    type Key = Data | KeyObject | CryptoKey | { key: Data | KeyObject | object; [option: string]: unknown };
+    type Callback<T> = (error: Error | null, result: T) => void;
+    type ScryptOptions = { N?: number; r?: number; p?: number; maxmem?: number };
+    export interface Hash {
+        update(data: Data, encoding?: string): this;
+        digest(): Buffer;
+        digest(encoding: string): string;
+    }
+    export type Hmac = Hash;
+    export interface Sign {
+        update(data: Data, encoding?: string): this;
+        sign(key: Key): Buffer;
+        sign(key: Key, encoding: string): string;
+    }
+    export interface Verify {
+        update(data: Data, encoding?: string): this;
+        verify(key: Key, signature: Data, encoding?: string): boolean;
+    }
+    export class KeyObject {
+        private constructor();
+        static from(key: CryptoKey): KeyObject;
+        readonly type: "secret" | "public" | "private";
+        readonly symmetricKeySize?: number;
+        readonly asymmetricKeyType?: string;
+        readonly asymmetricKeyDetails?: { modulusLength?: number; publicExponent?: bigint; namedCurve?: string };
+        export(options: { format: "jwk" }): Record<string, string>;
+        export(options: { format: "pem"; type: "spki" | "pkcs8" }): string;
+        export(options?: { format: "der"; type: "spki" | "pkcs8" }): Buffer;
+        equals(other: KeyObject): boolean;
+    }
+    export function createHash(algorithm: string): Hash;
+    export function createHmac(algorithm: string, key: Data | KeyObject): Hmac;
+    export function hash(algorithm: string, data: Data, encoding?: string): string;
+    export function getHashes(): string[];
+    export function randomBytes(size: number): Buffer;
+    export function randomBytes(size: number, callback: Callback<Buffer>): void;
+    export function randomFillSync<T extends DGateBufferSource>(target: T, offset?: number, size?: number): T;
+    export function randomInt(minOrMax: number, max?: number): number;
+    export function randomUUID(): string;
+    export function timingSafeEqual(a: DGateBufferSource, b: DGateBufferSource): boolean;
+    export function pbkdf2Sync(password: Data, salt: Data, iterations: number, length: number, digest: string): Buffer;
+    export function pbkdf2(password: Data, salt: Data, iterations: number, length: number, digest: string, callback: Callback<Buffer>): void;
+    export function hkdfSync(digest: string, key: Data | KeyObject, salt: Data, info: Data, length: number): ArrayBuffer;
+    export function scryptSync(password: Data, salt: Data, length: number, options?: ScryptOptions): Buffer;
+    export function scrypt(password: Data, salt: Data, length: number, ...rest: [Callback<Buffer>] | [ScryptOptions, Callback<Buffer>]): void;
+    export function createSecretKey(key: Data, encoding?: string): KeyObject;
+    export function createPublicKey(key: Key): KeyObject;
+    export function createPrivateKey(key: Key): KeyObject;
+    export function generateKeyPairSync(type: string, options?: Record<string, unknown>): { publicKey: any; privateKey: any };
+    export function createSign(algorithm: string): Sign;
+    export function createVerify(algorithm: string): Verify;
+    export function sign(algorithm: string | null, data: Data, key: Key): Buffer;
+    export function verify(algorithm: string | null, data: Data, key: Key, signature: DGateBufferSource): boolean;
+    export const constants: Record<"RSA_PKCS1_PADDING" | "RSA_PKCS1_PSS_PADDING" | `RSA_PSS_SALTLEN_${"DIGEST" | "MAX_SIGN" | "AUTO"}`, number>;
+    export const subtle: DGateSubtleCrypto;
+    export const webcrypto: typeof crypto;
+    const all: typeof import("node:crypto");
+    export default all;
+}
+
+declare module "node:events" {
+    type Listener = (...args: any[]) => void;
+    export class EventEmitter {
+        on(name: string | symbol, listener: Listener): this;
+        once(name: string | symbol, listener: Listener): this;
+        off(name: string | symbol, listener: Listener): this;
+        addListener(name: string | symbol, listener: Listener): this;
+        prependListener(name: string | symbol, listener: Listener): this;
+        removeListener(name: string | symbol, listener: Listener): this;
+        removeAllListeners(name?: string | symbol): this;
+        emit(name: string | symbol, ...args: unknown[]): boolean;
+        listeners(name: string | symbol): Listener[];
+        listenerCount(name: string | symbol): number;
+        eventNames(): (string | symbol)[];
+        setMaxListeners(count: number): this;
+    }
+    export function once(emitter: EventEmitter | EventTarget, name: string | symbol): Promise<any[]>;
+    export function on(emitter: EventEmitter, name: string | symbol, options?: { signal?: AbortSignal }): AsyncIterable<any[]>;
+    export default EventEmitter;
+}
+
+// These have the API of Node.js, without types of their own here.
+declare module "node:process";
+declare module "node:stream";
+declare module "node:stream/promises";
+declare module "node:stream/web";
+declare module "node:string_decoder";
+declare module "node:util/types";

@@ -35,7 +35,8 @@ bool admin_memory_admit_json(struct admin_request *rq)
 {
     struct err e = {0};
     size_t memory = 0;
-    const size_t limit = rq->has_lists ? list_limit(rq->admin) : JSON_LIMIT_RESOURCE;
+    const bool may_be_large = rq->has_lists || rq->kind == MODEL_MODULE;
+    const size_t limit = may_be_large ? list_limit(rq->admin) : JSON_LIMIT_RESOURCE;
     if (json_limit_check(buf_str(&rq->body), limit, &memory, &e) == ERR_OK)
         return admit(rq, memory);
     if (rq->has_lists) {

@@ -8,6 +8,8 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/now.h"
+#include "base/time_units.h"
 #include "catalog/catalog_canary.h"
 #include "catalog/catalog_limits.h"
 #include "catalog/catalog_service.h"
@@ -265,12 +267,26 @@ static enum err_code link_program(struct catalog_route *r, struct script_vm *vm,
     return rc;
 }
 
+/* Drops a failed start after a pause, which doubles each time. What the start needed may be
+ * available now, and a cold worker needs more CPU time than a warm one. */
+static void retry_failed_start(struct catalog_route *r)
+{
+    enum { DOUBLINGS_MAX = 6 };
+    const uint32_t retries = r->start_retries;
+    const uint64_t failed_ns =
+        r->program != NULL ? script_start_failed_ns(r->program) : r->link_failed_ns;
+    if (now_mono_ns() - failed_ns < (uint64_t)NS_PER_S << retries)
+        return;
+    catalog_route_unlink(r);
+    r->start_retries = retries < DOUBLINGS_MAX ? retries + 1 : retries;
+}
+
 struct script_program *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
                                           struct err *e)
 {
     assert(catalog_route_has_program(r));
-    if (r->program != NULL && script_start_may_retry(r->program))
-        catalog_route_unlink(r);
+    if (r->program != NULL ? script_start_error(r->program) != NULL : r->link_error != NULL)
+        retry_failed_start(r);
     if (r->program != NULL)
         return r->program;
     if (r->link_error == NULL) {
@@ -280,6 +296,7 @@ struct script_program *catalog_route_link(struct catalog_route *r, struct script
         log_error("proxy", "route %s/%s: %s", r->model->ns, r->model->name, error.msg);
         r->link_error = mem_alloc(sizeof(*r->link_error));
         *r->link_error = error;
+        r->link_failed_ns = now_mono_ns();
     }
     *e = *r->link_error;
     return NULL;
@@ -295,4 +312,5 @@ void catalog_route_unlink(struct catalog_route *r)
     r->fingerprint = 0;
     free(r->link_error);
     r->link_error = NULL;
+    r->start_retries = 0;
 }

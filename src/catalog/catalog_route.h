@@ -52,6 +52,8 @@ struct catalog_route {
     struct script_program *program; /* NULL until linked, and again after a module changes */
     uint64_t fingerprint;           /* of its code; 0: not computed since a module changed */
     struct err *link_error;         /* NULL unless linking failed */
+    uint64_t link_failed_ns;        /* the time of link_error */
+    uint32_t start_retries;         /* since a module changed */
 };
 
 /* Takes ownership of r, a route, and acquires the slots of its service and modules. Invalid path

@@ -34,7 +34,8 @@ struct compressor {
     int64_t length;
 };
 
-static void init_gzip(struct compressor *c, int64_t length)
+/* The window bits select the format: sign * window + offset. */
+static void init_zlib(struct compressor *c, int64_t length, int sign, int offset)
 {
     int window = GZIP_WINDOW;
     int memory = GZIP_MEMORY;
@@ -42,9 +43,24 @@ static void init_gzip(struct compressor *c, int64_t length)
         window--;
         memory -= memory > 1;
     }
-    if (deflateInit2(&c->z, GZIP_LEVEL, Z_DEFLATED, window + GZIP_WRAPPED, memory,
+    if (deflateInit2(&c->z, GZIP_LEVEL, Z_DEFLATED, sign * window + offset, memory,
                      Z_DEFAULT_STRATEGY) != Z_OK)
         abort(); /* out of memory */
+}
+
+static void init_gzip(struct compressor *c, int64_t length)
+{
+    init_zlib(c, length, 1, GZIP_WRAPPED);
+}
+
+static void init_deflate(struct compressor *c, int64_t length)
+{
+    init_zlib(c, length, 1, 0);
+}
+
+static void init_deflate_raw(struct compressor *c, int64_t length)
+{
+    init_zlib(c, length, -1, 0);
 }
 
 static void init_brotli(struct compressor *c, int64_t length)
@@ -75,7 +91,11 @@ struct compressor *compressor_create(struct str coding, int64_t length)
     static const struct {
         const char *coding;
         void (*init)(struct compressor *c, int64_t length);
-    } codings[] = {{"gzip", init_gzip}, {"br", init_brotli}, {"zstd", init_zstd}};
+    } codings[] = {{"gzip", init_gzip},
+                   {"deflate", init_deflate},
+                   {"deflate-raw", init_deflate_raw},
+                   {"br", init_brotli},
+                   {"zstd", init_zstd}};
     for (size_t i = 0; i < ARRAY_LEN(codings); i++) {
         if (!str_eq(coding, str_of(codings[i].coding)))
             continue;

@@ -8,6 +8,7 @@
 #include "config/text_checks.h"
 #include "encryption/keyring.h"
 #include "model/checks.h"
+#include "model/module_source.h"
 #include "model/rate.h"
 
 #define KEY(name, kind, member, ...)                                                               \
@@ -517,6 +518,8 @@ const struct keys_key keys_all[] = {
            "maximum size of the headers, path and query that modules set on a request "
            "and its response, including overwritten values"),
     TIME(module_cpu_ms, 100, 1, HOUR, "CPU time limit of one module call"),
+    TIME(module_startup_ms, SECOND, 1, HOUR,
+         "CPU time limit of the top-level code of a route's modules"),
     TIME(module_wall_ms, 30 * SECOND, 1, HOUR, "wall time limit of one module call"),
     TIME(module_idle_ms, 60 * SECOND, 1, HOUR,
          "timeout between two chunks of a body that a module streams"),
@@ -565,9 +568,9 @@ const struct keys_key keys_all[] = {
            "after which a route's modules are disabled, if they are at least half of all "
            "calls; 0: never"),
     TIME(module_stops_window_ms, MINUTE, SECOND, 24 * HOUR, "time window for module_stops_max"),
-    NUMBER(module_source_max, MODEL_SOURCE_MAX, KIB, MODEL_SOURCE_MAX,
-           "maximum source size of a module"),
-    NUMBER(module_compiled_max, 3 * MIB, KIB, 3 * MIB, "maximum compiled size of a module"),
+    NUMBER(module_source_max, MODULE_SOURCE_CODE_MAX, KIB, MODULE_SOURCE_CODE_MAX,
+           "maximum source size of a module, without its inline source map"),
+    NUMBER(module_compiled_max, 16 * MIB, KIB, 16 * MIB, "maximum compiled size of a module"),
     TIME(compile_timeout_ms, 10 * SECOND, 100, HOUR,
          "CPU time limit for compiling a module; the wall time limit is 20 times that"),
     TIME(compiler_idle_ms, MINUTE, 0, HOUR, "idle timeout of the compiler process"),

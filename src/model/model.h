@@ -15,7 +15,7 @@
 
 /* Size limits, in bytes. */
 enum {
-    MODEL_SOURCE_MAX = 512 * 1024,
+    MODEL_SOURCE_MAX = 8 * 1024 * 1024, /* with its source map: see model/module_source.h */
     MODEL_NAME_MAX = 100,
     MODEL_DOCUMENT_ID_MAX = 255,
     MODEL_PASSWORD_MAX = 511

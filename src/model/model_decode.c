@@ -356,7 +356,7 @@ static void decode_raw_source(struct decoding *d, const struct fields_field *f, 
 static const char *read_source(struct str text, struct buf *source, size_t *bad_at)
 {
     if (!base64_decode_wrapped(source, text, bad_at))
-        return *bad_at != SIZE_MAX ? "is not base64" : "must decode to at most 512 KiB";
+        return *bad_at != SIZE_MAX ? "is not base64" : "must decode to at most 8 MiB";
     return base64_is_utf8(buf_str(source)) ? NULL : "must decode to UTF-8 text";
 }
 

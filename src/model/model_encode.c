@@ -6,6 +6,7 @@
 #include "model/checks.h"
 #include "model/fields.h"
 #include "model/model.h"
+#include "model/module_source.h"
 #include "model/policies.h"
 
 static json_t *encode_ints(const struct model_ints *list)
@@ -176,6 +177,16 @@ static bool has_extension_method(const struct model_resource *r)
     return false;
 }
 
+/* Earlier formats cannot decode a source of more than 512 KiB. */
+static bool has_large_source(const struct model_resource *r)
+{
+    if (r->kind != MODEL_MODULE)
+        return false;
+    const struct str base64 = str_of(r->module.payload);
+    const size_t padding = (size_t)str_ends(base64, STR("=")) + (size_t)str_ends(base64, STR("=="));
+    return base64.len / 4 * 3 > MODULE_SOURCE_OLD_MAX + padding;
+}
+
 uint64_t model_encode_format(const struct model_resource *r)
 {
     int format = limits_by_caller(r) ? 3 : format_of_urls(r);
@@ -188,6 +199,8 @@ uint64_t model_encode_format(const struct model_resource *r)
         if (f->since > format && f->output != FIELDS_INPUT_ONLY && !is_empty(f, slot))
             format = f->since;
     }
+    if (has_large_source(r) && format < 6)
+        format = 6;
     if (policies_format(r) > format)
         format = policies_format(r);
     return (uint64_t)format;

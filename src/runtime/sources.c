@@ -8,9 +8,12 @@
 #include "base/arguments.h"
 #include "base/container.h"
 #include "base/mem.h"
+#include "bundle/project.h"
 #include "codec/json/json.h"
 #include "config/file_text.h"
+#include "model/module_source.h"
 #include "runtime/compiler_client.h"
+#include "runtime/source_bundle.h"
 
 enum { PATH_BYTES_MAX = 4096 };
 
@@ -26,43 +29,6 @@ struct sources {
         VEC_OF(struct source *);
     } files;
 };
-
-/* Appends one segment to a normalized path. */
-static bool add_part(struct buf *out, struct str part)
-{
-    if (part.len == 0 || str_eq(part, STR(".")))
-        return true;
-    if (!str_eq(part, STR("..")))
-        return buf_add(out, STR("/")) && buf_add(out, part);
-    while (out->len > 0 && out->base[out->head + --out->len] != '/') {
-    }
-    return true;
-}
-
-static bool add_path(struct buf *out, const char *path)
-{
-    struct str rest = str_of(path);
-    bool ok = true;
-    while (ok && rest.len > 0) {
-        const size_t end = str_index(rest, '/', 0);
-        ok = add_part(out, str_slice(rest, 0, end));
-        rest = str_skip(rest, end < rest.len ? end + 1 : end);
-    }
-    return ok;
-}
-
-/* Joins base and path, and resolves "." and "..". The caller frees the result. */
-static char *normalise(const char *base, const char *path)
-{
-    struct buf out;
-    buf_init(&out, PATH_BYTES_MAX);
-    bool ok = add_path(&out, path[0] == '/' ? "" : base) && add_path(&out, path);
-    if (out.len == 0)
-        ok = buf_add(&out, STR("/"));
-    char *result = mem_strdup(ok ? buf_cstr(&out) : "/");
-    buf_finish(&out);
-    return result;
-}
 
 /* Returns path relative to dir; both are absolute. The caller frees the result. */
 static char *relative(const char *dir, const char *path)
@@ -92,7 +58,7 @@ struct sources *sources_create(struct compiler_client *compiler, const char *roo
     struct sources *s = mem_alloc(sizeof(*s));
     char *cwd = getcwd(NULL, 0);
     s->cwd = cwd != NULL ? cwd : mem_strdup("/");
-    s->root = normalise(s->cwd, root);
+    s->root = project_join(s->cwd, root);
     s->compiler = compiler;
     s->source_max = source_max;
     s->compiled_max = compiled_max;
@@ -173,7 +139,7 @@ static const struct source *take_path(struct sources *s, char *path,
     }
     struct buf text;
     struct err e = {0};
-    buf_init(&text, s->source_max);
+    buf_init(&text, MODEL_SOURCE_MAX);
     if (file_text_read_utf8(path, &text, &e) != ERR_OK) {
         char *shown = relative(s->cwd, path);
         model_problems_add(problems, shown, "%s", e.msg);
@@ -194,7 +160,15 @@ static const struct source *take_path(struct sources *s, char *path,
 const struct source *sources_read(struct sources *s, const char *path,
                                   struct model_problems *problems)
 {
-    return take_path(s, normalise(s->cwd, path), problems);
+    const struct source *file = take_path(s, project_join(s->cwd, path), problems);
+    if (file != NULL)
+        find_path(s, file->path)->is_separate = true;
+    return file;
+}
+
+const struct source *sources_at(const struct sources *s, size_t index)
+{
+    return index < s->files.n ? s->files.v[index] : NULL;
 }
 
 static bool is_file(const char *path)
@@ -231,12 +205,6 @@ static char *find_existing(const char *base)
     return found;
 }
 
-static bool is_builtin(struct str name)
-{
-    return str_eq(name, STR("dgate")) || str_starts(name, STR("dgate/")) ||
-           str_starts(name, STR("node:"));
-}
-
 static bool may_read(const struct sources *s, const char *path)
 {
     const struct str root = str_of(s->root);
@@ -245,7 +213,7 @@ static bool may_read(const struct sources *s, const char *path)
 
 static char *below(const struct sources *s, const char *folder, const char *name)
 {
-    char *base = normalise(folder, name);
+    char *base = project_join(folder, name);
     char *path = may_read(s, base) ? find_existing(base) : NULL;
     free(base);
     return path;
@@ -254,11 +222,11 @@ static char *below(const struct sources *s, const char *folder, const char *name
 const struct source *sources_find(struct sources *s, const struct source *from, const char *name,
                                   struct model_problems *problems)
 {
-    if (is_builtin(str_of(name)))
+    if (module_source_is_reserved(str_of(name)))
         return NULL;
     char *path = name[0] == '.' && from != NULL ? NULL : below(s, s->root, name);
     if (path == NULL && from != NULL) {
-        char *folder = normalise(from->path, "..");
+        char *folder = project_join(from->path, "..");
         path = below(s, folder, name);
         free(folder);
     }
@@ -273,7 +241,8 @@ static void add_problems(const struct sources *s, const struct source *f, const 
     const json_t *p = NULL;
     json_array_foreach(list, i, p)
     {
-        (void)snprintf(at, sizeof(at), "%s:%d:%d", sources_display_path(s, f),
+        const char *file = json_string_value(json_object_get(p, "file"));
+        (void)snprintf(at, sizeof(at), "%s:%d:%d", file != NULL ? file : sources_display_path(s, f),
                        (int)json_integer_value(json_object_get(p, "line")),
                        (int)json_integer_value(json_object_get(p, "column")));
         model_problems_add(problems, at, "%s", json_string_value(json_object_get(p, "text")));
@@ -296,13 +265,19 @@ static bool check_size(const struct sources *s, const struct source *f,
     return fits;
 }
 
-static bool compile(struct sources *s, struct source *f, struct model_problems *problems)
+static bool compile_text(struct sources *s, struct source *f, struct str text, bool is_bundle,
+                         struct model_problems *problems)
 {
     struct err e = {0};
+    if (module_source_code_size(text) > s->source_max) {
+        model_problems_add(problems, sources_display_path(s, f),
+                           "is larger than %zu bytes (limits.module_source_max)", s->source_max);
+        return false;
+    }
     json_t *request =
         json_pack("{s:s, s:s, s:s, s:o, s:[s]}", "name", f->name, "type",
-                  is_javascript(f->path) ? "javascript" : "typescript", "api", f->api, "source",
-                  json_text_string((struct str){f->text, f->length}), "builtins", "dgate/test");
+                  is_bundle || is_javascript(f->path) ? "javascript" : "typescript", "api", f->api,
+                  "source", json_text_string(text), "builtins", "dgate/test");
     json_t *response = compiler_client_call(s->compiler, request, &e);
     if (response == NULL) {
         model_problems_add(problems, sources_display_path(s, f), "%s", e.msg);
@@ -313,6 +288,18 @@ static bool compile(struct sources *s, struct source *f, struct model_problems *
         add_problems(s, f, json_object_get(response, "problems"), problems);
     json_decref(response);
     return f->compiled != NULL && check_size(s, f, problems);
+}
+
+static bool compile(struct sources *s, struct source *f, struct model_problems *problems)
+{
+    struct bundle b = {0};
+    bool ok = s->confined || source_bundle_make(s, f, &b, problems);
+    if (ok && b.code.len > 0)
+        ok = compile_text(s, f, buf_str(&b.code), true, problems);
+    else if (ok)
+        ok = compile_text(s, f, (struct str){f->text, f->length}, false, problems);
+    bundle_finish(&b);
+    return ok;
 }
 
 static bool load(struct sources *s, struct source *f, struct source_list *list,

@@ -1,6 +1,6 @@
 /* Source loader: turns files into modules. A module is named by its path below a root folder
  * ("lib/jwt.ts"), and its relative imports are compiled with it. Each file is read and compiled
- * once. */
+ * once. A file that needs npm packages is bundled (runtime/source_bundle.h). */
 #ifndef RUNTIME_SOURCES_H
 #define RUNTIME_SOURCES_H
 
@@ -17,6 +17,7 @@ struct source {
     char *text;       /* the source */
     size_t length;    /* of text */
     const char *api;  /* target module API: a name from MODEL_MODULE_APIS */
+    bool is_separate; /* never joins the bundle of another file */
     json_t *compiled; /* as in script/compiler/compiler.h; NULL until sources_load() */
 };
 
@@ -31,7 +32,7 @@ struct sources *sources_create(struct compiler_client *compiler, const char *roo
                                size_t source_max, size_t compiled_max);
 void sources_destroy(struct sources *s);
 
-/* Restricts imports to files below the root. */
+/* Restricts imports to files below the root, and turns bundling off: no program is started. */
 void sources_confine(struct sources *s);
 
 /* Sets the module API (a module's moduleApi field) for files that are read from now on. The default
@@ -49,7 +50,7 @@ const char *sources_api(const char *word);
  * unknown. */
 const char *sources_parse_api(const struct arguments *a);
 
-/* Reads a file, which the loader owns. Returns NULL and adds a problem on failure. */
+/* Reads a file, which the loader owns, and keeps it a separate module. Returns NULL and adds a problem on failure. */
 const struct source *sources_read(struct sources *s, const char *path,
                                   struct model_problems *problems);
 
@@ -58,6 +59,9 @@ const struct source *sources_read(struct sources *s, const char *path,
  * missing file or a built-in module. */
 const struct source *sources_find(struct sources *s, const struct source *from, const char *name,
                                   struct model_problems *problems);
+
+/* Returns one of the files that were read so far, or NULL after the last. */
+const struct source *sources_at(const struct sources *s, size_t index);
 
 /* Compiles a file and its imports recursively, and appends those that list lacks. On failure,
  * returns false and adds all problems of a file ("file.ts:3:7"). */

@@ -16,7 +16,7 @@ extern const char js_tool_test[]; /* NUL-terminated: embedded by cmake/javascrip
 
 enum {
     HEAD_MAX = 256 * 1024,
-    CODE_MAX = 4 * 1024 * 1024,
+    CODE_MAX = 32 * 1024 * 1024,
     RESULT_MAX = 256 * 1024 * 1024,
     ROUTES_MAX = 1000,
     IDLE_ITERATIONS = 10, /* loop iterations without activity in JavaScript or here */

@@ -65,6 +65,7 @@ struct script_limits {
     uint32_t wait_until_max; /* requests whose ctx.waitUntil() work outlives the response */
     uint32_t raise_max;      /* factor by which a module may raise the limits above; 0 means 1 */
     uint64_t cpu_ceiling_ms; /* upper bound for any module's cpu_ms; 0: none */
+    uint64_t startup_ms;     /* CPU time of top-level code, if that is more than cpu_ms */
     uint32_t stops_max;      /* cpu or heap terminations that trip the circuit breaker; 0: never */
     uint64_t stops_window_ms;
     uint32_t contexts_max; /* realms, above which idle ones are evicted; 0: unlimited */
@@ -370,8 +371,8 @@ bool script_start_is_pending(const struct script_program *p);
  * started or is still starting. */
 const struct err *script_start_error(const struct script_program *p);
 
-/* Returns true if a failed start is worth a retry: what it awaited may be available now. */
-bool script_start_may_retry(const struct script_program *p);
+/* Returns the time of the failure that script_start_error() reports, by now_mono_ns(). */
+uint64_t script_start_failed_ns(const struct script_program *p);
 
 /* A waiter for a program's start. started is called once, after JavaScript has returned. Remove the
  * node to stop waiting. */

@@ -17,7 +17,7 @@
 #include "script/script_vm.h"
 #include "script/vm_entry.h"
 
-enum { WRAPPED_MAX = 4 * 1024 * 1024, IMPORTS_MAX = 256 * 1024, ROUTE_TEXT_MAX = 4 * 1024 * 1024 };
+enum { WRAPPED_MAX = 32 * 1024 * 1024, IMPORTS_MAX = 256 * 1024, ROUTE_TEXT_MAX = 4 * 1024 * 1024 };
 
 static struct str member(const json_t *object, const char *key)
 {
@@ -151,7 +151,7 @@ static void fill_link_error(struct script_program *p, struct vm_entry *e,
 {
     if (stopped != SCRIPT_OK) {
         struct script_limits limits = p->vm->limits;
-        limits.cpu_ms = p->cpu_ms;
+        limits.cpu_ms = e->cpu_ms;
         const struct script_module *module = script_program_find_module(p, e->site.module);
         const char *name = module != NULL ? module->name : "the modules";
         char *text = script_run_limit_text(name, e->site.function, stopped, &limits);
@@ -191,7 +191,9 @@ enum err_code script_program_link(struct script_program *p, struct err *error)
     struct vm_entry e;
     struct err why = {.code = ERR_INTERNAL, .msg = "the modules cannot be linked"};
     vm_entry_begin(&e, p->realm, p, NULL, script_function_name(SCRIPT_TOP_LEVEL));
-    if (end_entry(p, &e, link_modules(p, &e, &why), &why))
+    const bool ok = end_entry(p, &e, link_modules(p, &e, &why), &why);
+    p->startup_ms = 0;
+    if (ok)
         return ERR_OK;
     *error = why;
     return why.code;
@@ -250,6 +252,11 @@ static void init_modules(struct script_program *p, const struct model_module *co
         p->reads_request |= compiled_flag(modules[i], "readsRequestBody");
         p->reads_response |= compiled_flag(modules[i], "readsResponseBody");
     }
+    const struct script_limits *l = &p->vm->limits;
+    const bool is_capped = l->cpu_ceiling_ms > 0 && l->startup_ms > l->cpu_ceiling_ms;
+    p->startup_ms = is_capped ? l->cpu_ceiling_ms : l->startup_ms;
+    if (p->startup_ms < p->cpu_ms)
+        p->startup_ms = p->cpu_ms;
 }
 
 enum err_code script_program_load(struct script_program *p,
@@ -264,6 +271,8 @@ enum err_code script_program_load(struct script_program *p,
     struct script_module *waits = first_awaiting_module(p, modules, count);
     if (waits != NULL)
         script_start_begin(p, waits);
+    else
+        p->startup_ms = 0;
     return ERR_OK;
 }
 

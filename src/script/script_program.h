@@ -22,13 +22,14 @@ struct script_program {
     struct script_call_site site;
     struct script_module *modules; /* in the route's order */
     size_t module_count;
-    uint64_t cpu_ms;    /* the highest limit of its modules */
-    JSObjectRef object; /* the runtime library's Program; protected from garbage collection */
+    uint64_t cpu_ms;     /* the highest limit of its modules */
+    uint64_t startup_ms; /* CPU limit of its top-level code; 0 once that has ended */
+    JSObjectRef object;  /* the runtime library's Program; protected from garbage collection */
     uint32_t first[SCRIPT_FUNCTION_COUNT]; /* index of the module whose function is called first */
     uint32_t functions;                    /* a bit for each enum script_function */
     struct script_start *start;            /* NULL unless top-level code is awaiting */
     struct err *start_error;               /* NULL unless the start failed */
-    uint64_t start_failed_ms;
+    uint64_t start_failed_ns;
     bool has_service; /* the route has a service */
     /* a module has a default export with fetch(); its runs may outlive the request */
     bool has_fetch_handler;

@@ -59,9 +59,10 @@ char *script_run_limit_text(const char *name, struct str function, enum script_s
 {
     char text[LIMIT_TEXT_MAX];
     if (status == SCRIPT_CPU) {
-        (void)snprintf(text, sizeof(text),
-                       "%s: %.*s used more than its %llu ms of CPU time (limit cpu)", name,
-                       STR_ARG(function), (unsigned long long)l->cpu_ms);
+        (void)snprintf(
+            text, sizeof(text), "%s: %.*s used more than its %llu ms of CPU time (limit %s)", name,
+            STR_ARG(function), (unsigned long long)l->cpu_ms,
+            str_eq(function, script_function_name(SCRIPT_TOP_LEVEL)) ? "startup" : "cpu");
     } else if (status == SCRIPT_WALL) {
         (void)snprintf(text, sizeof(text),
                        "%s: the promise of %.*s did not settle within %llu ms (limit wall)", name,
@@ -77,8 +78,11 @@ char *script_run_limit_text(const char *name, struct str function, enum script_s
 
 static char *limit_text(const struct script_run *r, enum script_status status)
 {
+    struct script_limits limits = r->module->limits;
+    if (r->program->startup_ms > 0)
+        limits.cpu_ms = r->program->startup_ms;
     return script_run_limit_text(r->module->name, script_function_name(r->function), status,
-                                 &r->module->limits);
+                                 &limits);
 }
 
 void script_run_limit_exceeded(struct script_run *r, enum script_limit limit)

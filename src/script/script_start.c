@@ -4,13 +4,14 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "base/now.h"
 #include "codec/json/json.h"
 #include "script/script_job.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
 #include "script/vm_entry.h"
 
-enum { MEMORY_MAX = 1024 * 1024, RESTART_MS = 1000 };
+enum { MEMORY_MAX = 1024 * 1024 };
 
 struct script_start {
     struct script_program *program;
@@ -37,10 +38,9 @@ void script_start_wait(struct script_program *p, struct script_waiter *w)
     ilist_push(&p->start->waiting, &w->node);
 }
 
-bool script_start_may_retry(const struct script_program *p)
+uint64_t script_start_failed_ns(const struct script_program *p)
 {
-    return p->start_error != NULL && p->start_error->code == ERR_INVALID &&
-           loop_now_ms(p->vm->loop) - p->start_failed_ms >= RESTART_MS;
+    return p->start_failed_ns;
 }
 
 static enum err_code code_of(enum script_status status)
@@ -62,7 +62,7 @@ static enum err_code code_of(enum script_status status)
 static void save_error(struct script_program *p, const struct err *error)
 {
     log_error("proxy", "route %.*s/%s: %s", STR_ARG(p->site.ns), p->route, error->msg);
-    p->start_failed_ms = loop_now_ms(p->vm->loop);
+    p->start_failed_ns = now_mono_ns();
     p->start_error = mem_alloc(sizeof(*p->start_error));
     *p->start_error = *error;
 }

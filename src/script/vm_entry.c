@@ -119,7 +119,8 @@ static void report_running(const struct vm_entry *e)
 static void set_module(struct vm_entry *e, const struct script_module *module)
 {
     e->site.module = script_module_name(module);
-    e->cpu_ms = module->limits.cpu_ms;
+    const bool is_starting = e->program != NULL && e->program->startup_ms > 0;
+    e->cpu_ms = is_starting ? e->program->startup_ms : module->limits.cpu_ms;
     outbox_set_body_max(e->vm->outbox, module->limits.body_max);
 }
 
@@ -135,7 +136,7 @@ static void begin(struct vm_entry *e, struct realm *realm, struct script_program
                            .denials = mmap_denials()};
     if (p != NULL) {
         e->site = p->site;
-        e->cpu_ms = p->cpu_ms;
+        e->cpu_ms = p->startup_ms > 0 ? p->startup_ms : p->cpu_ms;
     } else {
         e->site.ns = str_of(realm->ns);
     }

@@ -12,6 +12,8 @@ import { ClientSignal, isLate, lateResult } from "../request_end";
 import { extract, ownerOf, readAll, sourceOf, takeContent, type Content } from "../web/body";
 import { givenSignal, isRequest, requestIn, requireDuplex, requireMethod, requireRedirect, requireSignal, type Request, type Signal } from "../web/request";
 import { ofAnswer, type Answer, type Response } from "../web/response";
+import { NativeStream } from "../web/native_stream";
+import { Upload } from "../web/upload";
 import type { Stream } from "../web/streams";
 import type { Source } from "../web/pump";
 
@@ -88,7 +90,7 @@ function unlessAborted<T>(answered: Promise<T>, signal: Signal): Promise<T> {
 }
 
 // Begins it; the promise fails when the signal is aborted first, and the body that comes later with it.
-function start(call: Call, body: Bytes | undefined): Promise<Response> {
+function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Response> {
     const handle = requireCurrent("fetch()");
     if (isLate()) return lateResult();
     const { signal } = call;
@@ -110,6 +112,7 @@ function start(call: Call, body: Bytes | undefined): Promise<Response> {
             signal?.removeEventListener("abort", onAbort);
             if (removeWaiting(handle, ticket)) host.fetchCancel(handle, ticket);
             reject(signal?.reason as Error);
+            upload?.stop(signal?.reason);
             abortBody?.(signal?.reason);
         };
         const ticket = addWaiting(handle, {
@@ -117,11 +120,13 @@ function start(call: Call, body: Bytes | undefined): Promise<Response> {
                 const { response, native } = ofAnswer(handle, owner, call.method, answer as Answer);
                 if (native === undefined) signal?.removeEventListener("abort", onAbort);
                 else abortBody = (reason) => native.fail(reason);
+                if (native === undefined) upload?.stop();
                 resolve(response);
             },
             fail: (text) => {
                 signal?.removeEventListener("abort", onAbort);
                 reject(new TypeError(text));
+                upload?.stop(new TypeError(text));
             },
             abort: (reason) => {
                 signal?.removeEventListener("abort", onAbort);
@@ -129,12 +134,19 @@ function start(call: Call, body: Bytes | undefined): Promise<Response> {
             },
         });
         try {
-            host.fetch(handle, ticket, head, call.redirect, body);
+            host.fetch(handle, ticket, head, call.redirect, upload?.length ?? body);
         } catch (error) {
             removeWaiting(handle, ticket);
+            upload?.stop(error);
             throw new TypeError((error as Error).message);
         }
         signal?.addEventListener("abort", onAbort);
+        upload?.start(handle, ticket, (error) => {
+            signal?.removeEventListener("abort", onAbort);
+            if (removeWaiting(handle, ticket)) host.fetchCancel(handle, ticket);
+            reject(error as Error);
+            abortBody?.(error);
+        });
     });
 }
 
@@ -142,7 +154,7 @@ export function throwIfAborted(signal: Signal | null): void {
     if (signal?.aborted === true) throw signal.reason;
 }
 
-// A request's body goes as a whole.
+// A fake fetch takes the request's body as a whole.
 async function startWithAll(call: Call, source: Source): Promise<Response> {
     const saved = currentContext();
     const body = resume(await readAll(source), saved);
@@ -151,8 +163,10 @@ async function startWithAll(call: Call, source: Source): Promise<Response> {
 }
 
 export function send(call: Call): Promise<Response> {
+    const length = typeof call.body === "object" && call.body !== null ? NativeStream.lengthOf(call.body) : -1;
     const source = sourceOf(call.body as Content | Stream);
-    return source !== undefined ? startWithAll(call, source) : start(call, (call.body as Bytes | null) ?? undefined);
+    if (source === undefined) return start(call, (call.body as Bytes | null) ?? undefined);
+    return fetchHook.fake !== undefined ? startWithAll(call, source) : start(call, undefined, new Upload(source, length));
 }
 
 export function fetch(input?: unknown, options?: FetchOptions | null): Promise<Response> {

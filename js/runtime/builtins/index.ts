@@ -1,7 +1,6 @@
 // The modules that import finds without a route's help. Each is made for the module that imports it.
 
 import { makeConsole, type Console } from "../console";
-import { format } from "../format";
 import { once } from "../once";
 import { makeCrypto } from "./crypto";
 import { dgateFunctions } from "./dgate";
@@ -29,8 +28,9 @@ const dgateUtilModule = once(() => esModule(util));
 // For what is tried out before it gets a name of its own: nothing at present.
 const experimentalModule = esModule({});
 let urlModule: object | undefined;
-const utilModule = once(() => esModule({ format }));
 let bufferModule: object | undefined;
+const nodeStream = () => require("../node/stream") as typeof import("../node/stream");
+const nodeUtil = () => require("../node/util") as typeof import("../node/util");
 
 export const builtins: Record<string, MakeBuiltin | undefined> = {
     __proto__: null as never,
@@ -60,5 +60,14 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
             ...(require("../web/url") as typeof import("../web/url")),
             ...(require("./url") as typeof import("./url")),
         })),
-    util: utilModule,
+    async_hooks: once(() => esModule({ ...(require("../node/async_hooks") as typeof import("../node/async_hooks")) })),
+    crypto: () => (require("../node/crypto") as typeof import("../node/crypto")).cryptoModule,
+    events: () => (require("../node/events") as typeof import("../node/events")).eventsModule,
+    process: () => (globalThis as unknown as { process: object }).process,
+    stream: () => nodeStream().streamModule,
+    "stream/promises": () => nodeStream().streamModule.promises,
+    "stream/web": () => nodeStream().webStreamsModule(),
+    string_decoder: () => (require("../node/packages") as typeof import("../node/packages")).packages.stringDecoder() as object,
+    util: () => nodeUtil().utilModule,
+    "util/types": () => nodeUtil().utilModule.types,
 };

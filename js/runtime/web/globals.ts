@@ -43,5 +43,9 @@ export function defineLazyGlobals(): void {
     defineLazily(["structuredClone"], () => require("./clone") as typeof import("./clone"));
     defineLazily(["URL", "URLSearchParams"], () => require("./url") as typeof import("./url"));
     defineLazily(["CryptoKey", "SubtleCrypto"], () => require("./subtle") as typeof import("./subtle"));
+    defineLazily(["CompressionStream", "DecompressionStream"], () => require("./compression") as typeof import("./compression"));
+    defineLazily(["MessageChannel", "MessagePort", "MessageEvent"], () => require("./messages") as typeof import("./messages"));
+    defineLazily(["navigator"], () => ({ navigator: { userAgent: "DGate", hardwareConcurrency: 1, language: "en", languages: ["en"] } }));
+    defineLazily(["URLPattern"], () => (require("../node/packages") as typeof import("../node/packages")).packages.urlPattern() as Record<string, unknown>);
     defineLazily(["Buffer"], () => require("./buffer") as typeof import("./buffer"));
 }

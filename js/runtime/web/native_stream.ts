@@ -2,7 +2,9 @@
 
 import { nextTicket, putWaiting, requireOwner } from "../current";
 import { host } from "../host";
-import { byteStream, type Stream } from "./streams";
+import { byteStream, isDisturbed, isStream, type Stream } from "./streams";
+
+const behind = new WeakMap<Stream, NativeStream>();
 
 export class NativeStream {
     #failed: unknown;
@@ -12,7 +14,19 @@ export class NativeStream {
     constructor(
         readonly handle: number,
         public id: number,
+        private readonly headerLines = "", // of a fetched response, which end with its length if it has one
     ) {}
+
+    // Returns the length of content if that is a body of the host which nobody has read from; else -1.
+    static lengthOf(content: unknown): number {
+        const native = isStream(content) && !isDisturbed(content) ? behind.get(content) : content;
+        return native instanceof NativeStream ? native.length() : -1;
+    }
+
+    protected length(): number {
+        const length = /(?:^|\n)content-length\n(\d+)\n$/.exec(this.headerLines)?.[1];
+        return length === undefined ? -1 : Number(length);
+    }
 
     // The next piece; undefined at the end.
     read(): Promise<ArrayBuffer | undefined> {
@@ -58,9 +72,11 @@ export class NativeStream {
     }
 
     toStream(): Stream {
-        return byteStream(
+        const stream = byteStream(
             () => this.read(),
             () => this.cancel(),
         );
+        behind.set(stream, this);
+        return stream;
     }
 }

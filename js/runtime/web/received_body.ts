@@ -1,7 +1,7 @@
 // Lazy body of the request or of the upstream's response: nothing is read before the first read().
 
 import { currentRequest, requireOwner } from "../current";
-import { host, Side } from "../host";
+import { host, Num, Side } from "../host";
 import { BodyDecoder } from "./body_decoder";
 import { NativeStream } from "./native_stream";
 import { isDisturbed, isStream, type Stream } from "./streams";
@@ -47,6 +47,10 @@ export class ReceivedBody extends NativeStream {
         const buffered = this.#buffered;
         this.#buffered = undefined;
         return buffered === undefined || buffered.byteLength === 0 ? undefined : buffered;
+    }
+
+    protected override length(): number {
+        return this.side === Side.Request ? host.number(this.handle, Num.ContentLength) : -1;
     }
 
     protected override failure(text: string): Error {

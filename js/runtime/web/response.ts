@@ -211,7 +211,7 @@ export function ofAnswer(handle: number, owner: number, method: string, answer: 
     const isWhole = typeof answer === "string";
     const { own, end } = isWhole ? parseHead(answer, false, owner) : parseHead(answer[0], true, owner);
     const body = isWhole ? answer.slice(end) : answer[1];
-    const native = typeof body === "number" ? new NativeStream(handle, body) : undefined;
+    const native = typeof body === "number" ? new NativeStream(handle, body, own.headers as string) : undefined;
     const whole = typeof body === "string" ? body : new Uint8Array(body as ArrayBuffer);
     const content = native ?? (method === "HEAD" || hasNoBody(own.status) ? null : whole);
     return { response: construct({ ...own, content }), native };

@@ -2,14 +2,17 @@
 //   {"check":"file","path","source"} -> {"imports":[name, ...]}
 //   {"check":"link","from","name","to"}: an import of that name in from means the file to
 //   {"check":"types"} -> {"diagnostics":[{"path","line","column","code","text"}, ...]} of all files
+// With "resolves": true, imports without a link are resolved as tsc does. The response is then {"needs":[path, ...]} until
+// further requests have brought those "files" (src/runtime/type_files.h).
 
 import type typescript from "typescript";
 import texts from "dgate-libs";
+import { Disk, type DiskFile } from "./disk";
 
 type Question =
     | { check: "file"; path: string; source: string }
     | { check: "link"; from: string; name: string; to: string }
-    | { check: "types" };
+    | { check: "types"; resolves: boolean; files?: Record<string, DiskFile | null> };
 
 interface Diagnostic {
     path: string;
@@ -29,12 +32,14 @@ const OURS = "/(dgate)/";
 const TYPES = ["dgate.d.ts", "web.d.ts", "test.d.ts"];
 const options: typescript.CompilerOptions = {
     allowJs: true,
+    customConditions: ["workerd", "worker", "browser"],
     esModuleInterop: true,
     lib: ["lib.es2023.d.ts"],
     module: ts.ModuleKind.ESNext,
     moduleResolution: ts.ModuleResolutionKind.Bundler,
     noEmit: true,
     noResolve: false,
+    resolveJsonModule: true,
     skipLibCheck: true,
     strict: true,
     target: ts.ScriptTarget.ES2022,
@@ -45,8 +50,10 @@ const sources = new Map<string, string>();
 const links = new Map<string, string>(); // "from\0name" -> file
 const parsed = new Map<string, typescript.SourceFile>();
 
+let disk: Disk | undefined; // if imports without a link are resolved
+
 function textOf(path: string): string | undefined {
-    return path.startsWith(OURS) ? texts[path.slice(OURS.length)] : sources.get(path);
+    return path.startsWith(OURS) ? texts[path.slice(OURS.length)] : (sources.get(path) ?? disk?.read(path));
 }
 
 function parse(path: string): typescript.SourceFile | undefined {
@@ -60,11 +67,13 @@ function parse(path: string): typescript.SourceFile | undefined {
 
 function resolve(from: string, name: string): typescript.ResolvedModuleFull | undefined {
     const to = links.get(`${from}\0${name}`);
-    if (to === undefined) return undefined;
+    if (to === undefined && (disk === undefined || /^(?:node:|dgate(?:\/|$))/.test(name))) return undefined;
+    if (to === undefined) return disk?.resolve(from, name, () => ts.resolveModuleName(name, from, options, host).resolvedModule);
     return { resolvedFileName: to, extension: to.endsWith(".js") ? ts.Extension.Js : ts.Extension.Ts };
 }
 
 const host: typescript.CompilerHost = {
+    directoryExists: (path) => path.startsWith(OURS.slice(0, -1)) || disk?.hasFolder(path) === true,
     fileExists: (path) => textOf(path) !== undefined,
     getCanonicalFileName: (path) => path,
     getCurrentDirectory: () => "/",
@@ -74,6 +83,9 @@ const host: typescript.CompilerHost = {
     getNewLine: () => "\n",
     getSourceFile: parse,
     readFile: textOf,
+    realpath: (path) => disk?.realPath(path) ?? path,
+    // Packages refer to the types of Node.js, whose globals would replace DGate's.
+    resolveTypeReferenceDirectiveReferences: (names) => names.map(() => ({ resolvedTypeReferenceDirective: undefined })),
     resolveModuleNameLiterals: (names, from) =>
         names.map((name) => ({ resolvedModule: resolve(from, name.text) })),
     useCaseSensitiveFileNames: () => true,
@@ -90,6 +102,7 @@ function place(d: typescript.Diagnostic): Diagnostic {
 function check(paths: string[]): Diagnostic[] {
     const rootNames = [...paths, ...TYPES.map((name) => OURS + name)];
     const program = ts.createProgram({ rootNames, options, host });
+    if (disk !== undefined && disk.needs.size > 0) return [];
     const found = [...program.getOptionsDiagnostics(), ...program.getGlobalDiagnostics()];
     for (const path of paths) {
         const file = program.getSourceFile(path);
@@ -117,7 +130,9 @@ function answer(q: Question): object {
         links.set(`${q.from}\0${q.name}`, q.to);
         return {};
     }
-    return { diagnostics: checkAll() };
+    if (q.resolves) (disk ??= new Disk()).add(q.files ?? {});
+    const diagnostics = checkAll();
+    return disk !== undefined && disk.needs.size > 0 ? { needs: [...disk.needs] } : { diagnostics };
 }
 
 scope.dgateExtension = (q) => (q.check === undefined ? undefined : answer(q));

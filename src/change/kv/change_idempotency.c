@@ -43,6 +43,16 @@ void change_idempotency_finish(struct change_idempotency_response *a)
     model_problems_finish(&a->warnings);
 }
 
+/* Returns the resource of the response, without a module source that would fill the record. */
+static json_t *stored_for_replay(json_t *stored)
+{
+    if (json_string_length(json_object_get(stored, "payload")) <= VALUE_MAX / 2)
+        return json_incref(stored);
+    json_t *shorter = json_copy(stored);
+    (void)json_object_del(shorter, "payload");
+    return shorter;
+}
+
 static json_t *describe(const struct change_idempotency *idempotency,
                         const struct change_result *result, uint64_t revision)
 {
@@ -52,7 +62,7 @@ static json_t *describe(const struct change_idempotency *idempotency,
     (void)json_object_set_new(record, "secret", json_boolean(idempotency->is_secret));
     (void)json_object_set_new(record, "created", json_boolean(result->created));
     if (result->stored != NULL)
-        (void)json_object_set(record, "stored", result->stored);
+        (void)json_object_set_new(record, "stored", stored_for_replay(result->stored));
     if (revision != 0)
         (void)json_object_set_new(record, "revision", json_integer((json_int_t)revision));
     for (size_t i = 0; i < result->warnings.n; i++)

@@ -23,6 +23,8 @@
 /* One part's operations: its own, deleting a deleted namespace's module storage, and its set
  * membership. */
 enum { STEP_OPS = 3, STEP_KEYS = 2, VALUE_MAX = STAGED_PART_MAX - 2 * STORE_KEY_MAX };
+/* A module with its compiled form. Its operation spans several staged parts. */
+enum { MODULE_VALUE_MAX = 32 * 1024 * 1024 };
 
 struct step {
     struct engine_op ops[STEP_OPS];
@@ -67,17 +69,23 @@ struct change_plan {
 
 /* --- operations --- */
 
+static int value_max(const struct change_part *part)
+{
+    return part->ref.kind == MODEL_MODULE ? MODULE_VALUE_MAX : VALUE_MAX;
+}
+
 static enum err_code too_large(const struct change_part *part, struct err *e)
 {
     return err_set(e, ERR_TOO_LARGE, "%s is too large: %sit exceeds %d bytes", part->label.p,
-                   part->ref.kind == MODEL_MODULE ? "with its compiled form " : "", VALUE_MAX);
+                   part->ref.kind == MODEL_MODULE ? "with its compiled form " : "",
+                   value_max(part));
 }
 
 static bool make_value(const struct change_part *part, struct step *s, struct str *ret)
 {
     struct buf text;
     json_t *json = model_encode(part->resource, MODEL_TO_STORE);
-    buf_init(&text, VALUE_MAX);
+    buf_init(&text, (size_t)value_max(part));
     bool fits = json_text_write(&text, json);
     json_decref(json);
     if (fits) {
@@ -282,13 +290,32 @@ static struct buf *part(struct change_plan *p, bool next)
     return &p->parts.v[p->parts.n - 1];
 }
 
+/* Spreads an operation that is larger than a part over new parts. The commit joins all parts
+ * before it reads them. */
+static bool add_large_op(struct change_plan *p, const struct engine_op *op)
+{
+    struct buf record;
+    buf_init(&record, op->value.len + 2 * (size_t)STORE_KEY_MAX);
+    bool ok = staged_add_op(&record, op);
+    for (struct str rest = buf_str(&record); ok && rest.len > 0;) {
+        const size_t n = rest.len < STAGED_PART_MAX ? rest.len : STAGED_PART_MAX;
+        ok = buf_add(part(p, true), str_slice(rest, 0, n));
+        rest = str_skip(rest, n);
+    }
+    buf_finish(&record);
+    return ok;
+}
+
 static void make_parts(struct change_plan *p)
 {
     size_t bytes = 0;
     bool ok = true;
     for (size_t i = 0; i < p->ops.n; i++) {
         const struct engine_op *op = &p->ops.v[i];
-        ok = ok && (staged_add_op(part(p, false), op) || staged_add_op(part(p, true), op));
+        if (op->value.len > VALUE_MAX)
+            ok = ok && add_large_op(p, op);
+        else
+            ok = ok && (staged_add_op(part(p, false), op) || staged_add_op(part(p, true), op));
         bytes += op->value.len;
     }
     for (size_t i = 0; i < p->guards.n; i++) {
@@ -298,7 +325,7 @@ static void make_parts(struct change_plan *p)
     const bool small = bytes < ENGINE_BYTES_MAX / 2;
     ok = ok && write_log(p, STAGED_PART_MAX, small ? CHANGE_LOG_FULL : CHANGE_LOG_BRIEF,
                          CHANGE_LOG_LEAST);
-    assert(ok); /* no value is larger than a part */
+    assert(ok); /* every other value fits into a part */
     p->part_keys = mem_calloc(p->parts.n + 1, sizeof(p->part_keys[0]));
 }
 

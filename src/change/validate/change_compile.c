@@ -6,6 +6,7 @@
 #include "change/validate/change_check.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
+#include "model/module_source.h"
 #include "model/policies.h"
 
 /* Returns true if the JSON text exceeds max bytes. */
@@ -75,8 +76,9 @@ static bool read_source(struct change_compile *c, const struct change_part *e)
     const size_t max = c->options->source_max;
     if (!change_part_is(e, CHANGE_PUT, MODEL_MODULE))
         return false;
-    buf_init(&c->source, max);
-    if (base64_decode(&c->source, str_of(e->resource->module.payload), NULL))
+    buf_init(&c->source, MODEL_SOURCE_MAX);
+    if (base64_decode(&c->source, str_of(e->resource->module.payload), NULL) &&
+        module_source_code_size(buf_str(&c->source)) <= max)
         return true;
     buf_finish(&c->source);
     change_check_problem(

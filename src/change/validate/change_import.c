@@ -1,23 +1,7 @@
 #include "change/validate/change_import.h"
 
 #include "base/container.h"
-
-/* These names are always built in; the compiler has already rejected unknown ones. */
-static bool is_reserved(struct str name)
-{
-    return str_eq(name, STR("dgate")) || str_starts(name, STR("dgate/")) ||
-           str_starts(name, STR("node:"));
-}
-
-/* These names are built in unless the route has a module of that name. */
-static bool is_builtin(struct str name)
-{
-    static const char *const names[] = {"buffer", "console", "url", "util"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (str_eq(name, str_of(names[i])))
-            return true;
-    return false;
-}
+#include "model/module_source.h"
 
 /* Removes the last segment. Returns false if there is none. */
 static bool pop_segment(struct buf *path)
@@ -94,12 +78,12 @@ bool change_import_find(const char *from, const char *name, const struct model_s
     struct buf path;
     buf_init(&path, (size_t)4 * MODEL_NAME_MAX);
     bool found = false;
-    if (is_reserved(str_of(name))) {
+    if (module_source_is_reserved(str_of(name))) {
         found = true;
         *index = modules->n;
     } else if (resolve(str_of(from), str_of(name), &path)) {
         found = find_file(&path, modules, index);
-        if (!found && is_builtin(str_of(name))) {
+        if (!found && module_source_is_node(str_of(name))) {
             found = true;
             *index = modules->n;
         }

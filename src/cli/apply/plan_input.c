@@ -5,7 +5,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/container.h"
 #include "cli/client/command.h"
+#include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 #include "config/load/resource_file.h"
 #include "model/aliases.h"
@@ -15,7 +17,9 @@ enum { PATH_MAX_BYTES = 4096, DELETES_LIMIT = 1000000000 };
 void plan_input_finish(struct plan_input *in)
 {
     json_decref(in->body);
-    in->body = NULL;
+    json_decref(in->sources);
+    json_decref(in->folders);
+    in->body = in->sources = in->folders = NULL;
 }
 
 /* Older servers accept only the stored field names. name is the list's name, such as "routes". */
@@ -57,6 +61,13 @@ static void use_file_set(struct plan_input *in, const json_t *set)
         in->sets_differ = true;
 }
 
+static void print_problems(const struct model_problems *problems)
+{
+    for (size_t i = 0; i < problems->n; i++)
+        diag_error("%s%s%s", problems->v[i].path, *problems->v[i].path != '\0' ? ": " : "",
+                   problems->v[i].text);
+}
+
 static enum exit_status read_file(struct plan_input *in, const char *path)
 {
     struct resource_file f = {0};
@@ -66,12 +77,12 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
     const bool ok = resource_file_load(path, &f, &warnings, &problems, &e) == ERR_OK;
     for (size_t i = 0; i < warnings.n; i++)
         diag_note("warning: %s", warnings.v[i].text);
-    for (size_t i = 0; i < problems.n; i++)
-        diag_error("%s%s%s", problems.v[i].path, *problems.v[i].path != '\0' ? ": " : "",
-                   problems.v[i].text);
+    print_problems(&problems);
     if (ok) {
         add_lists(in, f.lists);
         use_file_set(in, f.set);
+        (void)json_array_extend(in->sources, f.sources);
+        (void)json_array_extend(in->folders, f.folders);
     }
     config_warnings_finish(&warnings);
     model_problems_finish(&problems);
@@ -79,8 +90,15 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
     return ok ? EXIT_STATUS_OK : EXIT_STATUS_USAGE;
 }
 
+/* Skips hidden files, and those of an npm project. */
 static int is_visible(const struct dirent *entry)
 {
+    static const char *const npm[] = {"node_modules",   "package.json",        "package-lock.json",
+                                      "pnpm-lock.yaml", "pnpm-workspace.yaml", "tsconfig.json",
+                                      "jsconfig.json"};
+    for (size_t i = 0; i < ARRAY_LEN(npm); i++)
+        if (strcmp(entry->d_name, npm[i]) == 0)
+            return false;
     return entry->d_name[0] != '.';
 }
 
@@ -163,6 +181,15 @@ static enum exit_status check(const struct plan_input *in)
     return EXIT_STATUS_OK;
 }
 
+static enum exit_status bundle_modules(struct plan_input *in)
+{
+    struct model_problems problems = {0};
+    const bool ok = module_bundle_lists(in->body, in->sources, in->folders, NULL, &problems);
+    print_problems(&problems);
+    model_problems_finish(&problems);
+    return ok ? EXIT_STATUS_OK : EXIT_STATUS_USAGE;
+}
+
 enum exit_status plan_input_read(struct plan_input *in, struct global_options *g,
                                  const struct usage *u, char **args)
 {
@@ -170,6 +197,8 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
     int option = 0;
     enum exit_status status = EXIT_STATUS_OK;
     *in = (struct plan_input){.body = json_object(), .max_deletes = PLAN_INPUT_DELETES_DEFAULT};
+    in->sources = json_array();
+    in->folders = json_array();
     arguments_init(&a, u, args);
     a.common = &global_options_usage;
     while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)
@@ -181,6 +210,8 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
         status = command_check_operands(&a, 0);
     if (status == EXIT_STATUS_OK && !in->help_shown)
         status = check(in);
+    if (status == EXIT_STATUS_OK && !in->help_shown)
+        status = bundle_modules(in);
     arguments_finish(&a);
     return status;
 }

@@ -40,6 +40,8 @@ enum { PLAN_INPUT_DELETES_DEFAULT = 10 };
 
 struct plan_input {
     json_t *body;         /* request body for POST /api/v1/plan */
+    json_t *sources;      /* of its modules, as in struct resource_file */
+    json_t *folders;      /* likewise */
     size_t files;         /* number of files read */
     bool has_set;         /* --set was given, which overrides the sets in files */
     bool sets_differ;     /* the files name different sets */

@@ -21,8 +21,9 @@ enum {
 struct action_call {
     const struct global_options *globals;
     enum model_kind kind;
-    json_t *fields; /* an object */
-    bool all;       /* --all */
+    json_t *fields;          /* an object */
+    bool all;                /* --all */
+    const char *source_file; /* --file of a module; NULL: none */
     struct client *client;
 };
 

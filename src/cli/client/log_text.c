@@ -46,13 +46,15 @@ static bool add_location(struct buf *b, const json_t *line, const char *source)
     bool ok = true;
     if (module.len == 0)
         return true;
-    if (source != NULL)
+    if (source != NULL && file.len > 0) /* the original file of a bundle */
+        ok = buf_addf(b, " %.*s", STR_ARG(file));
+    else if (source != NULL)
         ok = buf_addf(b, " %s", source);
     else if (ns.len == 0 || str_eq(ns, STR("default")))
         ok = buf_addf(b, " %.*s", STR_ARG(module));
     else
         ok = buf_addf(b, " %.*s/%.*s", STR_ARG(ns), STR_ARG(module));
-    ok = ok && (file.len == 0 || buf_addf(b, ":%.*s", STR_ARG(file)));
+    ok = ok && (file.len == 0 || source != NULL || buf_addf(b, ":%.*s", STR_ARG(file)));
     if (number_of(line, "line") > 0)
         ok = ok && buf_addf(b, ":%lld:%lld", number_of(line, "line"), number_of(line, "column"));
     return ok;

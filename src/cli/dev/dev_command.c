@@ -14,6 +14,7 @@
 #include "cli/dev/dev_log.h"
 #include "cli/dev/dev_upload.h"
 #include "cli/dev/file_watch.h"
+#include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 #include "cli/term/interrupt.h"
 #include "cli/term/terminal.h"
@@ -78,6 +79,17 @@ static void watch_sources(struct dev *d, const struct resource_file *f)
     }
 }
 
+/* Bundles the modules, and watches what they import. A folder on the path may not exist yet. */
+static bool bundle_modules(struct dev *d, struct resource_file *f, struct model_problems *problems)
+{
+    json_t *inputs = json_array();
+    const bool ok = module_bundle_lists(f->lists, f->sources, f->folders, inputs, problems);
+    for (size_t i = 0; i < json_array_size(inputs); i++)
+        (void)!file_watch_add(d->watch, json_string_value(json_array_get(inputs, i)));
+    json_decref(inputs);
+    return ok;
+}
+
 /* Uploads the changes and prints a status line, followed by any errors. what is the trigger, such
  * as "greet.ts saved". */
 static enum exit_status send(struct dev *d, const char *what)
@@ -91,8 +103,9 @@ static enum exit_status send(struct dev *d, const char *what)
     enum exit_status status = EXIT_STATUS_OK;
     const uint64_t start_ns = now_mono_ns();
     read_clock(clock);
-    const bool ok = resource_file_load(d->path, &f, &warnings, &problems, &e) == ERR_OK;
+    bool ok = resource_file_load(d->path, &f, &warnings, &problems, &e) == ERR_OK;
     watch_sources(d, &f);
+    ok = ok && bundle_modules(d, &f, &problems);
     if (ok)
         status = dev_upload_send(d->upload, d->path, &f, &sent, &problems);
     const unsigned ms = (unsigned)((now_mono_ns() - start_ns) / NS_PER_MS);

@@ -51,7 +51,11 @@ enum exit_status action_table_run(const struct action *a, struct global_options 
     struct resource_input in;
     enum exit_status status = resource_input_read(&in, a, g, kind, usage, args);
     if (status == EXIT_STATUS_OK && !in.help_shown) {
-        struct action_call call = {.globals = g, .kind = kind, .fields = in.fields, .all = in.all};
+        struct action_call call = {.globals = g,
+                                   .kind = kind,
+                                   .fields = in.fields,
+                                   .all = in.all,
+                                   .source_file = in.source_file};
         status = run(a, &call, &in.target);
     }
     resource_input_finish(&in);

@@ -3,6 +3,7 @@
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
 #include "cli/client/resource_path.h"
+#include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 
 enum { CREATED = 201 };
@@ -13,7 +14,9 @@ static enum exit_status run(struct action_call *call)
     struct client_response response = {0};
     const struct client_request put = {.method = "PUT", .body = call->fields};
     const struct model_ref kind = {.kind = call->kind};
-    const enum exit_status status = api_call_resource(call->client, &put, &kind, &response);
+    enum exit_status status = module_bundle_call(call);
+    if (status == EXIT_STATUS_OK)
+        status = api_call_resource(call->client, &put, &kind, &response);
     if (status != EXIT_STATUS_OK)
         return status;
     const json_t *stored = json_object_get(response.json, "data");

@@ -2,6 +2,7 @@
 
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
+#include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 #include "cli/term/field_text.h"
 #include "codec/json/json.h"
@@ -43,6 +44,9 @@ static enum exit_status send(struct action_call *call, const json_t *patch)
 
 static enum exit_status run(struct action_call *call)
 {
+    const enum exit_status bundled = module_bundle_call(call);
+    if (bundled != EXIT_STATUS_OK)
+        return bundled;
     json_t *patch = make_patch(call);
     const enum exit_status status = patch == NULL || json_object_size(patch) == 0
                                         ? diag_usage("no fields to update; use FIELD=VALUE")

@@ -96,6 +96,7 @@ static enum exit_status parse_option(struct parser *r, int option)
     case FILE_OPTION:
         if ((r->flags & ACTION_FILE) == 0)
             return diag_usage("--file is only valid for create and patch");
+        r->in->source_file = kind == MODEL_MODULE ? value : NULL;
         return kind == MODEL_MODULE ? field_values_read(r->in->fields, kind, STR("payload"), value)
                                     : read_resource_file(r, value);
     default:

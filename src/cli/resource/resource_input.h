@@ -6,9 +6,10 @@
 #include "cli/client/target.h"
 
 struct resource_input {
-    json_t *fields;  /* an object */
-    bool all;        /* --all */
-    bool help_shown; /* the help was printed; do nothing else */
+    json_t *fields;          /* an object */
+    const char *source_file; /* --file of a module, borrowed; NULL: none */
+    bool all;                /* --all */
+    bool help_shown;         /* the help was printed; do nothing else */
     struct target target;
 };
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "codec/json/json.h"
 #include "config/file_text.h"
 #include "config/load/file_tree.h"
 #include "config/resources.h"
@@ -181,6 +182,9 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     if (ret->set != NULL)
         (void)json_object_del(lists, "set");
     ret->sources = find_sources(json_object_get(lists, "modules"), dir);
+    ret->folders = json_array();
+    for (size_t i = 0; i < json_array_size(ret->sources); i++)
+        (void)json_array_append_new(ret->folders, json_text_string(str_of(dir)));
     json_t *secrets = add_placeholders(json_object_get(lists, "secrets"));
     json_t *documents = add_placeholders(json_object_get(lists, "documents"));
     json_t *of_domains = take_certificates(MODEL_DOMAIN, json_object_get(lists, "domains"));
@@ -216,6 +220,7 @@ void resource_file_finish(struct resource_file *f)
     json_decref(f->lists);
     json_decref(f->set);
     json_decref(f->sources);
+    json_decref(f->folders);
     *f = (struct resource_file){0};
 }
 

@@ -13,6 +13,7 @@ struct resource_file {
     json_t *lists;
     json_t *set;     /* the name of the set that owns the resources, or NULL */
     json_t *sources; /* per module, in order: the path of its source file, or null */
+    json_t *folders; /* per module, in order: the folder of this file */
 };
 
 /* Loads path; "-" is standard input. On failure, problems has every problem with its location and e

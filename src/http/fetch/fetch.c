@@ -25,11 +25,13 @@ enum {
     MEMORY_MAX = 1024 * 1024,
     RESPONSE_MEMORY = 128 * 1024, /* plus twice the head limit */
     BUFFER = 64 * 1024,
+    REPLAY_MAX = 1024 * 1024, /* bytes of a streamed request body that can be sent again */
     RAW_STEP = 16 * 1024,
     DECODED_STEP = 8 * 1024,
     DRAIN_MAX = 16 * 1024, /* redirect body bytes to drain, so that the connection can be reused */
     SPARES_MAX = 64,
     HTTP_STATUS_SWITCH = 101,
+    HTTP_STATUS_PARTIAL = 206,
 };
 
 struct fetch_pool {
@@ -57,7 +59,8 @@ struct fetch {
     uint8_t redirects;
     uint8_t retries;
     uint32_t goaway_retries;
-    bool auto_decode; /* we added Accept-Encoding, not the module */
+    bool body_ended;   /* body is complete */
+    bool body_dropped; /* a streamed body has outgrown body, so it cannot be sent again */
     bool has_response;
     bool in_callback; /* an owner callback may be running */
     bool canceled;    /* canceled during that callback */
@@ -247,6 +250,10 @@ static void follow(struct fetch *f, uint16_t status, struct str location)
     }
     f->redirects++;
     rewrite_for_redirect(f, status, fetch_url_same_origin(&f->url, &next));
+    if (f->request.has_body && f->body_dropped) {
+        fail(f, "a redirect needs the request body again", "a streamed body is kept up to 1 MiB");
+        return;
+    }
     f->url = next;
     f->retries = 0;
     f->x = NULL;
@@ -267,13 +274,13 @@ static bool weaken_etag(struct arena *a, struct http_headers *fields)
            http_head_set(fields, a, tag->name, weak);
 }
 
-/* Sets up decoding if we added Accept-Encoding and support the coding, and adjusts the head to the
- * decoded body. Returns false if the arena is full. */
+/* Sets up decoding if we support the coding, and adjusts the head to the decoded body. A range of an
+ * encoded body cannot be decoded. Returns false if the arena is full. */
 static bool choose_coding(struct fetch *f, struct http_head *head)
 {
     const struct str name = STR("content-encoding");
     const struct http_header *coding = http_head_find_name(&head->headers, name);
-    if (f->auto_decode && coding != NULL && !head->no_body)
+    if (coding != NULL && head->status != HTTP_STATUS_PARTIAL && !head->no_body)
         f->coding = content_coding_create(coding->value);
     if (f->coding == NULL)
         return true;
@@ -348,7 +355,7 @@ static void on_end(struct exchange *x, const struct http_headers *trailers)
 
 static bool may_retry(const struct fetch *f, const struct exchange_reset *why)
 {
-    if (f->has_response || !why->stale || f->retries >= STALE_RETRIES_MAX)
+    if (f->has_response || f->body_dropped || !why->stale || f->retries >= STALE_RETRIES_MAX)
         return false;
     return why->unsent || (!f->request.has_body && http_head_method_idempotent(f->request.method));
 }
@@ -359,7 +366,8 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
     f->x = NULL;
     exchange_detach(x);
     timeout_clear(&f->timer);
-    const bool was_left_out = why->left_out && f->goaway_retries++ < EXCHANGE_LEFT_OUT_MAX;
+    const bool was_left_out =
+        why->left_out && !f->body_dropped && f->goaway_retries++ < EXCHANGE_LEFT_OUT_MAX;
     if (was_left_out || may_retry(f, why)) {
         f->retries = (uint8_t)(f->retries + !was_left_out);
         loop_schedule(f->pool->loop, &f->task);
@@ -371,12 +379,23 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
     fail(f, exchange_reset_text(why->code), detail);
 }
 
+/* Asks the owner for more of a streamed body. May free f. */
+static void emit_writable(struct fetch *f)
+{
+    if (f->body_ended || !f->request.has_body)
+        return;
+    f->in_callback = true;
+    f->events->on_writable(f->user);
+    (void)after_callback(f);
+}
+
 /* A large upload made progress: restart the timeout. */
 static void on_writable(struct exchange *x)
 {
     struct fetch *f = x->user;
     if (!f->has_response)
         timeout_set(&f->timer, f->pool->options.idle_timeout_ms);
+    emit_writable(f);
 }
 
 static void on_timer(struct timeout *t)
@@ -427,10 +446,40 @@ static void pump(struct fetch *f)
 static void on_task(struct loop_task *t)
 {
     struct fetch *f = container_of(t, struct fetch, task);
-    if (f->x == NULL && !f->has_response)
-        begin_exchange(f);
-    else
+    if (f->x != NULL || f->has_response) {
         pump(f);
+        return;
+    }
+    begin_exchange(f);
+    if (!f->body_ended && exchange_send_space(f->x) >= BUFFER / 2)
+        emit_writable(f);
+}
+
+bool fetch_write(struct fetch *f, struct str data)
+{
+    assert(!f->body_ended && data.len <= FETCH_WRITE_MAX);
+    if (!f->request.has_body || (f->x == NULL && f->has_response))
+        return false; /* a redirect or an early response: nobody wants the rest */
+    if (!f->body_dropped && !buf_add(&f->body, data))
+        abort(); /* the owner did not wait */
+    if (f->x == NULL)
+        return f->body.len <= REPLAY_MAX;
+    if (f->body.len > REPLAY_MAX) {
+        f->body_dropped = true;
+        buf_finish(&f->body);
+    }
+    if (!f->has_response)
+        timeout_set(&f->timer,
+                    f->pool->options.connect_timeout_ms + f->pool->options.idle_timeout_ms);
+    exchange_send_data(f->x, data);
+    return exchange_send_space(f->x) >= BUFFER / 2;
+}
+
+void fetch_write_end(struct fetch *f)
+{
+    f->body_ended = true;
+    if (f->request.has_body && f->x != NULL)
+        exchange_send_end(f->x, NULL);
 }
 
 void fetch_read(struct fetch *f, size_t n)
@@ -484,7 +533,7 @@ static void begin_exchange(struct fetch *f)
         .authority = host != NULL ? host->value : f->url.authority,
         .target = f->url.target,
         .headers = q->fields,
-        .content_length = (int64_t)f->body.len,
+        .content_length = f->body_ended || !q->has_body ? (int64_t)f->body.len : q->stream_length,
         .no_body = !q->has_body,
     };
     const struct tls_client_config_source tls = {.ca_pem = q->ca_pem};
@@ -502,10 +551,10 @@ static void begin_exchange(struct fetch *f)
     };
     f->x = http_client_open(client_for(f->pool, &f->url), &request);
     tls_client_config_release(request.tls_config);
-    if (q->has_body) {
+    if (q->has_body && f->body.len > 0)
         exchange_send_data(f->x, buf_str(&f->body));
+    if (q->has_body && f->body_ended)
         exchange_send_end(f->x, NULL);
-    }
     timeout_set(&f->timer, o->connect_timeout_ms + o->idle_timeout_ms);
 }
 
@@ -528,12 +577,17 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
     const enum err_code rc = fetch_url_parse(&f->arena, request->url, &f->url, e);
     if (rc != ERR_OK)
         return rc;
-    f->auto_decode = http_head_find(&f->request.fields, HTTP_HEADER_ACCEPT_ENCODING) == NULL;
     if (!add_default(f, STR("User-Agent"), STR("DGate-Client/1.0")) ||
         !add_default(f, STR("Accept"), STR("*/*")) ||
         !add_default(f, STR("Accept-Encoding"), str_of(content_coding_accepted)))
         return err_set(e, ERR_TOO_LARGE, "the headers are too large");
-    begin_exchange(f);
+    f->body_ended = !request->streams_body;
+    if (f->body_ended) {
+        begin_exchange(f);
+        return ERR_OK;
+    }
+    buf_init(&f->body, REPLAY_MAX + 3 * FETCH_WRITE_MAX);
+    loop_schedule(f->pool->loop, &f->task);
     return ERR_OK;
 }
 

@@ -38,6 +38,8 @@ struct fetch_request {
     struct str tenant;          /* the namespace whose connections it uses; in fetch_arena() */
     struct http_headers fields; /* framing and hop-by-hop headers are ignored */
     bool has_body;              /* the body is in fetch_body() */
+    bool streams_body;          /* with has_body: it comes from fetch_write() instead */
+    int64_t stream_length;      /* of such a body; HTTP_LENGTH_UNKNOWN: it is sent in chunks */
     enum fetch_redirect redirect;
     struct str ca_pem;      /* replaces the system's CA bundle; may be empty */
     bool forbids_downgrade; /* a redirect from https to http fails */
@@ -61,6 +63,7 @@ struct fetch_events {
     void (*on_data)(void *user, struct str data); /* decoded; at most what fetch_read() allowed */
     void (*on_end)(void *user);
     void (*on_failed)(void *user, const char *text);
+    void (*on_writable)(void *user); /* only with streams_body: fetch_write() may continue */
 };
 
 /* Options are copied. */
@@ -79,6 +82,14 @@ struct buf *fetch_body(struct fetch *f);
 /* Starts the fetch. On failure nothing was sent, and the caller must still call fetch_cancel(). */
 enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, struct err *e)
     __attribute__((warn_unused_result));
+
+enum { FETCH_WRITE_MAX = 64 * 1024 };
+
+/* Sends up to FETCH_WRITE_MAX bytes of a streamed request body. Returns false if the caller must wait for
+ * on_writable. A body that ends before the loop runs again is sent with its length. Up to 1 MiB of
+ * it are kept for a redirect or a retry. */
+bool fetch_write(struct fetch *f, struct str data);
+void fetch_write_end(struct fetch *f);
 
 /* Allows n more body bytes to be delivered. The initial credit is 0. */
 void fetch_read(struct fetch *f, size_t n);

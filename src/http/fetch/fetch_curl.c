@@ -23,6 +23,9 @@
 #include "io/sock.h"
 #include "io/timeout.h"
 
+/* Unsent bytes of a body of unknown length, whose owner waits for on_writable. */
+enum { UPLOAD_MAX = 4 * 1024 * 1024 };
+
 struct client {
     struct http_client base;
     struct fetch_curl_options options;
@@ -51,6 +54,9 @@ struct call {
     uint64_t connect_timeout_ms;
     enum exchange_reset_code abort_code; /* EXCHANGE_PROTOCOL unless set */
     struct buf upload;                   /* unsent request body */
+    int64_t upload_left; /* bytes that the owner has yet to send; negative: unknown */
+    bool upload_paused;  /* libcurl waits for the owner */
+    bool owner_waits;    /* for on_writable */
     bool started;
     struct buf text; /* raw response head */
     struct http1_head head;
@@ -65,6 +71,8 @@ struct call {
     const char *abort_reason;      /* why we aborted the transfer */
     char message[CURL_ERROR_SIZE]; /* libcurl's error text */
 };
+
+static_assert(offsetof(struct call, x) == 0, "call_send_space() relies on it");
 
 static struct call *of(struct exchange *x)
 {
@@ -139,6 +147,12 @@ static size_t on_upload(char *to, size_t size, size_t count, void *user)
 {
     struct call *c = user;
     const struct str left = buf_str(&c->upload);
+    if (c->owner_waits)
+        schedule(c);
+    if (left.len == 0 && !c->x.end_sent) {
+        c->upload_paused = true;
+        return CURL_READFUNC_PAUSE;
+    }
     const size_t n = left.len < size * count ? left.len : size * count;
     if (n > 0)
         memcpy(to, left.p, n);
@@ -312,11 +326,24 @@ static void on_resolved(struct fetch_curl_dns *n, enum exchange_reset_code code,
     fetch_curl_loop_add(c->client->transfers, c->easy);
 }
 
+static void continue_upload(struct call *c)
+{
+    if (c->owner_waits && !c->x.reset_done && c->upload.len <= c->client->options.buffer / 2) {
+        c->owner_waits = false;
+        exchange_impl_writable(&c->x);
+    }
+    if (!c->upload_paused || c->finished || c->x.reset_done ||
+        (c->upload.len == 0 && !c->x.end_sent))
+        return;
+    c->upload_paused = false;
+    (void)curl_easy_pause(c->easy, c->paused ? CURLPAUSE_RECV : CURLPAUSE_CONT);
+}
+
 static void on_task(struct loop_task *t)
 {
     struct call *c = container_of(t, struct call, task);
     if (!c->started && !fetch_curl_dns_is_pending(&c->dns) && c->abort_reason == NULL &&
-        !c->x.reset_done && c->x.end_sent && c->slot.state == FETCH_CURL_SLOTS_ACTIVE)
+        !c->x.reset_done && c->slot.state == FETCH_CURL_SLOTS_ACTIVE)
         fetch_curl_dns_resolve(&c->dns, c->connect_timeout_ms);
     if (c->has_head && !c->head_delivered && !c->x.reset_done) {
         c->head_delivered = true;
@@ -324,6 +351,7 @@ static void on_task(struct loop_task *t)
         exchange_impl_head(&c->x, &c->head.head);
     }
     deliver(c);
+    continue_upload(c);
     if (c->x.reset_done)
         release(c);
     else if (c->abort_reason != NULL || (c->finished && c->result != CURLE_OK))
@@ -346,23 +374,29 @@ static void call_grant(struct exchange *x, size_t n)
 static void call_send_data(struct exchange *x, struct str data)
 {
     struct call *c = of(x);
-    if (!buf_add(&c->upload, data))
+    const bool is_counted = c->upload_left >= 0;
+    if ((is_counted && data.len > (uint64_t)c->upload_left) || !buf_add(&c->upload, data))
         c->abort_reason = "the request body is longer than its Content-Length";
+    else if (is_counted)
+        c->upload_left -= (int64_t)data.len;
+    c->owner_waits = c->upload.len > c->client->options.buffer / 2;
+    schedule(c);
 }
 
 static void call_send_end(struct exchange *x, const struct http_headers *trailers)
 {
     (void)trailers;
     struct call *c = of(x);
-    if (c->upload.len < c->upload.max)
+    if (c->upload_left > 0)
         c->abort_reason = "the request body is shorter than its Content-Length";
     schedule(c);
 }
 
 static size_t call_send_space(const struct exchange *x)
 {
-    (void)x;
-    return SIZE_MAX;
+    const struct call *c = (const struct call *)(const void *)x;
+    const size_t buffer = c->client->options.buffer;
+    return c->upload.len < buffer ? buffer - c->upload.len : 0;
 }
 
 static void call_reset(struct exchange *x, enum exchange_reset_code code)
@@ -405,7 +439,6 @@ static struct exchange *client_open(struct http_client *client, const struct htt
 {
     struct client *k = container_of(client, struct client, base);
     struct call *c = mem_alloc(sizeof(*c));
-    assert(r->head->content_length >= 0);
     exchange_impl_init(&c->x, &call_impl, k->options.request_memory);
     c->x.events = r->events;
     c->x.user = r->user;
@@ -423,7 +456,8 @@ static struct exchange *client_open(struct http_client *client, const struct htt
         abort();
     take_slot(c);
     ilist_push(&k->calls, &c->node);
-    buf_init(&c->upload, (size_t)r->head->content_length);
+    c->upload_left = r->head->content_length;
+    buf_init(&c->upload, c->upload_left >= 0 ? (size_t)c->upload_left : UPLOAD_MAX);
     buf_init(&c->text, (size_t)k->options.limits.line_max + k->options.limits.head_max);
     buf_init(&c->in, k->options.buffer + CURL_MAX_WRITE_SIZE);
     c->easy = curl_easy_init();

@@ -134,7 +134,7 @@ struct fetch_json *fetch_json_start(struct loop *loop, struct fetch_pool *pool,
                                     const struct fetch_json_request *request, fetch_json_fn done,
                                     void *user)
 {
-    static const struct fetch_events events = {on_head, on_data, on_end, on_failed};
+    static const struct fetch_events events = {on_head, on_data, on_end, on_failed, NULL};
     static const struct buffered_request_transport transport = {grant_fetch, abort_fetch,
                                                                 cancel_fetch};
     struct fetch_json *f = mem_alloc(sizeof(*f));

@@ -11,6 +11,9 @@
 #include "runtime/harness.h"
 #include "runtime/source_files.h"
 #include "runtime/sources.h"
+#include "runtime/type_files.h"
+
+enum { ROUNDS_MAX = 1000 }; /* of requests for files: two or three per level of imports */
 
 enum { CONFIG, MODULE_API, ROOT, OPTION_HELP };
 static const struct usage_option OPTIONS[] = {
@@ -19,7 +22,7 @@ static const struct usage_option OPTIONS[] = {
     [MODULE_API] = {"--module-api", NULL, SOURCES_APIS,
                     "module API, as in the moduleApi field of a module"},
     [ROOT] = {"--root", NULL, "FOLDER",
-              "restrict imports to files below FOLDER (default: no restriction)"},
+              "restrict imports to files below FOLDER, and never bundle (default: no restriction)"},
     [OPTION_HELP] = {"--help", "-h", NULL, "print this help and exit"},
 };
 
@@ -145,10 +148,21 @@ static void print_diagnostic(struct check *c, const json_t *d)
 
 static void check_types(struct check *c)
 {
-    json_t *response = call_checker(c, json_pack("{s:s}", "check", "types"));
+    json_t *response =
+        call_checker(c, json_pack("{s:s, s:b}", "check", "types", "resolves", c->root == NULL));
+    for (int round = 0;
+         round < ROUNDS_MAX && c->root == NULL && json_object_get(response, "needs") != NULL;
+         round++) {
+        json_t *files = type_files_read(json_object_get(response, "needs"));
+        json_decref(response);
+        response = call_checker(
+            c, json_pack("{s:s, s:b, s:o}", "check", "types", "resolves", 1, "files", files));
+    }
     size_t i = 0;
     const json_t *d = NULL;
-    if (response != NULL && !json_is_array(json_object_get(response, "diagnostics")))
+    if (json_object_get(response, "needs") != NULL)
+        print_error(c, "the type declarations of the packages are nested too deeply");
+    else if (response != NULL && !json_is_array(json_object_get(response, "diagnostics")))
         print_error(c, json_string_value(json_object_get(
                            json_array_get(json_object_get(response, "problems"), 0), "text")));
     json_array_foreach(json_object_get(response, "diagnostics"), i, d) print_diagnostic(c, d);

@@ -10,8 +10,10 @@
 #include "base/arguments.h"
 #include "base/container.h"
 
-enum { TYPES, OPTION_HELP };
+enum { TEMPLATE, TYPES, OPTION_HELP };
 static const struct usage_option OPTIONS[] = {
+    [TEMPLATE] = {"--template", NULL, "hello|hono",
+                  "starter module: a request handler (default), or a Hono application"},
     [TYPES] = {"--types", NULL, NULL, "write only the type declarations, replacing existing ones"},
     [OPTION_HELP] = {"--help", "-h", NULL, "print this help and exit"},
 };
@@ -19,10 +21,11 @@ static const struct usage_option OPTIONS[] = {
 const struct usage init_command_usage = {
     .program = "dgate-runtime init",
     .synopsis = "[OPTION]... [DIR]",
-    .summary = "create a starter module with a test",
+    .summary = "create an npm project with a starter module and its test",
     .text = "Writes a starter module, its test, tsconfig.json and the DGate type declarations to "
             "DIR (default: the current folder), and creates DIR if necessary. If one of the files "
-            "exists, nothing is written.",
+            "exists, nothing is written. It adds package.json, dgate.yaml and .gitignore unless "
+            "they exist.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
     .status = "0 success, 1 nothing was written, 2 usage error",
@@ -31,6 +34,12 @@ const struct usage init_command_usage = {
 /* NUL-terminated: embedded by cmake/javascript.cmake */
 extern const char js_init_hello[];
 extern const char js_init_hello_test[];
+extern const char js_init_hello_package[];
+extern const char js_init_hello_resources[];
+extern const char js_init_hono[];
+extern const char js_init_hono_test[];
+extern const char js_init_hono_package[];
+extern const char js_init_hono_resources[];
 extern const char js_init_project[];
 extern const char js_types_dgate[];
 extern const char js_types_test[];
@@ -38,26 +47,47 @@ extern const char js_types_web[];
 
 #define TYPES_FOLDER "types"
 
+enum role { SOURCE, OPTIONAL /* an existing file stays */, DECLARATION };
+
 static const struct template
 {
     const char *name;
     const char *text;
-    bool is_type;
+    const char *starter; /* the --template that has it; NULL: all */
+    enum role role;
 }
 TEMPLATES[] = {
-    {"hello.ts", js_init_hello, false},
-    {"hello.test.ts", js_init_hello_test, false},
-    {"tsconfig.json", js_init_project, false},
-    {TYPES_FOLDER "/dgate.d.ts", js_types_dgate, true},
-    {TYPES_FOLDER "/test.d.ts", js_types_test, true},
-    {TYPES_FOLDER "/web.d.ts", js_types_web, true},
+    {"hello.ts", js_init_hello, "hello", SOURCE},
+    {"hello.test.ts", js_init_hello_test, "hello", SOURCE},
+    {"package.json", js_init_hello_package, "hello", OPTIONAL},
+    {"dgate.yaml", js_init_hello_resources, "hello", OPTIONAL},
+    {"app.ts", js_init_hono, "hono", SOURCE},
+    {"app.test.ts", js_init_hono_test, "hono", SOURCE},
+    {"package.json", js_init_hono_package, "hono", OPTIONAL},
+    {"dgate.yaml", js_init_hono_resources, "hono", OPTIONAL},
+    {".gitignore", "node_modules/\n", NULL, OPTIONAL},
+    {"tsconfig.json", js_init_project, NULL, SOURCE},
+    {TYPES_FOLDER "/dgate.d.ts", js_types_dgate, NULL, DECLARATION},
+    {TYPES_FOLDER "/test.d.ts", js_types_test, NULL, DECLARATION},
+    {TYPES_FOLDER "/web.d.ts", js_types_web, NULL, DECLARATION},
 };
 
 struct target {
     const char *folder;
     int fd;
     bool types_only;
+    const char *starter;
+    bool selected[ARRAY_LEN(TEMPLATES)];
 };
+
+static bool is_selected(const struct target *t, const struct template *file)
+{
+    if (t->types_only)
+        return file->role == DECLARATION;
+    if (file->starter != NULL && strcmp(file->starter, t->starter) != 0)
+        return false;
+    return file->role != OPTIONAL || faccessat(t->fd, file->name, F_OK, AT_SYMLINK_NOFOLLOW) != 0;
+}
 
 static bool print_file_error(const struct target *t, const char *name)
 {
@@ -93,13 +123,13 @@ static bool write_files(const struct target *t)
     size_t i = 0;
     if (mkdirat(t->fd, TYPES_FOLDER, 0777) != 0 && errno != EEXIST)
         return print_file_error(t, TYPES_FOLDER);
-    while (i < ARRAY_LEN(TEMPLATES) &&
-           ((t->types_only && !TEMPLATES[i].is_type) || write_file(t, &TEMPLATES[i])))
+    while (i < ARRAY_LEN(TEMPLATES) && (!t->selected[i] || write_file(t, &TEMPLATES[i])))
         i++;
     if (i == ARRAY_LEN(TEMPLATES))
         return true;
     while (!t->types_only && i-- > 0)
-        (void)unlinkat(t->fd, TEMPLATES[i].name, 0);
+        if (t->selected[i])
+            (void)unlinkat(t->fd, TEMPLATES[i].name, 0);
     (void)unlinkat(t->fd, TYPES_FOLDER, AT_REMOVEDIR); /* only if it is empty */
     return false;
 }
@@ -108,31 +138,39 @@ static int init(struct target *t)
 {
     if (!open_folder(t))
         return ARGUMENTS_FAILED;
+    for (size_t i = 0; i < ARRAY_LEN(TEMPLATES); i++)
+        t->selected[i] = is_selected(t, &TEMPLATES[i]);
     const bool is_written = write_files(t);
     (void)close(t->fd);
     if (!is_written)
         return ARGUMENTS_FAILED;
     for (size_t i = 0; i < ARRAY_LEN(TEMPLATES); i++)
-        if (!t->types_only || TEMPLATES[i].is_type)
+        if (t->selected[i])
             (void)printf("%s/%s\n", t->folder, TEMPLATES[i].name);
     return ARGUMENTS_OK;
 }
 
 int init_command_run(char **args)
 {
-    struct target t = {.folder = "."};
+    struct target t = {.folder = ".", .starter = "hello"};
     struct arguments a;
     int option = 0;
     int status = ARGUMENTS_OK;
     arguments_init(&a, &init_command_usage, args);
-    while ((option = arguments_next(&a)) == TYPES)
-        t.types_only = true;
+    while ((option = arguments_next(&a)) == TYPES || option == TEMPLATE) {
+        if (option == TYPES)
+            t.types_only = true;
+        else
+            t.starter = a.value;
+    }
     if (a.operands.n > 0)
         t.folder = a.operands.v[0];
     if (option == OPTION_HELP)
         usage_print(&init_command_usage, stdout);
     else if (option == ARGUMENTS_BAD)
         status = ARGUMENTS_USAGE;
+    else if (strcmp(t.starter, "hello") != 0 && strcmp(t.starter, "hono") != 0)
+        status = arguments_usage_error(&a, "--template is %s; it takes hello or hono", t.starter);
     else if (a.operands.n > 1)
         status = arguments_usage_error(&a, "takes one folder, not %zu", a.operands.n);
     else

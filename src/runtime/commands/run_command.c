@@ -19,7 +19,8 @@ static const struct usage_option OPTIONS[] = {
     {"--config", "-c", "FILE",
      "configuration file with the limits to apply (default: built-in limits)"},
     {"--module-api", NULL, SOURCES_APIS, "module API, as in the moduleApi field of a module"},
-    {"--root", NULL, "FOLDER", "restrict imports to files below FOLDER (default: no restriction)"},
+    {"--root", NULL, "FOLDER",
+     "restrict imports to files below FOLDER, and never bundle (default: no restriction)"},
     {"--deny", NULL, "ADDRESS:PORT", "block connections to this local listener; repeatable"},
     {"--help", "-h", NULL, "print this help and exit"},
 };
@@ -137,10 +138,14 @@ static bool load(struct run *r)
     sources_set_api(r->sources, r->api);
     if (r->root != NULL)
         sources_confine(r->sources);
-    for (size_t i = 0; i < r->arguments.operands.n; i++) {
-        const struct source *file = sources_read(r->sources, r->arguments.operands.v[i], &problems);
-        ok = file != NULL && sources_load(r->sources, file, &r->modules, &problems) && ok;
-    }
+    /* All files are read first, so that none joins the bundle of another. */
+    struct source_list files = {0};
+    for (size_t i = 0; i < r->arguments.operands.n; i++)
+        vec_push(&files, sources_read(r->sources, r->arguments.operands.v[i], &problems));
+    for (size_t i = 0; i < files.n; i++)
+        ok = files.v[i] != NULL && sources_load(r->sources, files.v[i], &r->modules, &problems) &&
+             ok;
+    vec_finish(&files);
     diagnostics_print(&problems);
     model_problems_finish(&problems);
     return ok;

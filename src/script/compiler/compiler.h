@@ -11,6 +11,7 @@
  *   compiled: {"js": "...", "map": "...", "exports": [...], "imports": [...],
  *              "importPositions": [[3, 7], ...], "flavour": "dgate1", "waits": bool,
  *              "readsRequestBody": bool, "readsResponseBody": bool}
+ * A problem in a source with a source map also has the original "file", and its line and column.
  * A failure has "exhausted": true if stack or memory ran out; a fresh process may succeed. map is
  * the source map (js/shared/mappings.ts). waits means that the code has a top-level "await".
  * imports are the names as written, each with a line and column in importPositions.
@@ -32,7 +33,7 @@
 
 #include "base/err.h"
 
-enum { COMPILER_FRAME_MAX = 4 * 1024 * 1024 };
+enum { COMPILER_FRAME_MAX = 32 * 1024 * 1024 };
 
 struct compiler_options {
     size_t memory_bytes; /* RLIMIT_DATA budget for the process */

@@ -13,6 +13,7 @@ static const struct host_function *const GROUPS[] = {
     host_crypto_functions,      host_encoding_functions, host_subtle_functions,
     host_body_stream_functions, host_stream_functions,   host_decompress_functions,
     host_private_key_functions, host_cipher_functions,   host_derive_functions,
+    host_compress_functions,    host_packages_functions,
 };
 
 static JSObjectRef create_host_object(JSContextRef ctx)

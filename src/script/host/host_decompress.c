@@ -39,6 +39,28 @@ static JSClassRef decoder_class(void)
     return class;
 }
 
+/* Takes ownership of coding. Returns undefined for NULL. */
+static JSValueRef make_decoder(JSContextRef ctx, struct content_coding *coding)
+{
+    if (coding == NULL)
+        return JSValueMakeUndefined(ctx);
+    struct decoder *d = mem_alloc(sizeof(*d));
+    d->coding = coding;
+    buf_init(&d->raw, HOST_STREAM_WINDOW);
+    return JSObjectMake(ctx, decoder_class(), d);
+}
+
+/* decoderFor(isGzip): a decoder for gzip or deflate */
+static JSValueRef decoder_for(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                              const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    const bool is_gzip = host_flag(ctx, argc, argv, 0);
+    return make_decoder(ctx, content_coding_create(is_gzip ? STR("gzip") : STR("deflate")));
+}
+
 /* decoder(handle): a decoder for the upstream body; undefined if it has no supported content
  * coding */
 static JSValueRef decoder(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
@@ -47,14 +69,7 @@ static JSValueRef decoder(JSContextRef ctx, JSObjectRef function, JSObjectRef th
     (void)function;
     (void)this;
     const struct script_run *r = host_run(ctx, argc, argv, exception);
-    struct content_coding *coding =
-        r != NULL ? content_coding_create(r->x->upstream_body.coding) : NULL;
-    if (coding == NULL)
-        return JSValueMakeUndefined(ctx);
-    struct decoder *d = mem_alloc(sizeof(*d));
-    d->coding = coding;
-    buf_init(&d->raw, HOST_STREAM_WINDOW);
-    return JSObjectMake(ctx, decoder_class(), d);
+    return make_decoder(ctx, r != NULL ? content_coding_create(r->x->upstream_body.coding) : NULL);
 }
 
 static struct decoder *decoder_of(JSContextRef ctx, size_t argc, const JSValueRef argv[])
@@ -106,5 +121,8 @@ static JSValueRef end(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
     return JSValueMakeUndefined(ctx);
 }
 
-const struct host_function host_decompress_functions[] = {
-    {"decoder", decoder}, {"decodeNext", next}, {"decodeEnd", end}, {NULL, NULL}};
+const struct host_function host_decompress_functions[] = {{"decoder", decoder},
+                                                          {"decoderFor", decoder_for},
+                                                          {"decodeNext", next},
+                                                          {"decodeEnd", end},
+                                                          {NULL, NULL}};

@@ -29,6 +29,8 @@ struct host_fetch {
     struct script_run *run;
     struct fetch *fetch;
     double ticket;
+    double write_ticket;   /* of a fetchWrite() that waits; 0: none */
+    bool is_writing;       /* the request body is streamed, and has not ended */
     struct loop_task task; /* delivers a response whose body did not arrive with its head */
     size_t requested;      /* body bytes requested but not yet received */
     /* The response, set by on_head(). */
@@ -180,7 +182,16 @@ static void on_failed(void *user, const char *text)
     host_stream_end(s, text);
 }
 
-static const struct fetch_events events = {on_head, on_data, on_end, on_failed};
+static void on_writable(void *user)
+{
+    struct host_fetch *h = user;
+    const double ticket = h->write_ticket;
+    h->write_ticket = 0;
+    if (ticket > 0)
+        script_run_settle(h->run, ticket, SCRIPT_RUN_RESOLVE, NULL);
+}
+
+static const struct fetch_events events = {on_head, on_data, on_end, on_failed, on_writable};
 
 /* The body stream is newer, so it was dropped first, and destroyed h: h has no stream here. */
 static void drop(struct script_pending *p)
@@ -244,6 +255,9 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
         .redirect = (enum fetch_redirect)jsvalue_number(ctx, argv[3]),
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
     };
+    h->is_writing = q.streams_body = q.has_body && JSValueIsNumber(ctx, argv[4]);
+    if (q.streams_body)
+        q.stream_length = (int64_t)jsvalue_number(ctx, argv[4]);
     if (!arena_copy(a, h->run->program->site.ns, &q.tenant) || !parse_head(ctx, argv[2], a, &q) ||
         !add_trace_headers(h->run, a, &q)) {
         return err_set(e, ERR_TOO_LARGE,
@@ -251,7 +265,8 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);
     }
     JSValueRef conversion_error = NULL;
-    if (q.has_body && !jsvalue_add_data(ctx, argv[4], fetch_body(h->fetch), &conversion_error)) {
+    if (q.has_body && !q.streams_body &&
+        !jsvalue_add_data(ctx, argv[4], fetch_body(h->fetch), &conversion_error)) {
         return conversion_error != NULL
                    ? err_set(e, ERR_INVALID, "the request body cannot be converted to a string")
                    : err_set(e, ERR_TOO_LARGE, "the request body is too large");
@@ -259,7 +274,8 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
     return fetch_start(h->fetch, &q, e);
 }
 
-/* fetch(handle, ticket, head, redirect, body) */
+/* fetch(handle, ticket, head, redirect, body). A number as the body is the length of one that
+ * fetchWrite() sends; -1: unknown. */
 static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                         const JSValueRef argv[], JSValueRef *exception)
 {
@@ -317,5 +333,41 @@ static JSValueRef cancel(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     return JSValueMakeUndefined(ctx);
 }
 
+/* Returns the fetch of that ticket if it accepts more of its request body. */
+static struct host_fetch *find_writable(const struct script_run *r, double ticket)
+{
+    ilist_for_each (n, &r->pending) {
+        struct host_fetch *h = container_of(n, struct host_fetch, pending.node);
+        if (h->pending.kind == &kind && !(h->ticket < ticket) && !(h->ticket > ticket))
+            return h->is_writing && !(h->write_ticket > 0) ? h : NULL;
+    }
+    return NULL;
+}
+
+/* fetchWrite(handle, ticket, chunk, writeTicket): sends a chunk of the request body, or its end for
+ * undefined. Returns true to continue, false to wait for writeTicket, and undefined if the fetch
+ * has ended. */
+static JSValueRef write_body(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                             const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    struct host_fetch *h = r != NULL ? find_writable(r, host_number(ctx, argc, argv, 1)) : NULL;
+    const double write_ticket = host_number(ctx, argc, argv, 3);
+    struct str chunk = {0};
+    if (h == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (!jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 2), &chunk)) {
+        h->is_writing = false;
+        fetch_write_end(h->fetch);
+    } else if (chunk.len > FETCH_WRITE_MAX) {
+        return jsvalue_throw(ctx, exception, "a chunk of the request body is too large");
+    } else if (!fetch_write(h->fetch, chunk)) {
+        h->write_ticket = write_ticket;
+    }
+    return JSValueMakeBoolean(ctx, !(h->write_ticket > 0));
+}
+
 const struct host_function host_fetch_functions[] = {
-    {"fetch", fetch}, {"fetchCancel", cancel}, {NULL, NULL}};
+    {"fetchWrite", write_body}, {"fetch", fetch}, {"fetchCancel", cancel}, {NULL, NULL}};

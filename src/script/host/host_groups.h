@@ -15,6 +15,8 @@ extern const struct host_function host_fetch_functions[];
 extern const struct host_function host_stream_functions[];
 extern const struct host_function host_body_stream_functions[];
 extern const struct host_function host_decompress_functions[];
+extern const struct host_function host_compress_functions[];
+extern const struct host_function host_packages_functions[];
 extern const struct host_function host_text_functions[];
 extern const struct host_function host_encoding_functions[];
 extern const struct host_function host_crypto_functions[];

@@ -124,8 +124,12 @@ static void add_problem(struct model_problems *problems, const json_t *problem)
     json_int_t line = json_integer_value(json_object_get(problem, "line"));
     json_int_t column = json_integer_value(json_object_get(problem, "column"));
     const char *path = json_string_value(json_object_get(problem, "path"));
+    const char *file = json_string_value(json_object_get(problem, "file"));
     if (path != NULL) {
         model_problems_add(problems, path, "%.*s", STR_ARG(text));
+    } else if (file != NULL) {
+        model_problems_add(problems, "payload", "%s:%d:%d: %.*s", file, (int)line, (int)column,
+                           STR_ARG(text));
     } else if (line > 0) {
         model_problems_add(problems, "payload", "line %d, column %d: %.*s", (int)line, (int)column,
                            STR_ARG(text));

@@ -182,16 +182,16 @@ test('a Content-Type is that of the Blob, not what its type is made to say', asy
     assert.match(form.body, /\r\nContent-Type: a\/b\r\n\r\nhi\r\n/);
 });
 
-test('compressed bodies are decoded unless the module asked for them itself', async () => {
+test('compressed bodies are decoded, also if the module set Accept-Encoding', async () => {
     for (const name of Object.keys(CODED)) {
         const got = await json(`fetch(BASE + "/coded/${name}").then(async (r) => [(await r.text()).length, r.headers.get("content-encoding"), r.headers.get("content-length")])`);
         assert.deepEqual(got, [TEXT.length, null, null], name);
     }
     const tagged = (headers) => run(`fetch(BASE + "/coded/gzip", { headers: ${JSON.stringify(headers)} }).then((r) => r.headers.get("etag"))`);
-    assert.deepEqual([await tagged({}), await tagged({ 'X-Tag': 'W/"u"' }), await tagged({ 'Accept-Encoding': 'gzip' })], ['W/"t"', 'W/"u"', '"t"']);
+    assert.deepEqual([await tagged({}), await tagged({ 'X-Tag': 'W/"u"' }), await tagged({ 'Accept-Encoding': 'gzip' })], ['W/"t"', 'W/"u"', 'W/"t"']);
     assert.match((await json('fetch(BASE + "/echo").then((r) => r.json())')).headers['accept-encoding'], /gzip.*br/);
     const raw = await json('fetch(BASE + "/coded/gzip", { headers: { "Accept-Encoding": "gzip" } }).then(async (r) => [(await r.arrayBuffer()).byteLength, r.headers.get("content-encoding"), r.headers.get("content-length")])');
-    assert.deepEqual(raw, [CODED.gzip.length, 'gzip', String(CODED.gzip.length)]);
+    assert.deepEqual(raw, [Buffer.byteLength(TEXT), null, null]);
     assert.equal(await run('fetch(BASE + "/coded/gzip", { method: "HEAD" }).then((r) => r.headers.get("content-encoding"))'), 'gzip');
     assert.match(await run('fetch(BASE + "/cut").then((r) => r.text())'), /^! .*the compressed response body is incomplete$/);
     assert.match(await run('fetch(BASE + "/garbage").then((r) => r.text())'), /^! .*the compressed response body is corrupt$/);

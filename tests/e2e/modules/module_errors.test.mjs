@@ -94,14 +94,14 @@ test('a rejection that nothing handles is logged with its place', async () => {
 test('all compile errors of a module come back, with line and column', async () => {
     const answer = await gateway.admin('PUT', '/api/v1/module', {
         name: 'wrong.ts',
-        payloadRaw: 'import { a } from "dgate/nothing";\nconst f = eval("1");\nexport const fetchUpstream = () => "";\nexport const fetchUpstreamUrl = () => "";\nimport("./later");\n',
+        payloadRaw: 'import { a } from "dgate/nothing";\nconst f = eval("1");\nexport const fetchUpstream = () => "";\nexport const fetchUpstreamUrl = () => "";\nrequire(later);\n',
     });
     assert.equal(answer.status, 400);
     const texts = answer.json.errors.map((e) => e.error).join('\n');
     assert.match(texts, /line 1, column 19: unknown built-in module "dgate\/nothing"; available: "dgate"/);
     assert.match(texts, /line 2, column 11: eval\(\) is not available in modules/);
     assert.match(texts, /name the same handler/);
-    assert.match(texts, /line 5, column 1: import\(\) is not available/);
+    assert.match(texts, /line 5, column 1: require\(\) takes one literal string/);
 });
 
 test('a function in other capitals, which nothing would call, is refused', async () => {

@@ -20,7 +20,7 @@ const MEMORY_ALLOWANCE_MS = 200;
 const LARGE_ALLOWANCE_MS = 600;
 // A deadline besides: on a busy machine processor time takes much longer to pass.
 const WAIT_MAX_MS = 20000;
-const LIMITS = { module_cpu_ms: CPU_MS, module_wall_ms: 2000, module_stops_max: 0, module_body_max: 1024 * 1024 };
+const LIMITS = { module_cpu_ms: CPU_MS, module_startup_ms: CPU_MS, module_wall_ms: 2000, module_stops_max: 0, module_body_max: 1024 * 1024 };
 
 let gateway;
 let upstream;
@@ -196,7 +196,7 @@ test('thenables without end while a module is loaded: 503, and nobody is lost', 
         assert.equal(answer.status, 503, answer.text);
         assert.equal(answer.json.limit, 'cpu');
     }, 2 * CPU_MS);
-    await until('the log says why', () => gateway.log.includes(`route default/r${count}: bad${count}: (top-level code) used more than its ${CPU_MS} ms of CPU time (limit cpu)`));
+    await until('the log says why', () => gateway.log.includes(`route default/r${count}: bad${count}: (top-level code) used more than its ${CPU_MS} ms of CPU time (limit startup)`));
 });
 
 test('a loop in top-level code: 503, limit cpu', async () => {
@@ -206,7 +206,7 @@ test('a loop in top-level code: 503, limit cpu', async () => {
         assert.deepEqual([status, json.code, json.limit], [503, 'module_cpu_limit', 'cpu']);
     });
     await until('the log says why', () => gateway.log.split('\n').some((line) =>
-        line.includes(`bad${count}: (top-level code) used more than its ${CPU_MS} ms of CPU time (limit cpu)`) && line.includes('limit=cpu')));
+        line.includes(`bad${count}: (top-level code) used more than its ${CPU_MS} ms of CPU time (limit startup)`) && line.includes('limit=cpu')));
 });
 
 test('endless recursion ends with a RangeError: 500', async () => {

@@ -798,7 +798,7 @@ test('files that cannot be loaded are failures of their own', async () => {
     assert.match(found['a.test.ts'].block, /a\.test\.ts:2:25: Expression expected/);
     assert.match(found['b.test.ts'].block, /b\.test\.ts:2:19: no file found for import "\.\/gone"/);
     assert.match(found['c.test.ts'].block, /c\.test\.ts:2:16: Error: at the top/);
-    assert.match(found['d.test.ts'].block, /d\.test\.ts: \(top-level code\) used more than its 100 ms of CPU time \(limit cpu\)/);
+    assert.match(found['d.test.ts'].block, /d\.test\.ts: \(top-level code\) used more than its 1000 ms of CPU time \(limit startup\)/);
     for (const file of Object.keys(files).slice(0, 4)) assert.match(found[file].block, new RegExp(`\n {2}at: "${file}"\n[^]*\n {2}duration_ms: \\d+\n`));
     assert.deepEqual(names(found, true), ['works']);
     assert.equal(status, 1);

@@ -99,7 +99,7 @@ static void test_flushed_chunk_is_decodable(void **state)
 static void test_unsupported_codings(void **state)
 {
     (void)state;
-    assert_null(compressor_create(STR("deflate"), -1));
+    assert_null(compressor_create(STR("compress"), -1));
     assert_null(compressor_create(STR(""), -1));
     compressor_destroy(NULL);
 }

@@ -4,6 +4,7 @@
 #define UNIT_PROXY_FAKE_SCRIPT_H
 
 #include "base/mem.h"
+#include "base/now.h"
 #include "script/script.h"
 #include "testing.h"
 
@@ -155,10 +156,10 @@ const struct err *script_start_error(const struct script_program *p)
     return NULL;
 }
 
-bool script_start_may_retry(const struct script_program *p)
+uint64_t script_start_failed_ns(const struct script_program *p)
 {
     (void)p;
-    return false;
+    return now_mono_ns();
 }
 
 void script_start_wait(struct script_program *p, struct script_waiter *w)

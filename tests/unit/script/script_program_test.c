@@ -257,21 +257,23 @@ static void reports_link_errors(void **state)
     assert_string_equal(link_error(f), "main: requestHandler is exported but is not a function");
     fixture_drop_program(f);
     fixture_add(f, "main", "javascript", "for (;;) {}");
-    assert_string_equal(link_stopped(f),
-                        "main: (top-level code) used more than its 500 ms of CPU time (limit cpu)");
+    assert_string_equal(
+        link_stopped(f),
+        "main: (top-level code) used more than its 500 ms of CPU time (limit startup)");
     fixture_drop_program(f);
     fixture_add(f, "main", "javascript", "require('./lib.js'); require('./lib/loop');");
     fixture_add(f, "lib.ts", "javascript", "");
     fixture_add(f, "lib/loop", "javascript", "for (;;) {}");
     assert_string_equal(
         link_stopped(f),
-        "lib/loop: (top-level code) used more than its 500 ms of CPU time (limit cpu)");
+        "lib/loop: (top-level code) used more than its 500 ms of CPU time (limit startup)");
     fixture_drop_program(f);
     fixture_add(f, "a", "javascript", "require('./lib');\n(async () => { for (;;) await 0; })();");
     fixture_add(f, "lib", "javascript", "");
     fixture_add(f, "b", "javascript", "");
-    assert_string_equal(link_stopped(f),
-                        "a: (top-level code) used more than its 500 ms of CPU time (limit cpu)");
+    assert_string_equal(
+        link_stopped(f),
+        "a: (top-level code) used more than its 500 ms of CPU time (limit startup)");
     fixture_drop_program(f);
     fixture_add(f, "main", "javascript", "throw new Error('a\\0b');");
     assert_string_equal(link_error(f), "main:1:16: Error: a\\u0000b");

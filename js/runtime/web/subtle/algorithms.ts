@@ -102,7 +102,7 @@ const NAMES: Readonly<Record<string, readonly string[]>> = {
 const PARAMETERS =
     "additionalData context counter hash info iterations iv label length modulusLength namedCurve public publicExponent salt saltLength tagLength".split(" ");
 
-function nameOf(algorithm: unknown): string {
+export function nameOf(algorithm: unknown): string {
     if (typeof algorithm === "string") return algorithm;
     const name = algorithm === null || algorithm === undefined ? undefined : (algorithm as Params).name;
     if (name === undefined) throw new TypeError("the algorithm must be a name or an object with a name");

@@ -1,9 +1,9 @@
 // crypto.subtle: SubtleCrypto of the Web Cryptography API.
 
 import { encode, utf8 } from "../../bytes";
-import { hashForm, host, KeyKind, type HashAlgorithm } from "../../host";
+import { hashForm, host, HashAlgorithm, KeyKind } from "../../host";
 import { exposed } from "../interface";
-import { dataError, familyOf, hashNamed, integer, invalidAccess, normalize, octets, syntaxError, type Octets, type Params } from "./algorithms";
+import { dataError, familyOf, hashNamed, integer, invalidAccess, nameOf, normalize, octets, syntaxError, type Octets, type Params } from "./algorithms";
 import { cipher } from "./ciphers";
 import { CryptoKey, slotsFor, slotsOf } from "./crypto_key";
 import { derivation } from "./derivations";
@@ -62,7 +62,9 @@ function generateKey(algorithm: unknown, extractable: unknown, usages: unknown):
 }
 
 function digest(algorithm: unknown, data: unknown): ArrayBuffer {
-    const hash = hashNamed(normalize("digest", algorithm).name)?.hash as HashAlgorithm;
+    // MD5 is an extension of Cloudflare Workers, for checksums: no key algorithm takes it.
+    const isMd5 = /^md5$/i.test(nameOf(algorithm));
+    const hash = isMd5 ? HashAlgorithm.Md5 : (hashNamed(normalize("digest", algorithm).name)?.hash as HashAlgorithm);
     return host.hashOnce(hashForm(hash), octets(data, "the data")) as ArrayBuffer;
 }
 
@@ -131,6 +133,13 @@ const constructorToken = {};
 export class SubtleCrypto {
     constructor(given?: unknown) {
         if (given !== constructorToken) throw new TypeError("Illegal constructor");
+    }
+
+    // An extension of Cloudflare Workers. Unlike the other methods, it is synchronous.
+    timingSafeEqual(a: unknown, b: unknown): boolean {
+        const [first, second] = [octets(a, "the first argument"), octets(b, "the second argument")];
+        if (first.byteLength !== second.byteLength) throw new TypeError("timingSafeEqual() takes buffers of the same length");
+        return host.equalBytes(first, second);
     }
 }
 

@@ -24,7 +24,7 @@ const OCTET_KINDS: Readonly<Record<string, KeyKind | undefined>> = {
 };
 
 // "kty" values, indexed by KeyKind.
-const KTY = ["oct", "RSA", "EC", "OKP", "OKP", "OKP", "OKP"];
+export const KTY = ["oct", "RSA", "EC", "OKP", "OKP", "OKP", "OKP"];
 
 function ecPoint(jwk: Params, curve: number): Uint8Array | undefined {
     const [x, y] = [member(jwk, "x"), member(jwk, "y")];
@@ -109,7 +109,7 @@ export function checkJwk(jwk: Params, algorithm: Algorithm, r: KeyOptions): void
     if (kind > KeyKind.Rsa && jwk.crv !== crv) throw dataError(`the JWK's "crv" is not "${String(crv)}"`);
 }
 
-function privateMembers(p: Asymmetric): Params {
+export function privateMembers(p: Asymmetric): Params {
     const der = new Uint8Array(host.keyPart(p.key, KeyPart.Pkcs8) as ArrayBuffer);
     if (p.kind === KeyKind.Ec) return { d: base64url(pkcs8.ecMember(der)) };
     if (p.kind !== KeyKind.Rsa) return { d: base64url(pkcs8.octetsMember(der)) };
@@ -117,7 +117,7 @@ function privateMembers(p: Asymmetric): Params {
     return { d, p: first, q: second, dp, dq, qi };
 }
 
-function publicMembers(p: Asymmetric, algorithm: Algorithm): Params {
+export function publicMembers(p: Asymmetric, algorithm: Algorithm): Params {
     const bytes = (part: KeyPart): ArrayBuffer => host.keyPart(p.key, part) as ArrayBuffer;
     if (p.kind === KeyKind.Rsa) return { n: base64url(bytes(KeyPart.Modulus)), e: base64url(bytes(KeyPart.Exponent)) };
     const point = new Uint8Array(bytes(KeyPart.Point));

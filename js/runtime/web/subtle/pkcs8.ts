@@ -12,7 +12,7 @@ type Bytes = Uint8Array;
 
 const bytes = (...values: number[]): Bytes => new Uint8Array(values);
 
-function element(tag: number, ...parts: Bytes[]): Bytes {
+export function element(tag: number, ...parts: Bytes[]): Bytes {
     const length = parts.reduce((sum, p) => sum + p.length, 0);
     const size = length < 128 ? [length] : length < 256 ? [0x81, length] : [0x82, length >> 8, length & 255];
     const out = new Uint8Array(1 + size.length + length);
@@ -25,13 +25,13 @@ function element(tag: number, ...parts: Bytes[]): Bytes {
     return out;
 }
 
-function withoutLeadingZeros(n: Bytes): Bytes {
+export function withoutLeadingZeros(n: Bytes): Bytes {
     let from = 0;
     while (from < n.length - 1 && n[from] === 0) from++;
     return n.subarray(from);
 }
 
-function integer(n: Bytes): Bytes {
+export function integer(n: Bytes): Bytes {
     const plain = withoutLeadingZeros(n);
     return (plain[0] ?? 0) > 127 ? element(INTEGER, bytes(0), plain) : element(INTEGER, plain);
 }
@@ -56,6 +56,10 @@ function privateKeyInfo(algorithm: Bytes[], key: Bytes): Bytes {
     return element(SEQUENCE, element(INTEGER, bytes(0)), element(SEQUENCE, ...algorithm), element(OCTETS, key));
 }
 
+// Wrap an RSAPrivateKey (RFC 8017) and an ECPrivateKey (RFC 5915), which names its curve.
+export const ofPkcs1 = (der: Bytes): Bytes => privateKeyInfo([RSA], der);
+export const ofSec1 = (der: Bytes): Bytes => privateKeyInfo([EC, contents(contents(der)[0] as Bytes)[2] as Bytes], der);
+
 // n, e, d, p, q, dp, dq, qi
 export const ofRsa = (members: readonly Bytes[]): Bytes =>
     privateKeyInfo([RSA], element(SEQUENCE, element(INTEGER, bytes(0)), ...members.map(integer)));
@@ -70,7 +74,7 @@ export const ofOctets = (kind: KeyKind, d: Bytes): Bytes =>
     privateKeyInfo([bytes(6, 3, 0x2b, 0x65, OCTET_KINDS[kind] as number)], element(OCTETS, d));
 
 // Returns the contents of consecutive DER elements.
-function contents(of: Bytes): Bytes[] {
+export function contents(of: Bytes): Bytes[] {
     const out: Bytes[] = [];
     for (let at = 0; at < of.length; ) {
         let length = of[at + 1] as number;

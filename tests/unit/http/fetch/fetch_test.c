@@ -48,7 +48,7 @@ static void on_failed(void *user, const char *text)
     (void)snprintf(o->failure, sizeof(o->failure), "%s", text);
 }
 
-static const struct fetch_events events = {on_head, on_data, on_end, on_failed};
+static const struct fetch_events events = {on_head, on_data, on_end, on_failed, NULL};
 
 static int setup(void **state)
 {

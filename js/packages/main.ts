@@ -1,0 +1,10 @@
+// The npm packages that few modules need. Each runs when it is first asked for. The build wraps
+// this bundle in a function, which js/runtime/node/packages.ts calls.
+
+declare function require(name: string): unknown;
+
+export const events = (): unknown => require("events");
+export const stream = (): unknown => require("readable-stream");
+export const stringDecoder = (): unknown => require("string_decoder");
+export const urlPattern = (): unknown => require("urlpattern-polyfill/urlpattern");
+export const util = (): unknown => require("util");

@@ -1,0 +1,8 @@
+modules:
+  - name: hello
+    payloadFile: hello.ts
+routes:
+  - name: hello
+    paths: ["/hello/{name}"]
+    methods: ["*"]
+    modules: [hello]

@@ -1,0 +1,19 @@
+/* Bundler internals: the state of one bundle, shared by bundle.c and bundle_output.c. */
+#ifndef BUNDLE_BUNDLE_JOB_H
+#define BUNDLE_BUNDLE_JOB_H
+
+#include "bundle/bundle.h"
+
+/* All paths are absolute and owned. */
+struct bundle_job {
+    const struct bundle_request *request;
+    char *entry;
+    char *folder;  /* of the entry; esbuild runs there */
+    char *names;   /* the folder in which module names are paths */
+    char *root;    /* of the project */
+    char *scratch; /* temporary folder for esbuild's output */
+    struct bundle *result;
+    struct model_problems *problems;
+};
+
+#endif

@@ -1,0 +1,133 @@
+#include "bundle/esbuild.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "bundle/project.h"
+
+/* Returns the executable of the project's esbuild package, or NULL. The native one of the platform
+ * package comes first: without install scripts, bin/esbuild is a script that starts Node.js. */
+static char *find_own(const char *folder)
+{
+    struct utsname host = {0};
+    char *link = project_find(folder, "node_modules/esbuild");
+    char *package = link != NULL ? realpath(link, NULL) : NULL;
+    free(link);
+    if (package == NULL)
+        return NULL;
+    const bool is_arm = uname(&host) == 0 && strcmp(host.machine, "aarch64") == 0;
+    char *path = project_find(package, is_arm ? "node_modules/@esbuild/linux-arm64/bin/esbuild"
+                                              : "node_modules/@esbuild/linux-x64/bin/esbuild");
+    if (path == NULL)
+        path = project_join(package, "bin/esbuild");
+    free(package);
+    return path;
+}
+
+/* Returns an errno value. The child gets the signals that "dgate-cli dev" blocks. */
+static int spawn(pid_t *pid, char *const argv[], const char *folder, const char *log)
+{
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t none;
+    (void)sigemptyset(&none);
+    (void)posix_spawnattr_init(&attributes);
+    (void)posix_spawnattr_setsigmask(&attributes, &none);
+    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+    (void)posix_spawn_file_actions_init(&files);
+    (void)posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    (void)posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log, O_WRONLY | O_CREAT | O_TRUNC,
+                                           0600);
+    (void)posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
+    (void)posix_spawn_file_actions_addchdir_np(&files, folder);
+    const int error = posix_spawnp(pid, argv[0], &files, &attributes, argv, environ);
+    (void)posix_spawn_file_actions_destroy(&files);
+    (void)posix_spawnattr_destroy(&attributes);
+    return error;
+}
+
+enum err_code esbuild_run(const char *folder, const json_t *args, const char *log, struct err *e)
+{
+    const size_t count = json_array_size(args);
+    char **argv = mem_calloc(count + 2, sizeof(*argv));
+    char *own = find_own(folder);
+    argv[0] = own != NULL ? own : mem_strdup("esbuild");
+    for (size_t i = 0; i < count; i++)
+        argv[i + 1] = mem_strdup(json_string_value(json_array_get(args, i)));
+    pid_t pid = 0;
+    int status = 0;
+    enum err_code rc = ERR_OK;
+    const int error = spawn(&pid, argv, folder, log);
+    while (error == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (error == ENOENT)
+        rc = err_set(e, ERR_NOT_FOUND, "esbuild is not installed");
+    else if (error != 0)
+        rc = err_set(e, ERR_IO, "cannot run %s: %s", argv[0], strerror(error));
+    else if (status != 0)
+        rc = err_set(e, ERR_INVALID, "%s failed", argv[0]);
+    for (size_t i = 0; i <= count; i++)
+        free(argv[i]);
+    free(argv);
+    return rc;
+}
+
+static struct str next_line(struct str *log)
+{
+    const struct str line = str_slice(*log, 0, str_index(*log, '\n', 0));
+    *log = str_skip(*log, line.len < log->len ? line.len + 1 : line.len);
+    return line;
+}
+
+/* Parses and removes a trailing ":NUMBER". */
+static bool take_number(struct str *text, uint64_t *ret)
+{
+    size_t at = text->len;
+    while (at > 0 && text->p[at - 1] != ':')
+        at--;
+    if (at == 0 || !str_to_u64(str_skip(*text, at), UINT32_MAX, ret))
+        return false;
+    text->len = at - 1;
+    return true;
+}
+
+/* Parses "    src/app.ts:3:7:", which follows the message after an empty line. */
+static void read_location(struct str log, struct esbuild_error *error)
+{
+    (void)next_line(&log);
+    struct str location = str_trim(next_line(&log));
+    if (!str_ends(location, STR(":")))
+        return;
+    location.len--;
+    if (take_number(&location, &error->column) && take_number(&location, &error->line)) {
+        error->file = location;
+        error->column++;
+    }
+}
+
+bool esbuild_next_error(struct str *log, struct esbuild_error *ret)
+{
+    const struct str mark = STR("[ERROR] ");
+    const struct str unresolved = STR("Could not resolve \"");
+    while (log->len > 0) {
+        const struct str line = next_line(log);
+        const struct str rest = str_skip(line, str_index(line, '[', 0));
+        if (str_starts(line, STR(" ")) || !str_starts(rest, mark))
+            continue;
+        *ret = (struct esbuild_error){.text = str_skip(rest, mark.len)};
+        if (str_starts(ret->text, unresolved))
+            ret->unresolved =
+                str_slice(ret->text, unresolved.len, str_index(ret->text, '"', unresolved.len));
+        read_location(*log, ret);
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,164 @@
+#include "bundle/project.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/buf.h"
+#include "base/container.h"
+#include "base/mem.h"
+
+enum { PATH_BYTES_MAX = 4096 };
+
+/* Appends the segments of path to a normalized path. */
+static bool add_path(struct buf *out, struct str path)
+{
+    bool ok = true;
+    while (ok && path.len > 0) {
+        const struct str part = str_slice(path, 0, str_index(path, '/', 0));
+        path = str_skip(path, part.len < path.len ? part.len + 1 : part.len);
+        if (str_eq(part, STR(".."))) {
+            while (out->len > 0 && out->base[out->head + --out->len] != '/') {
+            }
+        } else if (part.len > 0 && !str_eq(part, STR("."))) {
+            ok = buf_add(out, STR("/")) && buf_add(out, part);
+        }
+    }
+    return ok;
+}
+
+char *project_join(const char *folder, const char *path)
+{
+    struct buf out;
+    buf_init(&out, PATH_BYTES_MAX);
+    const bool ok =
+        add_path(&out, str_of(path[0] == '/' ? "" : folder)) && add_path(&out, str_of(path));
+    char *result = mem_strdup(ok && out.len > 0 ? buf_cstr(&out) : "/");
+    buf_finish(&out);
+    return result;
+}
+
+const char *project_below(const char *folder, const char *path)
+{
+    const size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
+    return strncmp(folder, path, len) == 0 && path[len] == '/' ? path + len + 1 : NULL;
+}
+
+/* Replaces a folder by its parent; "/" by NULL. */
+static char *go_up(char *folder)
+{
+    char *parent = strcmp(folder, "/") != 0 ? project_join(folder, "..") : NULL;
+    free(folder);
+    return parent;
+}
+
+static bool exists(const char *folder, const char *name)
+{
+    char *path = project_join(folder, name);
+    const bool found = access(path, F_OK) == 0;
+    free(path);
+    return found;
+}
+
+char *project_find(const char *folder, const char *name)
+{
+    char *at = mem_strdup(folder);
+    while (at != NULL && !exists(at, name))
+        at = go_up(at);
+    char *path = at != NULL ? project_join(at, name) : NULL;
+    free(at);
+    return path;
+}
+
+/* Returns true if the package.json of folder has a member, and that has key, unless key is NULL. */
+static bool manifest_has(const char *folder, const char *member, const char *key)
+{
+    char *path = project_join(folder, "package.json");
+    json_t *manifest = json_load_file(path, 0, NULL);
+    const json_t *value = json_object_get(manifest, member);
+    const bool has = (key != NULL ? json_object_get(value, key) : value) != NULL;
+    json_decref(manifest);
+    free(path);
+    return has;
+}
+
+char *project_root(const char *folder)
+{
+    char *root = NULL;
+    for (char *at = mem_strdup(folder); at != NULL; at = go_up(at)) {
+        if (exists(at, "pnpm-workspace.yaml") || manifest_has(at, "workspaces", NULL)) {
+            free(root);
+            return at;
+        }
+        if (root == NULL && exists(at, "package.json"))
+            root = mem_strdup(at);
+    }
+    return root;
+}
+
+bool project_contains(const char *root, const char *path)
+{
+    bool found = project_below(root, path) != NULL;
+    char *at = mem_strdup(root);
+    for (; at != NULL && !found; at = go_up(at)) {
+        char *link = project_join(at, "node_modules");
+        char *packages = realpath(link, NULL);
+        found = packages != NULL && project_below(packages, path) != NULL;
+        free(packages);
+        free(link);
+    }
+    free(at);
+    return found;
+}
+
+bool project_is_relative(const char *specifier)
+{
+    return specifier[0] == '.';
+}
+
+static bool has_file(const char *folder, struct str specifier)
+{
+    static const char *const extensions[] = {"",     ".ts",  ".js",  ".tsx", ".jsx",
+                                             ".mts", ".mjs", ".cts", ".cjs", ".json"};
+    static const char *const outputs[] = {".js", ".jsx", ".mjs", ".cjs"};
+    char name[PATH_BYTES_MAX];
+    for (size_t i = 0; i < ARRAY_LEN(outputs); i++) /* TypeScript imports a.ts as "./a.js" */
+        if (str_ends(specifier, str_of(outputs[i])))
+            specifier.len -= strlen(outputs[i]);
+    for (size_t i = 0; i < ARRAY_LEN(extensions); i++) {
+        (void)snprintf(name, sizeof(name), "%.*s%s", STR_ARG(specifier), extensions[i]);
+        if (exists(folder, name))
+            return true;
+    }
+    return false;
+}
+
+static bool has_package(const char *folder, struct str specifier)
+{
+    char path[PATH_BYTES_MAX];
+    size_t end = str_index(specifier, '/', 0);
+    if (specifier.p[0] == '@' && end < specifier.len)
+        end = str_index(specifier, '/', end + 1);
+    (void)snprintf(path, sizeof(path), "node_modules/%.*s", STR_ARG(str_slice(specifier, 0, end)));
+    const char *name = path + strlen("node_modules/");
+    bool found = false;
+    char *at = mem_strdup(folder);
+    for (; at != NULL && !found; at = go_up(at)) {
+        found = exists(at, path) || manifest_has(at, "dependencies", name) ||
+                manifest_has(at, "devDependencies", name);
+    }
+    free(at);
+    return found;
+}
+
+bool project_has_import(const char *folder, const char *specifier)
+{
+    const struct str name = str_of(specifier);
+    if (name.len == 0)
+        return false;
+    if (project_is_relative(specifier) || specifier[0] == '/')
+        return has_file(folder, name);
+    /* Module names cannot begin like this: "imports" of package.json, "paths" of tsconfig.json. */
+    return strchr("#@~$", specifier[0]) != NULL || has_package(folder, name);
+}

@@ -1,0 +1,189 @@
+#include "cli/resource/module_bundle.h"
+
+#include <string.h>
+
+#include "base/container.h"
+#include "bundle/bundle.h"
+#include "cli/client/client.h"
+#include "cli/client/resource_path.h"
+#include "cli/term/diag.h"
+#include "codec/base64.h"
+#include "codec/json/json.h"
+#include "model/fields.h"
+
+enum { PATH_MAX_BYTES = 8192, FILE_MAX = 64 * 1024 * 1024, HTTP_OK = 200 };
+
+/* Returns a field under any of its spellings. */
+static const json_t *field_of(enum model_kind kind, json_t *entry, const char *name)
+{
+    const char *key =
+        fields_key_in(kind, entry, fields_find(kind, str_of(name), MODEL_FROM_CONFIG));
+    return key != NULL ? json_object_get(entry, key) : NULL;
+}
+
+/* Replaces the module's source by its bundle, if it needs one. */
+static bool bundle_module(json_t *module, const struct bundle_request *request, json_t *inputs,
+                          struct model_problems *problems)
+{
+    struct bundle b;
+    const bool ok = bundle_make(request, &b, problems);
+    if (inputs != NULL && b.inputs != NULL)
+        (void)json_array_extend(inputs, b.inputs);
+    if (b.lacks_esbuild) {
+        diag_note("warning: %s is not bundled with the files that it imports; run: " BUNDLE_INSTALL,
+                  request->path);
+    }
+    if (ok && b.code.len > 0) {
+        (void)json_object_del(module, "payload");
+        (void)json_object_del(module, "module_type");
+        (void)json_object_set_new(module, "payloadRaw", json_text_string(buf_str(&b.code)));
+        (void)json_object_set_new(module, "moduleType", json_string("javascript"));
+    }
+    bundle_finish(&b);
+    return ok;
+}
+
+/* --- resource files --- */
+
+/* An entry without a namespace gets that of the command, which may be any. */
+static bool may_share_namespace(const json_t *a, const json_t *b)
+{
+    const json_t *first = json_object_get(a, "namespace");
+    const json_t *second = json_object_get(b, "namespace");
+    return first == NULL || second == NULL || json_equal(first, second);
+}
+
+/* Returns the names in a route's list, whose entries are names or objects with a name. */
+static json_t *modules_of(const json_t *route)
+{
+    const json_t *list = json_object_get(route, "modules");
+    json_t *names = json_array();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *entry = json_array_get(list, i);
+        json_t *name = json_is_object(entry) ? json_object_get(entry, "name") : entry;
+        if (json_is_string(name))
+            (void)json_array_append(names, name);
+    }
+    return names;
+}
+
+static bool contains(const json_t *list, const json_t *value)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (json_equal(json_array_get(list, i), value))
+            return true;
+    return false;
+}
+
+/* Returns the modules of the routes that list this one. If the files have no such route, it is
+ * defined elsewhere and may list any module of the files. */
+static json_t *listed_with(const json_t *lists, json_t *module)
+{
+    const json_t *routes = json_object_get(lists, "routes");
+    const json_t *modules = json_object_get(lists, "modules");
+    const json_t *stable = field_of(MODEL_MODULE, module, "versionOf");
+    json_t *listed = json_array();
+    for (size_t i = 0; i < json_array_size(routes); i++) {
+        json_t *names = modules_of(json_array_get(routes, i));
+        if (may_share_namespace(json_array_get(routes, i), module) &&
+            (contains(names, json_object_get(module, "name")) || contains(names, stable)))
+            (void)json_array_extend(listed, names);
+        json_decref(names);
+    }
+    const bool has_route = json_array_size(listed) > 0;
+    for (size_t i = 0; i < json_array_size(modules) && !has_route; i++) {
+        const json_t *other = json_array_get(modules, i);
+        if (may_share_namespace(other, module))
+            (void)json_array_append(listed, json_object_get(other, "name"));
+    }
+    return listed;
+}
+
+bool module_bundle_lists(json_t *lists, const json_t *sources, const json_t *folders,
+                         json_t *inputs, struct model_problems *problems)
+{
+    const json_t *modules = json_object_get(lists, "modules");
+    bool ok = true;
+    for (size_t i = 0; i < json_array_size(modules); i++) {
+        json_t *module = json_array_get(modules, i);
+        struct bundle_request request = {
+            .path = json_string_value(json_array_get(sources, i)),
+            .source = json_text_str(json_object_get(module, "payloadRaw")),
+            .name = json_string_value(json_object_get(module, "name")),
+            .folder = json_string_value(json_array_get(folders, i)),
+        };
+        if (request.path == NULL || request.name == NULL || !bundle_is_needed(&request))
+            continue;
+        json_t *listed = listed_with(lists, module);
+        request.listed = listed;
+        ok = bundle_module(module, &request, inputs, problems) && ok;
+        json_decref(listed);
+    }
+    return ok;
+}
+
+/* --- one module --- */
+
+/* Appends name to listed if the server has such a module, with or without an extension. */
+static enum exit_status add_if_stored(const struct action_call *call, json_t *name, json_t *listed)
+{
+    static const char *const extensions[] = {"", ".ts", ".js"};
+    enum exit_status status = EXIT_STATUS_OK;
+    bool found = false;
+    for (size_t i = 0; i < ARRAY_LEN(extensions) && status == EXIT_STATUS_OK && !found; i++) {
+        struct client_response response = {0};
+        struct buf path;
+        json_t *full = json_sprintf("%s%s", json_string_value(name), extensions[i]);
+        struct model_ref ref = action_ref(call);
+        ref.name = json_text_str(full);
+        buf_init(&path, PATH_MAX_BYTES);
+        if (ref.name.len > 0 && resource_path_write(&path, &ref)) {
+            const struct client_request get = {.method = "GET", .path = buf_cstr(&path)};
+            status = client_send(call->client, &get, &response);
+        }
+        found = status == EXIT_STATUS_OK && response.status == HTTP_OK;
+        client_response_finish(&response);
+        buf_finish(&path);
+        json_decref(full);
+    }
+    if (found)
+        (void)json_array_append(listed, name);
+    return status;
+}
+
+static enum exit_status bundle_file(struct action_call *call, struct bundle_request *request)
+{
+    struct model_problems problems = {0};
+    enum exit_status status = EXIT_STATUS_OK;
+    json_t *names = bundle_imported_names(request);
+    json_t *listed = json_array();
+    for (size_t i = 0; i < json_array_size(names) && status == EXIT_STATUS_OK; i++)
+        status = add_if_stored(call, json_array_get(names, i), listed);
+    request->listed = listed;
+    if (status == EXIT_STATUS_OK && !bundle_module(call->fields, request, NULL, &problems))
+        status = EXIT_STATUS_USAGE;
+    for (size_t i = 0; i < problems.n; i++)
+        diag_error("%s: %s", problems.v[i].path, problems.v[i].text);
+    model_problems_finish(&problems);
+    json_decref(listed);
+    json_decref(names);
+    return status;
+}
+
+enum exit_status module_bundle_call(struct action_call *call)
+{
+    const char *name = json_string_value(json_object_get(call->fields, "name"));
+    enum exit_status status = EXIT_STATUS_OK;
+    struct buf source;
+    if (call->source_file == NULL || name == NULL)
+        return status;
+    buf_init(&source, FILE_MAX);
+    if (base64_decode(&source, json_text_str(json_object_get(call->fields, "payload")), NULL)) {
+        struct bundle_request request = {
+            .path = call->source_file, .source = buf_str(&source), .name = name};
+        if (bundle_is_needed(&request))
+            status = bundle_file(call, &request);
+    }
+    buf_finish(&source);
+    return status;
+}

@@ -1,0 +1,35 @@
+#include "model/module_source.h"
+
+/* js/compiler/names.ts and js/runtime/builtins/index.ts have the same list. */
+const char *const module_source_node_modules[] = {
+    "async_hooks",     "buffer",     "console",        "crypto", "events", "process",    "stream",
+    "stream/promises", "stream/web", "string_decoder", "url",    "util",   "util/types", NULL,
+};
+
+size_t module_source_code_size(struct str source)
+{
+    size_t end = source.len;
+    while (end > 0 && (source.p[end - 1] == '\n' || source.p[end - 1] == '\r'))
+        end--;
+    size_t begin = end;
+    while (begin > 0 && source.p[begin - 1] != '\n')
+        begin--;
+    const struct str line = str_slice(source, begin, end);
+    /* In JavaScript, these end a comment too. */
+    const bool is_one_line = !str_contains(line, STR("\r")) && !str_contains(line, STR("\xe2\x80"));
+    return str_starts(line, STR("//# sourceMappingURL=data:")) && is_one_line ? begin : source.len;
+}
+
+bool module_source_is_node(struct str specifier)
+{
+    for (const char *const *name = module_source_node_modules; *name != NULL; name++)
+        if (str_eq(specifier, str_of(*name)))
+            return true;
+    return false;
+}
+
+bool module_source_is_reserved(struct str specifier)
+{
+    return str_eq(specifier, STR("dgate")) || str_starts(specifier, STR("dgate/")) ||
+           str_starts(specifier, STR("node:"));
+}

@@ -1,0 +1,29 @@
+/* Module sources: their size limits, their source map, and the imports that are built in. */
+#ifndef MODEL_MODULE_SOURCE_H
+#define MODEL_MODULE_SOURCE_H
+
+#include "base/str.h"
+
+enum {
+    /* The limit without the source map; MODEL_SOURCE_MAX includes it. */
+    MODULE_SOURCE_CODE_MAX = 4 * 1024 * 1024,
+    /* The limit before store format 6, which included the source map. */
+    MODULE_SOURCE_OLD_MAX = 512 * 1024,
+};
+
+/* An inline source map is the last line: this prefix, then base64. */
+#define MODULE_SOURCE_MAP_PREFIX "//# sourceMappingURL=data:application/json;base64,"
+
+/* Returns the size of a source without its inline source map. */
+size_t module_source_code_size(struct str source);
+
+/* The Node.js modules that the runtime library has, without "node:". Ends with NULL. */
+extern const char *const module_source_node_modules[];
+
+/* Returns true for one of those names. */
+bool module_source_is_node(struct str specifier);
+
+/* Returns true for "dgate", "dgate/..." and "node:...", which no module of a route can provide. */
+bool module_source_is_reserved(struct str specifier);
+
+#endif

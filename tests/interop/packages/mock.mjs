@@ -1,0 +1,64 @@
+// The APIs that the programs call: OpenAI, Anthropic, a JWKS, Sentry and PostgREST.
+import { createPublicKey } from 'node:crypto';
+
+const json = (response, value, status = 200) => response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(value));
+
+function events(response, list) {
+    response.writeHead(200, { 'Content-Type': 'text/event-stream' });
+    for (const event of list) response.write(`${event.type ? `event: ${event.type}\n` : ''}data: ${typeof event === 'string' ? event : JSON.stringify(event)}\n\n`);
+    response.end();
+}
+
+function chat(response, { stream, messages }) {
+    const base = { id: 'c1', created: 1, model: 'm' };
+    const content = `pong to ${messages[0].content}`;
+    const usage = { prompt_tokens: 1, completion_tokens: 2, total_tokens: 3 };
+    if (!stream) return json(response, { ...base, usage, choices: [{ index: 0, message: { role: 'assistant', content }, finish_reason: 'stop' }] });
+    const chunk = (delta, reason = null) => ({ ...base, choices: [{ index: 0, delta, finish_reason: reason }] });
+    return events(response, [chunk({ role: 'assistant', content: 'po' }), chunk({ content: 'ng' }), chunk({}, 'stop'), '[DONE]']);
+}
+
+function message(response, { stream }) {
+    const base = { id: 'm1', type: 'message', role: 'assistant', model: 'm', usage: { input_tokens: 1, output_tokens: 2 } };
+    if (!stream) return json(response, { ...base, content: [{ type: 'text', text: 'pong' }], stop_reason: 'end_turn' });
+    return events(response, [
+        { type: 'message_start', message: { ...base, content: [] } },
+        { type: 'content_block_start', index: 0, content_block: { type: 'text', text: '' } },
+        ...['po', 'ng'].map((text) => ({ type: 'content_block_delta', index: 0, delta: { type: 'text_delta', text } })),
+        { type: 'content_block_stop', index: 0 },
+        { type: 'message_delta', delta: { stop_reason: 'end_turn' }, usage: { output_tokens: 2 } },
+        { type: 'message_stop' },
+    ]);
+}
+
+/** Returns a request handler for node:http. publicKey is the PEM text of the key in the JWKS. */
+export function mockHandler(publicKey) {
+    let lastEvent = null;
+    return async (request, response) => {
+        let body = '';
+        for await (const chunk of request) body += chunk;
+        const { pathname, search } = new URL(request.url, 'http://mock');
+        switch (pathname) {
+            case '/v1/chat/completions':
+                return chat(response, JSON.parse(body));
+            case '/v1/messages':
+                return message(response, JSON.parse(body));
+            case '/v1/files':
+                return json(response, { uploaded: /filename="a.txt"[^]*\r\n\r\nsome text\r\n/.test(body) });
+            case '/jwks':
+                return json(response, { keys: [createPublicKey(publicKey).export({ format: 'jwk' })] });
+            case '/api/1/envelope/': {
+                const event = body.split('\n').filter(Boolean).map((line) => JSON.parse(line)).find((item) => item.exception);
+                if (event) lastEvent = { tags: event.tags, type: event.exception.values[0].type, value: event.exception.values[0].value };
+                return json(response, {});
+            }
+            case '/last-event':
+                json(response, lastEvent);
+                return (lastEvent = null);
+            case '/rest/v1/users':
+                return json(response, [{ name: 'ada', search }]);
+            default:
+                return json(response, { error: { message: 'not found' } }, 404);
+        }
+    };
+}

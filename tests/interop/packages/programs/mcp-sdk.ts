@@ -1,0 +1,13 @@
+import { McpServer } from "@modelcontextprotocol/sdk/server/mcp.js";
+import { WebStandardStreamableHTTPServerTransport } from "@modelcontextprotocol/sdk/server/webStandardStreamableHttp.js";
+import { z } from "zod";
+
+export default {
+    async fetch(request: Request): Promise<Response> {
+        const server = new McpServer({ name: "calculator", version: "1" });
+        server.registerTool("add", { inputSchema: { a: z.number(), b: z.number() } }, ({ a, b }) => ({ content: [{ type: "text", text: `sum ${a + b}` }] }));
+        const transport = new WebStandardStreamableHTTPServerTransport({});
+        await server.connect(transport);
+        return transport.handleRequest(request);
+    },
+};
