@@ -454,7 +454,7 @@ static bool add_quoted(struct buf *b, const char *text)
 }
 
 /* Returns the test library's code, extended to register the files that the test file imports,
- * directly or indirectly. */
+ * directly or indirectly. Their names are relative to the parent of "dgate/test". */
 static json_t *library_code(const struct source_list *files)
 {
     struct buf b;
@@ -463,7 +463,7 @@ static json_t *library_code(const struct source_list *files)
               buf_add(&b, STR("\nmodule.exports.registerFiles({__proto__: null"));
     for (size_t i = 1; ok && i < files->n; i++) {
         ok = buf_add(&b, STR(",\n")) && add_quoted(&b, files->v[i]->name) &&
-             buf_add(&b, STR(": () => require(")) && add_quoted(&b, files->v[i]->name) &&
+             buf_add(&b, STR(": () => require(\"../\" + ")) && add_quoted(&b, files->v[i]->name) &&
              buf_add(&b, STR(")"));
     }
     ok = ok && buf_add(&b, STR("});\n"));

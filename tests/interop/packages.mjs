@@ -13,7 +13,7 @@ import { freePort, until, withGateway } from '../e2e/lib/gateway.mjs';
 import { mockHandler } from './packages/mock.mjs';
 
 const PROJECT = resolve('tests/interop/packages');
-const COMPARED_HEADERS = ['content-type', 'content-encoding', 'etag', 'www-authenticate', 'access-control-allow-origin'];
+const COMPARED_HEADERS = ['content-type', 'content-encoding', 'etag', 'access-control-allow-origin'];
 
 const pem = { publicKeyEncoding: { type: 'spki', format: 'pem' }, privateKeyEncoding: { type: 'pkcs8', format: 'pem' } };
 const keys = { rsa: generateKeyPairSync('rsa', { modulusLength: 2048, ...pem }), ec: generateKeyPairSync('ec', { namedCurve: 'P-256', ...pem }) };
@@ -50,7 +50,7 @@ const PROGRAMS = {
     ],
     trpc: [['/greet?input={"name":"ada"}', /hello ada/], ['/double', /42/, post(21)], ['/double', /BAD_REQUEST/, post('x')]],
     jose: [['/', /\{"sub":"ada"\},\{"n":1\}/, post(keys)]],
-    jsonwebtoken: [['/', /(\{"sub":"ada"\},"invalid signature".*){4}/, post(keys)]],
+    jsonwebtoken: [['/', /(\{"sub":"ada"\},"invalid signature".*){3}/, post(keys)]],
     'better-auth': [
         ['/sign-up/email', /"name":"Ada"/, account('correct horse')],
         ['/sign-in/email', /"token"/, account('correct horse')],

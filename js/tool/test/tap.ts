@@ -44,11 +44,16 @@ export function placeOf(written: Error, folder: string): string {
     return bare(stackOf(written, folder)[0]);
 }
 
+// A place in a bundle is "module:file:line:column", and its file is relative to the project.
+function pathOf(at: string, folder: string): string {
+    return /\.[jt]sx?:(.+:\d+:\d+)$/.exec(at)?.[1] ?? folder + at;
+}
+
 function stackOf(error: Error, folder: string): string[] {
     return places(error)
         .filter((place) => /:\d+$/.test(place.at)) // not what the compiler added
         .slice(0, 10)
-        .map(({ name, at }) => (name === "" ? folder + at : `${name} (${folder}${at})`));
+        .map(({ name, at }) => (name === "" ? pathOf(at, folder) : `${name} (${pathOf(at, folder)})`));
 }
 
 // The block that says why a test failed. folder is what the names of modules are relative to ("" or "a/b/"); written is
