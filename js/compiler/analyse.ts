@@ -26,6 +26,7 @@ export interface Facts {
 
 export type Api = "auto" | "dgate1" | "dgate2";
 
+const LARGE_BUNDLE = 512 * 1024;
 const READERS = new Set(["readBody", "readJson", "readWriteBody"]);
 const DGATE1_CALLS = new Set(["request", "response", "upstream", "route", "service", "namespace"]);
 const NO_SLEEP = 'sleep() would block the worker: write "await sleep(...)"';
@@ -63,7 +64,7 @@ function isBlockingCall(callee: ts.Expression): boolean {
 
 class Analysis {
     readonly facts: Facts;
-    readonly #bindings: Bindings;
+    #knownBindings: Bindings | undefined;
     readonly #isBundle: boolean;
     readonly #exports = new Set<string>();
     readonly #declared = new Set<string>(); // at the top level
@@ -78,7 +79,6 @@ class Analysis {
         private readonly api: Api,
         private readonly builtins: readonly string[],
     ) {
-        this.#bindings = new Bindings(file);
         this.#isBundle = isBundle(file.text);
         this.facts = {
             isModule: ts.isExternalModule(file),
@@ -91,9 +91,20 @@ class Analysis {
         };
     }
 
+    get #bindings(): Bindings {
+        return (this.#knownBindings ??= new Bindings(this.file));
+    }
+
+    // A large bundle always has code that may read a body, so only its imports are of interest.
+    #visitImports(): void {
+        for (const s of this.file.statements) if (ts.isImportDeclaration(s) || ts.isExportDeclaration(s)) this.#visit(s);
+        this.#reads("unknown");
+    }
+
     run(): Facts {
         for (const s of this.file.statements) this.#topLevel(s);
-        this.#visit(this.file);
+        if (this.#isBundle && this.file.text.length > LARGE_BUNDLE) this.#visitImports();
+        else this.#visit(this.file);
         for (const callee of this.#callees)
             if (this.#sleepNames.has(callee.text) && isBlockingCall(callee)) this.problems.add(callee.getStart(), NO_SLEEP);
         if (this.api !== "auto") this.facts.dgate1 = this.api === "dgate1";

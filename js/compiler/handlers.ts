@@ -2,6 +2,7 @@
 
 import ts from "typescript";
 
+import { isBundle } from "./bundled";
 import { FUNCTIONS } from "./names";
 
 export interface Handlers {
@@ -48,7 +49,7 @@ class HandlerScanner {
         for (const name of exports) if (name !== "default" && name !== "fetch") this.#names.add(name);
         if (this.#names.has("*")) return {};
         for (const s of this.file.statements) this.#default(s);
-        this.#commonJs(this.file);
+        if (!isBundle(this.file.text)) this.#commonJs(this.file);
         if (!this.#isStatic) return {};
         const handlers = [...FUNCTIONS, "fetch"].filter((name) => this.#names.has(name));
         const hasHandlers = handlers.length > 0;

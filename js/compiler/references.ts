@@ -53,13 +53,17 @@ export function eachReference(
     found: (node: ts.Identifier) => void,
 ): void {
     if (names.size === 0) return;
-    bind(file);
+    const uses: ts.Identifier[] = [];
     const visit = (node: ts.Node): void => {
         if (ts.isIdentifier(node)) {
-            if (names.has(node.text) && !isOnlyName(node) && !isDeclaredInside(node)) found(node);
+            if (names.has(node.text) && !isOnlyName(node)) uses.push(node);
         } else if (!ts.isImportDeclaration(node) && !ts.isExportDeclaration(node)) {
             ts.forEachChild(node, visit);
         }
     };
     ts.forEachChild(file, visit);
+    // Binding a bundle takes a third of the compiler's memory, and is needed only if a name is declared again.
+    const isRedeclared = uses.some((node) => (node.parent as ts.NamedDeclaration).name === node && !ts.isShorthandPropertyAssignment(node.parent));
+    if (isRedeclared) bind(file);
+    for (const node of uses) if (!isRedeclared || !isDeclaredInside(node)) found(node);
 }

@@ -574,7 +574,7 @@ const struct keys_key keys_all[] = {
     TIME(compile_timeout_ms, 10 * SECOND, 100, HOUR,
          "CPU time limit for compiling a module; the wall time limit is 20 times that"),
     TIME(compiler_idle_ms, MINUTE, 0, HOUR, "idle timeout of the compiler process"),
-    NUMBER(compiler_memory_mb, 512, 64, 65536, "memory limit of the compiler process, in MiB"),
+    NUMBER(compiler_memory_mb, 1024, 64, 65536, "memory limit of the compiler process, in MiB"),
     NUMBER(changes_pending, 1024, 1, MIB,
            "maximum pending changes; as many again are reserved for other accounts and "
            "namespaces"),
