@@ -10,7 +10,7 @@ import { status } from '../lib/cluster.mjs';
 import { assertError, coded } from '../lib/errors.mjs';
 import { allVote, eventually, withFleet } from '../lib/fleet.mjs';
 import { freePort, request, temporaryDirectory, withGateway } from '../lib/gateway.mjs';
-import { restoreDiskSnapshot, takeDiskSnapshot, wipeClusterDirectory, wipeDisk } from '../lib/operator_actions.mjs';
+import { cloneDisk, restoreDiskSnapshot, takeDiskSnapshot, wipeClusterDirectory, wipeDisk } from '../lib/operator_actions.mjs';
 
 const AHEAD = 'this node is ahead of the cluster log';
 
@@ -99,8 +99,14 @@ describe('cluster history', { concurrency: true }, () => {
         await b.route('recovered');
         await a.serves('recovered');
         a.log = '';
-        await etcd.alter(restoreDiskSnapshot); // an earlier recovery allows no discarding
+        const current = { config: { storage: { dir: join(a.dir, 'etcd') } } };
+        await etcd.alter((disk) => {
+            cloneDisk(disk, current);
+            restoreDiskSnapshot(disk); // from before the recovery, which therefore allows no discarding
+        });
         await assertAhead(a, 'recovered');
+        await etcd.alter((disk) => cloneDisk(current, disk));
+        await a.route('resumed');
     }));
 
     it('a survivor was behind a non-voting node and a lost member', () => withFleet(async (fleet) => {
