@@ -74,6 +74,8 @@ void admin_cluster_status(struct admin_request *rq)
 {
     const struct admin_cluster_host *h = host_of(rq);
     const struct str nodes = admin_request_param(rq, ADMIN_REQUEST_NODES);
+    if (nodes.len > 0 && !admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NODES)))
+        return;
     if (nodes.len > 0 && !str_eq(nodes, STR("all"))) {
         admin_response_error(rq, ADMIN_CODE_INVALID_PARAMETER, "nodes: expected all, got \"%.*s\"",
                              STR_ARG(nodes));

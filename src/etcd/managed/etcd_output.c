@@ -38,14 +38,16 @@ static const char *const routine[] = {
 
 /* Fatal errors that no restart cures. The first two mean that the member has forgotten entries that
  * it had acknowledged. */
-static const char *const damage[] = {"Was the raft log corrupted, truncated, or lost?",
-                                     "state.commit",
-                                     "crc mismatch",
-                                     "wal: file not found",
-                                     "wal: snapshot not found",
-                                     "wal: max entry size limit exceeded",
-                                     "failed to recover v3 backend from snapshot",
-                                     "invalid database"};
+static const char *const damage[] = {
+    "Was the raft log corrupted, truncated, or lost?",
+    "state.commit",
+    "crc mismatch",
+    "cannot use none as id", /* etcd 3.6: the start of its log is unreadable */
+    "wal: file not found",
+    "wal: snapshot not found",
+    "wal: max entry size limit exceeded",
+    "failed to recover v3 backend from snapshot",
+    "invalid database"};
 
 static bool reports_damage(struct str line)
 {

@@ -183,7 +183,7 @@ describe('cluster history', { concurrency: true }, () => {
             await twin.stop();
 
             await b.killAll();
-            assert.doesNotMatch(await a.cluster('status -o table'), /^b .* up$/m);
+            assert.doesNotMatch(await a.cluster('status -o table'), /^b .* up$|unknown query/m);
             assertError(await a.admin('GET', '/api/v1/cluster/status?nodes=some'), coded('invalid_parameter'));
         } finally {
             clock.remove();

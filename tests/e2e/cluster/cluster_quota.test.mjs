@@ -50,7 +50,7 @@ test(reclaimsSpace ? 'the nodes make room in a full etcd' : 'a full etcd that is
             assert.equal(rejected.status, 507, rejected.text);
             await nodes[2].stop();
             nodes[2] = await servers.restart(nodes[2], { proxy: { init_resources: { routes: [fixedRoute('after0')] } } });
-            await nodes[2].logged("proxy.init_resources is deferred to the next start: etcd is full");
+            await nodes[2].logged("proxy.init_resources is deferred until the cluster accepts changes: etcd is full");
             writeFileSync(nodes[2].file, JSON.stringify({ ...nodes[2].config, tags: ['new'], proxy: { ...nodes[2].config.proxy, init_resources: { routes: [fixedRoute('after1')] } } }));
             nodes[2].child.kill('SIGHUP');
             await nodes[2].logged('reload failed');
