@@ -51,9 +51,12 @@ struct scoreboard_worker {
     struct scoreboard_histogram histograms[PROXY_HISTOGRAM_COUNT];
 };
 
+enum { SCOREBOARD_EXCLUDED = 2 }; /* a cluster node that should get no traffic */
+
 struct scoreboard {
-    _Atomic uint64_t revision;      /* latest applied revision (control) */
-    _Atomic uint32_t control_ready; /* init_resources are applied; links are open */
+    _Atomic uint64_t revision; /* latest applied revision (control) */
+    /* Not 0: init_resources are applied and links are open. 1, or SCOREBOARD_EXCLUDED. */
+    _Atomic uint32_t control_ready;
     /* server_keys_fingerprint() of the settings that all processes have; 0: they may differ
      * (supervisor). It fills what is padding in earlier releases. */
     _Atomic uint32_t settled_keys;

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "codec/prometheus.h"
 #include "io/timeout.h"
+#include "process/scoreboard.h"
 #include "server/cluster/clock_skew.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_internal.h"
@@ -22,6 +23,7 @@ enum { ANNOUNCE_INTERVAL_MS = 1000 };
 struct cluster_admin {
     struct cluster *cluster;
     struct engine *engine;
+    struct scoreboard *scoreboard;
     struct cluster_queries queries;
     struct cluster_recovery recovery;
     struct cluster_move move;
@@ -151,10 +153,20 @@ bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
             prometheus_decimal(out, skew, clock_skew_max_ms(&a->clocks)));
 }
 
+/* For dgate-server --ready. Leaves a 0, which means that a control process is starting. */
+static void publish_readiness(const struct cluster_admin *a)
+{
+    const bool is_excluded = cluster_status_is_excluded(a->cluster, a->engine);
+    uint32_t before = is_excluded ? 1 : SCOREBOARD_EXCLUDED;
+    (void)atomic_compare_exchange_strong(&a->scoreboard->control_ready, &before,
+                                         is_excluded ? SCOREBOARD_EXCLUDED : 1);
+}
+
 static void on_announce(struct timeout *t)
 {
     struct cluster_admin *a = container_of(t, struct cluster_admin, announce_timer);
     cluster_status_announce(a->cluster, a->engine);
+    publish_readiness(a);
     cluster_move_tick(&a->move);
     learner_sweep_tick(&a->learners);
     clock_skew_tick(&a->clocks);
@@ -168,6 +180,7 @@ struct cluster_admin *cluster_admin_create(const struct cluster_admin_options *o
     *a = (struct cluster_admin){
         .cluster = o->cluster,
         .engine = o->engine,
+        .scoreboard = o->scoreboard,
         .queries = {.loop = o->loop, .store = o->store, .node = o->node, .cluster = o->cluster}};
     a->queries.local = o->local;
     ilist_init(&a->queries.jobs);

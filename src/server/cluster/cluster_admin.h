@@ -11,6 +11,7 @@ struct engine;
 struct loop;
 struct node_segment;
 struct broadcast;
+struct scoreboard;
 struct store;
 
 /* All borrowed. */
@@ -21,6 +22,7 @@ struct cluster_admin_options {
     const struct admin_node_env *local;
     struct cluster *cluster; /* NULL: standalone */
     struct engine *engine;   /* a replicated engine if there is a cluster */
+    struct scoreboard *scoreboard;
 };
 
 /* Needed even if the admin API is disabled, because it responds to other nodes' queries. */

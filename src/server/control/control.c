@@ -456,12 +456,14 @@ static void open_changes(struct control *c)
         .user = c,
     };
     c->links = worker_links_create(c->loop, &links);
-    c->cluster_admin = cluster_admin_create(&(struct cluster_admin_options){.loop = c->loop,
-                                                                            .store = c->store,
-                                                                            .node = c->node,
-                                                                            .local = &c->local,
-                                                                            .cluster = c->cluster,
-                                                                            .engine = c->engine});
+    c->cluster_admin =
+        cluster_admin_create(&(struct cluster_admin_options){.loop = c->loop,
+                                                             .store = c->store,
+                                                             .node = c->node,
+                                                             .local = &c->local,
+                                                             .scoreboard = c->scoreboard,
+                                                             .cluster = c->cluster,
+                                                             .engine = c->engine});
     if (c->cluster != NULL) {
         c->barrier = apply_barrier_create(
             &(struct apply_barrier_options){.loop = c->loop,

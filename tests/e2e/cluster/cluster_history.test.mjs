@@ -1,6 +1,6 @@
 // Nodes whose log is wiped, restored or recovered from a survivor, and what the status says about nodes.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { Clock } from '../lib/clock.mjs';
 import { status } from '../lib/cluster.mjs';
 import { assertError, coded } from '../lib/errors.mjs';
 import { allVote, eventually, withFleet } from '../lib/fleet.mjs';
-import { freePort, request, temporaryDirectory, withGateway } from '../lib/gateway.mjs';
+import { freePort, request, SERVER, temporaryDirectory, withGateway } from '../lib/gateway.mjs';
 import { cloneDisk, restoreDiskSnapshot, takeDiskSnapshot, wipeClusterDirectory, wipeDisk } from '../lib/operator_actions.mjs';
 
 const AHEAD = 'this node is ahead of the cluster log';
@@ -178,6 +178,7 @@ describe('cluster history', { concurrency: true }, () => {
             const twin = await (await fleet.define('a', { endpoints: etcd.url })).start();
             await twin.reports('another live node has this node_id');
             assert.equal((await twin.admin('GET', '/readyz')).status, 503);
+            await eventually('--ready fails too', () => /not part of its cluster/.test(spawnSync(SERVER, ['--ready', '-c', twin.file], { encoding: 'utf8' }).stderr));
             assert.equal((await twin.tryRoute('twin')).status, 503);
             assert.equal((await a.admin('GET', '/readyz')).json.can_write, true);
             await twin.stop();
