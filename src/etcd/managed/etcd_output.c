@@ -52,10 +52,11 @@ static const char *const damage[] = {
 static bool reports_damage(struct str line)
 {
     for (size_t i = 0; i < ARRAY_LEN(damage); i++) {
-        if (str_contains(line, str_of(damage[i])))
+        if (str_contains(line, str_of(damage[i]))) {
             return str_starts(line, STR("panic: ")) ||
                    str_contains(line, STR("\"level\":\"panic\"")) ||
                    str_contains(line, STR("\"level\":\"fatal\""));
+        }
     }
     return false;
 }

@@ -199,14 +199,14 @@ void cluster_files_drop_old_data(const struct cluster_files *f)
 enum err_code cluster_files_set_data_aside(struct cluster_files *f, struct err *e)
 {
     char *data = path_of(f->dir, "data");
-    char *old = path_of(f->dir, "data.old");
+    char *aside = path_of(f->dir, "data.old");
     enum err_code code = ERR_OK;
     cluster_files_drop_old_data(f);
-    if (rename(data, old) == 0 || errno == ENOENT)
+    if (rename(data, aside) == 0 || errno == ENOENT)
         f->has_data = false;
     else
         code = err_set(e, err_from_errno(errno), "cannot rename %s: %s", data, strerror(errno));
-    free(old);
+    free(aside);
     free(data);
     return code;
 }

@@ -164,19 +164,20 @@ static bool may_leave(const struct cluster *c, struct err *e)
 {
     if (!manages_members(c, e))
         return false;
-    if (c->process == NULL && c->is_rejoining)
+    if (c->process == NULL && c->is_rejoining) {
         (void)err_set(e, ERR_CONFLICT,
                       "this node has lost its etcd data: use another member; if there is none, "
                       "remove %s and start this node without cluster.join",
                       c->files.dir);
-    else if (c->process != NULL && c->identity.is_learner)
+    } else if (c->process != NULL && c->identity.is_learner) {
         (void)err_set(e, ERR_CONFLICT, "this node is still joining: use a voting member");
-    else if (c->process == NULL)
+    } else if (c->process == NULL) {
         (void)err_set(e, ERR_CONFLICT, "this node is non-voting: use a voting member");
-    else if (c->force_new != NULL)
+    } else if (c->force_new != NULL) {
         (void)err_set(e, ERR_CONFLICT, "this node is already recovering the cluster");
-    else if (c->next.dir != NULL)
+    } else if (c->next.dir != NULL) {
         (void)err_set(e, ERR_CONFLICT, "this node is already joining another cluster");
+    }
     return e->code == ERR_OK;
 }
 
