@@ -3,7 +3,6 @@
 #include <arpa/inet.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
-#include <stdio.h>
 
 #include "codec/ip_address.h"
 #include "codec/x509/certificate_pem.h"
@@ -16,8 +15,13 @@ static bool read_host(const GENERAL_NAME *name, char host[ISSUED_NAMES_SIZE])
         return false;
     const unsigned char *bytes = ASN1_STRING_get0_data(value);
     const int len = ASN1_STRING_length(value);
-    if (type == GEN_DNS)
-        return snprintf(host, ISSUED_NAMES_SIZE, "%.*s", len, (const char *)bytes) > 0;
+    if (len <= 0 || len >= ISSUED_NAMES_SIZE)
+        return false;
+    if (type == GEN_DNS) {
+        memcpy(host, bytes, (size_t)len);
+        host[len] = '\0';
+        return true;
+    }
     const bool is_v4 = (size_t)len == sizeof(struct in_addr);
     return (is_v4 || (size_t)len == sizeof(struct in6_addr)) &&
            inet_ntop(is_v4 ? AF_INET : AF_INET6, bytes, host, ISSUED_NAMES_SIZE) != NULL;

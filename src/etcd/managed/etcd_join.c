@@ -2,7 +2,6 @@
  * at a time. Every failure is therefore retried. */
 #include "etcd/managed/etcd_join.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/container.h"
@@ -128,8 +127,11 @@ static void on_members(void *user, const struct etcd_response *a)
     while (etcd_message_next_member(&rest, &m)) {
         const bool same_url = str_eq(m.peer_url, str_of(j->peer_url));
         const bool same_name = str_eq(m.name, str_of(j->name));
-        if (m.is_learner && !same_url)
-            (void)snprintf(j->learner, sizeof(j->learner), "%.*s", STR_ARG(m.peer_url));
+        if (m.is_learner && !same_url && m.peer_url.len < sizeof(j->learner)) {
+            char *at = j->learner;
+            (void)str_copy_to(&at, m.peer_url);
+            j->learner[m.peer_url.len] = '\0';
+        }
         if (same_url && (same_name || m.name.len == 0)) {
             self = m;
         } else if (same_url || same_name) {
