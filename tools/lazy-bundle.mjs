@@ -12,6 +12,7 @@ import esbuild from 'esbuild';
 import ts from 'typescript';
 
 const ROOT = resolve('js/runtime');
+const MAIN = `${ROOT}/main`;
 const TARGET = 'safari16.4';
 
 /** Returns the CommonJS form of each file, by its path without the extension. */
@@ -38,6 +39,15 @@ const ids = new Map(); // by path, or by the name of a package
 const bodies = []; // by id
 const packages = [];
 
+// The core: the files that main.ts imports as `import "./file"`, in that order.
+const core = [...compiled.get(MAIN).matchAll(/^require\("(.+)"\);$/gm)].map(match => resolve(ROOT, match[1]));
+
+/** Returns true if a file has always run before `user` runs. Each avoided check saves about 150 bytes per context. */
+function isLoadedBefore(id, user) {
+    const at = core.findIndex(path => ids.get(path) === id);
+    return at >= 0 && (!core.includes(user) || at < core.indexOf(user));
+}
+
 /** Returns the id of what `from` imports as `name`, and adds it to the bundle. */
 function idOf(name, from) {
     let key = name;
@@ -50,7 +60,7 @@ function idOf(name, from) {
     if (!ids.has(key)) {
         const id = ids.size;
         ids.set(key, id);
-        bodies[id] = compiled.has(key) ? rewrite(key) : `return $package(${packages.push(key) - 1});`;
+        bodies[id] = compiled.has(key) ? rewrite(key) : `exports = $package(${packages.push(key) - 1});`;
     }
     return ids.get(key);
 }
@@ -85,7 +95,7 @@ function rewrite(path) {
     const file = ts.createSourceFile(`${path}.js`, text, ts.ScriptTarget.Latest, true);
     const use = name => {
         const id = idOf(name, path);
-        return `($${id} ?? $load(${id}))`;
+        return isLoadedBefore(id, path) ? `$${id}` : `($${id} ?? $load(${id}))`;
     };
     const imports = new Map(file.statements.map(importOf).filter(Boolean).map(i => [i.name, i.from]));
     const edits = [];
@@ -103,7 +113,10 @@ function rewrite(path) {
             ts.forEachChild(node, visit);
     };
     for (const statement of file.statements) {
-        if (importOf(statement) !== undefined || isExportDeclaration(statement))
+        const preloaded = path === MAIN && ts.isExpressionStatement(statement) ? literalOf(statement.expression, 'require') : undefined;
+        if (preloaded !== undefined)
+            replace(statement, `$load(${idOf(preloaded, path)});`);
+        else if (importOf(statement) !== undefined || isExportDeclaration(statement))
             replace(statement, '');
         else
             visit(statement);
@@ -111,7 +124,7 @@ function rewrite(path) {
     return edits.reduceRight((all, [start, end, by]) => all.slice(0, start) + by + all.slice(end), text);
 }
 
-idOf('./main', `${ROOT}/main`);
+idOf('./main', MAIN);
 
 const npm = esbuild.buildSync({
     stdin: { contents: `module.exports = [${packages.map(name => `() => require(${JSON.stringify(name)})`)}];`, resolveDir: ROOT },
@@ -136,7 +149,8 @@ const bundle = `"use strict";
         if (begun !== undefined && begun.entry === $entry()) return begun.exports;
         const exports = { __proto__: null };
         $begun[id] = { exports, entry: $entry() };
-        try { return $run(id, exports); } finally { $begun[id] = undefined; }
+        const run = $files[id]; // not a method call, which would pass the list as "this"
+        try { return run(exports); } finally { $begun[id] = undefined; }
     }
     function $package(index) {
         if ($packageEntry !== undefined && $packageEntry !== $entry()) $packages = $packageEntry = undefined;
@@ -147,11 +161,9 @@ const bundle = `"use strict";
         $packageEntry = outer;
         return exports;
     }
-    function $run(id, e) {
-        switch (id) {
-${bodies.map((body, id) => `case ${id}: return $${id} = (function (exports) {\n${body}\n}).call(undefined, e) ?? e;`).join('\n')}
-        }
-    }
+    const $files = [
+${bodies.map((body, id) => `function (exports) {\n${body}\nreturn $${id} = exports;\n},`).join('\n')}
+    ];
     $load(0);
 })();`;
 

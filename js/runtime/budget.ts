@@ -33,7 +33,8 @@ const REMOVED = ["Atomics", "FinalizationRegistry", "SharedArrayBuffer", "WebAss
 
 export function installBudget(): void {
     seal(Promise.prototype, "then", then);
-    for (const name of REMOVED) delete (globalThis as Record<string, unknown>)[name];
+    // Deleting one of them would make the engine create all its lazy globals.
+    for (const name of REMOVED) Object.defineProperty(globalThis, name, { value: undefined, writable: true, configurable: true });
 }
 
 // A promise that is resolved with somebody's own thenable has its "then" called by a job without any then() of ours, and so

@@ -16,9 +16,11 @@ import { hasBody, moveBody, ownerOf, sourceOf, takeContent } from "./web/body";
 import { pump } from "./web/pump";
 import { ReceivedBody } from "./web/received_body";
 import type { Request as WebRequest } from "./web/request";
-import type { Response as WebResponse } from "./web/response";
+import { headerLines, JSON_LINES, TEXT_LINES, type Response as WebResponse } from "./web/response";
 
 function setFields(fields: Fields, response: WebResponse): void {
+    const lines = headerLines(response);
+    if (lines === TEXT_LINES || lines === JSON_LINES) return fields.set("content-type", lines.slice(lines.indexOf("\n") + 1));
     const entries = combinedEntries(response.headers);
     for (let i = 0; i < entries.length; i++) {
         const entry = entries[i] as [name: string, value: string];
@@ -98,6 +100,10 @@ export class Context {
         requireOwner(ownerOf(response), "the Response");
         const content = takeContent(response);
         const isText = typeof content === "string";
+        if (isText && headerLines(response) === JSON_LINES && postAnswer(handle, response.status, true, content)) {
+            ctx.#answered = true;
+            return;
+        }
         if (!isText) ReceivedBody.untouched(content)?.open(); // the client may wait to be asked for it
         const body = isText ? content : (sourceOf(content) ?? (content as Uint8Array | null));
         setFields(new Fields(handle, Side.Response), response);

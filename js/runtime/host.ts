@@ -164,6 +164,7 @@ export const enum Scheme {
 
 export interface Host {
     install(runtime: object): void;
+    find(name: string): unknown; // creates one of these functions
     outbox(): ArrayBuffer; // src/script/outbox.h
     tick(): boolean; // true: this visit is over its CPU limit
     drain(): void; // runs what promises have put off, within this visit
@@ -313,3 +314,17 @@ export interface Host {
 const scope = globalThis as unknown as { dgateHost?: Host };
 export const host = scope.dgateHost as Host;
 delete scope.dgateHost;
+
+// The functions that most contexts never call are created on first use. They are stored in a
+// prototype, so that the host object keeps its shape and compiled code stays valid.
+const { create, defineProperty } = Object;
+const missing = {
+    __proto__: null,
+    get(_target: object, name: string): unknown {
+        const value = host.find(name);
+        defineProperty(created, name, { __proto__: null, value } as PropertyDescriptor);
+        return value;
+    },
+};
+const created = create(new Proxy({}, missing)) as object;
+Object.setPrototypeOf(host, created);

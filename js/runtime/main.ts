@@ -1,7 +1,22 @@
 // The runtime library: evaluated once in the JavaScript context of each namespace, before any module.
 
+// The core, which every context needs. These files run first, in this order, and their top-level code
+// may only use earlier ones. outbox.ts must run before a module can replace the constructors that
+// receive its memory, which all namespaces share.
+import "./host";
+import "./errors";
+import "./current";
+import "./outbox";
+import "./async_context";
+import "./budget";
+import "./console";
+import "./exports";
+import "./context";
+import "./chain";
+import "./web/interface";
+import "./web/load";
+
 import { host, Level } from "./host";
-import "./outbox"; // before a module can replace the constructors that receive the shared memory
 import { installAsyncContext } from "./async_context";
 import { installAwaiter } from "./awaiter";
 import { drain, installBudget, watchSource } from "./budget";

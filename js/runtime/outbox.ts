@@ -18,11 +18,25 @@ const memory = host.outbox();
 const owner = new Float64Array(memory, 0, 1);
 const used = new Uint32Array(memory, 8, 1);
 const bodyMax = new Uint32Array(memory, 12, 1); // of the module that runs
-const bytes = new Uint8Array(memory, 16);
+const summaryHandle = new Float64Array(memory, 16, 1);
+const summary = new Uint32Array(memory, 24, 2); // the method, and whether there is a body
+const bytes = new Uint8Array(memory, 32);
 const SIZE = bytes.length;
 
 const TOKEN = new Uint8Array(256);
 for (const c of "!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") TOKEN[c.charCodeAt(0)] = 1;
+
+const METHODS = ["GET", "POST", "PUT", "DELETE", "HEAD", "PATCH", "OPTIONS"]; // as in src/script/outbox.c
+
+// Returns the method of a request if the host has left a summary of it.
+export function summaryMethod(handle: number): string | undefined {
+    return summaryHandle[0] === handle ? METHODS[summary[0] as number] : undefined;
+}
+
+// Valid only if summaryMethod() has just returned a method.
+export function summaryHasBody(): boolean {
+    return summary[1] !== 0;
+}
 
 // Where the next command goes; -1: not into the outbox.
 function begin(handle: number, length: number): number {

@@ -19,6 +19,7 @@ import { requestOf } from "./received";
 import { snapshotRequest } from "./request_end";
 import { hasBody } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
+import { isRequest, type Request } from "./web/request";
 import { hasReadHeaders, isResponse, type Response } from "./web/response";
 
 export function requireResponse(value: unknown): Response {
@@ -36,13 +37,13 @@ class ExecutionContext {
     readonly #handle: number;
     readonly #request = currentRequest();
     readonly #module: string;
-    readonly #beforeEnd: () => void; // copies the data that is released with the request
+    readonly #source: Request | ServiceCall; // its data is released with the request, unless copied
     #passThrough = false;
 
-    constructor(handle: number, module: string, beforeEnd: () => void) {
+    constructor(handle: number, module: string, source: Request | ServiceCall) {
         this.#handle = handle;
         this.#module = module;
-        this.#beforeEnd = beforeEnd;
+        this.#source = source;
     }
 
     static passesThrough(ctx: ExecutionContext): boolean {
@@ -57,7 +58,8 @@ class ExecutionContext {
             host.keep(handle, -1);
         };
         if (this.#request.isTracked) requireOwner(handle, "the ctx");
-        this.#beforeEnd();
+        if (isRequest(this.#source)) snapshotRequest(this.#source);
+        else this.#source.snapshot();
         this.#request.waitUntils++;
         host.keep(handle, 1);
         settled(Promise.resolve(promise), release, (error) => {
@@ -76,7 +78,7 @@ function withoutService(module: string, fetch: AnyFunction): Handler {
     return (context) => {
         const handle = Context.handleOf(context);
         const request = (currentRequest().received = requestOf(handle));
-        const ctx = new ExecutionContext(handle, module, () => snapshotRequest(request));
+        const ctx = new ExecutionContext(handle, module, request);
         const value = fetch(request, makeEnvironment(), ctx);
         return isThenable(value) ? value : requireResponse(value); // the chain checks what a promise resolves to
     };
@@ -100,7 +102,7 @@ function withService(module: string, fetch: AnyFunction): [kind: Kind, handler: 
         const request = requestOf(handle);
         const serviceCall = new ServiceCall(handle, request);
         serviceCalls.set(context, serviceCall);
-        const ctx = new ExecutionContext(handle, module, () => serviceCall.snapshot());
+        const ctx = new ExecutionContext(handle, module, serviceCall);
         const onValue = (value: unknown) => (serviceCall.isForwarded && value === undefined ? undefined : requireResponse(value));
         const onError = (error: unknown) => {
             if (!ExecutionContext.passesThrough(ctx) || serviceCall.isForwarded || currentRequest().abortReason !== undefined) throw error;

@@ -4,6 +4,7 @@ import { currentRequest } from "./current";
 import { receivedHeaders, type Headers } from "./fields";
 import { fetchUrl } from "./fetch_url";
 import { host, Num, Side, Text } from "./host";
+import { summaryHasBody, summaryMethod } from "./outbox";
 import { ClientSignal } from "./request_end";
 import { ReceivedBody } from "./web/received_body";
 import { receivedRequest, type Request } from "./web/request";
@@ -13,14 +14,19 @@ function headersOf(handle: number, side: Side): Headers {
     return receivedHeaders(host.fieldText(handle, side));
 }
 
+const requestUrl = (handle: number): string => fetchUrl(host.text(handle, Text.Url));
+const requestHeaders = (handle: number): Headers => headersOf(handle, Side.Request);
+
 export function requestOf(handle: number): Request {
+    const method = summaryMethod(handle);
+    const hasBody = method !== undefined ? summaryHasBody() : host.number(handle, Num.ContentLength) !== 0;
     return receivedRequest({
         owner: handle,
         signal: new ClientSignal(currentRequest()),
-        url: () => fetchUrl(host.text(handle, Text.Url)),
-        method: host.text(handle, Text.Method),
-        headers: () => headersOf(handle, Side.Request),
-        content: host.number(handle, Num.ContentLength) === 0 ? null : new ReceivedBody(handle, Side.Request),
+        url: requestUrl,
+        method: method ?? host.text(handle, Text.Method),
+        headers: requestHeaders,
+        content: hasBody ? new ReceivedBody(handle, Side.Request) : null,
     });
 }
 

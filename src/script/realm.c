@@ -149,9 +149,9 @@ void realm_program_removed(struct realm *r)
     schedule_destroy_if_unused(r);
 }
 
-void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns, bool is_for_request)
+void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns)
 {
-    script_queue_charge(&r->vm->queue, &r->share, began_ns, ended_ns, is_for_request);
+    script_queue_charge(&r->vm->queue, &r->share, began_ns, ended_ns);
     leak_guard_charge(r, ended_ns - began_ns);
 }
 

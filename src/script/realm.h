@@ -72,7 +72,7 @@ void realm_abandon(struct realm *r);
 void realm_program_removed(struct realm *r);
 
 /* Accounts for a run of JavaScript, for the fair queue and the leak guard. */
-void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns, bool is_for_request);
+void realm_charge(struct realm *r, uint64_t began_ns, uint64_t ended_ns);
 
 /* Destroys a realm, which must have no programs. */
 void realm_destroy(struct realm *r);

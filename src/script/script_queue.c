@@ -13,7 +13,6 @@ enum {
     GAP_DIVISOR = 20,    /* the gap is this fraction of the long run, within these bounds: */
     GAP_MIN_NS = 1000000,
     GAP_MAX_NS = 5000000,
-    MEAN_WEIGHT = 8,
     BACKLOG_DIVISOR = 8, /* see script_queue_excess_ns() */
 };
 
@@ -40,6 +39,7 @@ void script_queue_add(struct script_queue *q, struct script_share *s,
     }
     item->share = s;
     item->queued_at_ns = s->used_ns;
+    item->queued_at_run = s->runs;
     ilist_push(&s->items, &item->node);
     s->count++;
     loop_schedule(q->loop, &q->task);
@@ -59,14 +59,35 @@ static struct script_queue_item *oldest(const struct script_share *s)
     return container_of(s->items.head.next, struct script_queue_item, node);
 }
 
-/* One outlier, such as a garbage collection, inflates the mean. So the estimate counts only once
- * the oldest item has really waited for a part of the limit. */
+/* Leaves out the longest run. One stall, such as a garbage collection or a stopped process, is not
+ * an overload. */
+static uint64_t waited_ns(const struct script_share *s, const struct script_queue_item *item)
+{
+    const uint64_t all = s->used_ns - item->queued_at_ns;
+    return s->longest_at_ns > item->queued_at_ns ? all - s->longest_ns : all;
+}
+
+static void count_run(struct script_share *s, uint64_t took_ns)
+{
+    s->used_ns += took_ns;
+    s->runs++;
+    if (took_ns < s->longest_ns && s->count > 0 && s->longest_at_ns > oldest(s)->queued_at_ns)
+        return;
+    s->longest_ns = took_ns;
+    s->longest_at_ns = s->used_ns;
+}
+
+/* The runs that the oldest item has waited for give the mean, once they are a part of the limit. */
 uint64_t script_queue_excess_ns(const struct script_share *s, uint64_t limit_ns)
 {
-    const uint64_t estimate = s->count * s->mean_ns;
-    if (estimate <= limit_ns || s->used_ns - oldest(s)->queued_at_ns < limit_ns / BACKLOG_DIVISOR)
+    if (s->count == 0)
         return 0;
-    return estimate;
+    const uint64_t waited = waited_ns(s, oldest(s));
+    const uint64_t runs = s->runs - oldest(s)->queued_at_run;
+    if (runs < 2 || waited < limit_ns / BACKLOG_DIVISOR)
+        return 0;
+    const uint64_t estimate = waited / (runs - 1) * s->count;
+    return estimate > limit_ns ? estimate : 0;
 }
 
 static void begin_pause(struct script_queue *q, uint64_t now_ns, uint64_t took_ns)
@@ -80,14 +101,12 @@ static void begin_pause(struct script_queue *q, uint64_t now_ns, uint64_t took_n
 }
 
 void script_queue_charge(struct script_queue *q, struct script_share *s, uint64_t began_ns,
-                         uint64_t ended_ns, bool is_for_request)
+                         uint64_t ended_ns)
 {
     const uint64_t took = ended_ns - began_ns;
     const uint64_t turn = loop_turns(q->loop);
     s->turn_ns = (s->turn == turn ? s->turn_ns : 0) + took;
     s->turn = turn;
-    if (is_for_request)
-        s->mean_ns = (s->mean_ns * (MEAN_WEIGHT - 1) + took) / MEAN_WEIGHT;
     if (took <= LONG_RUN_NS)
         return;
     s->slow_until_ms = (ended_ns + took * SLOW_FACTOR) / NS_PER_MS;
@@ -147,9 +166,9 @@ static void on_task(struct loop_task *t)
         const uint64_t began = now;
         q->floor_ns = s->used_ns > q->floor_ns ? s->used_ns : q->floor_ns;
         script_queue_remove(item);
-        item->run(item, s->used_ns - item->queued_at_ns);
+        item->run(item, waited_ns(s, item));
         now = now_mono_ns();
-        s->used_ns += now - began;
+        count_run(s, now - began);
         if (now >= end_ns) {
             loop_schedule(q->loop, t);
             return;

@@ -23,7 +23,9 @@ struct script_share {
     uint64_t turn;          /* the turn of the loop in which it last ran */
     uint64_t turn_ns;       /* time used in that turn */
     uint64_t slow_until_ms; /* all its work is queued until then; 0: it never had a long run */
-    uint64_t mean_ns;       /* moving average of its runs for requests */
+    uint64_t runs;          /* items that have run */
+    uint64_t longest_ns;    /* the longest of those that a waiting item has waited for */
+    uint64_t longest_at_ns; /* used_ns after it */
 };
 
 /* Waiting work, embedded in its owner. */
@@ -31,7 +33,8 @@ struct script_queue_item {
     struct ilist_node node;
     struct script_share *share; /* NULL: not queued */
     uint64_t queued_at_ns;      /* the share's used_ns when it was queued */
-    /* waited_ns: the time that its own namespace has run since it was queued. */
+    uint64_t queued_at_run;     /* and its runs */
+    /* waited_ns: the time that its own namespace has run since then, without the longest run. */
     void (*run)(struct script_queue_item *item, uint64_t waited_ns);
 };
 
@@ -77,9 +80,9 @@ void script_queue_add(struct script_queue *q, struct script_share *s,
 /* No effect if the item is not queued. */
 void script_queue_remove(struct script_queue_item *item);
 
-/* Accounts for a run of JavaScript, queued or not. Only runs for requests count for the mean. */
+/* Accounts for a run of JavaScript, queued or not. */
 void script_queue_charge(struct script_queue *q, struct script_share *s, uint64_t began_ns,
-                         uint64_t ended_ns, bool is_for_request);
+                         uint64_t ended_ns);
 
 /* Returns the estimated duration of the share's waiting work, or 0 if that is within limit_ns. */
 uint64_t script_queue_excess_ns(const struct script_share *s, uint64_t limit_ns);

@@ -289,7 +289,7 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
     const enum script_status stopped = vm_entry_end(e);
     if (e->run != NULL)
         script_timing_pause(e->run);
-    realm_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns(), true);
+    realm_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns());
     if (stopped == SCRIPT_OK)
         return;
     if (e->blamed != NULL && e->blamed != r)
@@ -341,6 +341,8 @@ void script_run_enter(struct script_run *r, struct str error_text)
     const enum script_function f = r->function;
     if (f == SCRIPT_ERROR_HANDLER)
         discard_response(r);
+    if (r->program->has_fetch_handler)
+        outbox_set_summary(vm->outbox, r->handle, r->x);
     JSContextRef ctx = script_run_context(r);
     struct vm_entry e;
     vm_entry_begin_run(&e, r);

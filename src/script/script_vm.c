@@ -69,6 +69,9 @@ void script_vm_prepare_process(void)
      * watchdog fires is recompiled. Reserve it for long computations, not ordinary request
      * handlers. */
     (void)setenv("JSC_thresholdForFTLOptimizeAfterWarmUp", "5000000", 0);
+    /* All contexts count calls together, and baseline code takes memory in each of them. By default,
+     * code that runs once per context is compiled from the 34th on, which costs 160 KiB in each. */
+    (void)setenv("JSC_thresholdForJITAfterWarmUp", "10000", 0);
     /* Collect when the heap has doubled, not tripled. */
     (void)setenv("JSC_heapGrowthMaxIncrease", "2", 0);
     (void)JSConfigureSignalForGC(SIGPWR);

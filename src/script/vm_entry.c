@@ -300,7 +300,7 @@ enum script_status vm_entry_end(struct vm_entry *e)
     if (e->stopped != SCRIPT_OK)
         recover(e->realm);
     if (!e->is_for_request)
-        realm_charge(e->realm, e->began_ns, now_mono_ns(), false);
+        realm_charge(e->realm, e->began_ns, now_mono_ns());
     collect_after_failure(e);
     if (e->stopped == SCRIPT_HEAP && e->realm->engine == vm->current)
         js_engine_schedule_recycle(vm);

@@ -83,9 +83,9 @@ let received: Received | undefined; // the same
 export interface Received {
     owner: number;
     signal: Signal;
-    url(): string;
+    url(owner: number): string;
     method: string;
-    headers(): Headers;
+    headers(owner: number): Headers;
     content: Content;
 }
 
@@ -104,9 +104,9 @@ function requireReadable(request: Request): void {
 }
 
 export class Request extends Body {
-    #url: string | (() => string);
+    #url: string | ((owner: number) => string);
     readonly #method: string;
-    #headers: Headers | (() => Headers);
+    #headers: Headers | ((owner: number) => Headers);
     readonly #redirect: string;
     readonly #given: Signal | null;
     #signal: AbortSignal | undefined;
@@ -151,7 +151,7 @@ export class Request extends Body {
 
     get url(): string {
         requireReadable(this);
-        if (typeof this.#url === "function") this.#url = this.#url();
+        if (typeof this.#url === "function") this.#url = this.#url(ownerOf(this));
         return this.#url;
     }
 
@@ -161,7 +161,7 @@ export class Request extends Body {
 
     get headers(): Headers {
         requireReadable(this);
-        if (typeof this.#headers === "function") this.#headers = this.#headers();
+        if (typeof this.#headers === "function") this.#headers = this.#headers(ownerOf(this));
         return this.#headers;
     }
 

@@ -55,7 +55,15 @@ function requireReason(value: unknown): string {
     return text;
 }
 
-function make(body: unknown, init: ResponseInit, type?: string): Inside {
+// The header lines of a Response that has only its default Content-Type.
+export const JSON_LINES = "content-type\napplication/json";
+export const TEXT_LINES = "content-type\ntext/plain;charset=UTF-8";
+
+function make(body: unknown, init: ResponseInit | null | undefined, type?: "application/json"): Inside {
+    if (init === undefined || init === null) {
+        if (typeof body !== "string") return make(body, {}, type);
+        return { status: 200, statusText: "", headers: type === undefined ? TEXT_LINES : JSON_LINES, content: body, origin: OWN };
+    }
     // ctx.upstream(), as in new Response(body, ctx.upstream())
     const upstream = typeof init.status === "function" ? (init as unknown as { statusCode: number }) : undefined;
     const status = requireStatus(upstream === undefined ? init.status : upstream.statusCode);
@@ -93,6 +101,9 @@ let isReceived: (value: unknown) => boolean;
 // Whether somebody has looked at its headers, and may have changed them.
 export let hasReadHeaders: (response: Response) => boolean;
 
+// Returns the lines of its headers, if no Headers were made of them yet.
+export let headerLines: (response: Response) => string | undefined;
+
 // What an upstream answered, for who asked it with fetch().
 export function receivedResponse(status: number, statusText: string, url: string, headers: () => Headers, content: Content, owner = 0): Response {
     const origin = { url, redirected: false, type: "basic", owner };
@@ -113,7 +124,7 @@ export class Response extends Body {
     constructor(body?: unknown, init?: ResponseInit | null) {
         const given = inside;
         inside = undefined;
-        const own = given ?? make(body, init ?? {});
+        const own = given ?? make(body, init);
         super(own.content, own.origin.owner);
         this.#status = own.status;
         this.#statusText = own.statusText;
@@ -122,7 +133,7 @@ export class Response extends Body {
     }
 
     static json(data?: unknown, init?: ResponseInit | null): Response {
-        return construct(make(jsonText(data), init ?? {}, "application/json"));
+        return construct(make(jsonText(data), init, "application/json"));
     }
 
     static redirect(...args: [url?: unknown, status?: unknown]): Response {
@@ -184,6 +195,7 @@ export class Response extends Body {
 
     static {
         hasReadHeaders = (response) => typeof response.#headers !== "function";
+        headerLines = (response) => (typeof response.#headers === "string" ? response.#headers : undefined);
         isReceived = (value) => isResponse(value) && value.#origin.type === "basic";
         isResponse = (value): value is Response => typeof value === "object" && value !== null && #status in value;
     }

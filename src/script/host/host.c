@@ -25,6 +25,7 @@ struct script_run *host_run_or_detached(JSContextRef ctx, size_t argc, const JSV
 {
     struct script_vm *vm = vm_entry_vm();
     script_vm_drain_outbox(vm);
+    vm->outbox->summary_handle = 0;
     struct script_run *r = script_vm_find(vm, host_number(ctx, argc, argv, 0));
     if (r == NULL)
         (void)jsvalue_throw(ctx, exception, "the request has ended");

@@ -4,6 +4,7 @@
 #include "script/host/host_body_stream.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
+#include "script/jsc/jsvalue.h"
 #include "script/script_bindings.h"
 
 static const struct host_function *const GROUPS[] = {
@@ -16,17 +17,42 @@ static const struct host_function *const GROUPS[] = {
     host_compress_functions,    host_packages_functions,
 };
 
+/* The first groups serve most requests. A realm creates the other functions when it needs them. */
+enum { EAGER_GROUPS = 4, NAME_SIZE = 32 };
+
+/* find(name): the function of that name, or undefined */
+static JSValueRef find(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                       const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    char text[NAME_SIZE];
+    struct str name = {0};
+    if (!jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), text, sizeof(text), &name))
+        return JSValueMakeUndefined(ctx);
+    for (size_t g = EAGER_GROUPS; g < ARRAY_LEN(GROUPS); g++)
+        for (const struct host_function *f = GROUPS[g]; f->name != NULL; f++)
+            if (str_eq(name, str_of(f->name)))
+                return JSObjectMakeFunctionWithCallback(ctx, NULL, f->call);
+    return JSValueMakeUndefined(ctx);
+}
+
+static void add_function(JSContextRef ctx, JSObjectRef object, const struct host_function *f)
+{
+    JSStringRef name = JSStringCreateWithUTF8CString(f->name);
+    JSObjectRef function = JSObjectMakeFunctionWithCallback(ctx, name, f->call);
+    JSObjectSetProperty(ctx, object, name, function, kJSPropertyAttributeReadOnly, NULL);
+    JSStringRelease(name);
+}
+
 static JSObjectRef create_host_object(JSContextRef ctx)
 {
     JSObjectRef object = JSObjectMake(ctx, NULL, NULL);
-    for (size_t g = 0; g < ARRAY_LEN(GROUPS); g++) {
-        for (const struct host_function *f = GROUPS[g]; f->name != NULL; f++) {
-            JSStringRef name = JSStringCreateWithUTF8CString(f->name);
-            JSObjectRef function = JSObjectMakeFunctionWithCallback(ctx, name, f->call);
-            JSObjectSetProperty(ctx, object, name, function, kJSPropertyAttributeReadOnly, NULL);
-            JSStringRelease(name);
-        }
-    }
+    add_function(ctx, object, &(struct host_function){"find", find});
+    for (size_t g = 0; g < EAGER_GROUPS; g++)
+        for (const struct host_function *f = GROUPS[g]; f->name != NULL; f++)
+            add_function(ctx, object, f);
     return object;
 }
 

@@ -36,7 +36,7 @@ static void add(struct fixture *f, struct script_share *s, struct work *w, char 
 static void charge(struct fixture *f, struct script_share *s, uint64_t ms)
 {
     const uint64_t now = now_mono_ns();
-    script_queue_charge(&f->queue, s, now - (ms * NS_PER_MS), now, true);
+    script_queue_charge(&f->queue, s, now - (ms * NS_PER_MS), now);
 }
 
 static void drain(struct fixture *f)
@@ -117,16 +117,22 @@ static void an_idle_namespace_saves_no_credit(void **state)
     drain(f);
 }
 
-static void an_estimate_alone_sheds_nothing(void **state)
+static void one_stall_sheds_nothing(void **state)
 {
     struct fixture *f = *state;
-    struct work w[3];
-    f->a.mean_ns = NS_PER_S;
+    struct work w[5];
     for (size_t i = 0; i < ARRAY_LEN(w); i++)
         add(f, &f->a, &w[i], 'a');
+    /* They have waited for a stall and one short run. */
+    f->a.longest_ns = 60 * NS_PER_S;
+    f->a.longest_at_ns = f->a.longest_ns;
+    f->a.used_ns = f->a.longest_ns + NS_PER_MS;
+    f->a.runs = 2;
     assert_int_equal(script_queue_excess_ns(&f->a, 2 * NS_PER_S), 0);
-    f->a.used_ns += NS_PER_S;
-    assert_int_equal(script_queue_excess_ns(&f->a, 2 * NS_PER_S), 3 * NS_PER_S);
+    /* And for another one, so that the two take 500 ms on average. */
+    f->a.used_ns += 999 * NS_PER_MS;
+    f->a.runs++;
+    assert_int_equal(script_queue_excess_ns(&f->a, 2 * NS_PER_S), 5 * NS_PER_S / 2);
     assert_int_equal(script_queue_excess_ns(&f->a, 3 * NS_PER_S), 0);
     drain(f);
 }
@@ -138,7 +144,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(others_overtake_a_slow_namespace, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_namespace_that_ran_least_is_next, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_idle_namespace_saves_no_credit, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_estimate_alone_sheds_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(one_stall_sheds_nothing, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
