@@ -140,7 +140,10 @@ static bool has_package(const char *folder, struct str specifier)
     size_t end = str_index(specifier, '/', 0);
     if (specifier.p[0] == '@' && end < specifier.len)
         end = str_index(specifier, '/', end + 1);
-    (void)snprintf(path, sizeof(path), "node_modules/%.*s", STR_ARG(str_slice(specifier, 0, end)));
+    const int len =
+        snprintf(path, sizeof(path), "node_modules/%.*s", STR_ARG(str_slice(specifier, 0, end)));
+    if (len < 0 || len >= PATH_BYTES_MAX)
+        return false;
     const char *name = path + strlen("node_modules/");
     bool found = false;
     char *at = mem_strdup(folder);

@@ -67,7 +67,7 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     stream: () => nodeStream().streamModule,
     "stream/promises": () => nodeStream().streamModule.promises,
     "stream/web": () => nodeStream().webStreamsModule(),
-    string_decoder: () => (require("../node/packages") as typeof import("../node/packages")).packages.stringDecoder() as object,
+    string_decoder: () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("stringDecoder") as object,
     util: () => nodeUtil().utilModule,
     "util/types": () => nodeUtil().utilModule.types,
 };

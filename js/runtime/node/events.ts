@@ -1,7 +1,7 @@
 // node:events: the package events, and on().
 
 import { streams } from "../web/streams";
-import { packages } from "./packages";
+import { loadPackage } from "./packages";
 
 type Listener = (...args: unknown[]) => void;
 
@@ -43,4 +43,4 @@ function on(emitter: Emitter, name: unknown, { signal }: { signal?: Signal } = {
     return events.values();
 }
 
-export const eventsModule: object = Object.assign(packages.events() as object, { on });
+export const eventsModule: object = Object.assign(loadPackage("events") as object, { on });

@@ -17,4 +17,14 @@ function load(): Packages {
     return module.exports as Packages;
 }
 
-export const packages: Packages = load();
+let packages: Packages | undefined;
+let isLoading = false;
+
+export function loadPackage(name: keyof Packages): unknown {
+    // A limit has stopped an earlier load, and the bundle has cached the incomplete package.
+    if (isLoading) packages = undefined;
+    isLoading = true;
+    const exports = (packages ??= load())[name]();
+    isLoading = false;
+    return exports;
+}

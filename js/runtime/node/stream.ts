@@ -2,7 +2,7 @@
 
 import type * as Library from "web-streams-polyfill";
 import { streams } from "../web/streams";
-import { packages } from "./packages";
+import { loadPackage } from "./packages";
 
 type Done = (error?: unknown) => void;
 
@@ -24,7 +24,7 @@ interface StreamModule {
     promises: object;
 }
 
-const stream = packages.stream() as StreamModule;
+const stream = loadPackage("stream") as StreamModule;
 
 function readableToWeb(readable: NodeReadable): Library.ReadableStream<unknown> {
     const chunks = readable[Symbol.asyncIterator]();

@@ -1,10 +1,10 @@
 // node:util: the package util, with the formatting of console.
 
 import { format } from "../format";
-import { packages } from "./packages";
+import { loadPackage } from "./packages";
 
 const { TextDecoder, TextEncoder } = globalThis as unknown as Record<string, unknown>;
-const util = packages.util() as { types: object; inspect: object; promisify: (f: unknown) => unknown };
+const util = loadPackage("util") as { types: object; inspect: object; promisify: (f: unknown) => unknown };
 
 // The package has a symbol of its own; libraries use the registered one.
 const CUSTOM = Symbol.for("nodejs.util.promisify.custom");

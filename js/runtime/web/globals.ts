@@ -46,6 +46,6 @@ export function defineLazyGlobals(): void {
     defineLazily(["CompressionStream", "DecompressionStream"], () => require("./compression") as typeof import("./compression"));
     defineLazily(["MessageChannel", "MessagePort", "MessageEvent"], () => require("./messages") as typeof import("./messages"));
     defineLazily(["navigator"], () => ({ navigator: { userAgent: "DGate", hardwareConcurrency: 1, language: "en", languages: ["en"] } }));
-    defineLazily(["URLPattern"], () => (require("../node/packages") as typeof import("../node/packages")).packages.urlPattern() as Record<string, unknown>);
+    defineLazily(["URLPattern"], () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("urlPattern") as Record<string, unknown>);
     defineLazily(["Buffer"], () => require("./buffer") as typeof import("./buffer"));
 }
