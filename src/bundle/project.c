@@ -136,22 +136,20 @@ static bool has_file(const char *folder, struct str specifier)
 
 static bool has_package(const char *folder, struct str specifier)
 {
-    char path[PATH_BYTES_MAX];
     size_t end = str_index(specifier, '/', 0);
     if (specifier.p[0] == '@' && end < specifier.len)
         end = str_index(specifier, '/', end + 1);
-    const int len =
-        snprintf(path, sizeof(path), "node_modules/%.*s", STR_ARG(str_slice(specifier, 0, end)));
-    if (len < 0 || len >= PATH_BYTES_MAX)
-        return false;
-    const char *name = path + strlen("node_modules/");
+    char *name = mem_dup(specifier.p, end);
     bool found = false;
     char *at = mem_strdup(folder);
     for (; at != NULL && !found; at = go_up(at)) {
-        found = exists(at, path) || manifest_has(at, "dependencies", name) ||
+        char *packages = project_join(at, "node_modules");
+        found = exists(packages, name) || manifest_has(at, "dependencies", name) ||
                 manifest_has(at, "devDependencies", name);
+        free(packages);
     }
     free(at);
+    free(name);
     return found;
 }
 

@@ -128,6 +128,14 @@ static struct source *find_path(const struct sources *s, const char *path)
     return NULL;
 }
 
+static enum err_code check_source_size(const struct sources *s, struct str text, struct err *e)
+{
+    if (module_source_code_size(text) <= s->source_max)
+        return ERR_OK;
+    return err_set(e, ERR_TOO_LARGE, "it has more than %zu bytes (limits.module_source_max)",
+                   s->source_max);
+}
+
 /* Returns the source of path, and reads it if necessary. Takes ownership of path. */
 static const struct source *take_path(struct sources *s, char *path,
                                       struct model_problems *problems)
@@ -140,7 +148,8 @@ static const struct source *take_path(struct sources *s, char *path,
     struct buf text;
     struct err e = {0};
     buf_init(&text, MODEL_SOURCE_MAX);
-    if (file_text_read_utf8(path, &text, &e) != ERR_OK) {
+    if (file_text_read_utf8(path, &text, &e) != ERR_OK ||
+        check_source_size(s, buf_str(&text), &e) != ERR_OK) {
         char *shown = relative(s->cwd, path);
         model_problems_add(problems, shown, "%s", e.msg);
         free(shown);
@@ -269,9 +278,8 @@ static bool compile_text(struct sources *s, struct source *f, struct str text, b
                          struct model_problems *problems)
 {
     struct err e = {0};
-    if (module_source_code_size(text) > s->source_max) {
-        model_problems_add(problems, sources_display_path(s, f),
-                           "is larger than %zu bytes (limits.module_source_max)", s->source_max);
+    if (check_source_size(s, text, &e) != ERR_OK) {
+        model_problems_add(problems, sources_display_path(s, f), "%s", e.msg);
         return false;
     }
     json_t *request =

@@ -7,7 +7,8 @@ import type { Params } from "../web/subtle/algorithms";
 import { bufferOf, bytesOf, callBack, integerIn, nodeError, type NodeBuffer } from "./bytes";
 
 const WORDS = 16; // of a Salsa20 block
-const BLOCKS_PER_STEP = 32768; // a few milliseconds
+const BLOCKS_PER_STEP = 1024;
+const RUN_MS = 10; // by the clock, because code that is not yet optimized is many times slower
 const STALLED_MS = 1000;
 const DEFAULT_MEMORY_MAX = 32 * 1024 * 1024;
 
@@ -120,7 +121,9 @@ function waitForTurn(): Promise<unknown> {
 export function scrypt(password: unknown, salt: unknown, length: unknown, ...rest: unknown[]): void {
     const steps = derive(password, salt, length, rest.length > 1 ? (rest[0] as Params) : undefined);
     const run = (): unknown[] | Promise<unknown[]> => {
-        const step = steps.next();
+        const end = host.now() + RUN_MS;
+        let step = steps.next();
+        while (step.done !== true && host.now() < end) step = steps.next();
         stepsDone++;
         return step.done === true ? [step.value] : sleep(0).then(run);
     };
