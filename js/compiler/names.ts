@@ -14,6 +14,7 @@ const BUILTINS = [
     "dgate/http",
     "dgate/state",
     "dgate/storage",
+    "dgate/metrics",
     "dgate/crypto",
     "dgate/util",
     "dgate/exp",

@@ -10,6 +10,7 @@ import { describe, GatewayError, typeOf } from "./errors";
 import { host, Level, Outcome } from "./host";
 import type { Program } from "./program";
 import { requireResponse } from "./program_handlers";
+import { runScheduled } from "./scheduled";
 import { ScriptContext } from "./script_context";
 import { isRequest } from "./web/request";
 import { isFalseResponse, isResponse } from "./web/response";
@@ -273,6 +274,7 @@ export function run(
     errorText: string | undefined,
 ): Outcome | string {
     beginCall(handle, program.isTracked);
+    if (kind === Kind.Scheduled) return runScheduled(program, handle, call, errorText as string);
     const ctx = contextOf(handle, slot);
     if (kind === Kind.ResponseModifier) Context.openUpstream(ctx);
     else Context.discardUpstream(ctx);

@@ -21,6 +21,7 @@ export const enum Kind {
     ResponseModifier,
     ErrorHandler,
     RequestHandler,
+    Scheduled = 15, // not in a chain: scheduled.ts
 }
 
 // DGate 2's name for fetchUpstream. If it returns nothing, the service's load balancer chooses.

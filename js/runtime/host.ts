@@ -217,6 +217,9 @@ export interface Host {
     cacheGet(key: string): string | undefined;
     cacheSet(key: string, text: string, ttl: number): void;
     cacheDelete(key: string): boolean;
+    metricsLog(): Float64Array | undefined;
+    metricsSeries(text: string, ...bounds: number[]): number;
+    metricsFlush(): void;
     fetch(
         handle: number,
         ticket: number,

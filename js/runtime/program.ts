@@ -104,6 +104,11 @@ export class Program {
         });
     }
 
+    // The exports of the first module, once linked.
+    firstExports(): Record<string, unknown> | undefined {
+        return this.#units[0]?.module?.exports;
+    }
+
     drop(): void {
         for (const u of this.#units) removeSource(u.url);
     }

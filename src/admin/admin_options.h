@@ -11,9 +11,11 @@ struct buf;
 struct change_sink;
 struct journal;
 struct loop;
+struct model_ref;
 struct model_strings;
 struct node_segment;
 struct store;
+struct store_read;
 
 enum admin_auth_config_method {
     ADMIN_AUTH_CONFIG_NONE,
@@ -81,6 +83,18 @@ struct admin_node_env {
     void *user;
 };
 
+/* The scheduler of modules. The functions get admin_options.user. */
+struct admin_scheduler_host {
+    /* Returns a new object with a module's schedules and runs. value is the stored module. Returns
+     * NULL if only_scheduled is set and the module has no schedules. */
+    json_t *(*describe)(struct store_read *read, struct str key, struct str value,
+                        bool only_scheduled);
+    /* Starts a run. cron may be NULL. Calls done once, possibly at once, with the borrowed run or
+     * an error: CONFLICT if the module is running already. */
+    void (*run)(void *user, const struct model_ref *module, const char *cron,
+                void (*done)(void *done_user, json_t *run, const struct err *e), void *done_user);
+};
+
 /* Per-route detail in /metrics. */
 enum admin_metrics_routes {
     ADMIN_METRICS_NO_ROUTES,
@@ -119,6 +133,7 @@ struct admin_options {
     /* Adds members that span all namespaces to the server's statistics. May be NULL. */
     void (*add_stats)(void *user, json_t *row);
     struct admin_cluster_host cluster;
+    struct admin_scheduler_host scheduler;
     const struct admin_node_env *local; /* borrowed */
     /* Calls done, possibly at once, when all nodes serve this node's current revision
      * (change/kv/apply_barrier.h). NULL: there are no other nodes. */

@@ -195,7 +195,8 @@ struct config {
     } otlp;
     struct {
         enum config_route_metrics routes;
-        int64_t series_max; /* 0: per-resource metrics are disabled */
+        int64_t series_max;        /* 0: per-resource metrics are disabled */
+        int64_t custom_series_max; /* 0: dgate/metrics records nothing */
     } metrics;
 
     enum config_storage storage;

@@ -358,6 +358,10 @@ const struct keys_key keys_all[] = {
         .doc = "maximum routes, services, namespaces and module functions with their own "
                "metrics (1.5 KiB each once used); the rest are counted together; 0: none are "
                "counted"),
+    KEY("metrics.custom_series_max", KEYS_INT, metrics.custom_series_max, .default_int = 20000,
+        .max = 200000,
+        .doc = "maximum series of dgate/metrics (about 2 KiB each once used); a namespace gets up "
+               "to a fifth, a module up to 1,000; 0: nothing is recorded"),
 
     MAP("acme", "automatic TLS (ACME) for domains with \"acme\""),
     KEY("acme.directory", KEYS_STRING, acme.directory, .max = DIRECTORY_BYTES,

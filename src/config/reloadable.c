@@ -24,6 +24,7 @@ static const char *const RESTART_KEYS[] = {
     "admin.health_port",
     "admin.health_metrics",
     "metrics.series_max",
+    "metrics.custom_series_max",
     "test_server",
     "test_server.host",
     "test_server.port",

@@ -4,6 +4,7 @@
 
 #include "base/container.h"
 #include "base/time_units.h"
+#include "codec/cron.h"
 #include "model/checks.h"
 #include "model/expiry.h"
 #include "model/policies_checks.h"
@@ -577,6 +578,16 @@ static const struct fields_field module_fields[] = {
                        "maximum active timers per request; 0: limits.module_timers"),
     MODULE_LIMIT_FIELD("logRate", "limits.log_rate", log_rate, FIELDS_INT, 1000 * 1000,
                        "maximum log lines per second; 0: limits.module_log_rate"),
+    {.name = "schedules",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE,
+     AT(module.schedules),
+     .max = CRON_TEXT_MAX,
+     .check = cron_check,
+     .since = 6,
+     .doc = "cron expressions (five fields, UTC) at which the module's scheduled() is called; at "
+            "most 16"},
     {.name = "versionOf",
      .standard = "canaryOf",
      .alias = "version_of",

@@ -232,6 +232,7 @@ struct model_module {
     char *cookie;       /* same format as header */
     int64_t max_errors; /* allowed error rate above the stable module's, in percentage points */
     int64_t max_cpu;    /* percent of the stable module's CPU time; 0: no limit */
+    struct model_strings schedules; /* cron expressions */
     struct model_strings tags;
     json_t *compiled; /* compiler output (script/compiler/compiler.h); not part of the API */
 };

@@ -9,7 +9,7 @@
 #include "model/fields.h"
 #include "model/rate.h"
 
-enum { PATH_SIZE = 4096, TEXT_SIZE = 256, ACME_NAMES_MAX = 100 };
+enum { PATH_SIZE = 4096, TEXT_SIZE = 256, ACME_NAMES_MAX = 100, SCHEDULES_MAX = 16 };
 
 struct rules {
     const char *base;
@@ -130,6 +130,14 @@ static void check_canary(struct rules *r, const struct model_module *m)
     }
 }
 
+static void check_schedules(struct rules *r, const struct model_module *m)
+{
+    if (m->schedules.n > SCHEDULES_MAX)
+        report(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
+    if (m->schedules.n > 0 && m->version_of[0] != '\0')
+        report(r, "schedules", "cannot be set on a canary: scheduled runs use the stable module");
+}
+
 static const char *text_of(const struct model_resource *r, const struct fields_field *f)
 {
     return *(char *const *)(const void *)((const char *)r + f->offset);
@@ -231,6 +239,7 @@ bool relations_check(const struct model_resource *r, const char *base,
         check_raw_path(&rules, &r->route);
     } else if (r->kind == MODEL_MODULE) {
         check_canary(&rules, &r->module);
+        check_schedules(&rules, &r->module);
     } else if (r->kind == MODEL_DOMAIN) {
         check_acme(&rules, &r->domain);
         if (r->domain.client_ca[0] == '\0' && r->domain.client_cert != MODEL_CLIENT_CERT_REQUIRED)

@@ -18,11 +18,12 @@
 #include "node/node_health.h"
 #include "node/node_http_cache.h"
 #include "node/node_logs.h"
+#include "node/node_metrics.h"
 #include "node/node_rate.h"
 #include "node/node_series.h"
 #include "node/node_slots.h"
 
-enum { LAYOUT_VERSION = 9, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
+enum { LAYOUT_VERSION = 10, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
 
 /* Segment header. The tables follow, each aligned to a cache line. */
 struct header {
@@ -34,6 +35,7 @@ struct header {
     uint32_t upstreams;
     uint32_t breakers;
     uint32_t series;
+    uint32_t custom_series;
     uint64_t cache_bytes;
     uint64_t http_cache_bytes;
     struct hash_key key;
@@ -53,6 +55,7 @@ struct node_segment {
     struct node_canaries canaries;
     struct node_logs logs;
     struct node_series series;
+    struct node_metrics metrics;
 };
 
 static size_t align_to_cache_line(size_t size)
@@ -79,6 +82,7 @@ struct layout {
     size_t canaries;
     size_t logs;
     size_t series;
+    size_t metrics;
     size_t size;
 };
 
@@ -93,7 +97,8 @@ static struct layout layout_of(const struct header *h)
     l.canaries = l.breakers + align_to_cache_line(node_breakers_size(h->breakers));
     l.logs = l.canaries + align_to_cache_line(node_canaries_size());
     l.series = l.logs + align_to_cache_line(node_logs_size(h->workers));
-    l.size = l.series + align_to_cache_line(node_series_size(h->series, h->workers));
+    l.metrics = l.series + align_to_cache_line(node_series_size(h->series, h->workers));
+    l.size = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
     return l;
 }
 
@@ -114,6 +119,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_canaries_attach(&s->canaries, p + l.canaries);
     node_logs_attach(&s->logs, p + l.logs, h->workers, make);
     node_series_attach(&s->series, p + l.series, h->series, h->workers);
+    node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
     if (make)
         node_series_begin(&s->series);
     return s;
@@ -137,6 +143,7 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
         .http_cache_bytes = cache_size(options->http_cache_bytes),
         .breakers = power_of_two(options->breakers),
         .series = options->series,
+        .custom_series = options->custom_series,
         .key = hash_make_key(),
     };
     memcpy(h.magic, magic, sizeof(magic));
@@ -166,7 +173,8 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
         memcmp(h.magic, magic, sizeof(magic)) != 0 || h.layout != LAYOUT_VERSION ||
         h.rate_buckets > SLOTS_MAX || h.counts > SLOTS_MAX || h.upstreams > SLOTS_MAX ||
         h.cache_bytes < NODE_CACHE_BYTES_MIN || h.http_cache_bytes < NODE_CACHE_BYTES_MIN ||
-        h.breakers > SLOTS_MAX || h.series > SLOTS_MAX || layout_of(&h).size != (size_t)st.st_size)
+        h.breakers > SLOTS_MAX || h.series > SLOTS_MAX || h.custom_series > SLOTS_MAX ||
+        layout_of(&h).size != (size_t)st.st_size)
         return err_set(e, ERR_INVALID,
                        "descriptor %d is not a shared memory segment of this version", fd);
     void *memory = shm_map(fd, (size_t)st.st_size, e);
@@ -261,6 +269,11 @@ struct node_canaries *node_segment_canaries(struct node_segment *s)
 struct node_logs *node_segment_logs(struct node_segment *s)
 {
     return &s->logs;
+}
+
+struct node_metrics *node_segment_metrics(struct node_segment *s)
+{
+    return &s->metrics;
 }
 
 struct node_series *node_segment_series(struct node_segment *s)

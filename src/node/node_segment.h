@@ -14,6 +14,7 @@ struct node_cache;
 struct node_counts;
 struct node_health;
 struct node_logs;
+struct node_metrics;
 struct node_rate;
 struct node_segment;
 struct node_breakers;
@@ -27,7 +28,8 @@ struct node_segment_options {
     uint64_t cache_bytes;      /* raised to at least NODE_CACHE_BYTES_MIN */
     uint64_t http_cache_bytes; /* likewise */
     uint32_t breakers;
-    uint32_t series; /* not rounded; 0 disables metric series */
+    uint32_t series;        /* not rounded; 0 disables metric series */
+    uint32_t custom_series; /* 0 disables the metrics of modules */
 };
 
 /* Creates and maps a segment (supervisor). *fd is close-on-exec. */
@@ -69,6 +71,7 @@ struct node_http_cache *node_segment_http_cache(struct node_segment *s);
 struct node_breakers *node_segment_breakers(struct node_segment *s);
 struct node_canaries *node_segment_canaries(struct node_segment *s);
 struct node_logs *node_segment_logs(struct node_segment *s);
+struct node_metrics *node_segment_metrics(struct node_segment *s);
 struct node_series *node_segment_series(struct node_segment *s);
 
 #endif

@@ -23,6 +23,9 @@ enum message_type {
     MESSAGE_PAUSE,
     MESSAGE_PAUSED,      /* worker -> control: no more calls on this link */
     MESSAGE_CERTIFICATE, /* control -> worker: bytes chain, bytes key of proxy.tls (PEM) */
+    /* control -> worker: bytes JSON {"id","namespace","module","cron","scheduledTime","deadline"};
+     * the deadline is in monotonic milliseconds */
+    MESSAGE_RUN,
 };
 
 /* MESSAGE_CALL operations that workers issue for themselves, not for modules.
@@ -33,6 +36,8 @@ enum {
     MESSAGES_CALL_SESSION,       /* policies/oidc/oidc_session_store.h */
     MESSAGES_CALL_TOKEN_REFRESH, /* policies/oidc/oidc_refresh.h */
     MESSAGES_CALL_RATES,         /* server/cluster/rate_reports.c */
+    /* the result of a MESSAGE_RUN: {"id","namespace","module","durationMs"[,"error"]} */
+    MESSAGES_CALL_RUN_RESULT = 2100,
 };
 
 #endif

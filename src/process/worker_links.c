@@ -17,6 +17,7 @@
 #include "process/messages.h"
 
 enum { LATE_MS = 500, CALLS_MAX = 4096, RECHECK_MS = 20, QUIET_MS = 10000 };
+enum { RUNNER_LATE_MS = 5000 }; /* a worker that is silent for longer gets no MESSAGE_RUN */
 
 /* A call's weight is the memory of its parsed arguments; the minimum caps calls at CALLS_MAX. */
 enum { CALLS_MEMORY_MAX = 256 * 1024 * 1024, CALL_WEIGHT_MIN = CALLS_MEMORY_MAX / CALLS_MAX };
@@ -62,6 +63,7 @@ struct worker_links {
     uint64_t revision;
     uint64_t quiet_until_ms; /* rate-limits warnings about lagging workers */
     uint32_t calls;
+    uint32_t run_slot;             /* the slot that got the last MESSAGE_RUN */
     struct fair_pool shares;       /* the admitted calls, by namespace */
     void (*on_paused)(void *user); /* NULL: not requested, or already called */
     void *paused_user;
@@ -392,6 +394,40 @@ void worker_links_set_certificate(struct worker_links *l, struct str cert, struc
         if (l->by_slot[i] != NULL)
             send_certificate(l->by_slot[i]);
     }
+}
+
+static struct link *next_runner(const struct worker_links *l)
+{
+    const uint32_t slots = launch_slots(l->options.launch);
+    for (uint32_t i = 1; i <= slots; i++) {
+        struct link *k = l->by_slot[(l->run_slot + i) % slots];
+        if (k == NULL || k->paused || k->last_type < MESSAGE_RUN)
+            continue;
+        struct scoreboard_worker *page = &l->options.scoreboard->worker[k->slot];
+        if (atomic_load(&page->serves) != 0 &&
+            scoreboard_alive(page, now_mono_ns(), RUNNER_LATE_MS * 1000000ull))
+            return k;
+    }
+    return NULL;
+}
+
+bool worker_links_can_run(const struct worker_links *l)
+{
+    return next_runner(l) != NULL;
+}
+
+bool worker_links_run(struct worker_links *l, struct str json)
+{
+    struct link *k = next_runner(l);
+    struct buf b;
+    buf_init(&b, MESSAGES_FRAME_MAX);
+    const bool ok = k != NULL && ipc_write_bytes(&b, json);
+    if (ok) {
+        l->run_slot = k->slot;
+        send(k, MESSAGE_RUN, &b);
+    }
+    buf_finish(&b);
+    return ok;
 }
 
 void worker_links_when_served(struct worker_links *l, uint64_t revision, void (*done)(void *user),

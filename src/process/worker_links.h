@@ -40,6 +40,12 @@ void worker_links_publish(struct worker_links *l, const struct engine_applied *a
 /* Sends the default certificate (PEM) to every worker, and to those that connect later. */
 void worker_links_set_certificate(struct worker_links *l, struct str cert, struct str key);
 
+/* Returns true if a worker can take a MESSAGE_RUN. */
+bool worker_links_can_run(const struct worker_links *l);
+
+/* Sends a MESSAGE_RUN to the next worker in turn. Returns false if there is none. */
+bool worker_links_run(struct worker_links *l, struct str json) __attribute__((warn_unused_result));
+
 /* Calls done, possibly at once, when every live worker serves the revision or has been skipped. A
  * skipped worker serves nothing until it has caught up. */
 void worker_links_when_served(struct worker_links *l, uint64_t revision, void (*done)(void *user),

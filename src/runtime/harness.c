@@ -64,7 +64,8 @@ static bool on_cache_delete(void *user, struct str ns, struct str key)
 static void on_running(void *user, const struct script_call_site *what)
 {
     struct harness *s = user;
-    (void)what;
+    if (what == NULL)
+        module_metrics_flush(&s->metrics);
     s->entries++;
 }
 
@@ -103,6 +104,7 @@ static void open_cache(struct harness *s)
         .counts = 1,
         .upstreams = 1,
         .breakers = 1,
+        .custom_series = (uint32_t)s->config->metrics.custom_series_max,
         .cache_bytes = (uint64_t)s->config->limits.cache_bytes,
     };
     struct err e = {0};
@@ -112,6 +114,7 @@ static void open_cache(struct harness *s)
         (void)close(fd);
     else
         (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
+    module_metrics_attach(&s->metrics, s->cache.node);
 }
 
 void harness_clear(struct harness *s)
@@ -153,6 +156,7 @@ void harness_open(struct harness *s, const struct config *config)
                                      .cache_get = on_cache_get,
                                      .cache_set = on_cache_set,
                                      .cache_delete = on_cache_delete,
+                                     .metrics = &s->metrics.script,
                                      .tool = s->tool != NULL ? on_tool : NULL,
                                      .log = on_log,
                                      .running = on_running,

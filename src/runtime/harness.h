@@ -4,6 +4,7 @@
 #define RUNTIME_HARNESS_H
 
 #include "common/module_cache.h"
+#include "common/module_metrics.h"
 #include "config/config.h"
 #include "runtime/memory_state.h"
 #include "script/script.h"
@@ -20,6 +21,7 @@ struct harness {
     struct script_vm *vm;
     struct memory_state state;
     struct module_cache cache; /* node is NULL if creating it failed (already reported) */
+    struct module_metrics metrics;
     /* for JSON Schema; NULL if it failed to start (already reported) */
     struct compiler_client *validator;
     struct resolver *resolver;
@@ -38,7 +40,7 @@ void harness_open(struct harness *s, const struct config *config);
 /* Closes the harness. Destroy all routes first. */
 void harness_close(struct harness *s);
 
-/* Empties the state and the cache. */
+/* Empties the state, the cache and the metrics. */
 void harness_clear(struct harness *s);
 
 /* Runs the loop until is_done returns true. pump is called before the loop waits. It advances work

@@ -9,6 +9,7 @@
 #include "proxy/proxy_code.h"
 #include "runtime/diagnostics.h"
 #include "runtime/harness_route.h"
+#include "runtime/harness_scheduled.h"
 #include "runtime/http_json.h"
 #include "script/script_clock.h"
 
@@ -59,7 +60,8 @@ struct test_session {
         uint64_t entries;       /* the harness's count at the last check */
         unsigned idle;          /* loop iterations without activity */
     } step;
-    json_t *events; /* not yet delivered */
+    json_t *events;         /* not yet delivered */
+    struct ilist scheduled; /* runs of scheduled() (harness_scheduled.h) */
     json_int_t ids;
 };
 
@@ -267,6 +269,24 @@ static json_t *put_secret(struct test_session *s, const json_t *args, struct err
     return memory_state_put_secret(&s->harness.state, name, value, e) ? json_null() : NULL;
 }
 
+/* Starts a module's scheduled(). The end of the run answers the command. */
+static void run_scheduled(struct test_session *s, const struct command *q)
+{
+    struct model_problems problems = {0};
+    struct source_list list = {0};
+    sources_set_api(s->sources, sources_api("auto"));
+    if (load_modules(s, json_object_get(q->args, "modules"), &list, &problems)) {
+        harness_scheduled_start(&s->scheduled, &s->harness, &list, q->args, q->done, q->user);
+        json_decref(q->args);
+    } else {
+        struct err e = {0};
+        join_problems(&problems, &e);
+        reply(q, NULL, &e);
+    }
+    vec_finish(&list);
+    model_problems_finish(&problems);
+}
+
 static void serve(struct test_session *s, const struct command *q)
 {
     struct err e = {0};
@@ -278,6 +298,10 @@ static void serve(struct test_session *s, const struct command *q)
     }
     if (strcmp(op, "step") == 0 && s->step.command.done == NULL) {
         s->step.command = *q;
+        return;
+    }
+    if (strcmp(op, "scheduled") == 0) {
+        run_scheduled(s, q);
         return;
     }
     if (strcmp(op, "route") == 0) {
@@ -292,6 +316,8 @@ static void serve(struct test_session *s, const struct command *q)
     } else if (strcmp(op, "clear") == 0) {
         harness_clear(&s->harness);
         result = json_null();
+    } else if (strcmp(op, "metrics") == 0) {
+        result = module_metrics_list(&s->harness.metrics);
     } else if (strcmp(op, "secret") == 0) {
         result = put_secret(s, q->args, &e);
     } else {
@@ -433,6 +459,7 @@ static void cancel_pending(struct test_session *s)
     script_clock_resume(script_vm_clock(s->harness.vm));
     while (pump(s)) {
     }
+    harness_scheduled_cancel(&s->scheduled);
     s->upstreams.n = 0;
     if (s->next.done != NULL)
         reply(&s->next, NULL, &e);
@@ -552,6 +579,7 @@ struct test_session *test_session_create(const struct config *config,
 {
     struct test_session *s = mem_alloc(sizeof(*s));
     s->events = json_array();
+    ilist_init(&s->scheduled);
     s->harness.tool = on_tool;
     s->harness.tool_user = s;
     harness_open(&s->harness, config);

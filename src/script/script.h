@@ -18,6 +18,7 @@
 struct fetch_options;
 struct loop;
 struct script_clock;
+struct script_metrics;
 struct script_vm;
 struct script_bindings;
 struct script_program;
@@ -140,6 +141,7 @@ enum script_function {
     SCRIPT_REQUEST_HANDLER,
     SCRIPT_FUNCTION_COUNT,
     SCRIPT_TOP_LEVEL = SCRIPT_FUNCTION_COUNT, /* not a function: runs when a module is loaded */
+    SCRIPT_SCHEDULED = 15, /* has no request: script_scheduled.h, js/runtime/scheduled.ts */
 };
 
 /* Statistics of a finished call of a module function. Valid during the callback. */
@@ -188,6 +190,7 @@ struct script_host {
     bool (*cache_set)(void *user, struct str ns, struct str key, struct str value, double ttl_s,
                       struct err *e);
     bool (*cache_delete)(void *user, struct str ns, struct str key); /* true if it existed */
+    struct script_metrics *metrics; /* for dgate/metrics; borrowed; NULL: nothing is recorded */
     /* Names of the environment variables that modules may read. Borrowed; NULL: none. */
     const struct model_strings *environment;
     const struct fetch_options *fetch; /* read when the VM is created; NULL: modules cannot fetch */

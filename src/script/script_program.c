@@ -433,7 +433,7 @@ void script_program_count_call(struct script_program *p, const struct script_mod
 {
     const struct script_limits *l = &p->vm->limits;
     const uint64_t now = loop_now_ms(p->vm->loop);
-    if (status == SCRIPT_SHED)
+    if (status == SCRIPT_SHED || f == SCRIPT_SCHEDULED)
         return;
     if (now - p->window_ms > l->stops_window_ms) {
         p->window_ms = now;

@@ -309,7 +309,7 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
     r->done = done;
     r->user = user;
     r->limit = SCRIPT_LIMIT_COUNT;
-    r->module = &r->program->modules[r->program->first[f]];
+    r->module = &r->program->modules[f < SCRIPT_FUNCTION_COUNT ? r->program->first[f] : 0];
     script_timing_begin(r);
     if (r->program->realm == NULL) {
         stop(r, SCRIPT_HEAP);
@@ -352,7 +352,8 @@ void script_run_enter(struct script_run *r, struct str error_text)
         jsvalue_uint(ctx, script_vm_slot(r->handle)),
         jsvalue_uint(ctx, r->call),
         jsvalue_uint(ctx, f),
-        f == SCRIPT_ERROR_HANDLER ? jsvalue_text(ctx, error_text) : JSValueMakeUndefined(ctx),
+        f == SCRIPT_ERROR_HANDLER || f == SCRIPT_SCHEDULED ? jsvalue_text(ctx, error_text)
+                                                           : JSValueMakeUndefined(ctx),
     };
     const JSValueRef result = vm_entry_call(&e, REALM_RUN, ARRAY_LEN(argv), argv);
     script_vm_drain_outbox(vm);

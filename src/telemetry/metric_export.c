@@ -18,6 +18,7 @@
 #include "model/model.h"
 #include "node/node_segment.h"
 #include "store/store.h"
+#include "telemetry/custom_metrics.h"
 #include "telemetry/named_series.h"
 #include "telemetry/otlp_metrics.h"
 #include "telemetry/otlp_sender.h"
@@ -37,7 +38,8 @@ struct metric_export {
     struct timeout body_timer;   /* builds the next body */
     struct buf from;             /* resource key where the next body starts; empty: a new round */
     struct named_series *series; /* of the current round; NULL: no round, or series are disabled */
-    bool restart;                /* start another round after the body in flight */
+    struct custom_metrics *custom; /* the rest of the round after the resources; NULL: none */
+    bool restart;                  /* start another round after the body in flight */
     uint64_t warned_ms;
     void (*drained)(void *user); /* NULL: not draining */
     void *user;
@@ -246,9 +248,25 @@ static void write_series(struct body_builder *w, struct str from)
     store_read_end(read);
 }
 
+static void close_custom(struct metric_export *e)
+{
+    custom_metrics_close(e->custom);
+    e->custom = NULL;
+}
+
+static json_t *build_custom_body(struct metric_export *e)
+{
+    struct otlp_metrics *points = otlp_metrics_create(now_wall_ms());
+    if (!custom_metrics_write_otlp(e->custom, points, WORK_BUDGET / WRITE_COST))
+        close_custom(e);
+    return otlp_metrics_finish(points);
+}
+
 /* Builds the next body of the round. */
 static json_t *build_body(struct metric_export *e)
 {
+    if (e->custom != NULL)
+        return build_custom_body(e);
     struct body_builder w = {.e = e, .points = otlp_metrics_create(now_wall_ms())};
     struct buf from = e->from;
     buf_init(&e->from, STORE_KEY_MAX);
@@ -263,6 +281,7 @@ static json_t *build_body(struct metric_export *e)
     if (e->from.len == 0) {
         named_series_close(e->series);
         e->series = NULL;
+        e->custom = custom_metrics_open(e->options.node);
     }
     buf_finish(&from);
     return otlp_metrics_finish(w.points);
@@ -281,7 +300,7 @@ static void end_drain(struct metric_export *e)
 /* Continues after a body was sent, or skipped because it was empty. */
 static void schedule_next(struct metric_export *e)
 {
-    if (e->from.len > 0 || e->restart)
+    if (e->from.len > 0 || e->custom != NULL || e->restart)
         timeout_set(&e->body_timer, 0);
     else if (e->drained != NULL)
         end_drain(e);
@@ -295,6 +314,7 @@ static void on_sent(void *user, const char *why)
     const uint64_t now = loop_now_ms(e->options.loop);
     if (why != NULL) {
         buf_clear(&e->from);
+        close_custom(e);
         e->restart = false;
         if (e->warned_ms == 0 || now - e->warned_ms >= WARN_INTERVAL_MS) {
             log_warn("server", "metrics were not sent: %s (otlp.endpoint)", why);
@@ -362,6 +382,7 @@ void metric_export_destroy(struct metric_export *e)
     timeout_finish(&e->body_timer);
     otlp_sender_destroy(e->sender);
     named_series_close(e->series);
+    close_custom(e);
     buf_finish(&e->from);
     free(e);
 }
@@ -375,6 +396,7 @@ void metric_export_drain(struct metric_export *e, void (*done)(void *user), void
     e->drained = done;
     e->user = user;
     buf_clear(&e->from);
+    close_custom(e);
     timeout_set(&e->timer, DRAIN_MS);
     otlp_sender_stop_retrying(e->sender);
     e->restart = otlp_sender_is_busy(e->sender);

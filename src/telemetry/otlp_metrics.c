@@ -126,3 +126,25 @@ void otlp_metrics_durations(struct otlp_metrics *m, const char *name,
     (void)json_object_set_new(p, "positive", buckets_of(counts));
     (void)json_array_append_new(points, p);
 }
+
+void otlp_metrics_histogram(struct otlp_metrics *m, const char *name,
+                            const struct otlp_metrics_label *labels,
+                            const struct otlp_metrics_histogram *h)
+{
+    json_t *data = json_pack("{s:i}", "aggregationTemporality", CUMULATIVE);
+    json_t *p = point(m, labels);
+    json_t *bounds = json_array();
+    json_t *counts = json_array();
+    uint64_t count = 0;
+    for (size_t i = 0; i <= h->bound_count; i++) {
+        count += h->counts[i];
+        (void)json_array_append_new(counts, count_text(h->counts[i]));
+        if (i < h->bound_count)
+            (void)json_array_append_new(bounds, json_real(h->bounds[i]));
+    }
+    (void)json_object_set_new(p, "count", count_text(count));
+    (void)json_object_set_new(p, "sum", json_real(h->sum));
+    (void)json_object_set_new(p, "explicitBounds", bounds);
+    (void)json_object_set_new(p, "bucketCounts", counts);
+    (void)json_array_append_new(points_of(m, name, "", "histogram", data), p);
+}

@@ -34,4 +34,15 @@ void otlp_metrics_durations(struct otlp_metrics *m, const char *name,
                             const struct otlp_metrics_label *labels,
                             const uint64_t counts[NODE_HISTOGRAM_BUCKETS], double sum_s);
 
+/* A histogram with explicit bounds. counts has one more element, and is not cumulative. */
+struct otlp_metrics_histogram {
+    const double *bounds;
+    size_t bound_count;
+    const uint64_t *counts;
+    double sum;
+};
+void otlp_metrics_histogram(struct otlp_metrics *m, const char *name,
+                            const struct otlp_metrics_label *labels,
+                            const struct otlp_metrics_histogram *h);
+
 #endif

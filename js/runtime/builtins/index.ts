@@ -5,6 +5,7 @@ import { once } from "../once";
 import { makeCrypto } from "./crypto";
 import { dgateFunctions } from "./dgate";
 import { http } from "./http";
+import { makeMetrics } from "./metrics";
 import { makeState } from "./state";
 import { makeStorage } from "./storage";
 import { util } from "./util";
@@ -47,6 +48,7 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/http": httpModule,
     "dgate/state": (module) => esModule(makeState(module)),
     "dgate/storage": (module) => esModule(makeStorage(module)),
+    "dgate/metrics": (module) => esModule(makeMetrics(module)),
     "dgate/crypto": (module) => esModule(makeCrypto(module)),
     "dgate/util": dgateUtilModule,
     "dgate/exp": () => experimentalModule,

@@ -8,6 +8,8 @@ export { advanceTimersByTime, runAllTimers, setSystemTime, useFakeTimers, useRea
 export { documents } from "./documents";
 export { expect } from "./expect";
 export { fakeFetch, registerFiles, request, route, upstream } from "./route";
+export { metrics } from "./metrics";
+export { scheduled } from "./scheduled";
 export { secrets, storage } from "./storage";
 export { afterAll, afterEach, beforeAll, beforeEach, describe, it, test } from "./suites";
 

@@ -47,7 +47,7 @@ export function registerFiles(all: Record<string, () => unknown>): void {
     files = all;
 }
 
-function moduleName(module: unknown): string {
+export function moduleName(module: unknown): string {
     if (typeof module === "string") return module;
     if (module !== null && (typeof module === "object" || typeof module === "function")) {
         const own = [module, (module as { default?: unknown }).default].filter((m) => m !== undefined);

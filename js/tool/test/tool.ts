@@ -41,6 +41,8 @@ export type Question =
           headers: Fields;
           body: WireBody | null;
       }
+    | { op: "scheduled"; modules: string[]; cron: string; scheduledTime: number }
+    | { op: "metrics" }
     | { op: "next" }
     | { op: "answer"; id: number; status: number; headers: Fields; body: WireBody }
     | { op: "answer"; id: number; fail: string }

@@ -20,6 +20,7 @@
 #include "admin/ops/admin_disabled_routes.h"
 #include "admin/ops/admin_encryption.h"
 #include "admin/ops/admin_openapi.h"
+#include "admin/ops/admin_schedules.h"
 #include "admin/ops/admin_workbench.h"
 #include "admin/resources/admin_apply.h"
 #include "admin/resources/admin_backup.h"
@@ -284,6 +285,10 @@ static const struct {
      MODEL_SERVICE,
      {.get = admin_health_list, .checks_access = true},
      {.get = admin_health_get, .checks_access = true}},
+    {"/api/v1/schedules",
+     MODEL_MODULE,
+     {.get = admin_schedules_list, .checks_access = true},
+     {.get = admin_schedules_get, .checks_access = true}},
     {"/api/v1/cache",
      MODEL_ROUTE,
      {.get = NULL},
@@ -325,20 +330,24 @@ static const struct endpoint *find_node_local(struct admin_request *rq, struct s
     return NULL;
 }
 
-/* POST /api/v1/module/NAME/promote, or .../NAMESPACE/NAME/promote. */
-static const struct endpoint *find_promotion(struct admin_request *rq, struct str path)
+/* POST /api/v1/module/NAME/ACTION, or .../NAMESPACE/NAME/ACTION. */
+static const struct endpoint *find_module_action(struct admin_request *rq, struct str path)
 {
     static const struct endpoint promotion = {.post = admin_promote_run,
                                               .authorize = admin_authz_action};
+    static const struct endpoint run = {.post = admin_schedules_run,
+                                        .authorize = admin_authz_action};
     const struct str prefix = STR("/api/v1/module");
-    const struct str suffix = STR("/promote");
+    const bool is_run = str_ends(path, STR("/run"));
+    const struct str suffix = is_run ? STR("/run") : STR("/promote");
+    const struct endpoint *action = is_run ? &run : &promotion;
     if (!str_eq(rq->x->request->method, STR("POST")) || !str_ends(path, suffix) ||
         !str_starts(path, STR("/api/v1/module/")) || path.len <= prefix.len + suffix.len)
         return NULL;
     rq->kind = MODEL_MODULE;
     return split_parts(rq, str_slice(path, prefix.len, path.len - suffix.len)) &&
                    rq->part_count <= 2
-               ? &promotion
+               ? action
                : NULL;
 }
 
@@ -401,7 +410,7 @@ static const struct endpoint *find_endpoint(struct admin_request *rq, struct str
     if (e == NULL)
         e = find_stats(rq, path);
     if (e == NULL)
-        e = find_promotion(rq, path);
+        e = find_module_action(rq, path);
     return e != NULL ? e : find_resource(rq, path);
 }
 

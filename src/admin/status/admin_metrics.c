@@ -14,6 +14,7 @@
 #include "codec/prometheus.h"
 #include "io/loop.h"
 #include "store/store.h"
+#include "telemetry/custom_metrics.h"
 #include "telemetry/named_series.h"
 
 enum {
@@ -34,7 +35,8 @@ struct subject {
 struct admin_metrics {
     struct loop_task task;
     struct admin_request *rq;
-    struct named_series *series; /* NULL: statistics are disabled */
+    struct named_series *series;   /* NULL: statistics are disabled */
+    struct custom_metrics *custom; /* NULL: there are none */
     struct arena names;
     VEC_OF(struct subject);
     size_t family;
@@ -314,7 +316,8 @@ static void send_more(struct admin_metrics *m)
     /* With a full send buffer, the exchange calls back when it has space again. */
     if (x->reset_done || x->end_sent || exchange_send_space(x) == 0)
         return;
-    const bool more = m->series != NULL && write_chunk(m);
+    const bool more = (m->series != NULL && write_chunk(m)) ||
+                      custom_metrics_write_prometheus(m->custom, &m->text, CHUNK_BYTES);
     if (!more && !x->head_sent) {
         exchange_respond(x, 200, NULL, STR(PROMETHEUS_TYPE), buf_str(&m->text));
         return;
@@ -347,6 +350,7 @@ static void cleanup(struct admin_request *rq)
     rq->metrics = NULL;
     loop_unschedule(&m->task);
     named_series_close(m->series);
+    custom_metrics_close(m->custom);
     arena_finish(&m->names);
     buf_finish(&m->text);
     vec_finish(m);
@@ -362,6 +366,7 @@ void admin_metrics_reply(struct admin_request *rq, struct str first)
     struct err e = {0};
     *m = (struct admin_metrics){
         .task = {.run = on_task}, .rq = rq, .series = named_series_open(rq->admin->options.node)};
+    m->custom = custom_metrics_open(rq->admin->options.node);
     arena_init(&m->names, NAMES_MAX);
     buf_init(&m->text, CHUNK_MAX);
     const bool ok = buf_add(&m->text, first);

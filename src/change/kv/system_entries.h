@@ -38,6 +38,8 @@ enum system_entries_kind { /* Name -> value of each kind: */
                            /* node -> {"hash": text} of its last init_resources
                             * (server/control/init_node.c) */
                            SYSTEM_ENTRIES_INIT_HASH,
+                           /* a module's store key -> see server/control/schedule_state.h */
+                           SYSTEM_ENTRIES_SCHEDULE,
 };
 
 /* Returns the value, or NULL if it is absent or expired. revision may be NULL; it gets 0 if nothing

@@ -37,6 +37,19 @@ static const char *compiled_field(const struct change_part *e, char out[FIELD_SI
     return out;
 }
 
+/* Rejects schedules if the module certainly has no scheduled(). "handlers" is absent if the exports
+ * are known only at run time. */
+static void check_scheduled(const struct change_compile *c, const struct change_part *e)
+{
+    const struct model_module *m = &e->resource->module;
+    if (e->ref.kind != MODEL_MODULE || m->schedules.n == 0 ||
+        !json_is_array(json_object_get(m->compiled, "handlers")) ||
+        str_contains(json_text_str(json_object_get(m->compiled, "js")), STR("scheduled")))
+        return;
+    change_check_problem(&c->result->problems, e->path, "schedules",
+                         "has no effect: the module does not export scheduled()");
+}
+
 static void on_compiled(void *user, json_t *json, struct model_problems *problems,
                         const struct err *error)
 {
@@ -47,6 +60,7 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
     if (json != NULL) {
         json_decref(*compiled_form_of(e));
         *compiled_form_of(e) = json;
+        check_scheduled(c, e);
         if (is_larger(json, options->compiled_max)) {
             change_check_problem(&c->result->problems, e->path,
                                  e->ref.kind == MODEL_MODULE ? "payload" : compiled_field(e, field),

@@ -11,10 +11,12 @@
 #include "cli/resource/promote_action.h"
 #include "cli/resource/purge_action.h"
 #include "cli/resource/resource_input.h"
+#include "cli/resource/run_action.h"
+#include "cli/resource/schedule_action.h"
 
-const struct action *const action_table[] = {&create_action,  &delete_action, &list_action,
-                                             &get_action,     &patch_action,  &edit_action,
-                                             &promote_action, &purge_action,  NULL};
+const struct action *const action_table[] = {
+    &create_action,  &delete_action, &list_action, &get_action,      &patch_action, &edit_action,
+    &promote_action, &purge_action,  &run_action,  &schedule_action, NULL};
 
 const struct action *action_table_find(const char *name)
 {

@@ -14,7 +14,7 @@ static const struct host_function *const GROUPS[] = {
     host_crypto_functions,      host_encoding_functions, host_subtle_functions,
     host_body_stream_functions, host_stream_functions,   host_decompress_functions,
     host_private_key_functions, host_cipher_functions,   host_derive_functions,
-    host_compress_functions,    host_packages_functions,
+    host_compress_functions,    host_packages_functions, host_metrics_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */

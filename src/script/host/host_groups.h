@@ -11,6 +11,7 @@ extern const struct host_function host_body_functions[];
 extern const struct host_function host_timer_functions[];
 extern const struct host_function host_state_functions[];
 extern const struct host_function host_cache_functions[];
+extern const struct host_function host_metrics_functions[];
 extern const struct host_function host_fetch_functions[];
 extern const struct host_function host_stream_functions[];
 extern const struct host_function host_body_stream_functions[];

@@ -18,6 +18,9 @@
 #include "server/control/control_internal.h"
 #include "server/control/control_listeners.h"
 #include "server/control/job_runner.h"
+#include "server/control/jobs.h"
+#include "server/control/schedule_state.h"
+#include "server/control/scheduler.h"
 #include "server/listener_guard.h"
 #include "server/server_certs.h"
 #include "telemetry/metrics.h"
@@ -76,6 +79,13 @@ static json_t *module_listeners(void *user)
     return listener_guard_list(c->launch);
 }
 
+static void run_module(void *user, const struct model_ref *module, const char *cron,
+                       scheduler_done_fn done, void *done_user)
+{
+    const struct control *c = user;
+    scheduler_run(job_runner_find(c->jobs, &scheduler_job), module, cron, done, done_user);
+}
+
 static void open_admin_api(struct control *c)
 {
     const struct config *config = c->launch->config;
@@ -118,6 +128,7 @@ static void open_admin_api(struct control *c)
         .metrics = config->disable_metrics ? NULL : write_metrics,
         .metrics_routes = route_metrics(config),
         .add_stats = add_stats,
+        .scheduler = {.describe = schedule_state_describe, .run = run_module},
         .cluster = cluster_admin_host(c->cluster_admin),
         .local = &c->local,
         .when_everywhere = c->barrier != NULL ? when_everywhere : NULL,

@@ -400,6 +400,14 @@ static bool on_certificate(const struct replica *r, struct ipc_reader *in)
     return !in->bad;
 }
 
+static bool on_run(const struct replica *r, struct ipc_reader *in)
+{
+    const struct str json = ipc_read_bytes(in);
+    if (!in->bad && r->options.on_run != NULL)
+        r->options.on_run(r->options.user, json);
+    return !in->bad;
+}
+
 static void on_message(void *user, uint8_t type, struct str payload)
 {
     struct replica *r = user;
@@ -415,6 +423,8 @@ static void on_message(void *user, uint8_t type, struct str payload)
         ok = pause_calls(r);
     else if (type == MESSAGE_CERTIFICATE)
         ok = on_certificate(r, &in);
+    else if (type == MESSAGE_RUN)
+        ok = on_run(r, &in);
     if (ok)
         return;
     ipc_close(r->link);
@@ -438,7 +448,7 @@ static void connect_control(struct replica *r)
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_bytes(&b, str_of(l->token)) &&
               ipc_write_u64(&b, r->options.slot) && ipc_write_u64(&b, r->loaded ? r->applied : 0) &&
-              ipc_write_u64(&b, MESSAGE_CERTIFICATE);
+              ipc_write_u64(&b, MESSAGE_RUN);
     if (ok)
         ipc_send(r->link, MESSAGE_HELLO, buf_str(&b));
     buf_finish(&b);
@@ -531,6 +541,12 @@ json_t *replica_system_entry(struct replica *r, enum system_entries_kind kind, s
     json_t *value = system_entries_get(read, kind, name, NULL);
     store_read_end(read);
     return value;
+}
+
+struct store_read *replica_snapshot(struct replica *r, struct err *e)
+{
+    struct store_read *read = NULL;
+    return open_store(r, e) && store_read_begin(r->store, &read, e) == ERR_OK ? read : NULL;
 }
 
 bool replica_state_sync(struct replica *r, const struct script_state_request *request,

@@ -12,6 +12,7 @@
 struct loop;
 struct node_segment;
 struct replica;
+struct store_read;
 
 struct replica_options {
     const struct launch *launch; /* borrowed, like all pointers here */
@@ -24,6 +25,8 @@ struct replica_options {
     void (*on_loaded)(void *user);
     /* Called with the current default certificate (PEM); may be NULL. */
     void (*on_certificate)(void *user, struct str cert, struct str key);
+    /* Called with the JSON of a MESSAGE_RUN; may be NULL. */
+    void (*on_run)(void *user, struct str json);
     void *user;
 };
 
@@ -46,6 +49,10 @@ bool replica_state_sync(struct replica *r, const struct script_state_request *re
 
 /* Returns the current value of a system entry, or NULL if it is missing or unreadable. */
 json_t *replica_system_entry(struct replica *r, enum system_entries_kind kind, struct str name)
+    __attribute__((warn_unused_result));
+
+/* Begins a snapshot of the store, which the caller ends. On failure returns NULL and sets e. */
+struct store_read *replica_snapshot(struct replica *r, struct err *e)
     __attribute__((warn_unused_result));
 
 /* Returns the revision being served. */

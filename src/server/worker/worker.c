@@ -42,6 +42,7 @@
 #include "server/worker/health_path.h"
 #include "server/worker/module_log.h"
 #include "server/worker/replica.h"
+#include "server/worker/scheduled_runs.h"
 #include "server/worker/worker_counters.h"
 #include "server/worker/worker_internal.h"
 #include "server/worker/worker_proxy.h"
@@ -91,11 +92,17 @@ static void on_idle(void *user)
     otlp_batch_drain(w->traces, on_exported, user);
 }
 
+static void on_runs_ended(void *user)
+{
+    const struct worker *w = user;
+    script_wait_until_on_idle(w->vm, on_idle, user);
+}
+
 /* Modules may still run background work after their responses. */
 static void on_drained(void *user)
 {
     const struct worker *w = user;
-    script_wait_until_on_idle(w->vm, on_idle, user);
+    scheduled_runs_on_idle(w->scheduled, on_runs_ended, user);
 }
 
 static void stop(struct worker *w)
@@ -283,6 +290,12 @@ static void on_certificate(void *user, struct str cert, struct str key)
     server_certs_set_default(w->certs, cert, key);
 }
 
+static void on_run(void *user, struct str json)
+{
+    const struct worker *w = user;
+    scheduled_runs_start(w->scheduled, json);
+}
+
 static void open_replica(struct worker *w)
 {
     const uint32_t burst = (uint32_t)w->launch->config->limits.accept_burst;
@@ -302,9 +315,11 @@ static void open_replica(struct worker *w)
         .control_wait_ms = CONTROL_WAIT_MS,
         .on_loaded = on_loaded,
         .on_certificate = on_certificate,
+        .on_run = on_run,
         .user = w,
     };
     w->replica = replica_create(w->loop, &options);
+    w->scheduled = scheduled_runs_create(w->loop, w->vm, w->replica);
     server_certs_follow(w->certs, w->catalog, find_challenge, w->replica);
 }
 
@@ -327,6 +342,7 @@ static void finish(struct worker *w)
     line_writer_destroy(w->access_log);
     http_client_destroy(w->client);
     http_client_destroy(w->module_client);
+    scheduled_runs_destroy(w->scheduled);
     replica_destroy(w->replica);
     cluster_rates_destroy(w->rates);
     catalog_destroy(w->catalog);

@@ -5,6 +5,7 @@
 
 #include "common/http_setup.h"
 #include "common/module_cache.h"
+#include "common/module_metrics.h"
 #include "io/timeout.h"
 #include "process/launch.h"
 #include "server/listener_guard.h"
@@ -25,6 +26,8 @@ struct worker {
     /* For the gateway's own requests. Modules use a copy that cannot reach the admin API. */
     struct fetch_options fetch;
     struct module_cache cache;
+    struct module_metrics metrics;
+    struct scheduled_runs *scheduled;
     struct catalog *catalog;
     struct replica *replica;
     struct script_vm *vm;

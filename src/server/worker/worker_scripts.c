@@ -27,6 +27,7 @@ static void script_running(void *user, const struct script_call_site *location)
     struct worker *w = user;
     if (location == NULL) {
         scoreboard_running_set(w->page, NULL);
+        module_metrics_flush(&w->metrics);
         return;
     }
     const struct scoreboard_location running = {location->ns, location->route, location->module,
@@ -129,6 +130,7 @@ void worker_scripts_open(struct worker *w)
     w->lines = (struct module_log){
         .config = w->launch->config, .logs = node_segment_logs(w->node), .slot = w->slot};
     w->cache = (struct module_cache){.node = w->node, .value_max = (size_t)l->cache_value_max};
+    module_metrics_attach(&w->metrics, w->node);
     w->fetch = http_setup_fetch(w->launch->config, w->resolver);
     struct fetch_options fetch = w->fetch;
     fetch.deny_listeners = &w->guard.admin;
@@ -139,6 +141,7 @@ void worker_scripts_open(struct worker *w)
                                .cache_get = script_cache_get,
                                .cache_set = script_cache_set,
                                .cache_delete = script_cache_delete,
+                               .metrics = &w->metrics.script,
                                .log = script_log,
                                .log_level = w->launch->config->proxy.console_log_level,
                                .running = script_running,

@@ -1,0 +1,29 @@
+// The series that modules have recorded with dgate/metrics while tests run.
+
+import { clear } from "./storage";
+import { ask } from "./tool";
+
+interface Series {
+    module: string;
+    name: string;
+    labels: Record<string, string>;
+    value?: number;
+    count?: number;
+    sum?: number;
+    buckets?: [bound: number, count: number][];
+}
+
+const keyOf = (s: Series): string => JSON.stringify([s.name, s.module, s.labels]);
+
+async function all(): Promise<Series[]> {
+    const found = await ask<Series[]>({ op: "metrics" });
+    return found.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+// Sums the series that have these labels: the values of a counter, or the counts of a histogram.
+async function value(name: string, labels: Record<string, unknown> = {}): Promise<number> {
+    const matches = (s: Series): boolean => Object.entries(labels).every(([label, text]) => (s.labels[label] ?? "") === String(text));
+    return (await all()).filter((s) => s.name === name && matches(s)).reduce((sum, s) => sum + (s.value ?? s.count ?? 0), 0);
+}
+
+export const metrics = { all, value, clear };

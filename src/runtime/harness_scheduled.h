@@ -1,0 +1,17 @@
+/* Scheduled runs in the harness: scheduled() of dgate/test. */
+#ifndef RUNTIME_HARNESS_SCHEDULED_H
+#define RUNTIME_HARNESS_SCHEDULED_H
+
+#include "runtime/harness.h"
+#include "runtime/sources.h"
+
+/* Calls scheduled() of the first module with the "cron" and "scheduledTime" of event, and keeps the
+ * run in runs until it ends. The result for done is {"error": text or null}. */
+void harness_scheduled_start(struct ilist *runs, const struct harness *h,
+                             const struct source_list *modules, const json_t *event,
+                             script_state_done done, void *user);
+
+/* Cancels all runs. */
+void harness_scheduled_cancel(struct ilist *runs);
+
+#endif

@@ -1,0 +1,34 @@
+/* Scheduled call: one call of a module's scheduled(), in a program of its own. The call ends when
+ * its promise and those passed to ctx.waitUntil() have settled, within the module's limits. */
+#ifndef SCRIPT_SCRIPT_SCHEDULED_H
+#define SCRIPT_SCRIPT_SCHEDULED_H
+
+#include "script/script.h"
+
+struct script_scheduled;
+
+/* All is borrowed for script_scheduled_start() only. */
+struct script_scheduled_call {
+    const struct model_module *const *modules; /* the scheduled one, then all that it imports */
+    size_t count;
+    struct str id; /* the request ID of its log lines */
+    struct str cron;
+    int64_t time_ms;
+};
+
+/* Called once, from the loop. error is NULL on success, and lives as long as the call. */
+typedef void (*script_scheduled_done_fn)(void *user, const char *error);
+
+/* Starts the call. Must not be called while JavaScript runs. */
+struct script_scheduled *script_scheduled_start(struct script_vm *vm,
+                                                const struct script_scheduled_call *call,
+                                                script_scheduled_done_fn done, void *user);
+
+/* Logs the error of a run as a line of its module. */
+void script_scheduled_log_error(const struct script_vm *vm, struct str ns, struct str module,
+                                struct str id, struct str text);
+
+/* Frees s, and cancels its work if there is any. Safe inside done. Accepts NULL. */
+void script_scheduled_destroy(struct script_scheduled *s);
+
+#endif

@@ -1,0 +1,278 @@
+#include "server/worker/scheduled_runs.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "base/utf8.h"
+#include "base/vec.h"
+#include "change/validate/change_import.h"
+#include "codec/json/json.h"
+#include "io/timeout.h"
+#include "process/messages.h"
+#include "script/script_scheduled.h"
+#include "server/worker/replica.h"
+#include "store/store.h"
+
+enum { MODULES_MAX = 256, ERROR_MAX = 1000, REPORT_MAX = 16 * 1024, RETRY_MS = 500, RETRIES = 20 };
+
+struct scheduled_runs {
+    struct loop *loop;
+    struct script_vm *vm;
+    struct replica *replica;
+    struct ilist runs;
+    void (*on_idle)(void *user);
+    void *idle_user;
+};
+
+struct run {
+    struct ilist_node node;
+    struct scheduled_runs *owner;  /* NULL: destroyed during the report */
+    json_t *message;               /* MESSAGE_RUN, and later the report */
+    struct script_scheduled *call; /* NULL once it has ended */
+    struct timeout timer;          /* the deadline, and later the next report */
+    uint64_t began_ns;
+    unsigned reports;
+    bool is_reporting;
+};
+
+/* A module and all that it imports from its namespace. */
+struct modules {
+    struct store_read *read;
+    struct str ns;
+    struct model_strings names; /* of all modules in the namespace */
+    VEC_OF(struct model_resource *);
+};
+
+static struct str member(const struct run *r, const char *name)
+{
+    return json_text_str(json_object_get(r->message, name));
+}
+
+static bool add_name(void *user, struct str key, struct str value)
+{
+    struct modules *m = user;
+    struct model_ref ref;
+    (void)value;
+    if (model_key_parse(key, &ref))
+        vec_push(&m->names, mem_dup(ref.name.p, ref.name.len));
+    return true;
+}
+
+static void list_names(struct modules *m)
+{
+    struct buf prefix;
+    buf_init(&prefix, STORE_KEY_MAX);
+    if (model_key(&prefix, &(struct model_ref){.kind = MODEL_MODULE, .ns = m->ns}))
+        store_each(m->read, STORE_RESOURCES, buf_str(&prefix), STR(""), add_name, m);
+    buf_finish(&prefix);
+}
+
+static enum err_code add_module(struct modules *m, struct str name, struct err *e)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        if (str_eq(name, str_of(m->v[i]->module.name)))
+            return ERR_OK;
+    }
+    if (m->n == MODULES_MAX)
+        return err_set(e, ERR_TOO_LARGE, "it imports more than %d modules", MODULES_MAX - 1);
+    struct buf key;
+    struct str value = {0};
+    buf_init(&key, STORE_KEY_MAX);
+    const bool exists =
+        model_key(&key, &(struct model_ref){.kind = MODEL_MODULE, .ns = m->ns, .name = name}) &&
+        store_get(m->read, STORE_RESOURCES, buf_str(&key), &value);
+    buf_finish(&key);
+    if (!exists)
+        return err_set(e, ERR_NOT_FOUND, "module %.*s does not exist", STR_ARG(name));
+    struct model_resource *r = model_decode_stored(MODEL_MODULE, store_value_json(value), e);
+    if (r == NULL)
+        return ERR_INVALID;
+    vec_push(m, r);
+    return ERR_OK;
+}
+
+static enum err_code add_imports(struct modules *m, const struct model_module *from, struct err *e)
+{
+    const json_t *imports = json_object_get(from->compiled, "imports");
+    for (size_t i = 0; i < json_array_size(imports); i++) {
+        const char *name = json_string_value(json_array_get(imports, i));
+        size_t found = 0;
+        if (name == NULL)
+            continue;
+        if (m->names.n == 0)
+            list_names(m);
+        if (!change_import_find(from->name, name, &m->names, &found)) {
+            return err_set(e, ERR_NOT_FOUND, "%s imports \"%s\", which is not a module of %s",
+                           from->name, name, from->ns);
+        }
+        if (found < m->names.n && add_module(m, str_of(m->names.v[found]), e) != ERR_OK)
+            return e->code;
+    }
+    return ERR_OK;
+}
+
+static bool load_modules(struct modules *m, const struct run *r, struct err *e)
+{
+    m->ns = member(r, "namespace");
+    m->read = replica_snapshot(r->owner->replica, e);
+    bool ok = m->read != NULL && add_module(m, member(r, "module"), e) == ERR_OK;
+    for (size_t i = 0; ok && i < m->n; i++)
+        ok = add_imports(m, &m->v[i]->module, e) == ERR_OK;
+    store_read_end(m->read);
+    return ok;
+}
+
+static void finish_modules(struct modules *m)
+{
+    for (size_t i = 0; i < m->n; i++)
+        model_destroy(m->v[i]);
+    for (size_t i = 0; i < m->names.n; i++)
+        free(m->names.v[i]);
+    vec_finish(&m->names);
+    vec_finish(m);
+}
+
+static void check_idle(struct scheduled_runs *s)
+{
+    void (*on_idle)(void *user) = s->on_idle;
+    if (on_idle == NULL || !ilist_empty(&s->runs))
+        return;
+    s->on_idle = NULL;
+    on_idle(s->idle_user);
+}
+
+static void destroy_run(struct run *r)
+{
+    ilist_remove(&r->node);
+    script_scheduled_destroy(r->call);
+    timeout_finish(&r->timer);
+    json_decref(r->message);
+    free(r);
+}
+
+static void on_reported(void *user, struct str result, const struct err *error)
+{
+    struct run *r = user;
+    struct scheduled_runs *s = r->owner;
+    (void)result;
+    r->is_reporting = false;
+    if (s != NULL && error != NULL && r->reports <= RETRIES) {
+        timeout_set(&r->timer, RETRY_MS);
+        return;
+    }
+    destroy_run(r);
+    if (s != NULL)
+        check_idle(s);
+}
+
+static void report(struct run *r)
+{
+    struct buf text;
+    buf_init(&text, REPORT_MAX);
+    (void)!json_text_write(&text, r->message);
+    r->reports++;
+    r->is_reporting = true;
+    replica_call(r->owner->replica, MESSAGES_CALL_RUN_RESULT, buf_str(&text), on_reported, r);
+    buf_finish(&text);
+}
+
+static void on_ended(void *user, const char *error)
+{
+    struct run *r = user;
+    const uint64_t ms = (now_mono_ns() - r->began_ns) / NS_PER_MS;
+    (void)json_object_set_new(r->message, "durationMs", json_integer((json_int_t)ms));
+    if (error != NULL) {
+        script_scheduled_log_error(r->owner->vm, member(r, "namespace"), member(r, "module"),
+                                   member(r, "id"), str_of(error));
+        (void)json_object_set_new(r->message, "error",
+                                  json_text_string(utf8_cut(str_of(error), ERROR_MAX)));
+    }
+    script_scheduled_destroy(r->call);
+    r->call = NULL;
+    timeout_clear(&r->timer);
+    report(r);
+}
+
+/* After the deadline the scheduler may start the next run. */
+static const char LATE[] = "the run did not end before its deadline (limit wall)";
+
+static void on_timer(struct timeout *t)
+{
+    struct run *r = container_of(t, struct run, timer);
+    if (r->call != NULL)
+        on_ended(r, LATE);
+    else
+        report(r);
+}
+
+static void start_call(struct run *r, const struct modules *m)
+{
+    const struct model_module **list = mem_calloc(m->n, sizeof(*list));
+    for (size_t i = 0; i < m->n; i++)
+        list[i] = &m->v[i]->module;
+    const struct script_scheduled_call call = {
+        .modules = list,
+        .count = m->n,
+        .id = member(r, "id"),
+        .cron = member(r, "cron"),
+        .time_ms = json_integer_value(json_object_get(r->message, "scheduledTime")),
+    };
+    r->call = script_scheduled_start(r->owner->vm, &call, on_ended, r);
+    free(list);
+}
+
+void scheduled_runs_start(struct scheduled_runs *s, struct str json)
+{
+    json_t *message = json_text_parse(json, NULL);
+    if (message == NULL)
+        return;
+    struct run *r = mem_alloc(sizeof(*r));
+    *r = (struct run){.owner = s, .message = message, .began_ns = now_mono_ns()};
+    timeout_init(&r->timer, s->loop, on_timer);
+    ilist_push(&s->runs, &r->node);
+    const int64_t left_ms = json_integer_value(json_object_get(message, "deadline")) -
+                            (int64_t)(r->began_ns / NS_PER_MS);
+    struct modules m = {0};
+    struct err e = {0};
+    if (left_ms <= 0) {
+        on_ended(r, LATE);
+    } else if (load_modules(&m, r, &e)) {
+        timeout_set(&r->timer, (uint64_t)left_ms);
+        start_call(r, &m);
+    } else {
+        on_ended(r, e.msg);
+    }
+    finish_modules(&m);
+}
+
+struct scheduled_runs *scheduled_runs_create(struct loop *loop, struct script_vm *vm,
+                                             struct replica *replica)
+{
+    struct scheduled_runs *s = mem_alloc(sizeof(*s));
+    *s = (struct scheduled_runs){.loop = loop, .vm = vm, .replica = replica};
+    ilist_init(&s->runs);
+    return s;
+}
+
+void scheduled_runs_destroy(struct scheduled_runs *s)
+{
+    struct ilist_node *n = NULL;
+    if (s == NULL)
+        return;
+    while ((n = ilist_pop(&s->runs)) != NULL) {
+        struct run *r = container_of(n, struct run, node);
+        r->owner = NULL;
+        if (!r->is_reporting)
+            destroy_run(r);
+    }
+    free(s);
+}
+
+void scheduled_runs_on_idle(struct scheduled_runs *s, void (*on_idle)(void *user), void *user)
+{
+    s->on_idle = on_idle;
+    s->idle_user = user;
+    check_idle(s);
+}

@@ -1,0 +1,25 @@
+/* Scheduled runs of a worker: executes each MESSAGE_RUN of the scheduler
+ * (server/control/scheduler.h), and reports the result to whichever control process runs then. */
+#ifndef SERVER_WORKER_SCHEDULED_RUNS_H
+#define SERVER_WORKER_SCHEDULED_RUNS_H
+
+#include "base/str.h"
+
+struct loop;
+struct replica;
+struct scheduled_runs;
+struct script_vm;
+
+/* Borrows the arguments. */
+struct scheduled_runs *scheduled_runs_create(struct loop *loop, struct script_vm *vm,
+                                             struct replica *replica);
+
+/* Cancels the runs. Call it just before replica_destroy(), which ends the pending reports. */
+void scheduled_runs_destroy(struct scheduled_runs *s);
+
+void scheduled_runs_start(struct scheduled_runs *s, struct str json);
+
+/* Calls on_idle once, possibly at once, when all runs have ended and are reported. */
+void scheduled_runs_on_idle(struct scheduled_runs *s, void (*on_idle)(void *user), void *user);
+
+#endif
