@@ -553,7 +553,26 @@ declare module "dgate" {
      */
     export interface Program<Env = Record<string, string>> {
         fetch(request: Request, env: Env, ctx: ExecutionContext): Response | PromiseLike<Response>;
+        scheduled?: ScheduledHandler<Env>;
     }
+    /** The first argument of scheduled(). */
+    export interface ScheduledController {
+        readonly type: "scheduled";
+        /** The expression that is due, as written in the module's schedules. */
+        readonly cron: string;
+        /** The due time, in milliseconds since 1970. */
+        readonly scheduledTime: number;
+        /** Has no effect, because runs are never retried. */
+        noRetry(): void;
+    }
+    /** The third argument of scheduled(). The run lasts until all its promises have settled. */
+    export type ScheduledContext = Pick<ExecutionContext, "waitUntil" | "props">;
+    /** The scheduled() of a module with schedules: a named export, or a member of the default export. */
+    export type ScheduledHandler<Env = Record<string, string>> = (
+        controller: ScheduledController,
+        env: Env,
+        ctx: ScheduledContext,
+    ) => unknown;
     /** DGate 2's ctx, for modules with moduleApi "dgate2". */
     export type ScriptContext = DGateScriptContext;
     export type ScriptResponse = DGateScriptResponse;
@@ -637,6 +656,29 @@ declare module "dgate/state" {
     export function getSecret(name: string): string | null;
     const state: typeof import("dgate/state");
     export default state;
+}
+
+declare module "dgate/metrics" {
+    /** Label values. One that is missing or empty is left out. */
+    export type Labels<Name extends string> = { readonly [N in Name]?: string | number | boolean | null | undefined };
+    export interface Counter<Name extends string = string> {
+        /** Adds a number that is not negative; by default 1. */
+        inc(value?: number): void;
+        inc(labels: Labels<Name>, value?: number): void;
+    }
+    export interface Histogram<Name extends string = string> {
+        observe(value: number): void;
+        observe(labels: Labels<Name>, value: number): void;
+    }
+    /** Defines the counter dgate_custom_NAME, with up to 8 labels. */
+    export function counter<Name extends string = never>(name: `${string}_total`, options?: { labels?: readonly Name[] }): Counter<Name>;
+    /** Defines the histogram dgate_custom_NAME. buckets are up to 20 upper bounds; by default 0.005 to 10. */
+    export function histogram<Name extends string = never>(
+        name: string,
+        options?: { labels?: readonly Name[]; buckets?: readonly number[] },
+    ): Histogram<Name>;
+    const metrics: typeof import("dgate/metrics");
+    export default metrics;
 }
 
 declare module "dgate/util" {

@@ -263,7 +263,7 @@ declare module "dgate/test" {
         /** Returns the data of all documents, by ID. */
         all(collection: string): Promise<Record<string, any>>;
         /**
-         * Removes all test state of this file: collections, documents, storage, cache and secrets.
+         * Removes all test state of this file: collections, documents, storage, cache, secrets and metrics.
          */
         clear(): Promise<null>;
     };
@@ -276,6 +276,34 @@ declare module "dgate/test" {
         get(key: string): any;
         /** Returns the values of all keys with this prefix, by key. */
         all(prefix?: string): Record<string, any>;
+        /** The same as documents.clear(). */
+        clear(): Promise<null>;
+    };
+
+    /**
+     * Calls a module's scheduled(), as a server does. module is a path, or the result of
+     * "import * as". Rejects if the run fails.
+     */
+    export function scheduled(module: string | object, options?: { cron?: string; scheduledTime?: number | Date }): Promise<void>;
+
+    /** A series of dgate/metrics. A counter has value, a histogram the members after it. */
+    export interface MetricSeries {
+        module: string;
+        name: string;
+        labels: Record<string, string>;
+        value?: number;
+        count?: number;
+        sum?: number;
+        /** Cumulative counts. */
+        buckets?: [bound: number, count: number][];
+    }
+
+    /** What modules have recorded with dgate/metrics, shared by all tests of a file. */
+    export const metrics: {
+        /** Sums the series that have these labels: a counter's values, or a histogram's counts. */
+        value(name: string, labels?: Record<string, string | number | boolean>): Promise<number>;
+        /** Returns all series, sorted by name. */
+        all(): Promise<MetricSeries[]>;
         /** The same as documents.clear(). */
         clear(): Promise<null>;
     };

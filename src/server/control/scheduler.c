@@ -12,6 +12,7 @@
 
 #include "admin/admin_options.h"
 #include "base/hmap.h"
+#include "base/ilist.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -562,7 +563,8 @@ static void on_applied(void *job, const struct engine_applied *applied)
         struct str key = applied->keys[i].key;
         if (applied->keys[i].table == STORE_RESOURCES)
             on_module_changed(s, key);
-        else if (system_entries_key_is(key, SYSTEM_ENTRIES_SCHEDULE, &key) && touch(s, key) != NULL)
+        else if (applied->keys[i].table == STORE_ENTRIES &&
+                 system_entries_key_is(key, SYSTEM_ENTRIES_SCHEDULE, &key) && touch(s, key) != NULL)
             wake(s);
     }
     if (!applied->reset)
@@ -575,7 +577,7 @@ static void on_applied(void *job, const struct engine_applied *applied)
 
 static bool write_metrics(const void *job, struct buf *out)
 {
-    static const char name[] = "dgate_scheduled_runs_total";
+    static const char name[] = "dgate_module_scheduled_runs_total";
     const struct scheduler *s = job;
     const char *const results[] = {"succeeded", "failed", "lost", "missed"};
     const uint64_t counts[] = {s->succeeded, s->failed, s->lost, s->missed};

@@ -106,6 +106,14 @@ example('ip-hash-load-balancer', async () => {
     });
 });
 
+example('cron-and-metrics', () => withExample('cron-and-metrics', {}, async (gateway) => {
+    await gateway.logged('admin API on');
+    gateway.adminPort = Number(/admin API on \S+:(\d+)/.exec(gateway.log)[1]);
+    assert.equal((await gateway.proxy('/visit/home')).text, '1\n');
+    assert.equal((await gateway.admin('POST', '/api/v1/module/visits/run')).status, 202);
+    assert.deepEqual(await until('the report', async () => (await gateway.proxy('/report')).json), { home: 1 });
+}));
+
 example('url-shortener', async () => {
     await withExample('url-shortener', {}, async (gateway) => {
         const long = 'https://example.com/a/long/path';

@@ -1,0 +1,40 @@
+// Cron schedules in a cluster: at most one run per due time, also when the leader dies.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { settled, status, withServers } from '../lib/cluster.mjs';
+import { until } from '../lib/gateway.mjs';
+import { afterRuns, scheduleOf, withTimetable } from '../lib/schedules.mjs';
+
+const JOBS = ['a', 'b', 'c', 'd', 'e', 'f'];
+
+test('three nodes run each due time at most once, and continue when the leader dies at one', () => withTimetable((table) => withServers(async (servers) => {
+    const nodes = [];
+    for (const id of ['n1', 'n2', 'n3']) nodes.push(await servers.node(id, nodes[0], {}, { env: table.clock.env }));
+    await settled(nodes);
+    table.skip();
+    for (const job of JOBS) await nodes[0].module(job, table.source(job), { schedules: ['* * * * *'], limits: { wall: '2s' } });
+    const callsAt = (time) => table.calls.filter((call) => call.scheduledTime === time).map((call) => call.module).sort();
+
+    const first = table.skip();
+    for (const node of nodes) for (const job of JOBS) await afterRuns(node, job, 1);
+    assert.deepEqual(callsAt(first), JOBS);
+
+    // The leader dies when the first run has begun: others are claimed, in flight or untouched.
+    const { leader_id: id } = await status(nodes[0]);
+    const leader = nodes.find((node) => node.config.node_id === id);
+    const survivor = nodes.find((node) => node !== leader);
+    const second = table.skip();
+    await until('the first run', () => callsAt(second).length > 0, 15000, 1);
+    await leader.killAll();
+    await until('each due time is claimed', async () => (await Promise.all(JOBS.map((job) => scheduleOf(survivor, job)))).every((s) => s?.runs + s?.missed >= 2), 50000);
+
+    const third = table.skip();
+    await until('the survivors run all jobs', () => callsAt(third).length >= JOBS.length, 50000);
+    for (const job of JOBS) {
+        const schedule = await afterRuns(survivor, job, 3);
+        assert.deepEqual([schedule.runs, schedule.missed], [3, 0]);
+        assert.notEqual(schedule.lastRun.node, id);
+    }
+    assert.deepEqual(callsAt(third), JOBS);
+    assert.deepEqual(callsAt(second), [...new Set(callsAt(second))]);
+})));

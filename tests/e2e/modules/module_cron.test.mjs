@@ -1,0 +1,133 @@
+// Cron schedules on one node (docs/guides/modules/cron.md).
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { cli } from '../lib/cli.mjs';
+import { assertError, coded } from '../lib/errors.mjs';
+import { until, withGateway } from '../lib/gateway.mjs';
+import { metrics } from '../lib/metrics.mjs';
+import { afterRuns, scheduleOf, withTimetable } from '../lib/schedules.mjs';
+
+const EVERY = '* * * * *';
+const iso = (ms) => new Date(ms).toISOString();
+
+const withCron = (fn) => withTimetable((table) => withGateway({ workers: 1 }, async (gateway) => {
+    table.skip();
+    try {
+        await fn(gateway, table);
+    } finally {
+        table.release();
+    }
+}, { env: table.clock.env }));
+
+test('each due expression runs once, runs do not overlap, and missed ones are counted', () => withCron(async (gateway, table) => {
+    const schedules = [EVERY, '0-59 * * * *'];
+    await gateway.module('job', table.source('job'), { schedules });
+    const first = table.skip();
+    const { lastRun, ...schedule } = await afterRuns(gateway, 'job', 2);
+    assert.deepEqual(table.calls, schedules.map((cron) => ({ module: 'job', cron, scheduledTime: first })));
+    assert.deepEqual(schedule, { namespace: 'default', module: 'job', schedules, nextRun: iso(first + 60000), runs: 2, failures: 0, missed: 0 });
+    assert.deepEqual([lastRun.status, lastRun.trigger, lastRun.cron, lastRun.scheduledTime], ['succeeded', 'schedule', schedules[1], iso(first)]);
+
+    table.isHolding = true;
+    table.skip();
+    await table.called(3);
+    assertError(await gateway.admin('POST', '/api/v1/module/job/run'), coded('run_in_progress'));
+    const last = table.skip(3);
+    await until('the missed runs are counted', async () => (await scheduleOf(gateway, 'job')).missed === 5);
+    assert.equal(table.calls.length, 3);
+    table.release();
+    assert.equal((await afterRuns(gateway, 'job', 5)).missed, 5);
+    assert.deepEqual(table.calls.slice(3).map((call) => call.scheduledTime), [last, last]);
+    const counts = await metrics(gateway);
+    assert.deepEqual(['succeeded', 'missed'].map((result) => counts.value('dgate_module_scheduled_runs_total', `result="${result}"`)), [5, 5]);
+
+    // Without schedules nothing runs, and a module of the same name starts over.
+    await gateway.module('job', table.source('job'));
+    await gateway.module('witness', table.source('witness'), { schedules: [EVERY] });
+    table.skip();
+    await afterRuns(gateway, 'witness', 1);
+    assert.deepEqual(table.calls.slice(5).map((call) => call.module), ['witness']);
+    assert.deepEqual((await gateway.admin('GET', '/api/v1/schedules')).json.data.map((row) => row.module), ['witness']);
+    await gateway.admin('DELETE', '/api/v1/module/job');
+    table.skip();
+    await afterRuns(gateway, 'witness', 2);
+    await gateway.module('job', table.source('job'));
+    assert.equal((await scheduleOf(gateway, 'job')).runs, 0);
+}));
+
+test('a run survives an upgrade, and a killed worker loses it without a repeat', () => withCron(async (gateway, table) => {
+    await gateway.module('job', table.source('job'), { schedules: [EVERY] });
+    table.isHolding = true;
+    table.skip();
+    await table.called(1);
+    const [control] = gateway.children('control');
+    const [worker] = gateway.children('worker');
+    gateway.child.kill('SIGUSR2');
+    await until('control is replaced', () => gateway.children('control').every((c) => c.pid !== control.pid) && gateway.children('worker').length > 1);
+    table.release();
+    assert.equal((await afterRuns(gateway, 'job', 1)).lastRun.status, 'succeeded');
+    await until('the old worker is gone', () => gateway.children('worker').every((c) => c.pid !== worker.pid));
+
+    await gateway.module('job', table.source('job'), { schedules: [EVERY], limits: { wall: '1s' } });
+    table.isHolding = true;
+    table.skip();
+    await table.called(2);
+    process.kill(gateway.children('worker')[0].pid, 'SIGKILL');
+    const lost = await afterRuns(gateway, 'job', 2);
+    assert.deepEqual([lost.lastRun.status, lost.failures, table.calls.length], ['lost', 1, 2]);
+}));
+
+test('a namespace with many long runs delays no other', () => withCron(async (gateway, table) => {
+    await gateway.put('namespace', { name: 'busy' });
+    await Promise.all(Array.from({ length: 18 }, (_, i) => gateway.module(`m${i}`, table.source('busy'), { namespace: 'busy', schedules: [EVERY] })));
+    table.isHolding = true;
+    table.skip();
+    await table.called(16);
+    await gateway.module('job', 'export function scheduled() {}', { schedules: [EVERY] });
+    table.skip();
+    assert.equal((await afterRuns(gateway, 'job', 1)).lastRun.status, 'succeeded');
+    assert.equal(table.calls.length, 16);
+}));
+
+test('dgate-cli module run reports the result; invalid schedules are rejected', () => withGateway({ workers: 1 }, async (gateway) => {
+    await gateway.put('secret', { name: 'TOKEN', data: 'abc' });
+    await gateway.module('lib/text', 'export const greet = (name) => `hello ${name}`;');
+    await gateway.module('job', `import { greet } from "./lib/text";
+        await null;
+        export async function scheduled({ cron }, env) { console.log(greet(env.TOKEN.length), cron); }`, { schedules: ['0 0 29 2 *'] });
+    const ran = await cli(gateway.adminUrl, 'module run job');
+    assert.equal(ran.status, 0, ran.stderr);
+    assert.equal(JSON.parse(ran.stdout).trigger, 'manual');
+    await gateway.logged('hello 3 0 0 29 2 *');
+    assert.match(JSON.parse((await cli(gateway.adminUrl, 'module schedule job')).stdout).nextRun, /-02-29T00:00:00/);
+    assert.equal((await gateway.admin('POST', '/api/v1/module/default/job/run', { cron: '@daily' })).status, 202);
+    await gateway.logged('hello 3 @daily');
+
+    for (const [source, error] of [
+        ['export function scheduled() { throw new Error("broken"); }', /broken/],
+        ['export function scheduled(c, e, ctx) { ctx.waitUntil(Promise.reject(new Error("later"))); }', /later/],
+        ['export function scheduled() { for (;;); }', /scheduled.*limit cpu/],
+        ['export const scheduled = () => new Promise(() => {});', /limit wall/],
+        ['throw new Error("at the top"); export function scheduled() {}', /at the top/],
+        ['import "./nothing"; export function scheduled() {}', /nothing/],
+        ['export const other = 1;', /does not export scheduled/],
+    ]) {
+        await gateway.module('bad', source, { limits: /wall/.test(error.source) ? { wall: '100ms' } : {} });
+        const failed = await cli(gateway.adminUrl, 'module run bad');
+        assert.deepEqual([failed.status, JSON.parse(failed.stdout).status], [1, 'failed'], failed.stderr);
+        assert.match(failed.stderr, error);
+    }
+    assertError(await gateway.admin('POST', '/api/v1/module/absent/run'), coded('not_found'));
+    assertError(await gateway.admin('POST', '/api/v1/module/job/run', { cron: 5 }), coded('invalid_body'));
+
+    const payloadRaw = 'export function scheduled() {}';
+    for (const [fields, path] of [
+        [{ schedules: [EVERY, '61 * * * *'] }, 'schedules[1]'],
+        [{ schedules: Array.from({ length: 17 }, (_, i) => `${i} * * * *`) }, 'schedules'],
+        [{ schedules: [EVERY], canaryOf: 'job', percent: 1 }, 'schedules'],
+        [{ schedules: [EVERY], payloadRaw: 'export function requestHandler() {}' }, 'schedules'],
+    ]) {
+        const response = await gateway.admin('PUT', '/api/v1/module', { name: 'new', payloadRaw, ...fields });
+        assert.deepEqual([response.status, response.json.errors?.map((e) => e.path)], [400, [path]]);
+    }
+}));
