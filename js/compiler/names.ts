@@ -7,6 +7,7 @@ export const FUNCTIONS = [
     "responseModifier",
     "errorHandler",
     "requestHandler",
+    "requestFinished",
 ];
 
 const BUILTINS = [

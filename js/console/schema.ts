@@ -64,13 +64,16 @@ export function mergePatch(before: Fields, after: Fields): Fields {
     return patch;
 }
 
+// Fields that hold the user's own JSON, in which an empty value has a meaning.
+const VERBATIM = ['moduleOptions', 'optionsSchema', 'schema'];
+
 /** Drops empty fields for the API. Empty sections stay, because their presence may enable them. */
 export function withoutEmpty(fields: Fields): Fields {
     const clean = (v: Json): Json => {
         if (Array.isArray(v)) return v.filter(e => e !== '').map(clean);
         return typeof v === 'object' && v !== null ? withoutEmpty(v) : v;
     };
-    return Object.fromEntries(Object.entries(fields).map(([k, v]) => [k, clean(v)] as const).filter(([, v]) => !isUnset(v)));
+    return Object.fromEntries(Object.entries(fields).map(([k, v]) => [k, VERBATIM.includes(k) ? v : clean(v)] as const).filter(([, v]) => !isUnset(v)));
 }
 
 /** Turns a field name into a label: 'rateLimit' becomes 'Rate limit'. */

@@ -278,6 +278,10 @@ export function run(
     const ctx = contextOf(handle, slot);
     if (kind === Kind.ResponseModifier) Context.openUpstream(ctx);
     else Context.discardUpstream(ctx);
+    if (kind === Kind.RequestFinished) {
+        program.finishers?.next(ctx, errorText as string);
+        return Outcome.Done;
+    }
     const chain = program.chains[kind] as Link[];
     let error: GatewayError | undefined;
     if (kind === Kind.ErrorHandler) {

@@ -2,6 +2,7 @@
 
 import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
+import { fetchRoute } from "./fetch_route";
 import { fetchUrl } from "./fetch_url";
 import { combinedEntries, Fields } from "./fields";
 import { forward, originOf } from "./forward";
@@ -40,6 +41,8 @@ function replaceFields(fields: Fields, response: WebResponse): void {
         else if (old.get(name) !== value || isAbout) fields.set(name, value);
     });
 }
+
+const NO_OPTIONS = Object.freeze({});
 
 export class Context {
     readonly #handle: number;
@@ -171,6 +174,20 @@ export class Context {
 
     get id(): string {
         return host.text(this.#handle, Text.Id);
+    }
+
+    // A module that has options gets a view of the ctx instead: see options.ts.
+    get options(): object {
+        return NO_OPTIONS;
+    }
+
+    // Older modules may keep a value of their own here.
+    set options(value: object) {
+        Object.defineProperty(this, "options", { value, writable: true, enumerable: true, configurable: true });
+    }
+
+    fetchRoute(input: unknown, init?: unknown): Promise<WebResponse> {
+        return fetchRoute(this.#handle, input, init);
     }
 
     request(): Request {

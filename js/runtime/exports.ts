@@ -21,13 +21,16 @@ export const enum Kind {
     ResponseModifier,
     ErrorHandler,
     RequestHandler,
+    RequestFinished = 6, // it has no chain: see finished.ts
     Scheduled = 15, // not in a chain: scheduled.ts
 }
+
+export const REQUEST_FINISHED = "requestFinished";
 
 // DGate 2's name for fetchUpstream. If it returns nothing, the service's load balancer chooses.
 export const FETCH_URL = "fetchUpstreamUrl";
 
-const NAMES = [...FUNCTIONS, FETCH_URL];
+const NAMES = [...FUNCTIONS, FETCH_URL, REQUEST_FINISHED];
 
 export interface ModuleFunctions {
     functions: Map<string, AnyFunction>;
@@ -70,6 +73,7 @@ export function functionsOf(exports: unknown): ModuleFunctions | string {
             f = typeof member === "function" ? bound(main, member as AnyFunction) : member;
         }
         if (f === undefined || f === null) continue;
+        if (typeof f !== "function" && name === REQUEST_FINISHED) continue; // older modules may export anything by this name
         if (typeof f !== "function") return `${name} is exported but is not a function`;
         found.functions.set(name, f as AnyFunction);
     }

@@ -226,11 +226,16 @@ export interface Host {
         head: string, // a line each for the method, the URL, and the headers' names and values
         redirect: Redirect,
         body: Bytes | number | undefined, // a number: the length of a body that fetchWrite() sends; -1: unknown
+        isRoute: boolean, // for ctx.fetchRoute(), after routeOrigin()
     ): void;
     // Sends at most 64 KiB, or the end for undefined. false: wait for writeTicket. undefined: the fetch has ended.
     fetchWrite(handle: number, ticket: number, chunk: Uint8Array | undefined, writeTicket: number): boolean | undefined;
     // No effect once its response has come: then the stream of its body is cancelled.
     fetchCancel(handle: number, ticket: number): void;
+
+    // Both also work after the response.
+    routeOrigin(handle: number): string;
+    caller(handle: number): string; // JSON; "": anonymous
 
     namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables

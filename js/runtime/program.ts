@@ -8,8 +8,10 @@ import { logLine, makeConsole, type Console } from "./console";
 import { calledOf } from "./called";
 import { currentContext, currentRequest } from "./current";
 import { addSource, describeLine, GatewayError, removeSource } from "./errors";
-import { functionsOf } from "./exports";
+import { functionsOf, REQUEST_FINISHED } from "./exports";
+import { Finishers } from "./finished";
 import { host, Level, Outcome } from "./host";
+import { parseOptions, withOptions } from "./options";
 import { programHandlers } from "./program_handlers";
 
 type Wrapper = (
@@ -49,6 +51,7 @@ interface Unit {
     readsBody: boolean; // the upstream's, maybe
     waits: boolean; // its top-level code has "await"
     versionOf: string; // a module that others import by its name, in whose place it is; "": none
+    options: object | undefined; // on this route
     module?: { exports: Record<string, unknown> };
 }
 
@@ -71,6 +74,7 @@ function isOurs(name: string): boolean {
 
 export class Program {
     chains: Link[][] = [];
+    finishers: Finishers | undefined; // undefined: no module has requestFinished
     readonly #units: Unit[] = [];
     #loading: Unit | undefined; // whose top-level code runs, while linking
     #isLinking = false;
@@ -89,6 +93,7 @@ export class Program {
         readsBody: boolean,
         waits: boolean,
         versionOf: string,
+        options: string,
     ): void {
         addSource(url, { name, mappings });
         this.#units.push({
@@ -101,6 +106,7 @@ export class Program {
             readsBody,
             waits,
             versionOf,
+            options: options === "" ? undefined : parseOptions(options),
         });
     }
 
@@ -239,7 +245,7 @@ export class Program {
     }
 
     // Returns a set of bits, one for each function that there is, followed by the module of each chain's first function,
-    // and by whether it has programs and whether it has anything else; or what is wrong.
+    // and by whether it has programs and whether it has anything else, and the number of requestFinished functions; or what is wrong.
     link(hasService: boolean): number[] | string {
         const missing = this.#missing();
         if (missing !== undefined) return missing;
@@ -272,14 +278,15 @@ export class Program {
                 name: unit.name,
                 isScript: unit.isScript,
                 readsBody: unit.readsBody || libraryReads,
-                functions: given.functions,
-                program: given.fetch === undefined ? new Map() : programHandlers(unit.name, given.fetch, hasService),
+                functions: unit.options === undefined ? given.functions : withOptions(given.functions, unit.options),
+                program: given.fetch === undefined ? new Map() : programHandlers(unit.name, given.fetch, hasService, unit.options),
             });
         }
         this.chains = makeChains(found);
+        if (found.some((e) => e.functions.has(REQUEST_FINISHED))) this.finishers = new Finishers(found, this.chains);
         const bits = this.chains.reduce((all, chain, kind) => (chain.length > 0 ? all | (1 << kind) : all), 0);
         const hasPrograms = found.some((e) => e.program.size > 0);
-        const hasFunctions = found.some((e) => e.functions.size > 0);
-        return [bits, ...this.chains.map((chain) => chain[0]?.module ?? 0), Number(hasPrograms), Number(hasFunctions)];
+        const hasFunctions = found.some((e) => e.functions.size > Number(e.functions.has(REQUEST_FINISHED)));
+        return [bits, ...this.chains.map((chain) => chain[0]?.module ?? 0), Number(hasPrograms), Number(hasFunctions), this.finishers?.count ?? 0];
     }
 }

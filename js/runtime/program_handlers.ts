@@ -13,6 +13,7 @@ import { currentRequest, requireOwner } from "./current";
 import { makeEnvironment } from "./environment";
 import { describeAll, GatewayError, typeOf } from "./errors";
 import { Kind, type AnyFunction, type Handler } from "./exports";
+import { fetchRoute } from "./fetch_route";
 import { host, Level, Text } from "./host";
 import { ServiceCall } from "./service_call";
 import { requestOf } from "./received";
@@ -33,14 +34,15 @@ function andThen(value: unknown, after: (value: unknown) => unknown): unknown {
 
 // The third argument of fetch().
 class ExecutionContext {
-    readonly props = {};
+    readonly props: object;
     readonly #handle: number;
     readonly #request = currentRequest();
     readonly #module: string;
     readonly #source: Request | ServiceCall; // its data is released with the request, unless copied
     #passThrough = false;
 
-    constructor(handle: number, module: string, source: Request | ServiceCall) {
+    constructor(handle: number, module: string, options: object | undefined, source: Request | ServiceCall) {
+        this.props = options ?? {};
         this.#handle = handle;
         this.#module = module;
         this.#source = source;
@@ -68,17 +70,26 @@ class ExecutionContext {
         });
     }
 
+    caller(): unknown {
+        if (this.#request.isTracked) requireOwner(this.#handle, "the ctx");
+        return JSON.parse(host.caller(this.#handle) || "null");
+    }
+
+    fetchRoute(input: unknown, init?: unknown): Promise<Response> {
+        return fetchRoute(this.#handle, input, init);
+    }
+
     // On a route with a service: proxies the request if fetch() throws before forwarding it.
     passThroughOnException(): void {
         this.#passThrough = true;
     }
 }
 
-function withoutService(module: string, fetch: AnyFunction): Handler {
+function withoutService(module: string, fetch: AnyFunction, options: object | undefined): Handler {
     return (context) => {
         const handle = Context.handleOf(context);
         const request = (currentRequest().received = requestOf(handle));
-        const ctx = new ExecutionContext(handle, module, request);
+        const ctx = new ExecutionContext(handle, module, options, request);
         const value = fetch(request, makeEnvironment(), ctx);
         return isThenable(value) ? value : requireResponse(value); // the chain checks what a promise resolves to
     };
@@ -94,7 +105,7 @@ function isHead(context: Context): boolean {
     return host.text(Context.handleOf(context), Text.Method) === "HEAD";
 }
 
-function withService(module: string, fetch: AnyFunction): [kind: Kind, handler: Handler][] {
+function withService(module: string, fetch: AnyFunction, options: object | undefined): [kind: Kind, handler: Handler][] {
     const serviceCalls = new WeakMap<Context, ServiceCall>();
 
     const requestModifier: Handler = (context) => {
@@ -102,7 +113,7 @@ function withService(module: string, fetch: AnyFunction): [kind: Kind, handler: 
         const request = requestOf(handle);
         const serviceCall = new ServiceCall(handle, request);
         serviceCalls.set(context, serviceCall);
-        const ctx = new ExecutionContext(handle, module, serviceCall);
+        const ctx = new ExecutionContext(handle, module, options, serviceCall);
         const onValue = (value: unknown) => (serviceCall.isForwarded && value === undefined ? undefined : requireResponse(value));
         const onError = (error: unknown) => {
             if (!ExecutionContext.passesThrough(ctx) || serviceCall.isForwarded || currentRequest().abortReason !== undefined) throw error;
@@ -146,6 +157,6 @@ function withService(module: string, fetch: AnyFunction): [kind: Kind, handler: 
 }
 
 // Returns the handlers that DGate calls for a program.
-export function programHandlers(module: string, fetch: AnyFunction, hasService: boolean): Map<Kind, Handler> {
-    return new Map(hasService ? withService(module, fetch) : [[Kind.RequestHandler, withoutService(module, fetch)]]);
+export function programHandlers(module: string, fetch: AnyFunction, hasService: boolean, options: object | undefined): Map<Kind, Handler> {
+    return new Map(hasService ? withService(module, fetch, options) : [[Kind.RequestHandler, withoutService(module, fetch, options)]]);
 }

@@ -189,6 +189,18 @@ export class ScriptContext {
         this.#params = params;
     }
 
+    get options(): object {
+        return this[SELF].#base.options;
+    }
+
+    set options(value: object) {
+        this[SELF].#base.options = value;
+    }
+
+    fetchRoute(input: unknown, init?: unknown): Promise<unknown> {
+        return this[SELF].#base.fetchRoute(input, init);
+    }
+
     setHeader(name: string, value: unknown): void {
         this.response.headers[String(name)] = value as string;
     }

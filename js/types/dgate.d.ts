@@ -254,6 +254,8 @@ interface DGateRoute {
     readonly service: string;
     /** The module names, in order. */
     readonly modules: readonly string[];
+    /** The options of its modules, by name. Absent if there are none. */
+    readonly moduleOptions?: Readonly<Record<string, Readonly<Record<string, any>>>>;
     /** Requests per ratePeriod; 0: no limit. */
     readonly rateLimit: number;
     /** In nanoseconds. */
@@ -373,8 +375,33 @@ interface DGateCaller {
     readonly claims: Readonly<Record<string, any>>;
 }
 
+/** How a request ended: the second argument of requestFinished. */
+interface DGateOutcome {
+    /** The response status, or 0 if none was sent. */
+    readonly status: number;
+    /** Bytes of the request body that were read. */
+    readonly bytesReceived: number;
+    /** Bytes of the response body that were sent. */
+    readonly bytesSent: number;
+    readonly durationMs: number;
+    /**
+     * "error": the gateway, a module or the upstream connection failed. "aborted": the gateway cut
+     * the response short. "disconnected": the client left first.
+     */
+    readonly reason: "completed" | "error" | "aborted" | "disconnected";
+    /** The gateway's error code, such as "module_failed", or null. */
+    readonly code: string | null;
+}
+
+interface DGateFetchRouteOptions extends Omit<DGateFetchOptions, "redirect" | "redirects"> {
+    /** Redirects are never followed. The default is "manual". */
+    redirect?: "manual" | "error";
+}
+
 /** The request context that each handler receives. */
-interface DGateContext {
+interface DGateContext<Options = Record<string, any>> {
+    /** This module's options on the route. Frozen; {} if it has none. */
+    readonly options: Readonly<Options>;
     /** The request ID (X-Request-Id). */
     readonly id: string;
     /** Returns the request, as it will be sent to the upstream. */
@@ -393,6 +420,11 @@ interface DGateContext {
      * Returns the authenticated caller, or null without an auth policy or for an anonymous request.
      */
     caller(): DGateCaller | null;
+    /**
+     * Sends a request through the routes of this namespace, with the client's credential, address
+     * and certificate. input is a path, or a URL or Request of the request's own origin.
+     */
+    fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
     /** Returns the matched route. */
     route(): DGateRoute;
     /** Returns the route's service, or null if it has none. */
@@ -457,6 +489,13 @@ interface DGateScriptContext {
     upstreamUrl: string | null;
     /** The authenticated caller, or null without an auth policy or for an anonymous request. */
     readonly caller: DGateCaller | null;
+    /** This module's options on the route. Frozen; {} if it has none. */
+    readonly options: Readonly<Record<string, any>>;
+    /**
+     * Sends a request through the routes of this namespace, with the client's credential, address
+     * and certificate. input is a path, or a URL or Request of the request's own origin.
+     */
+    fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
     /** Documents by "collection:id". They cannot be enumerated. */
     readonly documents: Record<string, any>;
     setHeader(name: string, value: unknown): void;
@@ -536,23 +575,35 @@ interface DGateBody {
 
 declare module "dgate" {
     /** The request context that each handler receives. */
-    export type Context = DGateContext;
+    export type Context<Options = Record<string, any>> = DGateContext<Options>;
+    /** How a request ended: the second argument of requestFinished. */
+    export type Outcome = DGateOutcome;
     /** The third argument of a program's fetch(). */
-    export interface ExecutionContext {
+    export interface ExecutionContext<Props = any> {
         /** Keeps the promise running after the response, within the module's limits. */
         waitUntil(promise: PromiseLike<unknown>): void;
         /**
          * On a route with a service: proxies the request if fetch() throws before forwarding it.
          */
         passThroughOnException(): void;
-        props: any;
+        /** This module's options on the route; {} if it has none. */
+        props: Props;
+        /** Returns the authenticated caller, or null. */
+        caller(): DGateCaller | null;
+        /**
+         * Sends a request through the routes of this namespace, with the client's credential, address
+         * and certificate. input is a path, or a URL or Request of the request's own origin.
+         */
+        fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
     }
     /**
      * A Workers-style default export. Env holds the allowed environment variables and the
      * namespace's secrets.
      */
-    export interface Program<Env = Record<string, string>> {
-        fetch(request: Request, env: Env, ctx: ExecutionContext): Response | PromiseLike<Response>;
+    export interface Program<Env = Record<string, string>, Props = any> {
+        fetch(request: Request, env: Env, ctx: ExecutionContext<Props>): Response | PromiseLike<Response>;
+        /** Runs once after each request. Its ctx is that of handlers. */
+        requestFinished?(ctx: Context<Props>, outcome: Outcome): unknown;
         scheduled?: ScheduledHandler<Env>;
     }
     /** The first argument of scheduled(). */

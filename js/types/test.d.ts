@@ -179,6 +179,12 @@ declare module "dgate/test" {
      */
     export function fakeFetch(answers: Answers): Fake;
 
+    /** A module with its options on the route. With optionsSchema, they are checked first. */
+    export interface ModuleEntry {
+        module: object | string;
+        options?: object;
+        optionsSchema?: unknown;
+    }
     export interface RouteOptions {
         /** A single path pattern. The default is "/**" if paths is not set either. */
         path?: string;
@@ -188,6 +194,8 @@ declare module "dgate/test" {
         preserveHost?: boolean;
         /** The modules' moduleApi field, which selects their ctx. The default is "auto". */
         moduleApi?: "auto" | "dgate1" | "dgate2";
+        /** The routes that ctx.fetchRoute() reaches besides this one. The first match wins. */
+        routes?: readonly Route[];
         /** Gives the route a service with this fake upstream. */
         upstream?: Answers | Fake;
         /** Service fields, as in the admin API. urls defaults to ["http://upstream.test"]. */
@@ -217,9 +225,12 @@ declare module "dgate/test" {
     }
     /**
      * Creates a route with these modules, in order. Each is the result of import * as name from
-     * "./file", or a path relative to the test file.
+     * "./file", a path relative to the test file, or a ModuleEntry.
      */
-    export function route(modules: object | string | readonly (object | string)[], options?: RouteOptions): Route;
+    export function route(
+        modules: ModuleEntry | object | string | readonly (ModuleEntry | object | string)[],
+        options?: RouteOptions,
+    ): Route;
     /** The same as route.request(). */
     export function request(
         route: Route,

@@ -447,6 +447,11 @@ struct catalog_namespace *catalog_find_namespace(const struct catalog *c, struct
     return s != NULL ? &s->view : NULL;
 }
 
+const char *catalog_namespace_name(struct catalog_namespace *view)
+{
+    return container_of(view, struct ns_entry, view)->name;
+}
+
 bool catalog_hit_match_limit(const struct catalog *c, struct str host)
 {
     return host_table_find(c->hosts, host).undecided != NULL;

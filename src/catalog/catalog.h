@@ -69,6 +69,7 @@ struct catalog_namespace {
     struct catalog_reserved reserved; /* paths reserved by its policies and those of its routes */
 };
 struct catalog_namespace *catalog_find_namespace(const struct catalog *c, struct str host);
+const char *catalog_namespace_name(struct catalog_namespace *view);
 
 /* Returns true if host has no namespace because matching it exceeded the work limit. */
 bool catalog_hit_match_limit(const struct catalog *c, struct str host);

@@ -13,6 +13,7 @@
 #include "config/resources.h"
 #include "model/fields.h"
 #include "model/model_schema.h"
+#include "model/module_options.h"
 
 enum { NAME_SIZE = 128 };
 
@@ -115,6 +116,8 @@ static json_t *of_field(const struct fields_field *f)
     json_t *words = NULL;
     switch (f->type) {
     case FIELDS_STRINGS:
+        if ((f->flags & FIELDS_WITH_OPTIONS) != 0)
+            return of_list(module_options_entry_schema(of_type("string")));
         return of_list(of_type("string"));
     case FIELDS_INTS:
         return of_list(or_variable(of_numbers(f->min, f->max)));

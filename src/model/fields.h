@@ -44,6 +44,8 @@ enum {
     FIELDS_PEM = 256, /* certificates and CRLs: private keys are removed (model/pem_fields.h) */
     /* a list that keeps its stored value when omitted (model_inherit_omitted()) */
     FIELDS_KEEP_IF_OMITTED = 512,
+    FIELDS_WITH_OPTIONS = 4096, /* STRINGS: an element may be {name, options} */
+    FIELDS_NULL_CLEARS = 8192,  /* JSON: null removes the value, and omission keeps it */
 };
 
 enum {

@@ -9,6 +9,7 @@
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "model/fields.h"
+#include "model/module_options.h"
 
 static const char *const kind_names[MODEL_ALL_COUNT] = {
 #define X(name, text) [MODEL_##name] = (text),
@@ -101,11 +102,14 @@ void model_destroy(struct model_resource *r)
     struct fields_table table = fields_of(r->kind);
     for (size_t i = 0; i < table.n; i++)
         destroy_field(r, &table.v[i]);
+    if (r->kind == MODEL_ROUTE)
+        json_decref(r->route.given_options);
     free(r);
 }
 
 void model_inherit_omitted(struct model_resource *r, const struct model_resource *stored)
 {
+    module_options_inherit(r, stored);
     if (r->kind != MODEL_NAMESPACE || !r->namespace.keeps_allowed_hosts)
         return;
     destroy_field(r, fields_find(MODEL_NAMESPACE, STR("allowedHosts"), MODEL_FROM_STORE));

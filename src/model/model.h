@@ -182,7 +182,9 @@ struct model_route {
     char *service;            /* "" for none */
     int64_t max_request_body; /* bytes; 0: the service's limit */
     struct model_strings modules;
-    int64_t rate_limit; /* requests per rate_period_ns; 0: no limit */
+    json_t *module_options; /* by module name (model/module_options.h); NULL: none */
+    json_t *given_options;  /* those of the input, if the others are inherited; else NULL */
+    int64_t rate_limit;     /* requests per rate_period_ns; 0: no limit */
     int64_t rate_period_ns;
     int64_t rate_burst;     /* 0: same as rate_limit */
     int64_t rate_scope;     /* enum rate_scope */
@@ -234,6 +236,8 @@ struct model_module {
     int64_t max_cpu;    /* percent of the stable module's CPU time; 0: no limit */
     struct model_strings schedules; /* cron expressions */
     struct model_strings tags;
+    json_t *options_schema;    /* JSON Schema of its options on a route; NULL: none */
+    bool keeps_options_schema; /* omitted in the input: see model_inherit_omitted() */
     json_t *compiled; /* compiler output (script/compiler/compiler.h); not part of the API */
 };
 

@@ -11,6 +11,7 @@
 #include "codec/json/json.h"
 #include "model/fields.h"
 #include "model/model.h"
+#include "model/module_options.h"
 #include "model/pem_fields.h"
 #include "model/policies.h"
 #include "model/relations.h"
@@ -165,7 +166,12 @@ static void decode_strings(struct decoding *d, const struct fields_field *f, con
     struct model_strings *list = slot_of(d, f);
     bool complete = true;
     for (size_t i = 0; i < n; i++) {
-        char *text = decode_text(d, f, (int)i, json_array_get(value, i));
+        const json_t *element = json_array_get(value, i);
+        if ((f->flags & FIELDS_WITH_OPTIONS) != 0 && json_is_object(element))
+            element = json_object_get(element, "name");
+        if (element == NULL)
+            report(d, str_of(f->name), (int)i, "expected a name, or {name, options}");
+        char *text = element != NULL ? decode_text(d, f, (int)i, element) : NULL;
         if (text != NULL)
             vec_push(list, text);
         else
@@ -587,6 +593,25 @@ static void mark_bad(struct decoding *d, const struct fields_field *f)
         d->bad[i] = d->bad[i] || d->table.v[i].offset == f->offset;
 }
 
+static const json_t *given_value(const struct decoding *d, const struct given *given,
+                                 struct str name)
+{
+    return given[fields_find(d->r->kind, name, MODEL_FROM_STORE) - d->table.v].value;
+}
+
+static void decode_module_options(struct decoding *d, const struct given *given)
+{
+    const bool is_stored = d->source == MODEL_FROM_STORE;
+    if (d->r->kind == MODEL_MODULE) {
+        module_options_read_schema(
+            &d->r->module, is_stored || given_value(d, given, STR("optionsSchema")) != NULL);
+    } else if (d->r->kind == MODEL_ROUTE) {
+        const bool is_listed = is_stored || given_value(d, given, STR("moduleOptions")) != NULL;
+        d->failed = !module_options_read(&d->r->route, given_value(d, given, STR("modules")),
+                                         is_listed, d->base, d->problems);
+    }
+}
+
 static void decode_fields(struct decoding *d, const json_t *input)
 {
     struct given given[FIELDS_COUNT_MAX] = {0};
@@ -608,6 +633,8 @@ static void decode_fields(struct decoding *d, const json_t *input)
         failed = failed || d->failed;
     }
     d->failed = failed;
+    if (!failed)
+        decode_module_options(d, given);
     for (size_t i = 0; i < d->table.n; i++) {
         const struct fields_field *f = &d->table.v[i];
         if ((f->flags & FIELDS_REQUIRED) != 0 && !d->bad[i] && is_missing(d, f)) {

@@ -9,6 +9,7 @@
 #include "model/aliases.h"
 #include "model/fields.h"
 #include "model/model.h"
+#include "model/module_options.h"
 
 enum { NAME_BYTES = 128 };
 
@@ -58,6 +59,8 @@ static void merge_field(struct merge *m, json_t *object, const char *key, struct
             (void)json_object_set_new(object, key, json_object());
         if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0)
             (void)json_object_set_new(object, key, json_array());
+        if ((f->flags & FIELDS_NULL_CLEARS) != 0)
+            (void)json_object_set_new(object, key, json_null());
         return;
     }
     const bool merges = f->type == FIELDS_JSON || f->type == FIELDS_POLICIES ||
@@ -145,6 +148,8 @@ json_t *model_merge(const struct model_resource *r, json_t *patch)
         if (!m.touched[i])
             copy_untouched(&m, &m.table.v[i]);
     }
+    if (r->kind == MODEL_ROUTE)
+        module_options_prune(m.result, &r->route);
     json_decref(m.stored);
     return m.result;
 }

@@ -5,6 +5,7 @@
 
 #include "codec/json/json.h"
 #include "model/fields.h"
+#include "model/module_options.h"
 #include "model/policies.h"
 
 #define DURATION_PATTERN "^([0-9]+(\\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$"
@@ -66,6 +67,8 @@ static json_t *value_schema(const struct fields_field *f, enum model_schema_use 
 {
     switch (f->type) {
     case FIELDS_STRINGS:
+        if ((f->flags & FIELDS_WITH_OPTIONS) != 0 && use != MODEL_SCHEMA_OUTPUT)
+            return list(f, module_options_entry_schema(text(f)));
         return list(f, text(f));
     case FIELDS_INTS:
         return list(f, integer(f));

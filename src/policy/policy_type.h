@@ -81,6 +81,13 @@ typedef enum proxy_action (*policy_phase_fn)(struct proxy_request *r, const void
 /* Appends one part to a key. Returns false if the key is full. */
 typedef bool (*policy_key_fn)(void *key, struct str part);
 
+/* What a request header or query parameter means to a policy that authenticates. */
+enum policy_credential {
+    POLICY_CREDENTIAL_NONE,
+    POLICY_CREDENTIAL_PART,  /* it is one input among others */
+    POLICY_CREDENTIAL_WHOLE, /* it is a credential, of which a request may have only one */
+};
+
 struct policy_type {
     const char *section; /* its path under "policies", as in the schema */
 
@@ -115,6 +122,8 @@ struct policy_type {
     /* Returns true if the policy controls this request header. Clients may not send it as a
      * trailer. */
     bool (*owns_header)(const void *config, struct str name);
+    /* Classifies a header or query parameter, for ctx.fetchRoute(). Cookies need no mention. */
+    enum policy_credential (*credential)(const void *config, struct str name, bool is_query);
     /* Adds the attributes of r->caller, other than its id, to a per-caller cache key. */
     bool (*caller_key)(const struct proxy_request *r, const void *config, policy_key_fn add,
                        void *key);

@@ -19,6 +19,7 @@ struct host_pattern;
 struct http_client;
 struct loop;
 struct node_series;
+struct proxy_request;
 struct script_stream_ops;
 
 struct proxy_access_hosts {
@@ -47,6 +48,10 @@ struct proxy {
     struct http_headers tag_headers;    /* from options.tags */
     struct proxy_access access;
     struct proxy_timers timers;
+    struct ilist subrequests;        /* of ctx.fetchRoute() (module_subrequest.c) */
+    struct ilist subrequest_parents; /* the requests that may make them */
+    /* proxy_events_create_request(), for the layers below it */
+    struct proxy_request *(*create_request)(struct proxy *p, struct exchange *x);
     struct request_id ids;
     uintptr_t last_namespace; /* address of the previous request's namespace; only for comparing */
     struct proxy_stats stats;

@@ -15,6 +15,7 @@ struct line_writer;
 struct model_ref;
 struct model_strings;
 struct node_segment;
+struct proxy;
 struct cluster_rates;
 
 struct proxy_header {
@@ -94,6 +95,9 @@ struct proxy_options {
      * true to suppress the log line. May be NULL. */
     bool (*on_failure)(void *user, const struct exchange *down, struct str why);
     void *on_failure_user;
+    /* For tools: returns the proxy that serves a request of ctx.fetchRoute(). It gets
+     * on_failure_user. NULL: this proxy serves all. */
+    struct proxy *(*find_proxy)(void *user, const struct http_head *request);
 };
 
 /* Returns the url_path_flags with which request paths are normalized. */

@@ -31,6 +31,7 @@ struct proxy_filter;
 struct proxy_modules;
 struct proxy_trace;
 struct module_canary;
+struct module_subrequest;
 
 /* The steps of a request, in order: X(name, function, condition). After PROXY_NEXT, the next step
  * whose condition holds runs. A jump ignores the target's condition. The steps after CLOSED are
@@ -38,14 +39,16 @@ struct module_canary;
 #define PROXY_STEPS(X)                                                                             \
     X(CLIENT_IP, client_ip_resolve, true)                                                          \
     X(ALLOW_LIST, proxy_access_client, r->proxy->access.has_allow_list)                            \
-    X(CLIENT_LIMITS, proxy_limits_client, r->proxy->has_client_limits)                             \
+    X(CLIENT_LIMITS, proxy_limits_client, r->proxy->has_client_limits && r->subrequest == NULL)    \
     X(PATH, proxy_match_path, true)                                                                \
     X(NAMESPACE, proxy_match_namespace, true)                                                      \
+    X(SUBREQUEST, module_subrequest_check, r->subrequest != NULL)                                  \
     X(HOST, proxy_access_host, r->proxy->access.has_host_rules)                                    \
     X(CLIENT_CERT, proxy_mtls_check, catalog_uses_mtls(r->proxy->catalog))                         \
     X(OPTIONS, proxy_hops_options, proxy_hops_is_asterisk_form(r))                                 \
     X(BEFORE_ROUTE, proxy_policy_before_route, r->ns->reserved.types != 0)                         \
     X(MATCH, proxy_match_route, true)                                                              \
+    X(INHERIT_CREDENTIAL, module_subrequest_inherit, r->subrequest != NULL)                        \
     X(GRPC, proxy_grpc_begin, !r->down->request->no_body)                                          \
     X(ACCESS, proxy_policy_step, policy_has(r->policy, POLICY_ACCESS))                             \
     X(EARLY_RESPONSE, proxy_policy_step, policy_has(r->policy, POLICY_EARLY_RESPONSE))             \
@@ -298,7 +301,8 @@ struct proxy_request {
     uint32_t functions;           /* script_program_functions(), once the program has started */
     /* the modules' view of the request; NULL before START_MODULES */
     const struct script_exchange *script;
-    struct script_run *run; /* NULL: not started, or ended */
+    struct script_run *run;                     /* NULL: not started, or ended */
+    const struct module_subrequest *subrequest; /* NULL: not made by ctx.fetchRoute() */
 
     struct http_headers headers; /* of the upstream request */
     bool headers_complete;       /* proxy_headers_complete() has run */

@@ -40,6 +40,9 @@ struct harness_route {
         VEC_OF(struct failure);
     } failures;  /* of unreleased requests */
     bool silent; /* failures are not logged */
+    struct {
+        VEC_OF(struct harness_route *);
+    } targets; /* of ctx.fetchRoute() */
 };
 
 static struct model_resource *decode_resource(enum model_kind kind, const json_t *fields,
@@ -204,12 +207,38 @@ const char *harness_route_error(const struct harness_route *r, const struct exch
     return NULL;
 }
 
+/* Returns the route if it matches the request, or NULL. */
+static struct catalog_route *match(const struct harness_route *r, const struct http_head *head)
+{
+    const struct router *router = catalog_router(r->catalog, (struct str){0});
+    const struct str path = str_slice(head->target, 0, str_index(head->target, '?', 0));
+    struct router_match found;
+    if (router == NULL || router_find(router, head->method, path, &found) != ROUTER_FOUND)
+        return NULL;
+    return found.target;
+}
+
+static struct proxy *find_proxy(void *user, const struct http_head *request)
+{
+    const struct harness_route *r = user;
+    for (size_t i = 0; i < r->targets.n; i++)
+        if (match(r->targets.v[i], request) != NULL)
+            return r->targets.v[i]->proxy;
+    return r->proxy;
+}
+
+void harness_route_add_target(struct harness_route *r, struct harness_route *target)
+{
+    vec_push(&r->targets, target);
+}
+
 static void open_proxy(struct harness_route *r)
 {
     const struct config *c = r->harness->config;
     struct proxy_options options = http_setup_proxy(c);
     options.on_failure = on_failed;
     options.on_failure_user = r;
+    options.find_proxy = find_proxy;
     struct http_client *client = r->memory != NULL ? r->memory : r->harness->client;
     r->proxy = proxy_create(r->harness->loop, r->catalog, client, &options);
 }
@@ -263,6 +292,7 @@ void harness_route_destroy(struct harness_route *r)
     while (harness_route_pump(r)) {
     }
     proxy_destroy(r->proxy);
+    vec_finish(&r->targets);
     vec_finish(&r->requests);
     vec_finish(&r->upstreams);
     vec_finish(&r->unreported);
@@ -340,13 +370,8 @@ struct exchange *harness_route_next_upstream(struct harness_route *r)
 
 bool harness_route_link(struct harness_route *r, const struct http_head *head, struct err *e)
 {
-    const struct router *router = catalog_router(r->catalog, (struct str){0});
-    const struct str path = str_slice(head->target, 0, str_index(head->target, '?', 0));
-    struct router_match match;
-    if (router == NULL || router_find(router, head->method, path, &match) != ROUTER_FOUND)
-        return true;
-    struct catalog_route *route = match.target;
-    return !catalog_route_has_program(route) ||
+    struct catalog_route *route = match(r, head);
+    return route == NULL || !catalog_route_has_program(route) ||
            catalog_route_link(route, r->harness->vm, e) != NULL;
 }
 

@@ -17,6 +17,9 @@ struct harness_route *harness_route_create(struct harness *s, const json_t *fiel
                                            const json_t *service, const struct source_list *modules,
                                            bool real, struct model_problems *problems);
 
+/* Lets ctx.fetchRoute() of r's modules reach target, which must outlive r. */
+void harness_route_add_target(struct harness_route *r, struct harness_route *target);
+
 /* Destroys the route and drops requests in progress. Accepts NULL. */
 void harness_route_destroy(struct harness_route *r);
 

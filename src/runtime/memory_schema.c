@@ -76,6 +76,15 @@ bool memory_schema_check_collection(const struct memory_schema *s, const struct 
     return false;
 }
 
+bool memory_schema_check_options(const struct memory_schema *s, const json_t *schema,
+                                 const char *module, const json_t *options, struct err *e)
+{
+    const struct model_ref ref = {
+        .kind = MODEL_MODULE, .ns = STR("default"), .name = str_of(module)};
+    return !has_schema(schema) ||
+           (validate(s, &ref, schema, NULL, e) && validate(s, &ref, schema, options, e));
+}
+
 bool memory_schema_check_document(const struct memory_schema *s, const json_t *schema,
                                   const struct model_document *d, struct err *e)
 {

@@ -18,6 +18,11 @@ struct memory_schema {
 bool memory_schema_check_collection(const struct memory_schema *s, const struct model_collection *c,
                                     struct err *e) __attribute__((warn_unused_result));
 
+/* Validates a module's options against its optionsSchema, likewise. */
+bool memory_schema_check_options(const struct memory_schema *s, const json_t *schema,
+                                 const char *module, const json_t *options, struct err *e)
+    __attribute__((warn_unused_result));
+
 /* Validates a document against its collection's schema; NULL and null mean no schema. Returns false
  * and fills e if it does not match. */
 bool memory_schema_check_document(const struct memory_schema *s, const json_t *schema,

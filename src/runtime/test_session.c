@@ -126,6 +126,41 @@ static bool load_modules(struct test_session *s, const json_t *names, struct sou
     return true;
 }
 
+/* Checks the options of the modules that the test names, and adds them to the route's fields. */
+static bool add_options(struct test_session *s, const json_t *args, struct model_problems *problems)
+{
+    json_t *all = json_object();
+    size_t i = 0;
+    const json_t *entry = NULL;
+    json_array_foreach(json_object_get(args, "options"), i, entry)
+    {
+        const char *name = json_string_value(json_array_get(json_object_get(args, "modules"), i));
+        const struct source *file = sources_find(s->sources, NULL, name, problems);
+        json_t *options = json_object_get(entry, "options");
+        struct err e = {0};
+        if (file == NULL || options == NULL)
+            continue;
+        (void)json_object_set(all, file->name, options);
+        if (!memory_schema_check_options(&s->harness.state.schema,
+                                         json_object_get(entry, "optionsSchema"), file->name,
+                                         options, &e))
+            model_problems_add(problems, "options", "%s", e.msg);
+    }
+    if (json_object_size(all) > 0)
+        (void)json_object_set(json_object_get(args, "route"), "moduleOptions", all);
+    json_decref(all);
+    return problems->n == 0;
+}
+
+static void add_targets(const struct test_session *s, struct harness_route *r, const json_t *ids)
+{
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        const json_int_t id = json_integer_value(json_array_get(ids, i));
+        if (id >= 1 && (size_t)id <= s->routes.n)
+            harness_route_add_target(r, s->routes.v[id - 1]);
+    }
+}
+
 static json_t *make_route(struct test_session *s, const json_t *args, struct err *e)
 {
     if (s->routes.n >= ROUTES_MAX) {
@@ -143,13 +178,16 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
         return NULL;
     }
     sources_set_api(s->sources, api);
-    if (load_modules(s, json_object_get(args, "modules"), &list, &problems))
+    if (load_modules(s, json_object_get(args, "modules"), &list, &problems) &&
+        add_options(s, args, &problems))
         r = harness_route_create(&s->harness, json_object_get(args, "route"),
                                  json_is_object(service) ? service : NULL, &list, false, &problems);
-    if (r == NULL)
+    if (r == NULL) {
         join_problems(&problems, e);
-    else
+    } else {
+        add_targets(s, r, json_object_get(args, "targets"));
         vec_push(&s->routes, r);
+    }
     vec_finish(&list);
     model_problems_finish(&problems);
     return r != NULL ? json_pack("{s:I}", "route", (json_int_t)s->routes.n) : NULL;
@@ -607,8 +645,8 @@ void test_session_destroy(struct test_session *s)
         return;
     if (s->program != NULL)
         cancel_pending(s);
-    for (size_t i = 0; i < s->routes.n; i++)
-        harness_route_destroy(s->routes.v[i]);
+    for (size_t i = s->routes.n; i > 0; i--) /* targets are older than their users */
+        harness_route_destroy(s->routes.v[i - 1]);
     harness_route_destroy(s->program);
     harness_close(&s->harness);
     sources_destroy(s->sources);

@@ -1,6 +1,7 @@
 /* Test session: one running test file, with its program and the routes that its tests create.
  * "dgate/test" (js/tool/test) sends JSON commands, which complete from the loop:
  *   {"op":"route","modules":["auth.ts"],"route":{...},"service":{...}|null} -> {"route":n}
+ *       with "options":[{"options","optionsSchema"}|null], one per module, and "targets":[n]
  *   {"op":"request","route":n,"method","target","host","address","headers","body"}
  *       -> {"request":n}
  *   {"op":"next"} -> the next event:

@@ -27,6 +27,8 @@ struct str script_function_name(enum script_function f)
         return STR("errorHandler");
     case SCRIPT_REQUEST_HANDLER:
         return STR("requestHandler");
+    case SCRIPT_REQUEST_FINISHED:
+        return STR("requestFinished");
     case SCRIPT_SCHEDULED:
         return STR("scheduled");
     case SCRIPT_TOP_LEVEL:

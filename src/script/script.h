@@ -16,6 +16,7 @@
 #include "script/source_location.h"
 
 struct fetch_options;
+struct http_client;
 struct loop;
 struct script_clock;
 struct script_metrics;
@@ -141,6 +142,7 @@ enum script_function {
     SCRIPT_REQUEST_HANDLER,
     SCRIPT_FUNCTION_COUNT,
     SCRIPT_TOP_LEVEL = SCRIPT_FUNCTION_COUNT, /* not a function: runs when a module is loaded */
+    SCRIPT_REQUEST_FINISHED = 6,              /* not a chain: see script_finish_begin() */
     SCRIPT_SCHEDULED = 15, /* has no request: script_scheduled.h, js/runtime/scheduled.ts */
 };
 
@@ -218,6 +220,14 @@ enum { SCRIPT_STATE_RESULT_MAX = 8 * 1024 * 1024 };
 
 enum script_side { SCRIPT_REQUEST_BODY, SCRIPT_UPSTREAM_BODY, SCRIPT_SIDE_COUNT };
 
+/* The transport of ctx.fetchRoute(), for one request. It may outlive the request.
+ * http_client_destroy() of client releases the whole struct. */
+struct script_routes {
+    struct http_client *client; /* its exchanges go to the routes of the request's namespace */
+    struct str origin;          /* "https://host:port" of the request */
+    bool is_closed;             /* the proxy has stopped: open no more exchanges */
+};
+
 /* Proxy callbacks for streamed bodies: those that a module reads (script_run_feed()) and the one
  * that it produces (script_run_pull()). They are called while JavaScript runs, so they must not end
  * the run or call any script_run_*() function other than script_run_feed*(). */
@@ -235,6 +245,8 @@ struct script_stream_ops {
     /* Ends the response body, or aborts it if error is set. No call follows. error is valid during
      * the call. When a limit is exceeded, the call may come from the loop. */
     void (*finish)(void *user, const char *error);
+    /* Creates the transport of ctx.fetchRoute(), which the run then owns. May return NULL. */
+    struct script_routes *(*open_routes)(void *user);
 };
 
 struct script_param {
@@ -303,6 +315,9 @@ struct script_exchange {
     bool streams_body;
     /* a module listens to request.signal: the run lasts as long as the response */
     bool watches_client;
+    /* For a program with SCRIPT_REQUEST_FINISHED, set before the run is detached or cancelled. The
+     * run then switches to this copy, and waits for script_finish_begin(). */
+    struct script_exchange *successor;
 };
 
 /* Returns "fetchUpstream", ... */
@@ -462,6 +477,12 @@ void script_run_detach(struct script_run *r);
  * like script_run_detach(). The current call continues until its promise settles, within the same
  * limits. */
 void script_run_cancel(struct script_run *r);
+
+/* Calls the requestFinished function of each module that the request reached, and takes ownership
+ * of r, which has switched to its exchange's successor. outcome is JSON, as js/runtime/finished.ts
+ * reads it. release is called when the run no longer needs outcome and that exchange. */
+void script_finish_begin(struct script_run *r, struct str outcome, void (*release)(void *user),
+                         void *user);
 
 /* Returns the time that the run has spent in JavaScript. */
 uint64_t script_run_cpu_ns(const struct script_run *r);

@@ -60,6 +60,7 @@ void script_module_init(struct script_module *u, const struct model_module *m,
 void script_module_finish(struct script_module *u)
 {
     free(u->name);
+    free(u->options);
 }
 
 bool script_module_may_log(struct script_module *u, uint64_t now_ms)

@@ -7,6 +7,7 @@
 struct script_module {
     char *name;
     size_t name_len;
+    char *options;               /* on this route, as JSON; NULL: none */
     struct script_limits limits; /* the server's limits with the module's overrides */
     uint64_t credit;             /* log budget, in thousandths of a line */
     uint64_t refilled_ms;

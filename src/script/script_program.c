@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "codec/json/json.h"
+#include "model/module_options.h"
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
 #include "script/realm.h"
@@ -77,7 +78,7 @@ static bool compiled_flag(const struct model_module *m, const char *what)
 }
 
 static bool add_module(struct script_program *p, struct vm_entry *e, uint64_t number,
-                       const struct model_module *m)
+                       const struct model_module *m, const char *options)
 {
     JSContextRef ctx = p->realm->ctx;
     char url[512];
@@ -97,6 +98,7 @@ static bool add_module(struct script_program *p, struct vm_entry *e, uint64_t nu
         JSValueMakeBoolean(ctx, compiled_flag(m, "readsResponseBody")),
         JSValueMakeBoolean(ctx, waits),
         jsvalue_text(ctx, str_of(m->version_of)),
+        jsvalue_text(ctx, str_of(options)),
     };
     if (e->exception != NULL)
         return false;
@@ -111,7 +113,7 @@ static uint32_t number_at(JSContextRef ctx, JSObjectRef list, unsigned at)
 }
 
 /* Reads [function bits, first module of each function..., has fetch handlers, has functions that
- * take a ctx]. */
+ * take a ctx, number of requestFinished functions]. */
 static void read_functions(struct script_program *p, JSObjectRef list)
 {
     const unsigned more = SCRIPT_FUNCTION_COUNT + 1;
@@ -122,6 +124,9 @@ static void read_functions(struct script_program *p, JSObjectRef list)
         p->reads_response = false;
     }
     p->functions = number_at(p->realm->ctx, list, 0);
+    p->finisher_count = number_at(p->realm->ctx, list, more + 2);
+    if (p->finisher_count > 0)
+        p->functions |= 1U << SCRIPT_REQUEST_FINISHED;
     for (unsigned i = 0; i < SCRIPT_FUNCTION_COUNT; i++) {
         const uint32_t index = number_at(p->realm->ctx, list, i + 1);
         p->first[i] = index < p->module_count ? index : 0;
@@ -213,7 +218,7 @@ static bool load_modules(struct script_program *p, const struct model_module *co
         p->object = JSValueToObject(p->realm->ctx, object, NULL);
     }
     for (size_t i = 0; ok && i < count; i++)
-        ok = add_module(p, &e, number, modules[i]);
+        ok = add_module(p, &e, number, modules[i], p->modules[i].options);
     ok = ok && (first_awaiting_module(p, modules, count) != NULL || link_modules(p, &e, error));
     return end_entry(p, &e, ok, error);
 }
@@ -237,8 +242,8 @@ static bool is_tracked(const struct model_module *m)
     return strstr(js, "async") == NULL && !compiled_flag(m, "waits");
 }
 
-static void init_modules(struct script_program *p, const struct model_module *const *modules,
-                         size_t count)
+static void init_modules(struct script_program *p, const struct model_route *route,
+                         const struct model_module *const *modules, size_t count)
 {
     const uint64_t now = loop_now_ms(p->vm->loop);
     p->modules = mem_calloc(count, sizeof(*p->modules));
@@ -246,6 +251,10 @@ static void init_modules(struct script_program *p, const struct model_module *co
     for (size_t i = 0; i < count; i++) {
         struct script_module *u = &p->modules[p->module_count++];
         script_module_init(u, modules[i], &p->vm->limits, now);
+        const json_t *options = module_options_of(route, modules[i]);
+        if (options != NULL)
+            u->options = json_dumps(options, JSON_COMPACT);
+        p->may_fetch_route |= str_contains(member(modules[i]->compiled, "js"), STR("fetchRoute"));
         if (u->limits.cpu_ms > p->cpu_ms)
             p->cpu_ms = u->limits.cpu_ms;
         p->is_tracked &= is_tracked(modules[i]);
@@ -315,7 +324,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
     ilist_init(&p->runs);
     ilist_push(&engine->programs, &p->node);
     realm->programs++;
-    init_modules(p, modules, count);
+    init_modules(p, route, modules, count);
     struct err error;
     if (is_queued) {
         script_start_queue(p, modules, count);
@@ -433,7 +442,9 @@ void script_program_count_call(struct script_program *p, const struct script_mod
 {
     const struct script_limits *l = &p->vm->limits;
     const uint64_t now = loop_now_ms(p->vm->loop);
-    if (status == SCRIPT_SHED || f == SCRIPT_SCHEDULED)
+    /* A successful requestFinished would dilute the terminations of the other functions. */
+    if (status == SCRIPT_SHED || f == SCRIPT_SCHEDULED ||
+        (f == SCRIPT_REQUEST_FINISHED && status == SCRIPT_OK))
         return;
     if (now - p->window_ms > l->stops_window_ms) {
         p->window_ms = now;

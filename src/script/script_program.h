@@ -36,9 +36,11 @@ struct script_program {
     bool is_tracked; /* every "await" in its modules restores the request's context */
     bool reads_request;
     bool reads_response;
-    uint64_t window_ms; /* start of the circuit breaker's window */
-    uint32_t calls;     /* calls in the window */
-    uint32_t stops;     /* calls in the window that the CPU or heap limit terminated */
+    bool may_fetch_route;    /* the code of a module mentions ctx.fetchRoute() */
+    uint32_t finisher_count; /* modules with a requestFinished function */
+    uint64_t window_ms;      /* start of the circuit breaker's window */
+    uint32_t calls;          /* calls in the window */
+    uint32_t stops;          /* calls in the window that the CPU or heap limit terminated */
 };
 
 /* Removes the program from a JavaScript engine instance that is being destroyed. Its runs fail with

@@ -11,8 +11,10 @@
 
 #include "base/mem.h"
 #include "base/now.h"
+#include "http/client/http_client.h"
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/mmap.h"
+#include "script/script_finish.h"
 #include "script/script_job.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
@@ -34,6 +36,14 @@ struct str script_run_request_id(const struct script_run *r)
 struct str script_run_trace_id(const struct script_run *r)
 {
     return r->x != NULL ? r->x->trace : str_of(r->trace_id);
+}
+
+struct script_routes *script_run_routes(struct script_run *r)
+{
+    const struct script_stream_ops *ops = r->x != NULL ? r->x->stream_ops : NULL;
+    if (r->routes == NULL && ops != NULL && ops->open_routes != NULL)
+        r->routes = ops->open_routes(r->x->stream_user);
+    return r->routes;
 }
 
 static enum script_limit limit_of(enum script_status status)
@@ -126,8 +136,9 @@ static void stop_detached(struct script_run *r, enum script_status status)
     char text[LIMIT_TEXT_MAX];
     if (status == SCRIPT_WALL) {
         (void)snprintf(text, sizeof(text), "%s did not settle within %llu ms (limit wall)",
-                       r->is_cancelled ? "the work of a cancelled request"
-                                       : "the promise passed to ctx.waitUntil()",
+                       r->finish != NULL ? "the work of requestFinished or ctx.waitUntil()"
+                       : r->is_cancelled ? "the work of a cancelled request"
+                                         : "the promise passed to ctx.waitUntil()",
                        (unsigned long long)r->module->limits.wall_ms);
         script_wait_until_end(r, text);
         return;
@@ -141,7 +152,7 @@ static void stop_detached(struct script_run *r, enum script_status status)
 static void stop(struct script_run *r, enum script_status status)
 {
     r->vm->limit_hits[limit_of(status)]++;
-    if (r->x == NULL) {
+    if (r->x == NULL || (r->finish != NULL && !r->calling)) {
         stop_detached(r, status);
         return;
     }
@@ -352,8 +363,8 @@ void script_run_enter(struct script_run *r, struct str error_text)
         jsvalue_uint(ctx, script_vm_slot(r->handle)),
         jsvalue_uint(ctx, r->call),
         jsvalue_uint(ctx, f),
-        f == SCRIPT_ERROR_HANDLER || f == SCRIPT_SCHEDULED ? jsvalue_text(ctx, error_text)
-                                                           : JSValueMakeUndefined(ctx),
+        f == SCRIPT_ERROR_HANDLER || f > SCRIPT_TOP_LEVEL ? jsvalue_text(ctx, error_text)
+                                                          : JSValueMakeUndefined(ctx),
     };
     const JSValueRef result = vm_entry_call(&e, REALM_RUN, ARRAY_LEN(argv), argv);
     script_vm_drain_outbox(vm);
@@ -502,6 +513,11 @@ void script_run_destroy(struct script_run *r)
     free(r->trace_id);
     free(r->traceparent);
     free(r->tracestate);
+    free(r->caller);
+    if (r->routes != NULL)
+        http_client_destroy(r->routes->client);
+    if (r->finish != NULL)
+        script_finish_destroy(r->finish);
     release(r);
 }
 
@@ -530,6 +546,14 @@ void script_run_detach(struct script_run *r)
     r->awaits_service = p->has_fetch_handler && p->has_service && !r->x->response_sent &&
                         r->function != SCRIPT_RESPONSE_MODIFIER;
     r->vm->bindings->body_drop(r); /* the body's cancel() may call ctx.waitUntil() */
+    if (p->may_fetch_route && (r->unsettled > 0 || r->x->successor != NULL))
+        (void)script_run_routes(r);
+    if (r->x->successor != NULL) {
+        timeout_clear(&r->wall);
+        r->vm->bindings->body_detach(r, r->x);
+        r->x = r->x->successor;
+        return;
+    }
     const bool continues =
         r->unsettled > 0 && p->realm != NULL && script_wait_until_reserve_slot(r);
     if (!continues && !script_run_defer_end(r)) {
@@ -542,6 +566,8 @@ void script_run_detach(struct script_run *r)
         r->traceparent = mem_dup(r->x->traceparent.p, r->x->traceparent.len);
     if (r->x->tracestate.len > 0)
         r->tracestate = mem_dup(r->x->tracestate.p, r->x->tracestate.len);
+    if (r->x->caller.len > 0)
+        r->caller = mem_dup(r->x->caller.p, r->x->caller.len);
     struct script_exchange *x = r->x;
     r->x = NULL;
     script_wait_until_add(r);

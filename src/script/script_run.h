@@ -41,6 +41,7 @@ struct script_run {
     char *trace_id;    /* trace ID, once x is NULL */
     char *traceparent; /* the same for the trace headers; NULL: none */
     char *tracestate;
+    char *caller;      /* the same for the caller; NULL: anonymous */
     int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */
     bool is_cancelled; /* set by script_run_cancel() */
     bool is_dropped;   /* destroy it even if promises are unsettled */
@@ -73,6 +74,8 @@ struct script_run {
     uint32_t fetch_count;  /* total started */
     uint32_t stream_count; /* total opened */
     struct script_body_stream body_stream;
+    struct script_routes *routes; /* owned; NULL until script_run_routes() */
+    struct script_finish *finish; /* owned; NULL until script_finish_begin() */
 };
 
 /* Runs the program's asynchronous top-level code as the call of this run, with the limits of
@@ -116,6 +119,9 @@ void script_run_abandon(struct script_run *r);
 /* Return the request ID and the trace ID. */
 struct str script_run_request_id(const struct script_run *r);
 struct str script_run_trace_id(const struct script_run *r);
+
+/* Returns the transport of ctx.fetchRoute(), creating it on first use, or NULL. */
+struct script_routes *script_run_routes(struct script_run *r);
 
 /* Returns the JavaScript context of the run's modules. */
 JSContextRef script_run_context(const struct script_run *r);

@@ -60,7 +60,7 @@ static void release_slot(struct script_run *r)
 void script_wait_until_add(struct script_run *r)
 {
     struct script_vm *vm = r->vm;
-    assert(r->x == NULL && !ilist_linked(&r->detached_node));
+    assert((r->x == NULL || r->finish != NULL) && !ilist_linked(&r->detached_node));
     ilist_push(&vm->detached, &r->detached_node);
     if (r->is_end_queued)
         return; /* it needs no slot */

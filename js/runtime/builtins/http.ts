@@ -46,6 +46,7 @@ export interface Call {
     body: Bytes | Content | Stream;
     signal: Signal | null;
     owner: number; // the request whose Request it was made from; 0: none
+    routeOf?: number; // for ctx.fetchRoute(): the request whose routes serve it
 }
 
 // The body of an option; a plain object goes as JSON.
@@ -65,7 +66,7 @@ function signalOf(from: Request | undefined, options: FetchOptions): Signal | nu
     return signal instanceof ClientSignal ? signal.inherited() : signal;
 }
 
-function describeCall(input: unknown, options: FetchOptions): Call {
+export function describeCall(input: unknown, options: FetchOptions): Call {
     const from = requestIn(input);
     const owner = (from === undefined ? 0 : ownerOf(from)) || (isRequest(options) ? ownerOf(options) : 0);
     requireOwner(owner, "the Request");
@@ -97,7 +98,9 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
     // Any request may use what top-level code has fetched. Untracked code cannot tell its request.
     const { isTopLevel, isTracked } = currentRequest();
     const owner = isTracked && !isTopLevel ? handle : 0;
-    const faked = fetchHook.fake?.(call.url, call.method, [...call.headers].flat(), body);
+    const isRoute = call.routeOf !== undefined;
+    if (call.routeOf !== undefined) requireOwner(call.routeOf, "the ctx");
+    const faked = isRoute ? undefined : fetchHook.fake?.(call.url, call.method, [...call.headers].flat(), body);
     if (faked !== undefined) {
         const answered = faked.then(
             (a) => ofAnswer(handle, owner, call.method, [`${a.status} 0 0 ${call.url}\n\n${a.headers.flat().join("\n")}`, a.body]).response,
@@ -134,7 +137,7 @@ function start(call: Call, body: Bytes | undefined, upload?: Upload): Promise<Re
             },
         });
         try {
-            host.fetch(handle, ticket, head, call.redirect, upload?.length ?? body);
+            host.fetch(handle, ticket, head, call.redirect, upload?.length ?? body, isRoute);
         } catch (error) {
             removeWaiting(handle, ticket);
             upload?.stop(error);
@@ -166,7 +169,7 @@ export function send(call: Call): Promise<Response> {
     const length = typeof call.body === "object" && call.body !== null ? NativeStream.lengthOf(call.body) : -1;
     const source = sourceOf(call.body as Content | Stream);
     if (source === undefined) return start(call, (call.body as Bytes | null) ?? undefined);
-    return fetchHook.fake !== undefined ? startWithAll(call, source) : start(call, undefined, new Upload(source, length));
+    return fetchHook.fake !== undefined && call.routeOf === undefined ? startWithAll(call, source) : start(call, undefined, new Upload(source, length));
 }
 
 export function fetch(input?: unknown, options?: FetchOptions | null): Promise<Response> {

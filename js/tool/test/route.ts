@@ -2,6 +2,7 @@
 
 import { Fake, fieldsOf, type Answers } from "./answers";
 import { decodeBody, encodeBody, Message, type BodyInit } from "./bodies";
+import { requireKnown } from "./options";
 import {
     ask,
     fakeFetch as setFakeFetch,
@@ -25,6 +26,7 @@ export interface RouteOptions {
     path?: string;
     paths?: string[];
     moduleApi?: string;
+    routes?: Route[];
     upstream?: Answers | Fake;
     service?: { urls?: string[]; [field: string]: unknown };
     [field: string]: unknown;
@@ -57,6 +59,24 @@ export function moduleName(module: unknown): string {
     throw new TypeError(
         'a module must be a path such as "./auth.ts", or the result of import * as name from "./auth"',
     );
+}
+
+interface ModuleEntry {
+    module: unknown;
+    options?: object;
+    optionsSchema?: unknown;
+}
+
+// Returns true for { module, options }, which is not the exports of a file.
+function isEntry(given: unknown): given is ModuleEntry {
+    if (typeof given !== "object" || given === null || !("module" in given)) return false;
+    return !Object.values(files).some((exportsOf) => exportsOf() === given);
+}
+
+function optionsOf(given: unknown): object | null {
+    if (!isEntry(given)) return null;
+    requireKnown("a module entry", given, "module", "options", "optionsSchema");
+    return { options: given.options ?? {}, optionsSchema: given.optionsSchema };
 }
 
 // --- what goes on in the test at hand ---
@@ -176,6 +196,8 @@ function targetOf(path: string, query: Record<string, string> | undefined): stri
 export class Route {
     readonly upstream: Fake | undefined;
     readonly #modules: string[];
+    readonly #options: (object | null)[];
+    readonly #targets: Route[];
     readonly #api: string;
     readonly #fields: Record<string, unknown>;
     readonly #service: object | null;
@@ -183,8 +205,12 @@ export class Route {
     #made: { turn: Turn; id: Promise<number> } | undefined;
 
     constructor(modules: unknown, options: RouteOptions) {
-        const { path, moduleApi = "auto", upstream: answers, service, ...fields } = options;
-        this.#modules = (Array.isArray(modules) ? modules : [modules]).map(moduleName);
+        const { path, moduleApi = "auto", routes = [], upstream: answers, service, ...fields } = options;
+        const entries: unknown[] = Array.isArray(modules) ? modules : [modules];
+        this.#modules = entries.map((entry) => moduleName(isEntry(entry) ? entry.module : entry));
+        this.#options = entries.map(optionsOf);
+        if (!Array.isArray(routes) || !routes.every((r) => r instanceof Route)) throw new TypeError("routes must be a list of results of route()");
+        this.#targets = routes;
         this.#api = String(moduleApi);
         this.#fields = path === undefined ? fields : { paths: [path], ...fields };
         const hasService = answers !== undefined || service !== undefined;
@@ -198,9 +224,13 @@ export class Route {
     }
 
     async #make(): Promise<number> {
+        const targets: number[] = [];
+        for (const target of this.#targets) targets.push(await target.#ready());
         const made = await ask<{ route: number }>({
             op: "route",
             modules: this.#modules,
+            options: this.#options,
+            targets,
             api: this.#api,
             route: this.#fields,
             service: this.#service,

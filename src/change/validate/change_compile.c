@@ -127,6 +127,11 @@ static void check_schema(const struct change_compile *c, const struct change_par
         is_larger(e->resource->collection.schema, max))
         change_check_problem(&c->result->problems, e->path, "schema",
                              "it has more than %zu bytes (limits.schema_max)", max);
+    if (change_part_is(e, CHANGE_PUT, MODEL_MODULE) && e->resource->module.options_schema != NULL &&
+        is_larger(e->resource->module.options_schema, max)) {
+        change_check_problem(&c->result->problems, e->path, "optionsSchema",
+                             "it has more than %zu bytes (limits.schema_max)", max);
+    }
     const char *policy = NULL;
     const json_t *section = section_of(e, &policy);
     if (section != NULL && is_larger(section, max))

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/vec.h"
 #include "change/validate/change_check.h"
+#include "change/validate/options_check.h"
 #include "codec/json/json.h"
 
 enum { BATCH_BYTES = 1024 * 1024, BATCH_DOCUMENTS = 1000 };
@@ -34,7 +35,8 @@ struct change_schema {
     struct change_view *view;
     struct batches batches;
     struct hmap filling;
-    size_t at; /* index of the running batch */
+    struct options_check *options; /* runs after the batches; NULL: nothing to check */
+    size_t at;                     /* index of the running batch */
     const struct change_host *host;
     struct model_problems *problems;
     void (*done)(void *user, const struct err *error);
@@ -134,7 +136,8 @@ struct change_schema *change_schema_collect(struct change_view *v, const struct 
     for (size_t i = 0; i < n; i++)
         if (change_part_is(&parts[i], CHANGE_PUT, MODEL_DOCUMENT) && !(only_new && parts[i].same))
             add_document(s, &parts[i]);
-    if (s->batches.n > 0)
+    s->options = options_check_collect(v, parts, n);
+    if (s->batches.n > 0 || s->options != NULL)
         return s;
     change_schema_destroy(s);
     return NULL;
@@ -151,6 +154,7 @@ void change_schema_destroy(struct change_schema *s)
         buf_finish(&b->key);
         free(b);
     }
+    options_check_destroy(s->options);
     vec_finish(&s->batches);
     hmap_finish(&s->filling);
     free(s);
@@ -184,7 +188,7 @@ static void on_validated(void *user, const json_t *problems, const struct err *e
     for (size_t i = 0; i < json_array_size(problems); i++)
         add_problem(s, b, json_array_get(problems, i));
     s->at++;
-    if (error != NULL || s->at == s->batches.n)
+    if (error != NULL || (s->at == s->batches.n && s->options == NULL))
         s->done(s->user, error);
     else
         next(s);
@@ -192,6 +196,10 @@ static void on_validated(void *user, const json_t *problems, const struct err *e
 
 static void next(struct change_schema *s)
 {
+    if (s->at == s->batches.n) {
+        options_check_run(s->options, s->host, s->problems, s->done, s->user);
+        return;
+    }
     const struct batch *b = s->batches.v[s->at];
     const struct change_part *named = b->collection != NULL ? b->collection : b->documents.v[0];
     json_t *documents = json_array();

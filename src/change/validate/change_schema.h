@@ -1,5 +1,6 @@
 /* JSON Schema validation of a request: checks the schemas of the collections that it puts, and its
- * documents against their collections' schemas. Internal to change/. */
+ * documents against their collections' schemas, and then module options (options_check.h).
+ * Internal to change/. */
 #ifndef CHANGE_VALIDATE_CHANGE_SCHEMA_H
 #define CHANGE_VALIDATE_CHANGE_SCHEMA_H
 

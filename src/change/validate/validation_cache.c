@@ -92,6 +92,7 @@ static unsigned function_of(struct str name)
         {"responseModifier", CHANGE_RESPONSE_MODIFIER},
         {"errorHandler", CHANGE_ERROR_HANDLER},
         {"requestHandler", CHANGE_REQUEST_HANDLER},
+        {"requestFinished", CHANGE_REQUEST_FINISHED},
         {"fetch", CHANGE_PROGRAM},
     };
     for (size_t i = 0; i < ARRAY_LEN(known); i++)

@@ -41,6 +41,7 @@ enum change_function {
     CHANGE_ERROR_HANDLER = 8,
     CHANGE_REQUEST_HANDLER = 16,
     CHANGE_PROGRAM = 32, /* a default export with fetch() */
+    CHANGE_REQUEST_FINISHED = 256,
 };
 
 struct change_module {

@@ -549,7 +549,7 @@ static void begin_exchange(struct fetch *f)
         .events = &events,
         .user = f,
     };
-    f->x = http_client_open(client_for(f->pool, &f->url), &request);
+    f->x = http_client_open(q->client != NULL ? q->client : client_for(f->pool, &f->url), &request);
     tls_client_config_release(request.tls_config);
     if (q->has_body && f->body.len > 0)
         exchange_send_data(f->x, buf_str(&f->body));
@@ -579,7 +579,8 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
         return rc;
     if (!add_default(f, STR("User-Agent"), STR("DGate-Client/1.0")) ||
         !add_default(f, STR("Accept"), STR("*/*")) ||
-        !add_default(f, STR("Accept-Encoding"), str_of(content_coding_accepted)))
+        (request->client == NULL &&
+         !add_default(f, STR("Accept-Encoding"), str_of(content_coding_accepted))))
         return err_set(e, ERR_TOO_LARGE, "the headers are too large");
     f->body_ended = !request->streams_body;
     if (f->body_ended) {

@@ -11,6 +11,7 @@
 
 struct fetch;
 struct fetch_pool;
+struct http_client;
 struct loop;
 struct protected_listener;
 struct resolver;
@@ -41,8 +42,9 @@ struct fetch_request {
     bool streams_body;          /* with has_body: it comes from fetch_write() instead */
     int64_t stream_length;      /* of such a body; HTTP_LENGTH_UNKNOWN: it is sent in chunks */
     enum fetch_redirect redirect;
-    struct str ca_pem;      /* replaces the system's CA bundle; may be empty */
-    bool forbids_downgrade; /* a redirect from https to http fails */
+    struct http_client *client; /* replaces the pool's connections; borrowed; may be NULL */
+    struct str ca_pem;          /* replaces the system's CA bundle; may be empty */
+    bool forbids_downgrade;     /* a redirect from https to http fails */
 };
 
 /* The final response head; valid during the event. */

@@ -166,6 +166,22 @@ static bool owns_header(const void *config, struct str name)
     return auth_config_owns_header(config, name);
 }
 
+static enum policy_credential credential_at(const void *config, struct str name, bool is_query)
+{
+    const struct auth_config *a = config;
+    if (is_query) {
+        const bool is_read =
+            str_eq(name, a->key_query) || (a->jwt != NULL && str_eq(name, a->jwt->query));
+        return is_read && name.len > 0 ? POLICY_CREDENTIAL_WHOLE : POLICY_CREDENTIAL_NONE;
+    }
+    if (str_eq_nocase(name, a->key_header) ||
+        (str_eq_nocase(name, STR("Authorization")) && (a->realm.len > 0 || a->jwt != NULL)))
+        return POLICY_CREDENTIAL_WHOLE;
+    const bool is_named = a->forward != NULL && a->forward->send != NULL &&
+                          forward_auth_config_sends(a->forward, name);
+    return is_named ? POLICY_CREDENTIAL_PART : POLICY_CREDENTIAL_NONE;
+}
+
 static struct str mask_url(const void *config, struct str url, struct arena *arena)
 {
     return auth_config_mask(config, url, arena);
@@ -190,6 +206,7 @@ const struct policy_type auth_policy = {
     .phases[POLICY_AUTH_HEADERS] = set_headers,
     .response_headers = response_headers,
     .owns_header = owns_header,
+    .credential = credential_at,
     .caller_key = caller_key,
     .mask_url = mask_url,
 };

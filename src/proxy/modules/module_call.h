@@ -14,6 +14,7 @@ struct proxy_modules {
     struct buf sent_bodies[SCRIPT_SIDE_COUNT]; /* module-written bodies that are being sent */
     bool pending;                              /* a call is in progress */
     bool is_partial;                           /* the upstream sent a partial body (206) */
+    bool has_passed_modifiers;                 /* no requestModifier responded or failed */
     struct script_outcome outcome;
 };
 

@@ -14,6 +14,7 @@
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 
@@ -130,6 +131,7 @@ const struct script_stream_ops module_stream_flow = {
     .write = write_chunk,
     .abandon_upstream = recall,
     .finish = finish,
+    .open_routes = module_subrequest_open,
 };
 
 void module_stream_request_data(struct proxy_request *r, struct str data)

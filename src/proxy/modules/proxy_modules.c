@@ -11,6 +11,7 @@
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/modules/module_bodies.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_finish.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 #include "upstream/endpoint_set.h"
@@ -164,6 +165,7 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
         return proxy_request_jump(r, PROXY_MODULE_RESPONSE);
     if (!apply_changes(r))
         return reject_request(r);
+    r->modules->has_passed_modifiers = true;
     return PROXY_NEXT;
 }
 
@@ -208,6 +210,8 @@ void proxy_modules_end(struct proxy_request *r)
     r->run = NULL;
     r->times.cpu_ns += script_run_cpu_ns(run);
     r->modules->pending = false;
+    if (proxy_request_has_function(r, SCRIPT_REQUEST_FINISHED))
+        module_finish_prepare(r, run);
     if (r->abort_reason != NULL && !r->down->end_sent)
         script_run_cancel(run);
     else
@@ -304,6 +308,8 @@ void proxy_modules_finish(struct proxy_request *r)
     }
     ilist_remove(&m->waiter.node);
     proxy_modules_end(r);
+    if (m->x.successor != NULL)
+        module_finish_run(r);
     buf_finish(&m->x.request_body.written);
     buf_finish(&m->x.upstream_body.written);
     for (size_t i = 0; i < ARRAY_LEN(m->sent_bodies); i++)

@@ -9,6 +9,7 @@
 #include "node/node_series.h"
 #include "proxy/downstream/proxy_access.h"
 #include "proxy/modules/module_stream.h"
+#include "proxy/modules/module_subrequest.h"
 #include "proxy/pipeline/proxy_events.h"
 #include "proxy/proxy_context.h"
 #include "proxy/proxy_policy.h"
@@ -52,6 +53,9 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
     proxy_policy_start(p);
     p->upstream_events = &proxy_events_upstream;
     p->flow = &module_stream_flow;
+    p->create_request = proxy_events_create_request;
+    ilist_init(&p->subrequests);
+    ilist_init(&p->subrequest_parents);
     return p;
 }
 
@@ -59,6 +63,7 @@ void proxy_destroy(struct proxy *p)
 {
     if (p == NULL)
         return;
+    module_subrequest_stop_all(p);
     proxy_policy_stop(p);
     assert(p->stats.active == 0);
     fetch_pool_destroy(p->fetch_pool);

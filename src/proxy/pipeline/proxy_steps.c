@@ -20,6 +20,7 @@
 #include "proxy/modules/module_buffer.h"
 #include "proxy/modules/module_response.h"
 #include "proxy/modules/module_stream.h"
+#include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/modules/proxy_program.h"
 #include "proxy/pipeline/proxy_end.h"

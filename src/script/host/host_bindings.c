@@ -15,6 +15,7 @@ static const struct host_function *const GROUPS[] = {
     host_body_stream_functions, host_stream_functions,   host_decompress_functions,
     host_private_key_functions, host_cipher_functions,   host_derive_functions,
     host_compress_functions,    host_packages_functions, host_metrics_functions,
+    host_route_functions,
 };
 
 /* The first groups serve most requests. A realm creates the other functions when it needs them. */
@@ -31,10 +32,11 @@ static JSValueRef find(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     struct str name = {0};
     if (!jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), text, sizeof(text), &name))
         return JSValueMakeUndefined(ctx);
-    for (size_t g = EAGER_GROUPS; g < ARRAY_LEN(GROUPS); g++)
+    for (size_t g = EAGER_GROUPS; g < ARRAY_LEN(GROUPS); g++) {
         for (const struct host_function *f = GROUPS[g]; f->name != NULL; f++)
             if (str_eq(name, str_of(f->name)))
                 return JSObjectMakeFunctionWithCallback(ctx, NULL, f->call);
+    }
     return JSValueMakeUndefined(ctx);
 }
 

@@ -248,10 +248,11 @@ static bool add_trace_headers(const struct script_run *r, struct arena *a, struc
 
 /* Starts the fetch that the arguments describe. */
 static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValueRef argv[],
-                           struct err *e)
+                           struct http_client *client, struct err *e)
 {
     struct arena *a = fetch_arena(h->fetch);
     struct fetch_request q = {
+        .client = client,
         .redirect = (enum fetch_redirect)jsvalue_number(ctx, argv[3]),
         .has_body = !JSValueIsUndefined(ctx, argv[4]),
     };
@@ -287,6 +288,10 @@ static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     struct fetch_pool *pool = r->vm->fetches;
     if (pool == NULL)
         return jsvalue_throw(ctx, exception, "fetch() is not available here");
+    const bool is_route = host_flag(ctx, argc, argv, 5); /* for ctx.fetchRoute() */
+    const struct script_routes *routes = is_route ? r->routes : NULL;
+    if (is_route && (routes == NULL || routes->is_closed))
+        return jsvalue_throw(ctx, exception, "ctx.fetchRoute() is not available here");
     const uint32_t max = r->module->limits.fetches;
     if (r->fetch_count >= max) {
         script_run_limit_exceeded(r, SCRIPT_LIMIT_FETCHES);
@@ -302,7 +307,7 @@ static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     buf_init(&h->head, HEAD_MAX);
     buf_init(&h->body, HOST_STREAM_WINDOW);
     struct err e = {0};
-    if (begin(h, ctx, argv, &e) != ERR_OK) {
+    if (begin(h, ctx, argv, routes != NULL ? routes->client : NULL, &e) != ERR_OK) {
         fetch_cancel(h->fetch);
         destroy(h);
         return jsvalue_throw(ctx, exception, "%s", e.msg);

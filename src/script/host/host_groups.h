@@ -13,6 +13,7 @@ extern const struct host_function host_state_functions[];
 extern const struct host_function host_cache_functions[];
 extern const struct host_function host_metrics_functions[];
 extern const struct host_function host_fetch_functions[];
+extern const struct host_function host_route_functions[];
 extern const struct host_function host_stream_functions[];
 extern const struct host_function host_body_stream_functions[];
 extern const struct host_function host_decompress_functions[];

@@ -165,6 +165,16 @@ example('merge-responses', async () => {
     });
 });
 
+example('reusable-modules', async () => {
+    await withUpstream((req, res) => res.end('{"name":"Ada"}'), async (BACKEND) => {
+        await withExample('reusable-modules', { BACKEND }, async (gateway) => {
+            assert.deepEqual((await gateway.proxy('/overview')).json, { profile: { name: 'Ada' }, orders: { status: 403 } });
+            await gateway.logged('profile: 1 with status 200');
+            await gateway.logged('overview: 1 with status 200');
+        });
+    });
+});
+
 test('every example has a test', () => {
     const folders = readdirSync('examples', { withFileTypes: true }).filter((entry) => entry.isDirectory());
     assert.deepEqual(new Set(folders.map((entry) => entry.name)), tested);

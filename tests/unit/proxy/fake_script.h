@@ -262,6 +262,15 @@ void script_run_feed_end(struct script_run *r, enum script_side side, const char
     fake_script_record(side, str_of(error));
 }
 
+void script_finish_begin(struct script_run *r, struct str outcome, void (*release)(void *user),
+                         void *user)
+{
+    (void)r;
+    (void)outcome;
+    release(user);
+    fail_msg("no fake program has a requestFinished function");
+}
+
 uint64_t script_run_cpu_ns(const struct script_run *r)
 {
     (void)r;

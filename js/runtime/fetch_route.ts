@@ -1,0 +1,29 @@
+// ctx.fetchRoute(): a fetch whose transport is the proxy itself (src/proxy/modules/module_subrequest.c).
+
+import { describeCall, send, throwIfAborted, type FetchOptions } from "./builtins/http";
+import { requireOwner } from "./current";
+import { fetchUrl } from "./fetch_url";
+import { originOf } from "./forward";
+import { host, Redirect } from "./host";
+import { isLate, lateResult } from "./request_end";
+import type { Response } from "./web/response";
+
+export function fetchRoute(handle: number, input: unknown, init: unknown): Promise<Response> {
+    try {
+        const options = (init ?? {}) as FetchOptions;
+        if (isLate()) return lateResult();
+        // The subrequest carries the credential of the request whose code is running.
+        requireOwner(handle, "the ctx");
+        const origin = originOf(fetchUrl(host.routeOrigin(handle)));
+        const isPath = typeof input === "string" && input.startsWith("/");
+        const call = describeCall(isPath ? origin + input : input, options);
+        if (!call.url.startsWith(`${origin}/`))
+            throw new TypeError(`ctx.fetchRoute() takes a path or a URL of ${origin}, not "${call.url}": use fetch() for other hosts`);
+        const isExplicit = Object.getPrototypeOf(options) === Object.prototype && options.redirect !== undefined;
+        if (call.redirect === Redirect.Follow && isExplicit) throw new TypeError('ctx.fetchRoute() does not follow redirects: redirect is "manual" or "error"');
+        throwIfAborted(call.signal);
+        return send({ ...call, redirect: call.redirect === Redirect.Error ? Redirect.Error : Redirect.Manual, routeOf: handle });
+    } catch (error) {
+        return Promise.reject(error as Error);
+    }
+}

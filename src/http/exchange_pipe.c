@@ -1,0 +1,237 @@
+/* The calls of an owner only record state. One loop task delivers all events. */
+#include "http/exchange_pipe.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/container.h"
+#include "base/mem.h"
+#include "http/exchange_impl.h"
+#include "io/loop.h"
+
+enum { WINDOW = 64 * 1024, CHUNK = 12 * 1024 };
+
+struct side {
+    struct exchange x;
+    struct exchange_pipe *pipe;
+    struct side *peer;
+    struct buf in; /* sent by the peer, and not yet delivered */
+    size_t credit;
+    bool has_end;    /* the peer has ended its direction */
+    bool is_blocked; /* it waits for on_writable */
+};
+
+struct exchange_pipe {
+    struct loop *loop;
+    struct loop_task task;
+    const struct exchange_pipe_events *events;
+    void *user;
+    struct side client;
+    struct side server;
+    bool is_served;
+    struct http_head response; /* in the client's arena */
+    bool has_response;         /* and it is not yet delivered */
+    bool is_failed;
+    enum exchange_reset_code code; /* for the client, if is_failed */
+};
+
+static struct side *side_of(const struct exchange *x)
+{
+    return (struct side *)(uintptr_t)x; /* NOLINT(performance-no-int-to-ptr): the first member */
+}
+
+static void wake(struct exchange_pipe *p)
+{
+    loop_schedule(p->loop, &p->task);
+}
+
+static void fail(struct exchange_pipe *p, enum exchange_reset_code code)
+{
+    if (!p->is_failed)
+        p->code = code;
+    p->is_failed = true;
+    wake(p);
+}
+
+static void grant(struct exchange *x, size_t n)
+{
+    struct side *s = side_of(x);
+    s->credit = n > SIZE_MAX - s->credit ? SIZE_MAX : s->credit + n;
+    if (s->in.len > 0)
+        wake(s->pipe);
+}
+
+static void send_info(struct exchange *x, const struct http_head *head)
+{
+    (void)x;
+    (void)head;
+}
+
+static void send_head(struct exchange *x, const struct http_head *head)
+{
+    struct exchange_pipe *p = side_of(x)->pipe;
+    if (p->is_failed)
+        return;
+    if (!http_head_copy(&p->client.x.arena, head, &p->response)) {
+        fail(p, EXCHANGE_TOO_LARGE);
+        return;
+    }
+    const bool is_bodiless = http_head_is_bodiless(x->request->method, head->status);
+    if (!is_bodiless && (head->no_body || head->ends_message))
+        p->response.content_length = 0;
+    p->response.no_body = is_bodiless;
+    p->has_response = true;
+    wake(p);
+}
+
+static size_t send_space(const struct exchange *x)
+{
+    const struct side *to = side_of(x)->peer;
+    return to->in.len < WINDOW && !to->x.done ? WINDOW - to->in.len : 0;
+}
+
+static void send_data(struct exchange *x, struct str data)
+{
+    struct side *s = side_of(x);
+    struct exchange_pipe *p = s->pipe;
+    if (s->peer->x.done || (s == &p->server && p->response.no_body))
+        return;
+    if (!buf_add(&s->peer->in, data))
+        fail(p, EXCHANGE_TOO_LARGE);
+    s->is_blocked = s->is_blocked || send_space(x) < WINDOW / 2;
+    wake(p);
+}
+
+static void send_end(struct exchange *x, const struct http_headers *trailers)
+{
+    struct side *s = side_of(x);
+    struct exchange_pipe *p = s->pipe;
+    const int64_t length = p->response.content_length;
+    (void)trailers;
+    if (s == &p->server && !p->response.no_body && length >= 0 && x->body_sent != (uint64_t)length)
+        fail(p, EXCHANGE_PROTOCOL);
+    s->peer->has_end = true;
+    wake(p);
+}
+
+static void reset(struct exchange *x, enum exchange_reset_code code)
+{
+    fail(side_of(x)->pipe, code == EXCHANGE_CANCELED ? EXCHANGE_PEER_RESET : code);
+}
+
+static const struct exchange_impl impl = {
+    .grant = grant,
+    .send_info = send_info,
+    .send_head = send_head,
+    .send_data = send_data,
+    .send_end = send_end,
+    .send_space = send_space,
+    .reset = reset,
+};
+
+static bool is_open(const struct side *s)
+{
+    return !s->x.done && !s->x.reset_done && !s->pipe->is_failed;
+}
+
+/* Delivers one chunk and what may follow it. More waits for the next task, so that an endless body
+ * does not starve the loop. */
+static void deliver(struct side *s)
+{
+    char chunk[CHUNK];
+    size_t n = s->in.len < s->credit ? s->in.len : s->credit;
+    n = n < sizeof(chunk) ? n : sizeof(chunk);
+    if (n > 0 && is_open(s)) {
+        /* The event may make the peer send more, which moves the buffer. */
+        memcpy(chunk, buf_str(&s->in).p, n);
+        buf_consume(&s->in, n);
+        s->credit -= n;
+        if (s->in.len > 0)
+            wake(s->pipe);
+        exchange_impl_data(&s->x, (struct str){chunk, n});
+    }
+    if (is_open(s) && s->has_end && s->in.len == 0 && !s->x.end_received)
+        exchange_impl_end(&s->x, NULL);
+    struct side *from = s->peer;
+    if (is_open(from) && from->is_blocked && send_space(&from->x) >= WINDOW / 2) {
+        from->is_blocked = false;
+        exchange_impl_writable(&from->x);
+    }
+}
+
+static void end_side(struct side *s, bool is_complete, enum exchange_reset_code code)
+{
+    if (s->x.done || (!is_complete && !s->pipe->is_failed))
+        return;
+    if (!is_complete && !s->x.reset_done)
+        exchange_impl_reset(&s->x, &(struct exchange_reset){.code = code});
+    exchange_impl_done(&s->x);
+}
+
+static void on_task(struct loop_task *t)
+{
+    struct exchange_pipe *p = container_of(t, struct exchange_pipe, task);
+    if (!p->is_served && !p->is_failed) {
+        p->is_served = true;
+        if (!p->events->serve(p->user, &p->server.x))
+            fail(p, EXCHANGE_TOO_LARGE);
+    }
+    deliver(&p->server);
+    if (p->has_response && is_open(&p->client)) {
+        p->has_response = false;
+        exchange_impl_head(&p->client.x, &p->response);
+    }
+    deliver(&p->client);
+    end_side(&p->server, p->server.x.end_sent, p->code);
+    end_side(&p->client, p->client.x.end_received, p->code);
+    if (!p->server.x.done || !p->client.x.done)
+        return;
+    loop_unschedule(&p->task);
+    p->events->on_free(p->user);
+    buf_finish(&p->client.in);
+    buf_finish(&p->server.in);
+    free(p);
+}
+
+static void init_side(struct exchange_pipe *p, struct side *s, struct side *peer, size_t memory)
+{
+    exchange_impl_init(&s->x, &impl, memory);
+    exchange_detach(&s->x);
+    s->pipe = p;
+    s->peer = peer;
+    buf_init(&s->in, INT32_MAX); /* an owner may send a whole body that is already in memory */
+}
+
+struct exchange_pipe *exchange_pipe_create(struct loop *loop, size_t memory, bool has_body,
+                                           const struct exchange_pipe_events *events, void *user)
+{
+    struct exchange_pipe *p = mem_alloc(sizeof(*p));
+    p->loop = loop;
+    p->task.run = on_task;
+    p->events = events;
+    p->user = user;
+    init_side(p, &p->client, &p->server, memory);
+    init_side(p, &p->server, &p->client, memory);
+    p->client.x.head_sent = true;
+    p->client.x.end_sent = !has_body;
+    p->server.x.end_received = !has_body;
+    wake(p);
+    return p;
+}
+
+struct exchange *exchange_pipe_client(struct exchange_pipe *p)
+{
+    return &p->client.x;
+}
+
+struct exchange *exchange_pipe_server(struct exchange_pipe *p)
+{
+    return &p->server.x;
+}
+
+void exchange_pipe_close(struct exchange_pipe *p)
+{
+    fail(p, EXCHANGE_SHUTDOWN);
+    on_task(&p->task);
+}

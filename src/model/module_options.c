@@ -1,0 +1,176 @@
+#include "model/module_options.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "codec/json/json.h"
+#include "model/scalar.h"
+
+enum { PATH_SIZE = 512, FIELD_SIZE = 160 };
+
+struct reader {
+    const char *base;
+    struct model_problems *problems;
+    bool ok;
+    char path[PATH_SIZE];
+};
+
+/* Marks the input as invalid, and returns the path for the problem. */
+static const char *reject(struct reader *d, const char *field)
+{
+    d->ok = false;
+    (void)snprintf(d->path, sizeof(d->path), "%s%s%s", d->base, d->base[0] != '\0' ? "." : "",
+                   field);
+    return d->path;
+}
+
+static void check_value(struct reader *d, const char *field, const json_t *options)
+{
+    if (json_is_null(options))
+        return;
+    if (!json_is_object(options)) {
+        model_problems_add(d->problems, reject(d, field), "expected an object, got %s",
+                           scalar_type_name(options));
+    } else if (json_text_nests_too_deep(options)) {
+        model_problems_add(d->problems, reject(d, field), "nested too deep");
+    } else if (json_dumpb(options, NULL, 0, JSON_COMPACT) > MODULE_OPTIONS_MAX) {
+        model_problems_add(d->problems, reject(d, field), "must have at most %d bytes as JSON",
+                           MODULE_OPTIONS_MAX);
+    }
+}
+
+static bool has_module(const struct model_route *r, const char *name)
+{
+    for (size_t i = 0; i < r->modules.n; i++)
+        if (strcmp(r->modules.v[i], name) == 0)
+            return true;
+    return false;
+}
+
+static void read_map(struct reader *d, const struct model_route *r, json_t *given)
+{
+    const char *name = NULL;
+    json_t *options = NULL;
+    if (!json_is_null(r->module_options) && !json_is_object(r->module_options)) {
+        model_problems_add(d->problems, reject(d, "moduleOptions"), "expected an object, got %s",
+                           scalar_type_name(r->module_options));
+    }
+    json_object_foreach(r->module_options, name, options)
+    {
+        char field[FIELD_SIZE];
+        (void)snprintf(field, sizeof(field), "moduleOptions.%s",
+                       model_name_valid(str_of(name), MODEL_NAME_MAX) ? name : "?");
+        if (!has_module(r, name))
+            model_problems_add(d->problems, reject(d, field), "is not listed in modules");
+        check_value(d, field, options);
+        (void)json_object_set(given, name, options);
+    }
+}
+
+static void read_entry(struct reader *d, size_t index, const json_t *entry, json_t *given)
+{
+    char field[FIELD_SIZE];
+    json_t *options = json_object_get(entry, "options");
+    if (json_object_size(entry) > (options != NULL ? 2U : 1U)) {
+        (void)snprintf(field, sizeof(field), "modules[%zu]", index);
+        model_problems_add_as(d->problems, MODEL_PROBLEM_UNKNOWN_FIELD, reject(d, field),
+                              "unknown field; an entry has: name, options");
+    }
+    (void)snprintf(field, sizeof(field), "modules[%zu].options", index);
+    if (options == NULL)
+        options = json_null();
+    check_value(d, field, options);
+    (void)json_object_set(given, json_string_value(json_object_get(entry, "name")), options);
+}
+
+/* Sets module_options, without empty ones: from given, else from stored. Both may be NULL. */
+static void set_options(struct model_route *r, const json_t *given, const json_t *stored)
+{
+    json_t *all = json_object();
+    for (size_t i = 0; i < r->modules.n; i++) {
+        json_t *options = json_object_get(given, r->modules.v[i]);
+        if (options == NULL)
+            options = json_object_get(stored, r->modules.v[i]);
+        if (json_object_size(options) > 0)
+            (void)json_object_set(all, r->modules.v[i], options);
+    }
+    json_decref(r->module_options);
+    r->module_options = json_object_size(all) > 0 ? json_incref(all) : NULL;
+    json_decref(all);
+}
+
+bool module_options_read(struct model_route *r, const json_t *entries, bool is_listed,
+                         const char *base, struct model_problems *problems)
+{
+    if (r->modules.n == 0 && json_is_null(r->module_options)) {
+        r->module_options = NULL;
+        return true;
+    }
+    struct reader d = {.base = base, .problems = problems, .ok = true};
+    json_t *given = json_object();
+    read_map(&d, r, given);
+    for (size_t i = 0; i < json_array_size(entries); i++)
+        if (json_is_object(json_array_get(entries, i)))
+            read_entry(&d, i, json_array_get(entries, i), given);
+    set_options(r, given, NULL);
+    r->given_options = is_listed ? NULL : json_incref(given);
+    json_decref(given);
+    return d.ok;
+}
+
+void module_options_read_schema(struct model_module *m, bool is_listed)
+{
+    m->keeps_options_schema = !is_listed;
+    if (json_is_null(m->options_schema))
+        m->options_schema = NULL;
+}
+
+void module_options_inherit(struct model_resource *r, const struct model_resource *stored)
+{
+    if (r->kind == MODEL_ROUTE && r->route.given_options != NULL)
+        set_options(&r->route, r->route.given_options,
+                    stored != NULL ? stored->route.module_options : NULL);
+    if (r->kind == MODEL_MODULE && r->module.keeps_options_schema) {
+        json_decref(r->module.options_schema);
+        r->module.options_schema =
+            stored != NULL ? json_incref(stored->module.options_schema) : NULL;
+    }
+}
+
+static bool has_entry(const json_t *entries, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+        if (json_is_object(entry))
+            entry = json_object_get(entry, "name");
+        if (str_eq(json_text_str(entry), str_of(name)))
+            return true;
+    }
+    return false;
+}
+
+void module_options_prune(json_t *patched, const struct model_route *stored)
+{
+    json_t *options = json_copy(json_object_get(patched, "moduleOptions"));
+    if (options == NULL)
+        return;
+    for (size_t i = 0; i < stored->modules.n; i++)
+        if (!has_entry(json_object_get(patched, "modules"), stored->modules.v[i]))
+            (void)json_object_del(options, stored->modules.v[i]);
+    (void)json_object_set_new(patched, "moduleOptions", options);
+}
+
+json_t *module_options_of(const struct model_route *r, const struct model_module *m)
+{
+    if (r->module_options == NULL)
+        return NULL;
+    const char *name = has_module(r, m->name) || m->version_of == NULL ? m->name : m->version_of;
+    return json_object_get(r->module_options, name);
+}
+
+json_t *module_options_entry_schema(json_t *name)
+{
+    return json_pack("{s:[O, {s:s, s:{s:o, s:{s:s, s:b}}, s:[s], s:b}]}", "anyOf", name, "type",
+                     "object", "properties", "name", name, "options", "type", "object",
+                     "additionalProperties", 1, "required", "name", "additionalProperties", 0);
+}

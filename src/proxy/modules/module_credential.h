@@ -1,0 +1,13 @@
+/* Inherited credentials: a request of ctx.fetchRoute() carries the credential that the client sent,
+ * including what policies hide from modules. The target route verifies it like any other. */
+#ifndef PROXY_MODULES_MODULE_CREDENTIAL_H
+#define PROXY_MODULES_MODULE_CREDENTIAL_H
+
+#include "proxy/proxy_request.h"
+
+/* Adds the credentials of parent to head, the request of r, whose route is known. What the module
+ * has set takes precedence. The result borrows from parent. Returns false if the arena is full. */
+bool module_credential_inherit(struct proxy_request *r, struct http_head *head,
+                               const struct http_head *parent) __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,251 @@
+#include "proxy/modules/module_subrequest.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/container.h"
+#include "base/mem.h"
+#include "catalog/catalog.h"
+#include "catalog/catalog_route.h"
+#include "codec/http/forwarded.h"
+#include "http/client/http_client.h"
+#include "http/exchange_pipe.h"
+#include "http/tls/tls_client_ca.h"
+#include "proxy/client_ip.h"
+#include "proxy/forward/proxy_headers.h"
+#include "proxy/modules/module_credential.h"
+#include "proxy/proxy_error.h"
+
+static const struct str no_detail;
+
+/* A copy of what subrequests take from the request that makes them, which may end first. Its run
+ * and its subrequests hold references. */
+struct parent {
+    struct http_client client;
+    struct script_routes routes;
+    uint32_t refs;
+    struct proxy *proxy;
+    struct ilist_node node; /* in the proxy's subrequest_parents */
+    struct parent *root;    /* of the client's request; a reference. NULL: this one */
+    uint32_t depth;         /* 0: a client's request */
+    uint32_t total;         /* in the root: subrequests so far */
+    struct arena arena;
+    struct http_head head;
+    struct str id;
+    struct str ns;
+    struct exchange_peer peer;
+    struct tls_client_ca *client_ca; /* a reference; may be NULL */
+    struct str certificate;
+    bool secure;
+    bool lacks_sni;
+};
+
+struct module_subrequest {
+    struct ilist_node node; /* in the subrequests of proxy */
+    struct proxy *proxy;
+    struct parent *parent; /* a reference */
+    struct exchange_pipe *pipe;
+    struct http_head *head; /* in the arena of the pipe's server side; NULL: it did not fit */
+};
+
+static struct parent *ref(struct parent *p)
+{
+    p->refs++;
+    return p;
+}
+
+static void unref(struct parent *p)
+{
+    while (p != NULL && --p->refs == 0) {
+        struct parent *root = p->root;
+        ilist_remove(&p->node);
+        tls_client_ca_release(p->client_ca);
+        arena_finish(&p->arena);
+        free(p);
+        p = root;
+    }
+}
+
+static struct parent *root_of(struct parent *p)
+{
+    return p->root != NULL ? p->root : p;
+}
+
+/* Returns true for a header that says who the client is or where its request comes from. A module
+ * cannot change these: the address rules and the CSRF protection of the target depend on them. */
+static bool describes_client(const struct http_header *f)
+{
+    if (f->id == HTTP_HEADER_OTHER) {
+        return forwarded_allowed_sender(f->name) != FORWARDED_NONE ||
+               str_eq_nocase(f->name, STR("Origin")) ||
+               str_eq_nocase(f->name, STR("Sec-Fetch-Site"));
+    }
+    return f->id == HTTP_HEADER_X_FORWARDED_FOR || f->id == HTTP_HEADER_X_FORWARDED_HOST ||
+           f->id == HTTP_HEADER_X_FORWARDED_PROTO || f->id == HTTP_HEADER_X_REAL_IP ||
+           f->id == HTTP_HEADER_FORWARDED || f->id == HTTP_HEADER_CDN_LOOP;
+}
+
+/* Turns the head that the module made into one that the client could have sent. */
+static bool complete_head(struct arena *a, struct http_head *head, const struct parent *p)
+{
+    struct http_headers *list = &head->headers;
+    uint32_t kept = 0;
+    head->scheme = p->head.scheme;
+    head->authority = p->head.authority;
+    head->host = p->head.host;
+    head->version = HTTP_1_1;
+    for (uint32_t i = 0; i < list->n; i++)
+        if (!describes_client(&list->v[i]))
+            list->v[kept++] = list->v[i];
+    list->n = kept;
+    bool ok = proxy_headers_sanitize(list);
+    for (uint32_t i = 0; ok && i < p->head.headers.n; i++) {
+        const struct http_header *f = &p->head.headers.v[i];
+        ok = !describes_client(f) || http_head_add(list, a, f->name, f->value);
+    }
+    return ok && http_head_set(list, a, STR("X-Request-Id"), p->id);
+}
+
+static bool serve(void *user, struct exchange *x)
+{
+    struct module_subrequest *s = user;
+    const struct parent *p = s->parent;
+    if (s->head == NULL || !complete_head(&x->arena, s->head, p))
+        return false;
+    x->request = s->head;
+    x->peer = p->peer;
+    x->secure = p->secure;
+    x->lacks_sni = p->lacks_sni;
+    x->client_ca = p->client_ca;
+    x->certificate = p->certificate;
+    struct proxy_request *r = s->proxy->create_request(s->proxy, x);
+    if (r == NULL)
+        return false;
+    proxy_request_count(r, PROXY_COUNTER_REQUESTS);
+    r->subrequest = s;
+    r->wake.run(&r->wake);
+    return true;
+}
+
+static void on_free(void *user)
+{
+    struct module_subrequest *s = user;
+    ilist_remove(&s->node);
+    unref(s->parent);
+    free(s);
+}
+
+static struct exchange *open_exchange(struct http_client *c, const struct http_client_request *q)
+{
+    static const struct exchange_pipe_events events = {serve, on_free};
+    struct parent *p = container_of(c, struct parent, client);
+    const struct proxy_options *o = &p->proxy->options;
+    struct module_subrequest *s = mem_alloc(sizeof(*s));
+    s->proxy = o->find_proxy != NULL ? o->find_proxy(o->on_failure_user, q->head) : p->proxy;
+    s->parent = ref(p);
+    s->pipe = exchange_pipe_create(s->proxy->loop, p->arena.limit, !q->head->no_body, &events, s);
+    ilist_push(&s->proxy->subrequests, &s->node);
+    struct arena *a = &exchange_pipe_server(s->pipe)->arena;
+    s->head = arena_alloc(a, sizeof(*s->head));
+    if (s->head != NULL && !http_head_copy(a, q->head, s->head))
+        s->head = NULL;
+    struct exchange *x = exchange_pipe_client(s->pipe);
+    x->events = q->events;
+    x->user = q->user;
+    return x;
+}
+
+static void get_stats(const struct http_client *c, struct http_client_stats *ret)
+{
+    (void)c;
+    memset(ret, 0, sizeof(*ret));
+}
+
+static void release_client(struct http_client *c)
+{
+    unref(container_of(c, struct parent, client));
+}
+
+static bool copy_request(struct parent *p, const struct proxy_request *r)
+{
+    const struct exchange *x = r->down;
+    const struct str authority = x->request->authority;
+    p->peer = x->peer;
+    p->secure = x->secure;
+    p->lacks_sni = x->lacks_sni;
+    /* If the domain's CA has changed since the handshake, the subrequest is misdirected. */
+    struct tls_client_ca *ca = catalog_client_ca(r->proxy->catalog, x->request->host);
+    if (ca != NULL && ca == x->client_ca)
+        p->client_ca = tls_client_ca_ref(ca);
+    return http_head_copy(&p->arena, x->request, &p->head) &&
+           arena_copy(&p->arena, x->certificate, &p->certificate) &&
+           arena_copy(&p->arena, r->id, &p->id) &&
+           arena_copy(&p->arena, str_of(r->route->model->ns), &p->ns) &&
+           arena_printf(&p->arena, &p->routes.origin, "%s://%.*s",
+                        client_ip_secure(r) ? "https" : "http",
+                        STR_ARG(authority.len > 0 ? authority : STR("localhost")));
+}
+
+struct script_routes *module_subrequest_open(void *user)
+{
+    static const struct http_client_impl impl = {open_exchange, get_stats, release_client};
+    const struct proxy_request *r = user;
+    struct parent *p = mem_alloc(sizeof(*p));
+    p->client.impl = &impl;
+    p->routes.client = &p->client;
+    p->refs = 1;
+    p->proxy = r->proxy;
+    ilist_push(&r->proxy->subrequest_parents, &p->node);
+    arena_init(&p->arena, r->down->arena.limit);
+    if (r->subrequest != NULL) {
+        p->root = ref(root_of(r->subrequest->parent));
+        p->depth = r->subrequest->parent->depth + 1;
+    }
+    if (copy_request(p, r))
+        return &p->routes;
+    unref(p);
+    return NULL;
+}
+
+enum proxy_action module_subrequest_check(struct proxy_request *r)
+{
+    struct parent *p = r->subrequest->parent;
+    if (!str_eq(p->ns, str_of(catalog_namespace_name(r->ns)))) {
+        return proxy_error_reject(r, PROXY_CODE_ROUTE_CHANGED,
+                                  "the host moved to another namespace during the request",
+                                  no_detail);
+    }
+    if (p->depth >= MODULE_SUBREQUEST_DEPTH_MAX) {
+        return proxy_error_reject(r, PROXY_CODE_LOOP_DETECTED,
+                                  "loop detected: ctx.fetchRoute() is nested more than 4 deep",
+                                  no_detail);
+    }
+    if (root_of(p)->total == MODULE_SUBREQUEST_TOTAL_MAX) {
+        return proxy_error_reject(r, PROXY_CODE_LOOP_DETECTED,
+                                  "loop detected: more than 1000 calls of ctx.fetchRoute()",
+                                  no_detail);
+    }
+    root_of(p)->total++;
+    return PROXY_NEXT;
+}
+
+enum proxy_action module_subrequest_inherit(struct proxy_request *r)
+{
+    const struct module_subrequest *s = r->subrequest;
+    return module_credential_inherit(r, s->head, &root_of(s->parent)->head)
+               ? PROXY_NEXT
+               : proxy_error_out_of_memory(r);
+}
+
+void module_subrequest_stop_all(struct proxy *p)
+{
+    for (;;) { /* closing runs modules, which may create more of both */
+        struct ilist_node *n = NULL;
+        while ((n = ilist_pop(&p->subrequest_parents)) != NULL)
+            container_of(n, struct parent, node)->routes.is_closed = true;
+        n = ilist_pop(&p->subrequests);
+        if (n == NULL)
+            return;
+        exchange_pipe_close(container_of(n, struct module_subrequest, node)->pipe);
+    }
+}

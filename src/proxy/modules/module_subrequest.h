@@ -1,0 +1,26 @@
+/* Subrequests: ctx.fetchRoute() sends a request through the proxy again, over an in-memory
+ * exchange. It has the host, client address, certificate and credential of the request that made
+ * it, and passes all steps except the per-client limits. */
+#ifndef PROXY_MODULES_MODULE_SUBREQUEST_H
+#define PROXY_MODULES_MODULE_SUBREQUEST_H
+
+#include "proxy/proxy_request.h"
+
+enum {
+    MODULE_SUBREQUEST_DEPTH_MAX = 4,
+    MODULE_SUBREQUEST_TOTAL_MAX = 1000, /* for one client request, over all depths */
+};
+
+/* script_stream_ops.open_routes; user is the request. */
+struct script_routes *module_subrequest_open(void *user);
+
+/* Step SUBREQUEST: enforces the limits above, and that the namespace is still the same. */
+enum proxy_action module_subrequest_check(struct proxy_request *r);
+
+/* Step INHERIT_CREDENTIAL: see module_credential.h. */
+enum proxy_action module_subrequest_inherit(struct proxy_request *r);
+
+/* Resets all subrequests and prevents new ones, before the proxy is destroyed. */
+void module_subrequest_stop_all(struct proxy *p);
+
+#endif

@@ -1,0 +1,11 @@
+/* Finishing runs: runs whose request has ended, and that call requestFinished functions. See
+ * script_finish_begin() in script.h. */
+#ifndef SCRIPT_SCRIPT_FINISH_H
+#define SCRIPT_SCRIPT_FINISH_H
+
+struct script_finish;
+
+/* Releases the run's exchange. Called when the run is destroyed. */
+void script_finish_destroy(struct script_finish *f);
+
+#endif
