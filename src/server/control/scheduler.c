@@ -259,8 +259,7 @@ static void answer_manual(const struct write *w, const struct engine_result *res
     if (result->outcome == ENGINE_COMMITTED)
         w->done(w->user, json_object_get(w->step.state, "run"), NULL);
     else if (result->outcome == ENGINE_CONFLICT)
-        fail_manual(w->done, w->user, ERR_UNAVAILABLE,
-                    "the module's runs have just changed: retry");
+        fail_manual(w->done, w->user, ERR_UNAVAILABLE, "a concurrent change won: retry");
     else
         w->done(w->user, NULL, &result->error);
 }
@@ -342,7 +341,7 @@ static void claim(struct step *step, int index, const char *cron, int64_t schedu
     e->claim = json_pack("{s:s, s:o, s:o, s:s, s:I, s:I}", "id", id, "namespace",
                          json_text_string(e->ref.ns), "module", json_text_string(e->ref.name),
                          "cron", cron, "scheduledTime", (json_int_t)scheduled_ms, "deadline",
-                         (json_int_t)(mono_ms() + limit_ms));
+                         (json_int_t)mono_ms() + limit_ms);
     e->claim_revision = step->revision;
     e->share->runs++;
     schedule_state_begin(step->state, &run);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { cli } from '../lib/cli.mjs';
+import { withServers } from '../lib/cluster.mjs';
 import { assertError, coded } from '../lib/errors.mjs';
 import { until, withGateway } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
@@ -76,6 +77,26 @@ test('a run survives an upgrade, and a killed worker loses it without a repeat',
     const lost = await afterRuns(gateway, 'job', 2);
     assert.deepEqual([lost.lastRun.status, lost.failures, table.calls.length], ['lost', 1, 2]);
 }));
+
+test('downtime counts as missed runs, and neither a restart nor a clock that goes back repeats one', () => withTimetable((table) => withServers(async (servers) => {
+    const before = await servers.start({}, { env: table.clock.env });
+    table.skip();
+    await before.module('job', table.source('job'), { schedules: [EVERY] });
+    const first = table.skip();
+    await afterRuns(before, 'job', 1);
+    await before.stop();
+    const second = table.skip(1000);
+    const gateway = await servers.restart(before);
+    assert.equal((await afterRuns(gateway, 'job', 2)).missed, 999);
+
+    table.clock.advance(-120);
+    await gateway.module('witness', 'export function scheduled() {}', { schedules: [EVERY] });
+    for (const runs of [1, 2]) {
+        table.skip();
+        await afterRuns(gateway, 'witness', runs);
+    }
+    assert.deepEqual(table.calls.map((call) => call.scheduledTime), [first, second]);
+})));
 
 test('a namespace with many long runs delays no other', () => withCron(async (gateway, table) => {
     await gateway.put('namespace', { name: 'busy' });
