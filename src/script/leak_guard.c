@@ -21,6 +21,7 @@ void leak_guard_charge(struct realm *r, uint64_t took_ns)
 {
     struct leak_guard *g = &r->vm->leaks;
     struct rusage usage;
+    r->ran_ns += took_ns;
     g->unsampled_ns += took_ns;
     if (g->unsampled_ns < SAMPLE_NS)
         return;
@@ -58,6 +59,35 @@ void leak_guard_update(struct script_vm *vm)
         g->misses = 0;
 }
 
+/* Collects garbage, returns the memory to the kernel, and returns the growth that is left. */
+static size_t collect(struct script_vm *vm)
+{
+    js_engine_collect(vm->current);
+    if (jsc_release_free_memory != NULL)
+        jsc_release_free_memory();
+    return script_vm_growth(vm);
+}
+
+/* The heap may hold as much garbage as live data, so a busy realm is credited with as much as the
+ * one that leaks. Takes the garbage back from the realms, in proportion to their run time. */
+static void debit_garbage(struct script_vm *vm)
+{
+    struct leak_guard *g = &vm->leaks;
+    const size_t left = collect(vm);
+    const double garbage = g->high_bytes > left ? (double)(g->high_bytes - left) : 0;
+    uint64_t ran_ns = 1;
+    hmap_for_each (n, &vm->current->realms) {
+        ran_ns += container_of(n, struct realm, node)->ran_ns;
+    }
+    hmap_for_each (n, &vm->current->realms) {
+        struct realm *r = container_of(n, struct realm, node);
+        const size_t debit = (size_t)(garbage * (double)r->ran_ns / (double)ran_ns);
+        r->credited_bytes -= debit < r->credited_bytes ? debit : r->credited_bytes;
+        r->ran_ns = 0;
+    }
+    g->high_bytes = left;
+}
+
 static struct realm *find_suspect(const struct js_engine *engine)
 {
     struct realm *suspect = NULL;
@@ -89,6 +119,10 @@ bool leak_guard_release(struct script_vm *vm)
         g->high_bytes = 0;
         return false;
     }
+    debit_garbage(vm);
+    vm->oversize_checks = 0;
+    if (g->high_bytes < script_vm_budget(vm) - (vm->limits.heap_bytes / 8))
+        return true;
     g->misses++;
     g->suspect = find_suspect(vm->current);
     g->ceiling_bytes = script_vm_growth(vm) + (vm->limits.heap_bytes / 2);
@@ -107,6 +141,22 @@ void leak_guard_drained(struct script_vm *vm)
     loop_schedule(vm->loop, &vm->leaks.task);
 }
 
+/* The remaining realms cannot hold more than is left. Otherwise the memory that a leak used would
+ * be credited to a busy realm again after each release. */
+static void cap_credits(const struct js_engine *engine, size_t left)
+{
+    size_t sum = 0;
+    hmap_for_each (n, &engine->realms) {
+        sum += container_of(n, struct realm, node)->credited_bytes;
+    }
+    if (sum <= left)
+        return;
+    hmap_for_each (n, &engine->realms) {
+        struct realm *r = container_of(n, struct realm, node);
+        r->credited_bytes = (size_t)((double)r->credited_bytes * (double)left / (double)sum);
+    }
+}
+
 static void on_task(struct loop_task *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, leaks.task);
@@ -120,10 +170,8 @@ static void on_task(struct loop_task *t)
     g->ceiling_bytes = 0;
     g->is_overdue = false;
     timeout_clear(&g->drain);
-    js_engine_collect(vm->current);
-    if (jsc_release_free_memory != NULL)
-        jsc_release_free_memory();
-    g->high_bytes = script_vm_growth(vm);
+    g->high_bytes = collect(vm);
+    cap_credits(vm->current, g->high_bytes);
     leak_guard_update(vm);
     vm->oversize_checks = 0;
     vm->recycle_requested = false; /* it was about the memory that is now free */

@@ -48,6 +48,7 @@ struct realm {
     struct script_share share;
     uint64_t last_use;     /* higher: used more recently */
     bool is_busy;          /* scratch value of realm_eviction.c */
+    uint64_t ran_ns;       /* JavaScript time since the leak guard last debited garbage */
     uint64_t faults;       /* page faults since the last leak_guard_update() */
     size_t credited_bytes; /* its estimated part of the process's growth */
 };
