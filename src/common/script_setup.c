@@ -30,6 +30,7 @@ json_t *script_setup_config(const struct config *c)
                              json_object_get(keys, "limits"), "proxy", "client_transport",
                              "disable_private_ips", (int)c->proxy.disable_private_ips, "dns_server",
                              c->proxy.dns_server);
+    (void)json_object_set(part, "sandbox", json_object_get(keys, "sandbox"));
     json_decref(all);
     return part;
 }

@@ -43,6 +43,13 @@ struct config_tls {
 
 enum { CONFIG_HOSTS_MAX = 4 }; /* listen addresses per server */
 
+enum config_sandbox {
+    CONFIG_SANDBOX_AUTO,
+    CONFIG_SANDBOX_ON,
+    CONFIG_SANDBOX_REQUIRE,
+    CONFIG_SANDBOX_OFF,
+};
+
 enum config_storage { CONFIG_STORAGE_FILE, CONFIG_STORAGE_MEMORY };
 enum config_route_metrics {
     CONFIG_ROUTE_METRICS_OFF,
@@ -198,6 +205,10 @@ struct config {
         int64_t series_max;        /* 0: per-resource metrics are disabled */
         int64_t custom_series_max; /* 0: dgate/metrics records nothing */
     } metrics;
+    struct {
+        enum config_sandbox mode;
+        struct model_strings read_paths;
+    } sandbox;
 
     enum config_storage storage;
     char *storage_dir;

@@ -73,6 +73,14 @@ static const struct keys_word storages[] = {
     {NULL, 0},
 };
 
+static const struct keys_word sandbox_modes[] = {
+    {"auto", CONFIG_SANDBOX_AUTO},
+    {"on", CONFIG_SANDBOX_ON},
+    {"require", CONFIG_SANDBOX_REQUIRE},
+    {"off", CONFIG_SANDBOX_OFF},
+    {NULL, 0},
+};
+
 static const struct keys_word auths[] = {
     {"none", CONFIG_AUTH_NONE},
     {"basic", CONFIG_AUTH_BASIC},
@@ -126,6 +134,15 @@ const struct keys_key keys_all[] = {
     KEY("disable_metrics", KEYS_BOOL, disable_metrics, .doc = "disable /metrics on the admin API"),
     KEY("workers", KEYS_INT, workers, .max = 256,
         .doc = "number of worker processes; 0: one per available CPU"),
+
+    MAP("sandbox", "sandbox of workers and the compiler: Landlock and seccomp"),
+    KEY("sandbox.mode", KEYS_WORD, sandbox.mode, .default_int = CONFIG_SANDBOX_AUTO,
+        .words = sandbox_modes, .guards = true,
+        .doc = "on: use the layers that the kernel has; require: do not start without all; auto: "
+               "on for x86-64, otherwise off"),
+    KEY("sandbox.read_paths", KEYS_STRINGS, sandbox.read_paths, .max = PATH_BYTES,
+        .check = text_checks_path,
+        .doc = "more files and directories that sandboxed processes may read"),
 
     MAP("storage", "state storage"),
     KEY("storage.type", KEYS_WORD, storage, .default_int = CONFIG_STORAGE_FILE, .words = storages,

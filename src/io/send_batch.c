@@ -6,6 +6,8 @@
 #include <errno.h>
 #include <liburing.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -20,27 +22,53 @@ struct send_batch {
     struct ilist written;
 };
 
-/* Linux has io_uring since 5.1, and IORING_OP_SEND since 5.6. */
-static bool can_send(struct io_uring *ring)
+/* The result of send_batch_reserve(). */
+static struct {
+    bool is_set;
+    struct send_batch *batch;
+    int error;
+} reserved;
+
+/* A seccomp filter does not see a ring's operations, so the ring gets its own allow list (Linux
+ * 5.10). liburing 2.3 declares functions for this, but does not export them. */
+static bool restrict_to_send(const struct io_uring *ring)
 {
-    struct io_uring_probe *probe = io_uring_get_probe_ring(ring);
-    const bool can = probe != NULL && io_uring_opcode_supported(probe, IORING_OP_SEND);
-    io_uring_free_probe(probe);
-    return can;
+    const struct io_uring_restriction only = {.opcode = IORING_RESTRICTION_SQE_OP,
+                                              .sqe_op = IORING_OP_SEND};
+    const int fd = ring->ring_fd;
+    return syscall(SYS_io_uring_register, fd, IORING_REGISTER_RESTRICTIONS, &only, 1) == 0 &&
+           syscall(SYS_io_uring_register, fd, IORING_REGISTER_ENABLE_RINGS, NULL, 0) == 0;
 }
 
-struct send_batch *send_batch_create(void)
+static struct send_batch *create(void)
 {
     struct send_batch *b = mem_alloc(sizeof(*b));
-    const int result = io_uring_queue_init(RING_ENTRIES, &b->ring, 0);
+    const int result = io_uring_queue_init(RING_ENTRIES, &b->ring, IORING_SETUP_R_DISABLED);
     b->has_ring = result == 0;
     ilist_init(&b->waiting);
     ilist_init(&b->written);
-    if (b->has_ring && can_send(&b->ring))
+    if (b->has_ring && restrict_to_send(&b->ring))
         return b;
     send_batch_destroy(b);
     errno = result < 0 ? -result : ENOTSUP;
     return NULL;
+}
+
+void send_batch_reserve(void)
+{
+    assert(!reserved.is_set);
+    reserved.batch = create();
+    reserved.error = errno;
+    reserved.is_set = true;
+}
+
+struct send_batch *send_batch_create(void)
+{
+    if (!reserved.is_set)
+        return create();
+    reserved.is_set = false;
+    errno = reserved.error;
+    return reserved.batch;
 }
 
 static void close_ring(struct send_batch *b)

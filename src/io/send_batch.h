@@ -21,7 +21,11 @@ struct send_batch_item {
     size_t written;    /* bytes written; the owner writes the rest itself */
 };
 
-/* Returns NULL with errno set if io_uring is unavailable or forbidden. */
+/* Makes the ring for the next send_batch_create() now, before a sandbox forbids new rings. */
+void send_batch_reserve(void);
+
+/* The ring can only send. Returns NULL with errno set if io_uring is unavailable or forbidden, or
+ * cannot be restricted. */
 struct send_batch *send_batch_create(void) __attribute__((warn_unused_result));
 
 /* The batch must be empty. b may be NULL. */

@@ -111,7 +111,6 @@ void launch_init_child(const struct launch *l, pid_t parent, const char *name)
     struct log_setup setup = {
         .level = l->config->log_level, .json = l->config->log_json, .process = name};
     log_configure(&setup);
-    log_start_async();
     char title[16];
     (void)snprintf(title, sizeof(title), "dgate-%s", name);
     (void)prctl(PR_SET_NAME, title);

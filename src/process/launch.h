@@ -77,7 +77,7 @@ enum err_code launch_read(int fd, struct launch *ret, struct err *e)
 void launch_finish(struct launch *l);
 
 /* Initializes a child: ties its lifetime to the parent, ignores operator signals and sets up
- * logging. name is borrowed for the life of the process. */
+ * logging, without its thread. name is borrowed for the life of the process. */
 void launch_init_child(const struct launch *l, pid_t parent, const char *name);
 
 /* Returns the number of worker slots. */

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -16,6 +17,7 @@
 #include "codec/json/json.h"
 #include "io/child.h"
 #include "io/work_limit.h"
+#include "sandbox/sandbox.h"
 #include "script/compiler/compiler.h"
 #include "script/compiler/compiler_frame.h"
 
@@ -27,6 +29,9 @@ struct compiler_client {
     uint64_t timeout_ms; /* response timeout; 0: none */
 };
 
+static struct compiler_client *reserved[COMPILER_CLIENT_RESERVED];
+static size_t reserved_count;
+
 /* Blocks until there is data or EOF. */
 static void wait_for_request(int fd)
 {
@@ -35,8 +40,18 @@ static void wait_for_request(int fd)
     }
 }
 
-enum err_code compiler_client_create(size_t memory_bytes, struct compiler_client **ret,
-                                     struct err *e)
+static void enter_sandbox(const struct config *c)
+{
+    struct err e = {0};
+    if (sandbox_enter(c, &(struct sandbox_profile){0}, &e) == ERR_OK)
+        return;
+    (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
+    _exit(EXIT_FAILURE);
+}
+
+/* sandbox may be NULL. */
+static enum err_code start(size_t memory_bytes, const struct config *sandbox,
+                           struct compiler_client **ret, struct err *e)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
@@ -46,6 +61,8 @@ enum err_code compiler_client_create(size_t memory_bytes, struct compiler_client
     if (pid == 0) {
         child_die_with_parent(parent);
         (void)close(ends[0]);
+        if (sandbox != NULL)
+            enter_sandbox(sandbox);
         wait_for_request(ends[1]);
         const struct compiler_options options = {.memory_bytes = memory_bytes};
         _exit(compiler_serve(ends[1], &options));
@@ -58,6 +75,29 @@ enum err_code compiler_client_create(size_t memory_bytes, struct compiler_client
     struct compiler_client *c = mem_alloc(sizeof(*c));
     *c = (struct compiler_client){.pid = pid, .fd = ends[0]};
     *ret = c;
+    return ERR_OK;
+}
+
+enum err_code compiler_client_reserve(const struct config *c, pid_t pids[COMPILER_CLIENT_RESERVED],
+                                      struct err *e)
+{
+    const size_t memory_bytes = (size_t)c->limits.compiler_memory_mb << 20;
+    for (; reserved_count < COMPILER_CLIENT_RESERVED; reserved_count++) {
+        struct compiler_client *client = NULL;
+        if (start(memory_bytes, c, &client, e) != ERR_OK || client == NULL)
+            return ERR_INTERNAL;
+        reserved[reserved_count] = client;
+        pids[reserved_count] = client->pid;
+    }
+    return ERR_OK;
+}
+
+enum err_code compiler_client_create(size_t memory_bytes, struct compiler_client **ret,
+                                     struct err *e)
+{
+    if (reserved_count == 0)
+        return start(memory_bytes, NULL, ret, e);
+    *ret = reserved[--reserved_count];
     return ERR_OK;
 }
 

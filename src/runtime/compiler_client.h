@@ -6,10 +6,20 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "base/err.h"
 
 struct compiler_client;
+struct config;
+
+/* A command needs one process for modules and one for JSON Schemas. */
+enum { COMPILER_CLIENT_RESERVED = 2 };
+
+/* Forks sandboxed processes for the next calls of compiler_client_create(), before a sandbox
+ * forbids fork(). Stores their IDs in pids. */
+enum err_code compiler_client_reserve(const struct config *c, pid_t pids[COMPILER_CLIENT_RESERVED],
+                                      struct err *e) __attribute__((warn_unused_result));
 
 /* Forks the compiler process. Call it before this process uses JavaScriptCore or starts threads.
  * The child exits with its parent, and loads JavaScriptCore on the first request. memory_bytes: see

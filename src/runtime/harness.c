@@ -13,6 +13,7 @@
 #include "io/resolver.h"
 #include "node/node_segment.h"
 #include "runtime/compiler_client.h"
+#include "runtime/server_mode.h"
 #include "script/host/host_bindings.h"
 #include "script/script_clock.h"
 
@@ -209,11 +210,14 @@ struct config *harness_config(const char *file, enum log_level level)
     struct config_warnings warnings = {0};
     struct err e = {0};
     log_configure(&(struct log_setup){.level = level, .process = "runtime", .to_stderr = true});
-    const bool ok = config_load(file, &c, &warnings, NULL, &e) == ERR_OK;
+    const bool ok =
+        config_load(file, &c, &warnings, NULL, &e) == ERR_OK && server_mode_enter(c, &e) == ERR_OK;
     for (size_t i = 0; i < warnings.n; i++)
         (void)fprintf(stderr, "dgate-runtime: %s\n", warnings.v[i].text);
     if (!ok)
         (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
     config_warnings_finish(&warnings);
+    if (!ok)
+        config_destroy(c);
     return ok ? c : NULL;
 }

@@ -285,10 +285,14 @@ static bool start(struct admin_workbench *w, const char *program, struct err *e)
     const int out = open_output(w, "out");
     const int log = open_output(w, "log");
     const int fds[] = {-1, out, log};
+    char sandbox[2 * PATH_SIZE]; /* runtime/server_mode.h */
+    (void)snprintf(sandbox, sizeof(sandbox), "DGATE_SANDBOX_DIR=%s", w->folder);
+    const char *const env[] = {sandbox, NULL};
     vec_push(&w->args, NULL);
     const struct child_spec spec = {
         .program = program,
         .args = (const char *const *)w->args.v,
+        .env = env,
         .fds = fds,
         .fd_count = ARRAY_LEN(fds),
         .on_exit = on_child_exit,

@@ -19,6 +19,7 @@
 #include "process/version.h"
 #include "script/compiler/compiler.h"
 #include "server/ca_bundle.h"
+#include "server/child_sandbox.h"
 #include "server/commands/backup.h"
 #include "server/commands/command_line.h"
 #include "server/commands/config_check.h"
@@ -58,6 +59,11 @@ static int run_child(const char *text)
         (void)snprintf(name, sizeof(name), "%s",
                        identity.role == LAUNCH_CONTROL ? "control" : "compiler");
     launch_init_child(&l, parent, name);
+    if (!child_sandbox_enter(&l, identity.role)) {
+        launch_finish(&l);
+        return EXIT_FAILURE;
+    }
+    log_start_async();
     int status = EXIT_FAILURE;
     if (identity.role == LAUNCH_CONTROL) {
         status = control_run(&l);

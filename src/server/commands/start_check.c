@@ -6,6 +6,7 @@
 
 #include "base/container.h"
 #include "io/listener.h"
+#include "sandbox/sandbox.h"
 #include "server/cluster/cluster_check.h"
 
 struct listener_group {
@@ -90,6 +91,8 @@ static enum err_code check_storage_dir(const char *dir, struct err *e)
 enum err_code start_check_run(const struct config *c, struct err *e)
 {
     enum err_code code = check_listeners(c, e);
+    if (code == ERR_OK)
+        code = sandbox_check(c, e);
     if (code == ERR_OK && c->storage == CONFIG_STORAGE_FILE)
         code = check_storage_dir(c->storage_dir, e);
     return code == ERR_OK && c->cluster.enabled ? cluster_check_all(c, e) : code;

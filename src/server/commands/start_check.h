@@ -1,6 +1,6 @@
-/* Start check: the part of dgate-server --check that covers the listeners, the storage directory
- * and the cluster. A server may be running with the same file, and as another user, so ports that
- * are in use and missing permissions are not errors. */
+/* Start check: the part of dgate-server --check that covers the listeners, the sandbox, the storage
+ * directory and the cluster. A server may be running with the same file, and as another user, so
+ * ports that are in use and missing permissions are not errors. */
 #ifndef SERVER_COMMANDS_START_CHECK_H
 #define SERVER_COMMANDS_START_CHECK_H
 

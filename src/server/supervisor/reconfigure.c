@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "io/child.h"
 #include "process/version.h"
+#include "sandbox/sandbox.h"
 #include "server/supervisor/config_reload.h"
 #include "server/supervisor/handover.h"
 #include "server/supervisor/systemd_notify.h"
@@ -49,7 +50,7 @@ static bool set_launch_config(struct reconfigure *r, struct config *c, struct er
     struct launch changed = *r->launch;
     int fd = -1;
     changed.config = c;
-    if (launch_write(&changed, &fd, e) != ERR_OK)
+    if (sandbox_check(c, e) != ERR_OK || launch_write(&changed, &fd, e) != ERR_OK)
         return false;
     int *text = &r->shared->sockets->fds[LAUNCH_FD_SETTINGS];
     r->previous = (struct reconfigure_previous){r->launch->config, *text, r->shared->generation};

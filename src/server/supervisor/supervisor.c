@@ -30,6 +30,7 @@
 #include "io/signals.h"
 #include "node/node_segment.h"
 #include "process/version.h"
+#include "sandbox/sandbox.h"
 #include "script/jsc/executable_memory.h"
 #include "script/script.h"
 #include "server/server_keys.h"
@@ -345,7 +346,8 @@ static bool prepare(struct supervisor *sv, struct err *e)
     }
     l->workers = worker_count(l->config);
     config_reload_fit_fd_limit(l->config, l->workers, NULL);
-    if (storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK ||
+    if (sandbox_check(l->config, e) != ERR_OK ||
+        storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK ||
         server_keys_check(l->config, sv->storage.path, e) != ERR_OK ||
         sockets_bind(&sv->sockets, l, e) != ERR_OK)
         return false;

@@ -1,0 +1,22 @@
+#include "runtime/server_mode.h"
+
+#include <stdlib.h>
+
+#include "runtime/compiler_client.h"
+#include "sandbox/sandbox.h"
+
+enum err_code server_mode_enter(const struct config *c, struct err *e)
+{
+    const char *dir = getenv("DGATE_SANDBOX_DIR");
+    pid_t children[COMPILER_CLIENT_RESERVED];
+    if (dir == NULL || !sandbox_is_enabled(c))
+        return ERR_OK;
+    const enum err_code code = compiler_client_reserve(c, children, e);
+    if (code != ERR_OK)
+        return code;
+    const struct sandbox_profile profile = {.network = true,
+                                            .read_dir = dir,
+                                            .children = children,
+                                            .child_count = COMPILER_CLIENT_RESERVED};
+    return sandbox_enter(c, &profile, e);
+}

@@ -1,0 +1,14 @@
+/* Server mode: dgate-server starts dgate-runtime for module-run and module-check, and names the
+ * directory with the modules in DGATE_SANDBOX_DIR. The process is then sandboxed like a worker. */
+#ifndef RUNTIME_SERVER_MODE_H
+#define RUNTIME_SERVER_MODE_H
+
+#include "base/err.h"
+#include "config/config.h"
+
+/* In server mode, starts the compiler processes and enters the sandbox. Call it before the first
+ * compiler client or thread. After an error the caller must exit. */
+enum err_code server_mode_enter(const struct config *c, struct err *e)
+    __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,104 @@
+#include "sandbox/sandbox.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/container.h"
+#include "base/log.h"
+#include "sandbox/file_rules.h"
+#include "sandbox/syscall_filter.h"
+
+/* The test suite proves the list of system calls only on x86-64. LeakSanitizer needs ptrace(). */
+#if !defined(__x86_64__) || defined(__SANITIZE_ADDRESS__)
+#    define ON_BY_DEFAULT false
+#elif defined(__has_feature)
+#    define ON_BY_DEFAULT (!__has_feature(address_sanitizer))
+#else
+#    define ON_BY_DEFAULT true
+#endif
+
+struct layer {
+    const char *name;
+    const char *loss; /* what workers can do without it */
+    bool (*probe)(void);
+    bool (*apply)(const struct config *c, const struct sandbox_profile *p);
+};
+
+/* The filter is last, because it forbids Landlock's calls. */
+static const struct layer LAYERS[] = {
+    {"Landlock", "open all files of the server's user", file_rules_probe, file_rules_apply},
+    {"seccomp", "make all system calls", syscall_filter_probe, syscall_filter_apply},
+};
+
+/* An inherited filter, such as that of an older systemd unit, may kill the caller of a probe. So a
+ * child process tries it. The child sends no SIGCHLD, which keeps other reapers away from it. */
+static bool is_available(const struct layer *layer)
+{
+    if (prctl(PR_GET_SECCOMP) <= 0)
+        return layer->probe();
+    const pid_t pid = (pid_t)syscall(SYS_clone, 0L, 0L, 0L, 0L, 0L);
+    if (pid == 0) {
+        (void)prctl(PR_SET_DUMPABLE, 0L);
+        _exit(layer->probe() ? EXIT_SUCCESS : EXIT_FAILURE);
+    }
+    if (pid < 0)
+        return layer->probe(); /* a full process table must not turn the layer off */
+    int status = -1;
+    while (waitpid(pid, &status, __WALL) < 0 && errno == EINTR) {
+    }
+    return status == 0;
+}
+
+static enum err_code fail_required(const struct layer *layer, struct err *e)
+{
+    return err_set(e, ERR_UNAVAILABLE,
+                   "sandbox.mode is require, but the kernel lacks %s or a system call filter "
+                   "blocks it",
+                   layer->name);
+}
+
+bool sandbox_is_enabled(const struct config *c)
+{
+    if (c->sandbox.mode == CONFIG_SANDBOX_AUTO)
+        return ON_BY_DEFAULT;
+    return c->sandbox.mode != CONFIG_SANDBOX_OFF;
+}
+
+enum err_code sandbox_check(const struct config *c, struct err *e)
+{
+    static bool warned[ARRAY_LEN(LAYERS)];
+    for (size_t i = 0; sandbox_is_enabled(c) && i < ARRAY_LEN(LAYERS); i++) {
+        if (is_available(&LAYERS[i]))
+            continue;
+        if (c->sandbox.mode == CONFIG_SANDBOX_REQUIRE)
+            return fail_required(&LAYERS[i], e);
+        if (!warned[i]) {
+            log_warn("sandbox",
+                     "the kernel lacks %s or a system call filter blocks it: workers can %s",
+                     LAYERS[i].name, LAYERS[i].loss);
+        }
+        warned[i] = true;
+    }
+    return ERR_OK;
+}
+
+enum err_code sandbox_enter(const struct config *c, const struct sandbox_profile *p, struct err *e)
+{
+    for (size_t i = 0; sandbox_is_enabled(c) && i < ARRAY_LEN(LAYERS); i++) {
+        const struct layer *layer = &LAYERS[i];
+        if (!is_available(layer)) {
+            if (c->sandbox.mode == CONFIG_SANDBOX_REQUIRE)
+                return fail_required(layer, e);
+        } else if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 || !layer->apply(c, p)) {
+            return err_set(e, ERR_INTERNAL, "cannot enter the sandbox (sandbox.mode): %s: %s",
+                           layer->name, strerrordesc_np(errno));
+        }
+    }
+    return ERR_OK;
+}
