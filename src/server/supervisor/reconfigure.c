@@ -305,7 +305,7 @@ void reconfigure_continue_upgrade(struct reconfigure *r, const char *from)
         config_destroy(c);
         r->shared->generation = ++r->last_generation;
     }
-    if (e.code != ERR_OK)
+    if (e.code != ERR_OK || sandbox_check(r->launch->config, &e) != ERR_OK)
         log_error("server", "%s: the configuration stays", e.msg);
     rolling_restart_begin(&r->rolling);
 }

@@ -11,7 +11,12 @@ process.setMaxListeners(0);
 
 // A system call that the sandbox forbids kills its process, and fails the test file even if a restart hides it.
 process.env.DGATE_SANDBOX_FATAL ??= '1';
-const VIOLATION = /.*(sandbox: forbidden system call|\(Bad system call\)).*/;
+function reportViolation(log) {
+    const line = /sandbox: forbidden system call.*|\S+ ended with signal \d+ \(Bad system call\)/.exec(log)?.[0];
+    if (line === undefined) return;
+    console.error(`SANDBOX VIOLATION: ${line}`);
+    process.once('exit', () => { process.exitCode = 1; });
+}
 
 export const BIN = process.env.DGATE_BIN ?? resolve('build/bin');
 export const SERVER = join(BIN, 'dgate-server');
@@ -133,8 +138,7 @@ export class Gateway {
         for (const stream of [this.child.stdout, this.child.stderr])
             stream?.on('data', (chunk) => {
                 this.log += chunk;
-                const violation = VIOLATION.exec(chunk);
-                if (violation) process.nextTick(() => { throw new Error(violation[0]); });
+                reportViolation(chunk);
             });
         await until('the server is ready', () => {
             if (this.exit) throw Object.assign(new Error('it ended'), { fatal: true });
