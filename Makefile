@@ -63,7 +63,7 @@ soak: deps-test release ## run long load tests that detect memory and file descr
 
 test-cluster: deps-test release ## inject faults into a cluster for 20 s and check linearizability (needs root and Go)
 	FAULT_SECONDS=20 node tests/cluster/run.mjs
-	tools/test-e2e tests/cluster/runbook.test.mjs
+	tools/test-e2e tests/cluster/runbook.test.mjs tests/cluster/clones.test.mjs
 
 test-mixed: deps-test release ## test upgrades and mixed-version clusters; builds the earlier release from git history
 	tools/test-e2e tests/mixed/*.test.mjs

@@ -10,7 +10,7 @@ interface Node {
     votes: boolean;
     learner: boolean;
     is_leader: boolean;
-    alive: boolean | null; // null: unknown without a quorum
+    alive: boolean | null; // null: there is no quorum, or the node did not respond in time
     version?: string;
     problem?: string;
     warning?: string;

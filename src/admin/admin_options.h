@@ -59,7 +59,6 @@ struct admin_cluster_host {
     /* Authenticates a join request and returns the response, or NULL with e filled. is_local: the
      * request comes from this machine. */
     json_t *(*admit_node)(void *user, const json_t *query, bool is_local, struct err *e);
-    json_t *(*members)(void *user); /* returns a new array */
     void (*run_operation)(void *user, enum admin_cluster_operation what, const char *name,
                           void (*done)(void *done_user, const struct err *e), void *done_user);
     /* Same as node_query_send(); server/cluster/cluster_queries.h defines the queries. */

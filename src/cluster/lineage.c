@@ -1,11 +1,6 @@
 #include "cluster/lineage.h"
 
-#include <inttypes.h>
-
-#include "base/buf.h"
-#include "base/log.h"
 #include "cluster/log_applier.h"
-#include "store/store_dir.h"
 
 static uint64_t number_of(struct store_read *read, struct str key)
 {
@@ -66,23 +61,4 @@ enum lineage_verdict lineage_compare(const struct lineage *own, struct store_wri
                           store_write_get_number(w, STR("hash")) == own->hash;
     return own->revision == 0 || is_equal || has_last_batch(own, w) ? LINEAGE_CONTINUES
                                                                     : LINEAGE_REPLACES;
-}
-
-enum err_code lineage_save_backup(struct store *store, const struct lineage *own,
-                                  const char *parent, struct err *e)
-{
-    struct buf dir;
-    buf_init(&dir, SIZE_MAX / 8);
-    (void)!buf_addf(&dir, "%s/discarded-%" PRIu64 "-%016" PRIx64, parent, own->revision, own->hash);
-    enum err_code code = store_dir_create(buf_cstr(&dir), e);
-    if (code == ERR_OK)
-        code = store_copy(store, buf_cstr(&dir), e);
-    if (code == ERR_OK) {
-        log_warn("cluster",
-                 "this node has changes that the cluster lacks: saved its state in %s before "
-                 "adopting the cluster's",
-                 buf_cstr(&dir));
-    }
-    buf_finish(&dir);
-    return code == ERR_CONFLICT ? ERR_OK : code;
 }

@@ -32,10 +32,4 @@ enum err_code lineage_read(struct store *store, struct lineage *ret, struct err 
 enum lineage_verdict lineage_compare(const struct lineage *own, struct store_write *w,
                                      const struct shared_log_position *position);
 
-/* Copies the store, whose lineage is own, to a new directory in parent, and logs its name. Does
- * nothing if that copy exists. */
-enum err_code lineage_save_backup(struct store *store, const struct lineage *own,
-                                  const char *parent, struct err *e)
-    __attribute__((warn_unused_result));
-
 #endif

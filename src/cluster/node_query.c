@@ -32,6 +32,8 @@ struct pending_query {
     uint64_t duration_ms;
     uint64_t due_ms; /* 0: the query is not delivered yet */
     struct timeout timer;
+    struct timeout limit;
+    bool is_reported; /* at its limit, while it was still being sent */
     node_query_done_fn done;
     void *user;
 };
@@ -44,7 +46,7 @@ static json_t *error_response(const char *why)
 /* --- sending queries --- */
 
 /* e is NULL if the query was sent. */
-static void end(struct pending_query *a, const struct err *e)
+static void report(struct pending_query *a, const struct err *e)
 {
     for (void *it = json_object_iter(a->responses); it != NULL;
          it = json_object_iter_next(a->responses, it)) {
@@ -52,9 +54,17 @@ static void end(struct pending_query *a, const struct err *e)
             (void)json_object_iter_set_new(a->responses, it,
                                            error_response("the node did not respond"));
     }
+    a->is_reported = true;
+    a->done(a->user, e == NULL ? a->responses : NULL, e);
+}
+
+static void end(struct pending_query *a, const struct err *e)
+{
     ilist_remove(&a->node);
     timeout_finish(&a->timer);
-    a->done(a->user, e == NULL ? a->responses : NULL, e);
+    timeout_finish(&a->limit);
+    if (!a->is_reported)
+        report(a, e);
     json_decref(a->responses);
     free(a);
 }
@@ -89,6 +99,15 @@ static void on_timer(struct timeout *t)
     check_complete(container_of(t, struct pending_query, timer));
 }
 
+static void on_limit(struct timeout *t)
+{
+    struct pending_query *a = container_of(t, struct pending_query, limit);
+    if (a->due_ms != 0)
+        end(a, NULL);
+    else
+        report(a, NULL);
+}
+
 static void on_sent(void *user, const struct engine_result *result)
 {
     struct pending_query *a = user;
@@ -111,6 +130,10 @@ void node_query_send(struct node_query *i, json_t *query, uint64_t duration_ms,
                                 .user = user};
     log_session_new(a->id);
     timeout_init(&a->timer, i->in.loop, on_timer);
+    timeout_init(&a->limit, i->in.loop, on_limit);
+    const json_int_t limit_ms = json_integer_value(json_object_get(query, "limit_ms"));
+    if (limit_ms > 0)
+        timeout_set(&a->limit, (uint64_t)limit_ms);
     ilist_push(&i->open, &a->node);
     replicated_engine_each_node(i->in.engine, expect, a);
     (void)json_object_set_new(a->responses, i->in.node_id, json_null());

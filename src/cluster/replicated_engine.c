@@ -9,7 +9,9 @@
  * writes the snapshot from its own store.
  *
  * If neither the log nor its snapshot continues the store's history, the node has diverged. It
- * keeps its store, rejects proposals, and checks every second for the right log or a recovery. */
+ * keeps its store, rejects proposals, and checks every second for the right log or a recovery.
+ * While half or more of the live nodes have diverged, the others reject changes too, because the
+ * recovery will probably discard them. */
 #include "cluster/replicated_engine.h"
 
 #include <assert.h>
@@ -19,6 +21,7 @@
 #include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/discarded_state.h"
 #include "cluster/lineage.h"
 #include "cluster/log_applier.h"
 #include "cluster/proposal_queue.h"
@@ -72,6 +75,7 @@ struct replicated {
     struct err problem; /* OK: none */
     bool is_diverged;
     bool is_duplicate;
+    bool is_outnumbered; /* by diverged nodes */
     struct timeout retry;
     struct timeout sweep;
     struct stage_sweep stages;
@@ -103,11 +107,22 @@ static const struct err DUPLICATE = {
     .code = ERR_UNAVAILABLE,
     .msg =
         "another live node has this node_id: give this node a node_id of its own and restart it"};
+static const struct err OUTNUMBERED = {
+    .code = ERR_UNAVAILABLE,
+    .msg = "half or more of the nodes are ahead of the cluster log, so changes could get lost: run "
+           "dgate-cli cluster recover NODE against the node whose state the cluster should keep"};
 
 static void step(struct replicated *r);
 static void follow(struct replicated *r);
 
 /* --- failures --- */
+
+static void update_rejection(struct replicated *r)
+{
+    const struct err *own = r->is_outnumbered ? &OUTNUMBERED : NULL;
+    if (r->problem.code == ERR_OK)
+        proposal_queue_set_rejection(r->queue, r->is_duplicate ? &DUPLICATE : own);
+}
 
 static void fail(struct replicated *r, const struct err *e)
 {
@@ -126,7 +141,7 @@ static void recover(struct replicated *r)
     r->problem = (struct err){0};
     r->is_diverged = false;
     r->loading = (struct snapshot_loader_state){.backup_dir = r->loading.backup_dir};
-    proposal_queue_set_rejection(r->queue, r->is_duplicate ? &DUPLICATE : NULL);
+    update_rejection(r);
 }
 
 static void diverge(struct replicated *r)
@@ -141,8 +156,38 @@ static void set_duplicate(struct replicated *r, bool is_duplicate)
     if (is_duplicate && !r->is_duplicate)
         log_error("cluster", "%s", DUPLICATE.msg);
     r->is_duplicate = is_duplicate;
-    if (r->problem.code == ERR_OK)
-        proposal_queue_set_rejection(r->queue, is_duplicate ? &DUPLICATE : NULL);
+    update_rejection(r);
+}
+
+struct census {
+    struct store *store;
+    size_t nodes;
+    size_t diverged; /* and not overruled by a recovery that this node has applied */
+};
+
+static bool count_node(void *user, const struct shared_log_node *n)
+{
+    struct census *c = user;
+    struct lineage own = {0};
+    json_t *description = json_text_parse(n->description, NULL);
+    c->nodes++;
+    if (json_is_true(json_object_get(description, "diverged")) &&
+        lineage_read(c->store, &own, NULL) == ERR_OK &&
+        (uint64_t)json_integer_value(json_object_get(description, "recovery")) >= own.recovery)
+        c->diverged++;
+    json_decref(description);
+    return true;
+}
+
+static void check_outnumbered(struct replicated *r)
+{
+    struct census c = {.store = r->store};
+    replicated_engine_each_node(&r->engine, count_node, &c);
+    const bool is_outnumbered = c.diverged > 0 && 2 * c.diverged >= c.nodes;
+    if (is_outnumbered && !r->is_outnumbered && r->problem.code == ERR_OK)
+        log_error("cluster", "%s", OUTNUMBERED.msg);
+    r->is_outnumbered = is_outnumbered;
+    update_rejection(r);
 }
 
 static void on_retry(struct timeout *t)
@@ -208,6 +253,8 @@ static void on_batches_applied(void *user)
     recover(r);
     const size_t n = r->applying_count;
     r->applying_count = 0;
+    if (r->is_outnumbered)
+        check_outnumbered(r);
     for (size_t i = 0; i < n; i++) {
         struct log_applier_batch *record = r->applying[i];
         if (record->state == LOG_APPLIER_MALFORMED) {
@@ -368,6 +415,7 @@ static void on_loaded(void *user, const struct shared_log_position *position, ui
         step(r);
         return;
     }
+    check_outnumbered(r);
     recover(r);
     schedule_next_snapshot(r, bytes);
     r->has_position = true;
@@ -478,6 +526,12 @@ static void on_truncated(void *user)
     step(r);
 }
 
+static void prune_backups(const struct replicated *r)
+{
+    if (r->loading.backup_dir != NULL && r->loader == NULL)
+        discarded_state_prune(r->loading.backup_dir);
+}
+
 static void on_sweep(struct timeout *t)
 {
     struct replicated *r = container_of(t, struct replicated, sweep);
@@ -485,6 +539,7 @@ static void on_sweep(struct timeout *t)
     engine_status_get(&r->engine, &status);
     if (status.is_coordinator)
         stage_sweep_run(&r->stages, r->store, &r->engine);
+    prune_backups(r);
     timeout_set(t, SWEEP_MS);
 }
 
@@ -506,6 +561,7 @@ static void on_changed(void *user)
     struct shared_log_status status = {0};
     if (r->log != NULL)
         shared_log_status(r->log, &status);
+    check_outnumbered(r);
     if (r->is_diverged && r->is_following && !status.is_unverified)
         recover(r); /* the right log is back */
     set_duplicate(r, status.is_duplicate);
@@ -523,7 +579,15 @@ static const struct shared_log_events EVENTS = {
 static void replicated_propose(struct engine *g, const struct engine_proposal *p,
                                engine_done_fn done, void *user)
 {
-    proposal_queue_propose(container_of(g, struct replicated, engine)->queue, p, done, user);
+    struct replicated *r = container_of(g, struct replicated, engine);
+    const bool is_cure = r->is_outnumbered && !r->is_duplicate && r->problem.code == ERR_OK &&
+                         p->op_count == 1 && p->ops[0].table == STORE_META &&
+                         str_eq(p->ops[0].key, LINEAGE_RECOVERY_KEY);
+    if (is_cure)
+        proposal_queue_set_rejection(r->queue, NULL);
+    proposal_queue_propose(r->queue, p, done, user);
+    if (is_cure)
+        update_rejection(r);
 }
 
 static void replicated_lookup(struct engine *g, struct str id, engine_done_fn done, void *user)
@@ -548,6 +612,12 @@ void replicated_engine_status_get(const struct engine *g, struct replicated_engi
     if (r->log != NULL)
         shared_log_status(r->log, &ret->log);
     ret->is_following = r->is_following && ret->problem[0] == '\0' && !ret->log.is_unverified;
+    ret->is_outnumbered = r->is_outnumbered && ret->problem[0] == '\0';
+    if (ret->is_outnumbered)
+        ret->problem = OUTNUMBERED.msg;
+    struct lineage own = {0};
+    if (r->is_diverged && lineage_read(r->store, &own, NULL) == ERR_OK)
+        ret->recovery = own.recovery;
 }
 
 void replicated_engine_describe(struct engine *g, struct str description)
@@ -574,8 +644,8 @@ static void replicated_engine_status(const struct engine *g, struct engine_statu
     *ret = (struct engine_status){
         .revision = r->revision,
         .has_state = r->has_position || r->bootstraps,
-        .writable = s.is_following && s.log.writable && !r->closing,
-        .is_coordinator = s.is_following && s.log.is_coordinator,
+        .writable = s.is_following && s.log.writable && !s.is_outnumbered && !r->closing,
+        .is_coordinator = s.is_following && !s.is_outnumbered && s.log.is_coordinator,
         .kind = "replicated",
         .pending = proposal_queue_pending(r->queue),
         .oldest_format = r->oldest_format,
@@ -682,6 +752,7 @@ enum err_code replicated_engine_create(struct loop *loop, struct store *store,
                                                .history_bytes = options->history_bytes};
     r->bootstraps = options->bootstraps;
     r->loading.backup_dir = options->backup_dir;
+    prune_backups(r);
     r->on_broadcast = options->on_broadcast;
     r->snapshot_bytes_min = bytes_min > 0 ? bytes_min : SNAPSHOT_BYTES;
     r->snapshot_bytes = r->snapshot_bytes_min;

@@ -41,9 +41,11 @@ enum err_code replicated_engine_has_followed(struct store *store, bool *ret, str
     __attribute__((warn_unused_result));
 
 struct replicated_engine_status {
-    bool is_following; /* the node is applying the log */
-    bool is_diverged;  /* it has changes that the log lacks, and waits for a recovery */
-    bool is_excluded;  /* its state or its id is not the cluster's, so it should get no traffic */
+    bool is_following;   /* the node is applying the log */
+    bool is_diverged;    /* it has changes that the log lacks, and waits for a recovery */
+    bool is_outnumbered; /* it follows, but rejects changes: half of the nodes have diverged */
+    uint64_t recovery;   /* of a diverged node: the number of its last recovery */
+    bool is_excluded;    /* its state or its id is not the cluster's, so it should get no traffic */
     struct shared_log_position position; /* applied up to here */
     const char *problem; /* why it is not following, or ""; valid until the next loop iteration */
     struct shared_log_status log;
@@ -62,7 +64,7 @@ bool replicated_engine_snapshot(struct engine *g, uint64_t recovery,
 bool replicated_engine_has_diverged_node(const struct engine *g);
 
 /* Like shared_log_describe() and shared_log_each_node(). "format" in a description is the node's
- * STORE_FORMAT, and "diverged" is true while it is. */
+ * STORE_FORMAT, "diverged" is true while it is, and "recovery" is then as in its status. */
 void replicated_engine_describe(struct engine *g, struct str description);
 void replicated_engine_each_node(const struct engine *g,
                                  bool (*fn)(void *user, const struct shared_log_node *n),

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "base/vec.h"
+#include "cluster/discarded_state.h"
 #include "cluster/snapshot.h"
 #include "io/loop.h"
 
@@ -56,7 +57,7 @@ static void cancel(struct snapshot_loader *l)
 static enum err_code discard_and_load(struct snapshot_loader *l, const struct lineage *own)
 {
     const char *dir = l->state->backup_dir;
-    if (dir != NULL && lineage_save_backup(l->store, own, dir, &l->error) != ERR_OK) {
+    if (dir != NULL && discarded_state_save(l->store, own, dir, &l->error) != ERR_OK) {
         err_context(&l->error, "cannot back up this node's state before adopting the cluster's");
         return l->error.code;
     }

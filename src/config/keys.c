@@ -437,8 +437,8 @@ const struct keys_key keys_all[] = {
         .doc = "comma-separated admin API addresses of members to join, such as "
                "10.0.0.1:9080"),
     KEY("cluster.bootstrap", KEYS_BOOL, cluster.bootstrap,
-        .doc = "bootstrap the cluster at first start if no member in cluster.join responds; of "
-               "several such nodes, the first in that list does"),
+        .doc = "bootstrap the cluster at first start once most others in cluster.join confirm "
+               "that none exists; of several such nodes, the first in that list does"),
     KEY("cluster.watch_only", KEYS_BOOL, cluster.watch_only, .alias = "cluster.non_voting",
         .doc = "run as a non-voting node without etcd; it still serves traffic and accepts "
                "changes"),

@@ -5,11 +5,13 @@
 #include "admin/admin_nodes.h"
 #include "admin/admin_request.h"
 #include "admin/admin_response.h"
+#include "admin/status/admin_node_logs.h"
 #include "base/mem.h"
 #include "codec/ip_address.h"
 #include "codec/json/json.h"
 
-enum { PING_FORMAT = 6 };    /* nodes of an earlier store format reject a ping */
+enum { PING_FORMAT = 6 }; /* nodes of an earlier store format reject a ping */
+enum { QUICK_PING_MS = 1000, PINGS_MAX = 64 };
 enum { COMPARE_MS = 15000 }; /* time for a node to read its whole store */
 
 static const char join_path[] = "/api/v1/cluster/join";
@@ -39,64 +41,103 @@ bool admin_cluster_may_join(struct admin_request *rq)
     return has_cluster(rq);
 }
 
+/* A node with a problem is not shown as up anyway, and may not respond. */
+static bool needs_ping(const json_t *status, const json_t *member)
+{
+    return json_is_true(json_object_get(member, "alive")) &&
+           json_object_get(member, "problem") == NULL &&
+           !json_equal(json_object_get(member, "id"), json_object_get(status, "node_id"));
+}
+
 /* A lease outlives its node by seconds, so only a response shows that a node is up. responses is
- * NULL if the query failed. A node with a problem is not shown as up anyway, and may not respond. */
-static void correct_liveness(json_t *status, const json_t *responses)
+ * NULL if the query failed. A node that misses a quick ping may only be slow. */
+static void correct_liveness(json_t *status, const json_t *responses, bool is_quick)
 {
     const json_t *members = json_object_get(status, "members");
     for (size_t i = 0; i < json_array_size(members); i++) {
         json_t *m = json_array_get(members, i);
-        const json_t *id = json_object_get(m, "id");
-        if (!json_is_true(json_object_get(m, "alive")) || json_object_get(m, "problem") != NULL ||
-            json_equal(id, json_object_get(status, "node_id")))
-            continue;
-        const json_t *response = json_object_get(responses, json_string_value(id));
-        if (responses == NULL)
-            (void)json_object_set_new(m, "alive", json_null());
-        else if (json_object_get(response, "error") != NULL &&
-                 json_integer_value(json_object_get(m, "format")) >= PING_FORMAT)
-            (void)json_object_set_new(m, "alive", json_false());
+        const json_t *response =
+            json_object_get(responses, json_string_value(json_object_get(m, "id")));
+        const bool is_silent = json_object_get(response, "error") != NULL &&
+                               json_integer_value(json_object_get(m, "format")) >= PING_FORMAT;
+        if (needs_ping(status, m) && (responses == NULL || is_silent))
+            (void)json_object_set_new(m, "alive",
+                                      responses == NULL || is_quick ? json_null() : json_false());
     }
 }
 
+static void respond(struct admin_request *rq, json_t *status, bool only_members)
+{
+    json_t *data = json_incref(only_members ? json_object_get(status, "members") : status);
+    json_decref(status);
+    admin_response_data(rq, 200, data != NULL ? data : json_array());
+}
+
+struct ping {
+    struct admin_request *rq;
+    bool only_members;
+    bool is_quick;
+};
+
 static void on_pinged(void *user, json_t *responses, const struct err *e)
 {
-    struct admin_request *rq = user;
+    const struct ping p = *(struct ping *)user;
     (void)e;
-    if (!admin_request_end_change(rq))
+    free(user);
+    if (p.rq->admin != NULL)
+        p.rq->admin->node_calls--;
+    if (!admin_request_end_change(p.rq))
         return;
-    json_t *status = host_of(rq)->status(host_of(rq)->user);
-    correct_liveness(status, responses);
-    admin_response_data(rq, 200, status);
+    json_t *status = host_of(p.rq)->status(host_of(p.rq)->user);
+    correct_liveness(status, responses, p.is_quick);
+    respond(p.rq, status, p.only_members);
+}
+
+static bool has_other_live_node(const json_t *status)
+{
+    const json_t *members = json_object_get(status, "members");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (needs_ping(status, json_array_get(members, i)))
+            return true;
+    }
+    return false;
+}
+
+static void show_status(struct admin_request *rq, bool only_members)
+{
+    const struct admin_cluster_host *h = host_of(rq);
+    const bool is_quick = admin_request_param(rq, ADMIN_REQUEST_NODES).len == 0;
+    bool is_local = false;
+    if ((!is_quick && !admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NODES))) ||
+        !admin_node_logs_read_scope(rq, &is_local))
+        return;
+    json_t *status = h->status(h->user);
+    const bool verifies = !is_local && has_other_live_node(status);
+    if (verifies && json_is_true(json_object_get(status, "can_write")) &&
+        rq->admin->node_calls < PINGS_MAX) {
+        struct ping *p = mem_alloc(sizeof(*p));
+        *p = (struct ping){rq, only_members, is_quick};
+        json_decref(status);
+        rq->admin->node_calls++;
+        admin_request_begin_change(rq);
+        h->query(h->user,
+                 json_pack("{s:s, s:i}", "for", "ping", "limit_ms", is_quick ? QUICK_PING_MS : 0),
+                 0, on_pinged, p);
+        return;
+    }
+    if (verifies)
+        correct_liveness(status, NULL, is_quick);
+    respond(rq, status, only_members);
 }
 
 void admin_cluster_status(struct admin_request *rq)
 {
-    const struct admin_cluster_host *h = host_of(rq);
-    const struct str nodes = admin_request_param(rq, ADMIN_REQUEST_NODES);
-    if (nodes.len > 0 && !admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NODES)))
-        return;
-    if (nodes.len > 0 && !str_eq(nodes, STR("all"))) {
-        admin_response_error(rq, ADMIN_CODE_INVALID_PARAMETER, "nodes: expected all, got \"%.*s\"",
-                             STR_ARG(nodes));
-        return;
-    }
-    const bool verifies = h->query != NULL && nodes.len > 0;
-    json_t *status = h->status(h->user);
-    if (verifies && json_is_true(json_object_get(status, "can_write"))) {
-        json_decref(status);
-        admin_nodes_query(rq, json_pack("{s:s}", "for", "ping"), 0, on_pinged);
-        return;
-    }
-    if (verifies)
-        correct_liveness(status, NULL);
-    admin_response_data(rq, 200, status);
+    show_status(rq, false);
 }
 
 void admin_cluster_members(struct admin_request *rq)
 {
-    const struct admin_cluster_host *h = host_of(rq);
-    admin_response_data(rq, 200, h->members != NULL ? h->members(h->user) : json_array());
+    show_status(rq, true);
 }
 
 /* Returns true for a direct loopback connection. A request through a proxy could come from

@@ -113,6 +113,7 @@ static enum exit_status remove_node(struct client *c, const struct global_option
         diag_note("the certificate of %s is accepted until a CA rotation is complete", node);
     diag_note("%s still knows cluster.token, the admin credentials and all secrets: change them",
               node);
+    diag_note("if the store is encrypted, rotate its key too");
     return status;
 }
 
@@ -246,6 +247,10 @@ static enum exit_status recover(struct client *c, const struct global_options *g
         diag_note("%s is now the only member. Changes that only the lost nodes had are gone. "
                   "Before you start a lost node again, delete cluster/ in its storage directory",
                   node);
+        if (!cluster_rotation_wait(c))
+            diag_note("the lost nodes' certificates are accepted until a CA rotation is complete");
+        diag_note("the lost nodes know cluster.token, the admin credentials and all secrets: "
+                  "change them unless their disks are destroyed or still yours");
     }
     return status;
 }

@@ -47,7 +47,8 @@ void cluster_rotation_print(const json_t *status)
 /* Returns the cluster status, or NULL if this server does not know the rotation's progress. */
 static json_t *get_status(struct client *c)
 {
-    const struct client_request get = {.method = "GET", .path = "/api/v1/cluster/status"};
+    const struct client_request get = {.method = "GET",
+                                       .path = "/api/v1/cluster/status?nodes=local"};
     struct client_response response = {0};
     json_t *status = api_call_send(c, &get, &response) == EXIT_STATUS_OK
                          ? json_incref(json_object_get(response.json, "data"))

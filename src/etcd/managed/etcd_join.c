@@ -21,6 +21,10 @@ struct etcd_join {
     struct etcd_request *request;
     struct etcd_cluster_version *version; /* the request for it */
     bool version_fits;
+    uint64_t
+        silent; /* the member with this node's name and another address, if it did not respond */
+    uint64_t probed;
+    bool has_twin; /* that member responded */
     struct timeout timer;
     char learner[ERR_MESSAGE_MAX / 2]; /* peer URL of another server that is joining, or "" */
     char problem[ERR_MESSAGE_MAX];     /* the last one logged */
@@ -111,6 +115,28 @@ static void finish_with_members(struct etcd_join *j, struct str members)
     free(all);
 }
 
+static void on_probed(void *user, const struct etcd_response *a)
+{
+    struct etcd_join *j = user;
+    j->request = NULL;
+    j->has_twin = a->error.code == ERR_OK && etcd_message_responder(a->message) == j->probed;
+    j->silent = j->has_twin ? 0 : j->probed;
+    timeout_set(&j->timer, 0);
+}
+
+/* This node was that member, which has run elsewhere since: as a clone, or before a restore. */
+static void replace_if_silent(struct etcd_join *j, const struct etcd_member *m)
+{
+    const struct etcd_request_spec q = {
+        .method = ETCD_MEMBERS, .member = m->client_url, .timeout_ms = TIMEOUT_MS};
+    j->probed = m->id;
+    if (j->silent == m->id)
+        remove_old(j, m->id);
+    else
+        j->request = etcd_client_send(j->options.client, &q, on_probed, j);
+    j->silent = 0;
+}
+
 static void on_members(void *user, const struct etcd_response *a)
 {
     struct etcd_join *j = user;
@@ -134,6 +160,9 @@ static void on_members(void *user, const struct etcd_response *a)
         }
         if (same_url && (same_name || m.name.len == 0)) {
             self = m;
+        } else if (same_name && j->options.was_member && !j->has_twin && m.client_url.len > 0) {
+            replace_if_silent(j, &m);
+            return;
         } else if (same_url || same_name) {
             (void)err_set(&e, ERR_CONFLICT,
                           "the cluster already has a member \"%.*s\" at %.*s: give this node "

@@ -15,6 +15,7 @@ struct etcd_join_options {
     struct loop *loop;
     struct etcd_client *client; /* connected to the existing cluster; borrowed */
     struct str name;
+    bool was_member; /* a member with its name is replaced, wherever it is, unless it responds */
     struct str peer_url;
     const struct etcd_binary *binary; /* borrowed; CONFLICT if its version does not fit */
     /* members is the initial cluster for the process ("NAME=URL,..."), valid during the call. On

@@ -2,7 +2,10 @@
  * because the address may belong to another member by now.
  *
  * A busy twin may not respond in time. So its node's lease counts too, once it has lasted longer
- * than a dead node's would. */
+ * than a dead node's would.
+ *
+ * If the member has run at an address that its data does not know, the data lacks what it
+ * acknowledged there. It must not vote then, unless the others have a quorum without it. */
 #include "etcd/managed/etcd_twin.h"
 
 #include <stdlib.h>
@@ -20,9 +23,10 @@ enum { LEASE_MS = 3000, LEASE_ROUNDS = 7, REQUEST_MAX = 4096 };
 struct etcd_twin {
     struct etcd_twin_options in;
     struct etcd_request *request;
-    char *url;       /* where a twin would run */
-    bool is_leased;  /* a node with the name was live at the last check */
-    unsigned rounds; /* of such checks */
+    char *url;        /* where a twin would run */
+    bool is_leased;   /* a node with the name was live at the last check */
+    bool is_outdated; /* the member has run elsewhere, and no quorum has responded */
+    unsigned rounds;  /* of such checks */
     struct timeout pause;
 };
 
@@ -36,13 +40,13 @@ void etcd_twin_cancel(struct etcd_twin *t)
     free(t);
 }
 
-static void finish(struct etcd_twin *t, bool found)
+static void finish(struct etcd_twin *t, enum etcd_twin_verdict verdict)
 {
     const struct etcd_twin_options in = t->in;
     char *url = t->url;
     t->url = NULL;
     etcd_twin_cancel(t);
-    in.done(in.user, found ? url : NULL);
+    in.done(in.user, verdict, url);
     free(url);
 }
 
@@ -63,11 +67,15 @@ static void on_probed(void *user, const struct etcd_response *a)
     const uint64_t id = find(a, t->in.name).id;
     t->request = NULL;
     if (id != 0 && id == etcd_message_responder(a->message))
-        finish(t, true);
+        finish(t, ETCD_TWIN_RUNS);
+    else if (t->is_outdated && t->rounds < LEASE_ROUNDS)
+        timeout_set(&t->pause, PROBE_MS);
+    else if (t->is_outdated)
+        finish(t, ETCD_TWIN_HAS_RUN);
     else if (t->is_leased && t->rounds < LEASE_ROUNDS)
         timeout_set(&t->pause, a->error.code == ERR_OK ? PROBE_MS : 0);
     else
-        finish(t, t->is_leased);
+        finish(t, t->is_leased ? ETCD_TWIN_RUNS : ETCD_TWIN_NONE);
 }
 
 /* Returns false if no twin can run at t->url. */
@@ -90,9 +98,11 @@ static void on_lease(void *user, const struct etcd_response *a)
     t->request = NULL;
     const bool is_known = a->error.code == ERR_OK && etcd_message_read_range(a->message, &range);
     t->is_leased = is_known && range.count > 0;
+    t->is_outdated =
+        !is_known && strcmp(t->url, t->in.last_url) != 0 && strcmp(t->url, t->in.former_url) != 0;
     t->rounds++;
     if (!probe(t))
-        finish(t, false);
+        finish(t, ETCD_TWIN_NONE);
 }
 
 static void check_lease(struct timeout *timer)
@@ -124,7 +134,7 @@ static void on_listed(void *user, const struct etcd_response *a)
     if (listed.len > 0 && strcmp(t->url, t->in.own_url) != 0)
         check_lease(&t->pause);
     else if (!probe(t))
-        finish(t, false);
+        finish(t, ETCD_TWIN_NONE);
 }
 
 struct etcd_twin *etcd_twin_find(const struct etcd_twin_options *options)

@@ -10,17 +10,24 @@ struct etcd_twin;
 struct loop;
 
 /* All borrowed. */
+enum etcd_twin_verdict {
+    ETCD_TWIN_NONE,
+    ETCD_TWIN_RUNS,
+    ETCD_TWIN_HAS_RUN, /* so this member's data is outdated, and the others have no quorum */
+};
+
 struct etcd_twin_options {
     struct loop *loop;
     struct etcd_client *client;
-    const char *cluster;   /* its name */
-    bool has_others;       /* the client knows other members */
-    const char *name;      /* of the member */
-    const char *last_url;  /* its client URL when it last ran from this data */
-    const char *own_url;   /* its client URL now */
-    bool is_own_url_local; /* no other machine can have own_url */
-    /* Called once, from the loop, after the check is freed. url is the twin's, or NULL. */
-    void (*done)(void *user, const char *url);
+    const char *cluster;    /* its name */
+    bool has_others;        /* the client knows other members */
+    const char *name;       /* of the member */
+    const char *last_url;   /* its client URL when it last ran from this data */
+    const char *former_url; /* before last_url, which a member that is behind may list; or "" */
+    const char *own_url;    /* its client URL now */
+    bool is_own_url_local;  /* no other machine can have own_url */
+    /* Called once, from the loop, after the check is freed. url is the twin's, if any. */
+    void (*done)(void *user, enum etcd_twin_verdict verdict, const char *url);
     void *user;
 };
 

@@ -84,6 +84,43 @@ static void wait_for(struct bootstrap_election *b, struct str entry)
     timeout_set(&b->timer, RETRY_MS);
 }
 
+/* A server with an empty disk may have been a member. Only the others can tell, and all that have
+ * responded know of no cluster. Returns the first silent entry if too few of them have. */
+static const struct join_survey_response *find_missing(const struct bootstrap_election *b,
+                                                       const struct join_survey_response *all,
+                                                       size_t n)
+{
+    const struct join_survey_response *missing = NULL;
+    size_t confirmed = 0;
+    size_t silent = 0;
+    for (size_t i = 0; i < n; i++) {
+        bool is_counted = false; /* at an earlier address of the entry, or as this server */
+        for (size_t k = 0; k < n; k++) {
+            is_counted =
+                is_counted || (all[k].index == all[i].index && (k < i || is_self(b, all[k].state)));
+        }
+        if (!is_counted && has_responded(all, n, all[i].index)) {
+            confirmed++;
+        } else if (!is_counted) {
+            silent++;
+            missing = missing != NULL ? missing : &all[i];
+        }
+    }
+    return confirmed > silent ? NULL : missing;
+}
+
+static void wait_for_majority(struct bootstrap_election *b, struct str entry)
+{
+    if (!b->has_logged_majority) {
+        log_warn("cluster",
+                 "waiting for a majority of the others in cluster.join to confirm that no cluster "
+                 "exists: start %.*s, or start this node without cluster.join to create one",
+                 STR_ARG(entry));
+    }
+    b->has_logged_majority = true;
+    timeout_set(&b->timer, RETRY_MS);
+}
+
 static void on_surveyed(void *user, const struct join_survey_response *all, size_t n)
 {
     struct bootstrap_election *b = user;
@@ -108,10 +145,13 @@ static void on_surveyed(void *user, const struct join_survey_response *all, size
     const bool is_first = b->is_listed && b->rank == 0 && !has_alias && !b->has_rival;
     const bool is_early =
         loop_now_ms(b->server->loop) - b->since_ms < (is_first ? FIRST_WAIT_MS : WAIT_MS);
+    const struct join_survey_response *missing = find_missing(b, all, n);
     if (silent != NULL && silent->index < b->rank)
         wait_for(b, silent->entry);
     else if (yields || ((silent != NULL || has_alias) && is_early))
         timeout_set(&b->timer, RETRY_MS);
+    else if (missing != NULL)
+        wait_for_majority(b, missing->entry);
     else
         finish(b, true);
 }

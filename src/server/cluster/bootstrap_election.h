@@ -1,9 +1,9 @@
 /* Bootstrap election: decides which of the new servers with cluster.bootstrap creates the cluster.
  *
  * Servers are ordered by their own position in cluster.join, then by name. A server bootstraps if
- * no responding server knows of a cluster or precedes it, and all servers listed before it have
- * responded. So servers that share one list create one cluster, even if they cannot reach each
- * other yet. */
+ * no responding server knows of a cluster or precedes it, and all servers listed before it and a
+ * majority of the others have responded. So servers that share one list create one cluster, and one
+ * that has lost its disk creates no second. */
 #ifndef SERVER_CLUSTER_BOOTSTRAP_ELECTION_H
 #define SERVER_CLUSTER_BOOTSTRAP_ELECTION_H
 
@@ -25,6 +25,7 @@ struct bootstrap_election {
     bool is_listed;
     bool has_rival; /* a responding server has preceded it */
     bool has_logged;
+    bool has_logged_majority;
     uint64_t since_ms;
     struct join_survey *survey;
     struct timeout timer;

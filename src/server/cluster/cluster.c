@@ -178,6 +178,7 @@ void cluster_join_etcd(struct cluster *c)
                                                           .client = c->client,
                                                           .name = str_of(c->node),
                                                           .peer_url = str_of(c->peer_url),
+                                                          .was_member = c->is_rejoining,
                                                           .binary = &c->program,
                                                           .done = on_joined,
                                                           .user = c});

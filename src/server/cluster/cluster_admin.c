@@ -52,14 +52,6 @@ static json_t *on_join(void *user, const json_t *request, bool is_local, struct 
     return cluster_membership_admit(a->cluster, request, is_local, e);
 }
 
-static json_t *on_members(void *user)
-{
-    const struct cluster_admin *a = user;
-    json_t *members = cluster_status_members(a->cluster, a->engine);
-    clock_skew_annotate(&a->clocks, members);
-    return members;
-}
-
 static void on_command(void *user, enum admin_cluster_operation what, const char *name,
                        cluster_done_fn done, void *done_user)
 {
@@ -72,10 +64,10 @@ static void on_command(void *user, enum admin_cluster_operation what, const char
     struct cluster_admin *a = user;
     struct err e = {0};
     if (what == ADMIN_CLUSTER_RECOVER) {
-        cluster_recovery_start(&a->recovery, name, done, done_user);
+        cluster_recovery_start(&a->recovery, name, CLUSTER_RECOVERY_LOSS, done, done_user);
         return;
     }
-    json_t *members = on_members(user);
+    json_t *members = cluster_status_members(a->cluster, a->engine);
     const size_t nodes = json_array_size(members);
     json_decref(members);
     if (what == ADMIN_CLUSTER_JOIN && nodes != 1) {
@@ -130,7 +122,6 @@ struct admin_cluster_host cluster_admin_host(struct cluster_admin *a)
     if (a->cluster == NULL)
         return host;
     host.admit_node = on_join;
-    host.members = on_members;
     host.run_operation = on_command;
     host.query = on_query;
     host.reject_reason = on_rejection_reason;

@@ -27,8 +27,10 @@ static void on_timer(struct timeout *t)
         now - c->since_ms <= TIMEOUT_MS && cluster_is_etcd_unresponsive(c->cluster);
     const bool has_given_up =
         now - c->quorum_seen_ms > TIMEOUT_MS || cluster_rejection_reason(c->cluster) != NULL;
-    const bool serves_without_quorum =
-        status.is_diverged || (has_given_up && engine.revision > 0 && engine.has_state);
+    const bool serves_without_quorum = status.is_diverged ||
+                                       (status.is_outnumbered && status.is_following &&
+                                        status.position.count >= status.log.last.count) ||
+                                       (has_given_up && engine.revision > 0 && engine.has_state);
     if (is_current ? !awaits_etcd : serves_without_quorum) {
         c->done(c->user, is_current);
         return;

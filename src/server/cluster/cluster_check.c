@@ -17,6 +17,7 @@
 #include "io/resolver.h"
 #include "server/cluster/node_identity.h"
 #include "server/cluster/own_address.h"
+#include "server/file_access.h"
 
 enum { TEXT_MAX = 64 * 1024 };
 
@@ -71,12 +72,23 @@ static enum err_code check_identity(const struct config *config, bool joins_othe
     return code;
 }
 
+/* An unreadable certificate must not count as a missing one, which would be replaced. */
+static enum err_code check_access(const struct config *config, struct err *e)
+{
+    const enum err_code code = file_access_check(config->storage_dir, "cluster", R_OK, e);
+    return code == ERR_OK
+               ? file_access_check(config->storage_dir, "cluster/data/member", R_OK | W_OK, e)
+               : code;
+}
+
 enum err_code cluster_check_config(const struct config *config, int64_t admin_port, struct err *e)
 {
     const struct config_cluster *c = &config->cluster;
     const bool joins_others = own_address_has_others(c->join, c->host, admin_port);
     if (config->storage == CONFIG_STORAGE_MEMORY)
         return err_set(e, ERR_INVALID, "a cluster node requires storage.type file");
+    if (check_access(config, e) != ERR_OK)
+        return e->code;
     if (c->watch_only && !joins_others && !has_file(config, "/node.pem")) {
         return err_set(
             e, ERR_INVALID,

@@ -169,12 +169,30 @@ static void on_surveyed(void *user, const struct join_survey_response *all, size
     } else if (is_chosen(own, all, n)) {
         log_warn("cluster", "all voting nodes have new addresses, and none has a later state than "
                             "this one");
-        cluster_recovery_start(m->recovery, c->node, on_recovered, m);
+        cluster_recovery_start(m->recovery, c->node, CLUSTER_RECOVERY_MOVE, on_recovered, m);
     }
     json_decref(own);
 }
 
-/* The move has turned out to be a clone whose original was unreachable at the start. */
+/* Finds out whether the node that holds this node's name runs an etcd member elsewhere. */
+struct twin_search {
+    const struct cluster *cluster;
+    bool is_found;
+};
+
+static bool check_twin(void *user, const struct shared_log_node *n)
+{
+    struct twin_search *s = user;
+    if (!str_eq(n->id, str_of(s->cluster->node)))
+        return true;
+    json_t *description = json_text_parse(n->description, NULL);
+    const struct str url = text_of(description, "peer_url");
+    s->is_found = url.len > 0 && !str_eq(url, str_of(s->cluster->peer_url));
+    json_decref(description);
+    return false;
+}
+
+/* This node and a copy of it could not reach each other at the start. Only one may vote. */
 static void stop_clone(struct cluster *c)
 {
     etcd_join_cancel(c->join);
@@ -194,7 +212,10 @@ void cluster_move_tick(struct cluster_move *m)
     if (c->members == NULL || cluster_rejection_reason(c) != NULL)
         return;
     m->has_moved = m->has_moved || cluster_has_moved(c);
-    if (m->has_moved && s.log.is_duplicate) {
+    struct twin_search twin = {.cluster = c};
+    if (s.log.is_duplicate)
+        replicated_engine_each_node(m->recovery->engine, check_twin, &twin);
+    if (s.log.is_duplicate && (m->has_moved || twin.is_found)) {
         stop_clone(c);
         return;
     }

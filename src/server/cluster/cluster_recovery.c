@@ -7,6 +7,7 @@
 #include "etcd/managed/etcd_force_new.h"
 #include "server/cluster/cluster_internal.h"
 #include "server/cluster/cluster_membership.h"
+#include "server/cluster/revocation.h"
 
 static void complete(struct cluster_recovery *r, const struct err *e)
 {
@@ -15,13 +16,30 @@ static void complete(struct cluster_recovery *r, const struct err *e)
     done(r->user, e);
 }
 
+/* The recovery has succeeded either way. */
+static void on_rotation_requested(void *user, const struct err *e)
+{
+    struct cluster_recovery *r = user;
+    if (e->code == ERR_OK)
+        log_warn("cluster", "the lost nodes lose access when the CA rotation is complete; they "
+                            "still know cluster.token and all secrets: change them then");
+    else
+        log_error("cluster", "the lost nodes keep access (%s): run dgate-cli cluster rotate",
+                  e->msg);
+    if (r->done != NULL)
+        complete(r, &(struct err){0});
+}
+
 static void on_log_recovered(void *user, const struct err *e)
 {
     struct cluster_recovery *r = user;
     r->log = NULL;
     if (e->code == ERR_OK)
         log_warn("cluster", "the cluster continues with this node's state");
-    complete(r, e);
+    if (e->code == ERR_OK && r->revokes)
+        revocation_rotate(r->cluster, on_rotation_requested, r);
+    else
+        complete(r, e);
 }
 
 static void recover_log(struct cluster_recovery *r)
@@ -45,8 +63,8 @@ static void on_quorum_recovered(void *user, const struct err *e)
     recover_log(r);
 }
 
-void cluster_recovery_start(struct cluster_recovery *r, const char *node, cluster_done_fn done,
-                            void *user)
+void cluster_recovery_start(struct cluster_recovery *r, const char *node,
+                            enum cluster_recovery_cause cause, cluster_done_fn done, void *user)
 {
     struct cluster *c = r->cluster;
     struct replicated_engine_status s;
@@ -70,6 +88,7 @@ void cluster_recovery_start(struct cluster_recovery *r, const char *node, cluste
     }
     r->done = done;
     r->user = user;
+    r->revokes = !is_log_lost && cause == CLUSTER_RECOVERY_LOSS;
     if (!is_log_lost)
         cluster_membership_recover(c, node, on_quorum_recovered, r);
     else if (cluster_membership_check_self(c, node, &e) == ERR_OK)

@@ -51,9 +51,12 @@ void cluster_rejoin_on_damaged(void *user)
 
 static void adopt_configured(struct cluster *c, bool is_learner)
 {
-    char *voters = c->identity.voters;
+    const struct node_identity before = c->identity;
+    const bool has_moved = strcmp(before.client_url, c->client_url) != 0;
     c->identity = node_identity_of_config(c->options.config);
-    c->identity.voters = voters;
+    memcpy(c->identity.former_url, has_moved ? before.client_url : before.former_url,
+           sizeof(before.former_url));
+    c->identity.voters = before.voters;
     c->identity.is_learner = is_learner;
 }
 

@@ -129,11 +129,17 @@ enum err_code cluster_start_elect(struct cluster *c, bool *ret, struct err *e)
     return code;
 }
 
-static void on_twin_checked(void *user, const char *url)
+static void on_twin_checked(void *user, enum etcd_twin_verdict verdict, const char *url)
 {
     struct cluster *c = user;
     c->twin = NULL;
-    if (url != NULL) {
+    if (verdict == ETCD_TWIN_HAS_RUN) {
+        (void)err_set(
+            &c->error, ERR_CONFLICT,
+            "%s is an outdated copy of node \"%s\", which has run at %s since: start that "
+            "server instead, or the other voting nodes first",
+            c->files.dir, c->identity.name, url);
+    } else if (verdict == ETCD_TWIN_RUNS) {
         (void)err_set(&c->error, ERR_CONFLICT,
                       "%s is a copy of node \"%s\", which runs at %s: remove that directory, then "
                       "start this server with a node_id and a cluster.host of its own",
@@ -158,6 +164,7 @@ enum err_code cluster_start_check_twin(struct cluster *c, struct err *e)
         .has_others = has_others,
         .name = c->identity.name,
         .last_url = c->identity.client_url,
+        .former_url = c->identity.former_url,
         .own_url = c->client_url,
         .is_own_url_local = ip_address_parse(str_of(c->config->host), &address) ||
                             strcmp(c->config->host, "localhost") == 0,

@@ -93,6 +93,7 @@ static bool add_node(void *user, const struct shared_log_node *n)
     }
     json_t *description = json_text_parse(n->description, NULL);
     (void)json_object_del(description, "peer_url");
+    (void)json_object_del(description, "recovery");
     set(json_array_get(all, i), "alive", json_true());
     (void)json_object_update_missing(json_array_get(all, i), description);
     json_decref(description);
@@ -122,8 +123,10 @@ void cluster_status_announce(const struct cluster *c, struct engine *g)
     json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", STORE_FORMAT,
                              "problem", problem_of(c, &r));
     set(self, "peer_url", json_string(cluster_peer_url(c)));
-    if (r.is_diverged)
+    if (r.is_diverged) {
         set(self, "diverged", json_true());
+        set(self, "recovery", json_integer((json_int_t)r.recovery));
+    }
     buf_init(&text, SHARED_LOG_DESCRIPTION_MAX);
     if (self != NULL && json_text_write(&text, self))
         replicated_engine_describe(g, buf_str(&text));
@@ -162,7 +165,8 @@ bool cluster_status_write(const struct cluster *c, const struct engine *g, struc
         uint64_t value;
     } all[] = {
         {"dgate_cluster_writable", "1 if this node accepts changes.",
-         r.is_following && r.log.writable && cluster_rejection_reason(c) == NULL},
+         r.is_following && r.log.writable && !r.is_outnumbered &&
+             cluster_rejection_reason(c) == NULL},
         {"dgate_cluster_leader", "1 if this node is the leader.",
          str_eq(r.log.leader, str_of(cluster_node_id(c)))},
         {"dgate_cluster_nodes", "Live nodes; 1 without a quorum.",

@@ -14,8 +14,9 @@ struct node_identity {
     char name[NODE_IDENTITY_NAME_SIZE];
     char client_url[NODE_IDENTITY_URL_SIZE];
     char peer_url[NODE_IDENTITY_URL_SIZE];
-    bool is_learner; /* it has not voted yet */
-    char *voters;    /* the voting members' client URLs, comma-separated; NULL: unknown */
+    char former_url[NODE_IDENTITY_URL_SIZE]; /* client_url before the last move; "": none */
+    bool is_learner;                         /* it has not voted yet */
+    char *voters; /* the voting members' client URLs, comma-separated; NULL: unknown */
 };
 
 /* Returns the identity that the configuration gives this node, without voters. */

@@ -8,6 +8,7 @@
 #include "io/listener.h"
 #include "sandbox/sandbox.h"
 #include "server/cluster/cluster_check.h"
+#include "server/file_access.h"
 
 struct listener_group {
     const char *name;
@@ -82,10 +83,16 @@ static enum err_code check_listeners(const struct config *c, struct err *e)
 
 static enum err_code check_storage_dir(const char *dir, struct err *e)
 {
+    static const char *const files[] = {"data.mdb", "lock"};
     struct stat s;
-    if (stat(dir, &s) == 0 ? S_ISDIR(s.st_mode) : errno != ENOTDIR)
-        return ERR_OK;
-    return err_set(e, ERR_INVALID, "storage.dir: %s is not a directory", dir);
+    if (stat(dir, &s) == 0 ? !S_ISDIR(s.st_mode) : errno == ENOTDIR)
+        return err_set(e, ERR_INVALID, "storage.dir: %s is not a directory", dir);
+    enum err_code code = file_access_check_dir(dir, e);
+    for (size_t i = 0; i < ARRAY_LEN(files) && code == ERR_OK; i++)
+        code = file_access_check(dir, files[i], R_OK | W_OK, e);
+    if (code != ERR_OK)
+        err_context(e, "storage.dir");
+    return code;
 }
 
 enum err_code start_check_run(const struct config *c, struct err *e)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Clock } from '../lib/clock.mjs';
@@ -13,6 +13,7 @@ import { freePort, request, SERVER, temporaryDirectory, withGateway } from '../l
 import { cloneDisk, restoreDiskSnapshot, takeDiskSnapshot, wipeClusterDirectory, wipeDisk } from '../lib/operator_actions.mjs';
 
 const AHEAD = 'this node is ahead of the cluster log';
+const OUTNUMBERED = 'half or more of the nodes are ahead of the cluster log';
 
 // Runs fn with an external etcd. etcd.alter(action) applies an operator action while it is stopped.
 async function withEtcd(fn) {
@@ -85,11 +86,15 @@ describe('cluster history', { concurrency: true }, () => {
         await a.start();
         await assertAhead(a, 'lost');
         assert.ok(!await a.has('new9'));
-        await b.route('unharmed');
+        await b.reports(OUTNUMBERED);
+        assert.deepEqual([(await b.tryRoute('doomed')).status, (await status(b)).can_write, await b.metric('dgate_cluster_writable')], [503, false, 0]);
+        const third = await (await fleet.define('c', { endpoints: etcd.url })).start();
+        await b.route('unharmed'); // they are the majority now
+        await third.stop();
 
         await eventually('b knows', async () => (await status(b)).members.some((m) => m.diverged));
         await etcd.alter(takeDiskSnapshot);
-        await eventually('b has a quorum', async () => (await status(b)).can_write);
+        await eventually('a has a quorum', async () => (await status(a)).members.every((m) => m.alive));
         await a.cluster('recover a');
         await b.serves('lost');
         assert.ok(!await b.has('new9'));
@@ -109,9 +114,37 @@ describe('cluster history', { concurrency: true }, () => {
         await a.route('resumed');
     }));
 
+    it('an outnumbered node can be chosen, and old backups are pruned', () => withEtcd(async (fleet, etcd) => {
+        const [a, b] = [await fleet.define('a', { endpoints: etcd.url }), await fleet.define('b', { endpoints: etcd.url })];
+        const backup = (name, days) => {
+            const dir = join(a.config.storage.dir, `discarded-${name}`);
+            const time = Date.now() / 1000 - days * 86400;
+            mkdirSync(dir, { recursive: true });
+            writeFileSync(join(dir, 'data.mdb'), '');
+            utimesSync(dir, time, time);
+            return dir;
+        };
+        const [renamed, oldest, ...recent] = [backup('mine', 99), ...[3, 2, 1].map((days) => backup(`${days}-${'0'.repeat(16)}`, days))];
+        await (await a.start()).route('first');
+        await etcd.alter(takeDiskSnapshot);
+        await a.route('lost');
+        await etcd.alter(restoreDiskSnapshot);
+        await a.reports(AHEAD);
+        await (await b.start()).reports(OUTNUMBERED);
+        await b.cluster('recover b');
+        await a.route('after');
+        assert.ok(!await a.has('lost'));
+        assert.deepEqual([[renamed, oldest, ...recent].map(existsSync), backupsOf(a).length], [[true, false, true, true], 4]);
+
+        await a.stop();
+        const expired = backup(`2-${'0'.repeat(16)}`, 31);
+        await a.start();
+        assert.deepEqual([existsSync(expired), backupsOf(a).length], [false, 3]);
+    }));
+
     it('a survivor was behind a non-voting node and a lost member', () => withFleet(async (fleet) => {
         const [a, b, c] = await fleet.cluster('abc');
-        const w = await (await fleet.define('w', { non_voting: true })).joins(a).start();
+        const w = await (await fleet.define('w', { non_voting: true })).joins(a, c).start();
         await c.stop();
         await a.route('missed');
         await w.serves('missed');
@@ -119,7 +152,9 @@ describe('cluster history', { concurrency: true }, () => {
         await eventually('w knows of no live node but itself', async () => await w.metric('dgate_cluster_nodes') === 1);
         const started = c.start();
         await eventually('c responds', () => status(c));
-        assert.match(await c.cluster('recover c'), /c is now the only member/);
+        const caOf = (node) => readFileSync(join(node.config.storage.dir, 'cluster/ca.pem'), 'utf8');
+        assert.match(await c.cluster('recover c'), /c is now the only member[^]*cluster.token/);
+        await eventually('the lost nodes are not trusted', () => !caOf(c).includes(caOf(a)));
         await started;
         await c.route('new');
         await w.serves('new');
@@ -183,7 +218,13 @@ describe('cluster history', { concurrency: true }, () => {
             assert.equal((await a.admin('GET', '/readyz')).json.can_write, true);
             await twin.stop();
 
+            const aliveIn = async (path) => {
+                const { data } = (await a.admin('GET', `/api/v1/cluster/${path}`)).json;
+                return (data.members ?? data).find((m) => m.id === 'b')?.alive;
+            };
+            await eventually('b is up', () => aliveIn('status'));
             await b.killAll();
+            assert.ok(!(await Promise.all(['status', 'members', 'status?nodes=all'].map(aliveIn))).includes(true));
             assert.doesNotMatch(await a.cluster('status -o table'), /^b .* up$|unknown query/m);
             assertError(await a.admin('GET', '/api/v1/cluster/status?nodes=some'), coded('invalid_parameter'));
         } finally {

@@ -55,6 +55,21 @@ describe('node identity', { concurrency: true }, () => {
         await c.serves('moved');
     }));
 
+    it('the first node with an empty disk waits for a majority of the others', () => withFleet(async (fleet) => {
+        const nodes = [];
+        for (const name of 'abc') nodes.push(await fleet.define(name, { bootstrap: true }));
+        const [a, b] = nodes.map((node) => node.joins(...nodes));
+        const launched = [b.launch()];
+        await b.reports('because it precedes this node');
+        launched.push(a.launch());
+        await a.reports('waiting for a majority of the others in cluster.join');
+        assertError(await a.tryRoute('doomed'), coded('node_unavailable'));
+        await a.stop();
+        await a.joins().start();
+        await Promise.all(launched);
+        await allVote([a, b]);
+    }));
+
     it('a clone is refused, and a restored or moved node keeps its place', () => withFleet(async (fleet) => {
         const nodes = await fleet.cluster('abc');
         const [a, b, c] = nodes;

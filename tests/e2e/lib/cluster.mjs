@@ -3,7 +3,7 @@ import { freePort, Gateway, until } from './gateway.mjs';
 
 export const TIMEOUT_MS = 60000;
 
-export const status = async (gateway) => (await gateway.admin('GET', '/api/v1/cluster/status')).json.data;
+export const status = async (gateway) => (await gateway.admin('GET', '/api/v1/cluster/status?nodes=local')).json.data;
 export const voters = async (gateway) => (await status(gateway)).members.filter((m) => m.votes).map((m) => m.id).sort();
 export const addressOf = (gateway) => `127.0.0.1:${gateway.adminPort}`;
 

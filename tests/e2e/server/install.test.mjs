@@ -99,6 +99,9 @@ test('the SBOM has what the programs load and carry, with versions and licences'
 }));
 
 test('the configuration that is installed is valid', () => {
-    const { status, stderr } = spawnSync(join(BIN, 'dgate-server'), ['--check', '-c', 'packaging/config.yaml'], { encoding: 'utf8' });
+    const dir = temporaryDirectory(); // the package creates /var/lib/dgate
+    writeFileSync(join(dir, 'config.yaml'), readFileSync('packaging/config.yaml', 'utf8').replaceAll('/var/lib/dgate', dir));
+    const { status, stderr } = spawnSync(join(BIN, 'dgate-server'), ['--check', '-c', join(dir, 'config.yaml')], { encoding: 'utf8' });
+    rmSync(dir, { recursive: true });
     assert.equal(status, 0, stderr);
 });
