@@ -37,6 +37,7 @@ static struct js_engine *create(struct script_vm *vm)
     ilist_init(&e->programs);
     vm_entry_arm(e);
     mmap_limit(vm->limits.heap_bytes + RESERVE);
+    mmap_hold_ballast();
     return e;
 }
 

@@ -12,6 +12,7 @@
 #include "base/time_units.h"
 #include "http/fetch/fetch.h"
 #include "script/jsc/jsc_private.h"
+#include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
 #include "script/realm.h"
 #include "script/realm_eviction.h"
@@ -148,6 +149,7 @@ static void on_housekeeping(struct timeout *t)
         script_program_housekeep(vm->current);
         realm_housekeep(vm->current);
         collect(vm);
+        mmap_hold_ballast();
         vm->used = false;
     }
     timeout_set(&vm->housekeeping, HOUSEKEEPING_MS);

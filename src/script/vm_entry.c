@@ -285,6 +285,8 @@ static void collect_after_failure(const struct vm_entry *e)
 {
     struct script_vm *vm = e->vm;
     const bool failed = e->stopped == SCRIPT_CPU || e->failed || e->exception != NULL;
+    if (mmap_drop_ballast_if_refused())
+        js_engine_collect(e->realm->engine);
     if (failed && e->realm->engine == vm->current && script_vm_exceeds_heap(vm))
         js_engine_reclaim_memory(vm);
 }

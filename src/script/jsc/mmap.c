@@ -16,6 +16,11 @@
 static _Atomic(size_t) resident_max; /* resident bytes; 0: no limit */
 static _Atomic(size_t) allowance;
 static _Atomic(uint64_t) denials;
+static atomic_bool was_refused;
+static void *ballast; /* NULL: not held */
+
+/* Room for the stacks of several threads, but not for a new arena of malloc(). */
+static const size_t BALLAST = (size_t)48 << 20;
 
 void mmap_limit(size_t budget)
 {
@@ -31,6 +36,36 @@ void mmap_set_allowance(size_t bytes)
 uint64_t mmap_denials(void)
 {
     return denials;
+}
+
+static void *map(void *at, size_t size, int protection, int flags, int fd, off_t offset)
+{
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the system call returns an address */
+    return (void *)syscall(SYS_mmap, at, size, protection, flags, fd, offset);
+}
+
+/* The ballast is writable, so that RLIMIT_DATA counts it. Its pages are never touched. */
+void mmap_hold_ballast(void)
+{
+    if (!PROCESS_MEMORY_LIMITABLE || ballast != NULL)
+        return;
+    char *p = map(NULL, 2 * BALLAST, PROT_READ | PROT_WRITE,
+                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (p == MAP_FAILED)
+        return;
+    (void)munmap(p + BALLAST, BALLAST);
+    ballast = p;
+}
+
+bool mmap_drop_ballast_if_refused(void)
+{
+    if (!was_refused)
+        return false;
+    was_refused = false;
+    if (ballast != NULL)
+        (void)munmap(ballast, BALLAST);
+    ballast = NULL;
+    return true;
 }
 
 #if PROCESS_MEMORY_LIMITABLE
@@ -62,7 +97,9 @@ __attribute__((visibility("default"))) void *mmap(void *at, size_t size, int pro
         errno = ENOMEM;
         return MAP_FAILED;
     }
-    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the system call returns an address */
-    return (void *)syscall(SYS_mmap, at, size, protection, flags, fd, offset);
+    void *p = map(at, size, protection, flags, fd, offset);
+    if (p == MAP_FAILED && is_jsc_heap(protection, flags))
+        was_refused = true;
+    return p;
 }
 #endif

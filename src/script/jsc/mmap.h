@@ -2,6 +2,7 @@
 #ifndef SCRIPT_JSC_MMAP_H
 #define SCRIPT_JSC_MMAP_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,5 +17,14 @@ void mmap_set_allowance(size_t bytes);
 
 /* Returns how many of JavaScriptCore's allocations were denied. */
 uint64_t mmap_denials(void);
+
+/* Holds a ballast of unused address space, if the kernel grants twice as much. JavaScriptCore
+ * retains the address space of freed objects, and aborts if it cannot start a thread. A module that
+ * reaches a limit of the kernel, such as RLIMIT_AS, must therefore not get the last of it. */
+void mmap_hold_ballast(void);
+
+/* Returns true if the kernel has refused JavaScriptCore memory since the last call, and then frees
+ * the ballast. */
+bool mmap_drop_ballast_if_refused(void);
 
 #endif
