@@ -70,8 +70,10 @@ void cluster_recovery_start(struct cluster_recovery *r, const char *node,
     struct replicated_engine_status s;
     struct err e = {0};
     replicated_engine_status_get(r->engine, &s);
-    const bool is_log_lost =
-        s.log.writable && (s.is_diverged || replicated_engine_has_diverged_node(r->engine));
+    /* A node can diverge before it sees the quorum. Without an etcd of its own, it waits for it. */
+    const bool is_log_lost = s.log.writable
+                                 ? s.is_diverged || replicated_engine_has_diverged_node(r->engine)
+                                 : s.is_diverged && c->process == NULL && !c->is_removed;
     if (r->done != NULL) {
         (void)err_set(&e, ERR_CONFLICT, "this node is already recovering the cluster");
     } else if (is_log_lost && !s.is_diverged && !s.is_following) {
