@@ -61,8 +61,12 @@ static void on_recall(void *user)
     (void)user;
 }
 
-static const struct script_stream_ops STREAM_OPS = {on_open,  on_window, on_cancel,
-                                                    on_write, on_recall, on_finish};
+static const struct script_stream_ops STREAM_OPS = {.open = on_open,
+                                                    .set_window = on_window,
+                                                    .cancel = on_cancel,
+                                                    .write = on_write,
+                                                    .abandon_upstream = on_recall,
+                                                    .finish = on_finish};
 
 static void begin(struct fixture *f, struct mock_proxy *t)
 {
