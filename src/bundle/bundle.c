@@ -29,6 +29,7 @@ static const char *const OPTIONS[] = {
     "--external:dgate",
     "--external:dgate/*",
     "--external:node:*",
+    "--alias:process/browser=node:process",
     "--minify-whitespace", /* names stay, for stack traces and for code that reads them */
     "--legal-comments=none",
     "--sourcemap=external",

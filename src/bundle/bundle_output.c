@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -124,14 +125,15 @@ static const char *importer_of(const struct bundle_job *j, json_t *inputs, const
     return j->entry;
 }
 
-static bool check_input(const struct bundle_job *j, json_t *inputs, const char *file)
+static bool check_file(const struct bundle_job *j, json_t *inputs, const char *input,
+                       const char *file)
 {
     char *path = project_join(j->folder, file);
     const bool ok = project_contains(j->root, path);
     if (ok) {
         add_input(j, file);
     } else {
-        char *importer = shown_path(j, importer_of(j, inputs, file));
+        char *importer = shown_path(j, importer_of(j, inputs, input));
         model_problems_add(j->problems, importer,
                            "imports %s, which is outside the project %s and its node_modules", path,
                            j->root);
@@ -139,6 +141,34 @@ static bool check_input(const struct bundle_job *j, json_t *inputs, const char *
     }
     free(path);
     return ok;
+}
+
+static bool is_file(const struct bundle_job *j, const char *file)
+{
+    struct stat status;
+    char *path = project_join(j->folder, file);
+    const bool found = stat(path, &status) == 0 && !S_ISDIR(status.st_mode);
+    free(path);
+    return found;
+}
+
+/* The name of an input is its file, followed by the import's "?query" or "#fragment", and by
+ * " with { type: ... }". File names may contain these too, so each file that it can mean counts.
+ * Otherwise "../secret.json?/../project/a" would pass as a path in the project. */
+static bool check_input(const struct bundle_job *j, json_t *inputs, const char *input)
+{
+    bool ok = true;
+    bool has_suffix = false;
+    for (const char *end = strpbrk(input, "?# "); ok && end != NULL;
+         end = strpbrk(end + 1, "?# ")) {
+        char *file = mem_dup(input, (size_t)(end - input));
+        if (is_file(j, file)) {
+            has_suffix = true;
+            ok = check_file(j, inputs, input, file);
+        }
+        free(file);
+    }
+    return ok && ((has_suffix && !is_file(j, input)) || check_file(j, inputs, input, input));
 }
 
 bool bundle_output_check_inputs(const struct bundle_job *j, size_t *ret_count)

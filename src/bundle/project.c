@@ -1,6 +1,7 @@
 #include "bundle/project.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,8 +9,9 @@
 #include "base/buf.h"
 #include "base/container.h"
 #include "base/mem.h"
+#include "config/file_text.h"
 
-enum { PATH_BYTES_MAX = 4096 };
+enum { PATH_BYTES_MAX = 4096, TSCONFIG_BYTES_MAX = 1024 * 1024 };
 
 /* Appends the segments of path to a normalized path. */
 static bool add_path(struct buf *out, struct str path)
@@ -153,6 +155,71 @@ static bool has_package(const char *folder, struct str specifier)
     return found;
 }
 
+/* Moves past the next string of a JSON text with comments. Returns false at the end. */
+static bool next_string(struct str *text, struct str *ret)
+{
+    while (text->len > 0 && text->p[0] != '"') {
+        const bool is_comment = str_starts(*text, STR("//")) || str_starts(*text, STR("/*"));
+        const struct str end = is_comment && text->p[1] == '*' ? STR("*/") : STR("\n");
+        *text = str_skip(*text, is_comment ? 2 : 1);
+        while (is_comment && text->len > 0 && !str_starts(*text, end))
+            *text = str_skip(*text, 1);
+        if (is_comment && text->len > 0)
+            *text = str_skip(*text, end.len);
+    }
+    size_t end = 1;
+    while (end < text->len && text->p[end] != '"')
+        end += text->p[end] == '\\' ? 2 : 1;
+    if (end >= text->len)
+        return false;
+    *ret = str_slice(*text, 1, end);
+    *text = str_skip(*text, end + 1);
+    return true;
+}
+
+/* Returns true if a pattern of "paths" is followed by its list, and matches. */
+static bool is_alias(struct str pattern, struct str rest, struct str specifier)
+{
+    const size_t star = str_index(pattern, '*', 0);
+    if (!str_contains(str_slice(rest, 0, str_index(rest, '"', 0)), STR("[")))
+        return false;
+    if (star == pattern.len)
+        return str_eq(pattern, specifier);
+    /* "*" alone would claim the names of all modules. */
+    return star > 0 && str_starts(specifier, str_slice(pattern, 0, star));
+}
+
+/* Returns true if the nearest tsconfig.json resolves an import by "paths" or "baseUrl". */
+static bool has_alias(const char *folder, struct str specifier)
+{
+    struct buf file;
+    struct err e = {0};
+    struct str word;
+    bool found = false;
+    bool is_in_paths = false;
+    char *path = project_find(folder, "tsconfig.json");
+    buf_init(&file, TSCONFIG_BYTES_MAX);
+    const bool has_text = path != NULL && file_text_read(path, &file, &e) == ERR_OK;
+    struct str text = buf_str(&file);
+    while (has_text && !found && next_string(&text, &word)) {
+        if (str_eq(word, STR("baseUrl")) && next_string(&text, &word)) {
+            char base[PATH_BYTES_MAX];
+            (void)snprintf(base, sizeof(base), "../%.*s", STR_ARG(word));
+            char *at = project_join(path, base);
+            found = has_file(at, specifier);
+            free(at);
+        } else {
+            found = is_in_paths && is_alias(word, text, specifier);
+            is_in_paths = is_in_paths || str_eq(word, STR("paths"));
+        }
+        const struct str gap = str_slice(text, 0, str_index(text, '"', 0));
+        is_in_paths = is_in_paths && !str_contains(gap, STR("}"));
+    }
+    buf_finish(&file);
+    free(path);
+    return found;
+}
+
 bool project_has_import(const char *folder, const char *specifier)
 {
     const struct str name = str_of(specifier);
@@ -161,5 +228,6 @@ bool project_has_import(const char *folder, const char *specifier)
     if (project_is_relative(specifier) || specifier[0] == '/')
         return has_file(folder, name);
     /* Module names cannot begin like this: "imports" of package.json, "paths" of tsconfig.json. */
-    return strchr("#@~$", specifier[0]) != NULL || has_package(folder, name);
+    return strchr("#@~$", specifier[0]) != NULL || has_package(folder, name) ||
+           has_alias(folder, name);
 }

@@ -102,6 +102,26 @@ test('module create follows export conditions, and maps require() to the node: m
     assert.match(await sourceOf('verbatim'), /^import old from "old";/);
 });
 
+test('an alias of tsconfig.json is enough to bundle, and file names may look like suffixes', async (t) => {
+    const dir = projectWithPackages(t, {
+        'tsconfig.json': `{ // "baseUrl": "elsewhere"
+            "compilerOptions": { "baseUrl": "./src", /* " */ "paths": { "lib/*": ["./c#/*"], "exact": ["./c#/n.ts"], }, "types": [] } }`,
+        'src/c#/n.ts': 'import n from "./n.json?v=1";\nexport default n + typeof require("process/browser").nextTick;',
+        'src/c#/n.json': '"a "',
+    });
+    await gateway.module('aliased', responding('', '0'));
+    await gateway.put('route', { name: 'aliased', paths: ['/aliased'], methods: ['GET'], modules: ['aliased'] });
+    for (const specifier of ['lib/n', 'exact', 'c#/n']) {
+        writeFiles(dir, { 'app.ts': responding(`import n from "${specifier}";`, `[n, "${specifier}"]`) });
+        await succeeds(dir, 'module patch aliased --file app.ts');
+        assert.deepEqual((await gateway.proxy('/aliased')).json, ['a function', specifier]);
+    }
+    const plain = responding('import n from "types";', 'n');
+    writeFiles(dir, { 'app.ts': plain });
+    await succeeds(dir, 'module create unaliased --file app.ts');
+    assert.equal(await sourceOf('unaliased'), plain);
+});
+
 test('errors name the original file, and nothing is uploaded', async (t) => {
     const dir = npmProject(t, { 'dgate.yaml': resources('broken'), 'app.ts': responding('import { a } from "./lib/a";', 'a'), '../outside.json': '"secret"' });
     symlinkSync('../outside.json', join(dir, 'link.json'));
@@ -110,6 +130,8 @@ test('errors name the original file, and nothing is uploaded', async (t) => {
         ['\n\nexport { a } from "not-installed";', /lib\/a\.ts:3:19: .*npm install/],
         ['\nimport fs from "node:fs";\nexport const a = fs;', /lib\/a\.ts:2:\d+: .*node:fs/],
         ['export { default as a } from "../../outside.json";', /lib\/a\.ts: imports .*outside\.json/],
+        ['export { default as a } from "../../outside.json?/../project/a";', /lib\/a\.ts: imports .*outside\.json/],
+        ['export { default as a } from "../link.json#/../project/a";', /lib\/a\.ts: imports .*outside\.json/],
         ['export { default as a } from "../link.json";', /lib\/a\.ts: imports .*outside\.json/],
     ]) {
         writeFiles(dir, { 'lib/a.ts': text });
