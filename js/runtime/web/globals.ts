@@ -45,6 +45,7 @@ export function defineLazyGlobals(): void {
     defineLazily(["CryptoKey", "SubtleCrypto"], () => require("./subtle") as typeof import("./subtle"));
     defineLazily(["CompressionStream", "DecompressionStream"], () => require("./compression") as typeof import("./compression"));
     defineLazily(["MessageChannel", "MessagePort", "MessageEvent"], () => require("./messages") as typeof import("./messages"));
+    defineLazily(["WebSocket"], () => require("./websocket") as typeof import("./websocket"));
     defineLazily(["navigator"], () => ({ navigator: { userAgent: "DGate", hardwareConcurrency: 1, language: "en", languages: ["en"] } }));
     defineLazily(["URLPattern"], () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("urlPattern") as Record<string, unknown>);
     defineLazily(["Buffer"], () => require("./buffer") as typeof import("./buffer"));
