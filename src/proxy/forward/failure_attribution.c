@@ -35,8 +35,10 @@ bool failure_attribution_is_failure(const struct proxy_request *r)
         return !a->delayed && !is_retry;
     case EXCHANGE_RESOLVE:
     case EXCHANGE_CONNECT:
-    case EXCHANGE_TLS:
         return true;
+    case EXCHANGE_TLS:
+        /* The upstream may just not serve the name that the client chose. */
+        return !r->service_model->tls_server_name_from_host;
     case EXCHANGE_CANCELED:
     case EXCHANGE_OVERLOADED:
     case EXCHANGE_REFUSED:

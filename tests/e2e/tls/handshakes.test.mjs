@@ -152,14 +152,15 @@ test('upstream SNI follows Host, and each name has its own connections', async (
             await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], service: 's', preserveHost: true });
             assert.match(await seen('a.test'), /^fixed.test /);
             for (const protocol of [{}, { http2: true }, { http2Only: true }]) {
-                await gateway.put('service', { ...service, ...protocol, tlsServerNameFromHost: true });
+                await gateway.put('service', { ...service, ...protocol, tlsServerNameFromHost: true, failFast: true });
                 const first = await seen('a.test');
                 assert.match(first, /^a.test /);
                 assert.match(await seen('b.test'), /^b.test /);
                 assert.equal(await seen('A.test.:8080'), first);
                 assert.match(await seen('127.0.0.1'), /^fixed.test /);
             }
-            assert.equal((await gateway.proxy('/', { headers: { host: 'c.test' } })).json.code, 'upstream_tls_failed');
+            // A name that the upstream does not serve must not eject it.
+            for (let i = 0; i < 5; i++) assert.equal((await gateway.proxy('/', { headers: { host: 'c.test' } })).json.code, 'upstream_tls_failed');
             assert.match(await seen('a.test'), /^a.test /);
         });
     } finally {
