@@ -39,8 +39,21 @@ bool cookie_find(const struct http_headers *headers, struct str name, struct str
     return false;
 }
 
-/* Copies a Cookie value without the cookies that match prefix. The result may be empty. */
-static bool copy_without_prefix(struct str all, struct arena *a, struct str prefix, struct str *ret)
+struct filter {
+    struct str name;
+    bool is_prefix;
+    struct str kept_value; /* unless is_prefix */
+};
+
+static bool removes(const struct filter *f, struct str name, struct str value)
+{
+    return f->is_prefix ? str_starts(name, f->name)
+                        : str_eq(str_trim(name), f->name) && !str_eq(value, f->kept_value);
+}
+
+/* Copies a Cookie value without the cookies that the filter removes. The result may be empty. */
+static bool copy_filtered(struct str all, struct arena *a, const struct filter *filter,
+                          struct str *ret)
 {
     struct str rest = all;
     struct str name;
@@ -51,7 +64,7 @@ static bool copy_without_prefix(struct str all, struct arena *a, struct str pref
         return false;
     while (cookie_next(&rest, &name, &value)) {
         const struct str pair = {name.p, (size_t)(value.p + value.len - name.p)};
-        if (pair.p == NULL || str_starts(name, prefix))
+        if (pair.p == NULL || removes(filter, name, value))
             continue;
         if (len > 0) {
             text[len++] = ';';
@@ -64,13 +77,13 @@ static bool copy_without_prefix(struct str all, struct arena *a, struct str pref
     return true;
 }
 
-bool cookie_remove(struct http_headers *headers, struct arena *a, struct str prefix)
+static bool apply(const struct filter *filter, struct http_headers *headers, struct arena *a)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < headers->n; i++) {
         struct http_header f = headers->v[i];
-        if (f.id == HTTP_HEADER_COOKIE && str_contains(f.value, prefix)) {
-            if (!copy_without_prefix(f.value, a, prefix, &f.value))
+        if (f.id == HTTP_HEADER_COOKIE && str_contains(f.value, filter->name)) {
+            if (!copy_filtered(f.value, a, filter, &f.value))
                 return false;
             if (f.value.len == 0)
                 continue;
@@ -79,4 +92,15 @@ bool cookie_remove(struct http_headers *headers, struct arena *a, struct str pre
     }
     headers->n = kept;
     return true;
+}
+
+bool cookie_remove(struct http_headers *headers, struct arena *a, struct str prefix)
+{
+    return apply(&(struct filter){.name = prefix, .is_prefix = true}, headers, a);
+}
+
+bool cookie_keep_value(struct http_headers *headers, struct arena *a, struct str name,
+                       struct str value)
+{
+    return apply(&(struct filter){.name = name, .kept_value = value}, headers, a);
 }

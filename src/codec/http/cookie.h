@@ -16,4 +16,8 @@ bool cookie_find(const struct http_headers *headers, struct str name, struct str
 bool cookie_remove(struct http_headers *headers, struct arena *a, struct str prefix)
     __attribute__((warn_unused_result));
 
+/* Removes the cookies with that name and another value. Returns false if the arena is full. */
+bool cookie_keep_value(struct http_headers *headers, struct arena *a, struct str name,
+                       struct str value) __attribute__((warn_unused_result));
+
 #endif

@@ -211,13 +211,27 @@ static bool reads_query(const struct auth_config *a)
     return a->key_query.len > 0 || (a->jwt != NULL && a->jwt->query.len > 0);
 }
 
+/* Upstreams decode the names of parameters too. */
+static bool has_name(const struct url_param *param, struct str name)
+{
+    if (str_eq(param->name, name))
+        return true;
+    if (name.len == 0 || !str_contains(param->name, STR("%")))
+        return false;
+    struct buf b;
+    buf_init(&b, param->name.len);
+    const bool matches = url_decode(&b, param->name, true) && str_eq(buf_str(&b), name);
+    buf_finish(&b);
+    return matches;
+}
+
 static enum auth_config_kind kind_of(const struct auth_config *a, const struct url_param *param)
 {
     if (!param->has_value || param->name.len == 0)
         return AUTH_CONFIG_NONE;
-    if (a->jwt != NULL && str_eq(param->name, a->jwt->query))
+    if (a->jwt != NULL && has_name(param, a->jwt->query))
         return AUTH_CONFIG_TOKEN;
-    return str_eq(param->name, a->key_query) ? AUTH_CONFIG_KEY : AUTH_CONFIG_NONE;
+    return has_name(param, a->key_query) ? AUTH_CONFIG_KEY : AUTH_CONFIG_NONE;
 }
 
 static void scan_query(const struct auth_config *a, struct str query, struct arena *memory,

@@ -3,6 +3,7 @@
 
 #include "auth/password_verifier.h"
 #include "base/mem.h"
+#include "codec/http/cookie.h"
 #include "codec/http/http_head.h"
 #include "model/model.h"
 #include "policies/auth/auth_cache.h"
@@ -109,6 +110,17 @@ static bool add(struct proxy_request *r, struct str name, struct str value)
            http_head_add(&r->headers, &r->down->arena, name, value);
 }
 
+/* The upstream may trust the token cookie, so it gets only a token that was verified. */
+static bool remove_unverified_cookies(struct proxy_request *r, const struct auth_config *a)
+{
+    if (a->jwt == NULL || a->jwt->cookie.len == 0)
+        return true;
+    const struct auth_request *s = proxy_policy_state(r, POLICY_ID_AUTH);
+    const bool has_token = s != NULL && s->credential.kind == AUTH_CONFIG_TOKEN;
+    return cookie_keep_value(&r->headers, &r->down->arena, a->jwt->cookie,
+                             has_token ? s->credential.text : STR(""));
+}
+
 /* Replaces the identity headers that the client sent with those of the caller. */
 static enum proxy_action set_headers(struct proxy_request *r, const void *config)
 {
@@ -117,6 +129,8 @@ static enum proxy_action set_headers(struct proxy_request *r, const void *config
     struct arena *memory = &r->down->arena;
     for (size_t i = 0; i < a->field_count; i++)
         header_names_remove(&r->headers, a->fields[i].name);
+    if (!remove_unverified_cookies(r, a))
+        return proxy_error_out_of_memory(r);
     if (c == NULL)
         return PROXY_NEXT;
     bool fits = true;

@@ -70,6 +70,25 @@ test('a token in a cookie needs a trusted origin for unsafe requests', (t) => wi
     ]) assert.equal(outcome(await gateway.proxy('/app', { method, headers: { Cookie, ...headers } })), expected, `${method} ${JSON.stringify(headers)}`);
 }));
 
+test('the upstream gets no token that was not verified', (t) => withGateway({}, async (gateway) => {
+    const provider = await mockProvider(t);
+    await addGuardedRoute(gateway, 'app', { optional: true, jwt: { issuer: provider.url, audience: 'app', cookie: 'token', query: 'jwt' } }, await echoUpstream(t));
+    const token = provider.token();
+    const { headers } = bearer(token);
+    for (const [more, Cookie, expected] of [
+        [{}, `a=b; token=${token}; token2=c`, `a=b; token=${token}; token2=c`],
+        [{}, `token=${token}; token=other; token =other`, `token=${token}`],
+        [{}, 'token=; token=other; a=b', 'token=; a=b'],
+        [headers, 'token=other', undefined],
+        [headers, `token=${token}`, `token=${token}`],
+    ]) {
+        const response = await gateway.proxy('/app', { headers: { Cookie, ...more } });
+        assert.deepEqual([response.status, response.json.cookie], [200, expected], Cookie);
+    }
+    assert.equal(outcome(await gateway.proxy('/app?%6Awt=other', { headers })), 'credential_ambiguous');
+    assert.equal(outcome(await gateway.proxy('/app?%6Awt=other')), 'token_malformed');
+}));
+
 test('a token in the query is masked in logs and spans, and is part of the cache key', (t) => {
     let exported = '';
     const collect = (req, res) => req.on('data', (chunk) => (exported += chunk)).on('end', () => res.end());
