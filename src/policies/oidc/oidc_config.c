@@ -75,6 +75,7 @@ struct oidc_config *oidc_config_create(const json_t *section, struct str ns)
     l->access_token_header = json_text_str(json_object_get(section, "accessTokenHeader"));
     l->post_logout_redirect = json_text_str(json_object_get(section, "postLogoutRedirect"));
     l->provider_logout_url = json_text_str(json_object_get(section, "providerLogoutUrl"));
+    l->keeps_fragment = json_is_true(json_object_get(section, "keepFragment"));
     l->ca_pem = json_text_str(json_object_get(section, "tlsCa"));
     l->source = jwks_source_create(section, l->rules.issuer);
     hash("provider", l->rules.issuer, l->rules.audience, provider);
@@ -188,6 +189,17 @@ bool oidc_config_may_need_consent(const struct oidc_config *l)
            json_object_get(l->auth_params, "prompt") == NULL;
 }
 
+/* A personal Google account can have an address of any domain, and stays "verified" after its owner
+ * has lost that address. Only accounts of an organization have the claim hd. */
+static bool is_personal_google_account(const struct oidc_config *l, const json_t *claims,
+                                       struct str domain)
+{
+    return str_eq(l->rules.issuer, STR("https://" GOOGLE_ISSUER)) &&
+           json_text_str(json_object_get(claims, "hd")).len == 0 &&
+           !str_eq_nocase(domain, STR("gmail.com")) &&
+           !str_eq_nocase(domain, STR("googlemail.com"));
+}
+
 bool oidc_config_allows_email(const struct oidc_config *l, const json_t *claims,
                               bool allows_unverified)
 {
@@ -195,11 +207,14 @@ bool oidc_config_allows_email(const struct oidc_config *l, const json_t *claims,
         return true;
     const struct str email = json_text_str(json_object_get(claims, "email"));
     const size_t at = str_index(email, '@', 0); /* with a second one, no domain matches */
-    if (at == 0 || at == email.len || !(allows_unverified || email_claims_is_verified(claims)))
+    if (at == 0 || at == email.len)
+        return false;
+    const struct str domain = str_skip(email, at + 1);
+    if (!allows_unverified &&
+        (!email_claims_is_verified(claims) || is_personal_google_account(l, claims, domain)))
         return false;
     for (size_t i = 0; i < json_array_size(l->email_domains); i++) {
-        if (str_eq_nocase(str_skip(email, at + 1),
-                          json_text_str(json_array_get(l->email_domains, i))))
+        if (str_eq_nocase(domain, json_text_str(json_array_get(l->email_domains, i))))
             return true;
     }
     return false;

@@ -29,6 +29,7 @@ struct oidc_config {
     struct str post_logout_redirect;
     struct str provider_logout_url;
     struct str ca_pem;
+    bool keeps_fragment;
     uint64_t session_ms;
     uint64_t refresh_ms;         /* token refresh interval; 0: never */
     char *source;                /* source of the JWKS and the provider metadata */

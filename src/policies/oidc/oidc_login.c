@@ -26,6 +26,7 @@
 #include "policies/oidc/oidc_config.h"
 #include "policies/oidc/oidc_cookie.h"
 #include "policies/oidc/oidc_logout.h"
+#include "policies/oidc/oidc_page.h"
 #include "policies/oidc/oidc_session.h"
 #include "policies/oidc/oidc_state.h"
 #include "policies/oidc/oidc_target.h"
@@ -67,6 +68,7 @@ struct oidc_login {
     struct fair_pool_item slot; /* while the code is exchanged */
     bool keeps_refresh_token;   /* a policy that accepts this session has refresh */
     bool keeps_access_token;    /* or accessTokenHeader */
+    bool keeps_fragment;        /* or keepFragment */
     bool shares_callback;       /* with a login at another issuer */
 };
 
@@ -123,6 +125,20 @@ static enum proxy_action reply(struct proxy_request *r, struct response *a, stru
 static enum proxy_action redirect(struct proxy_request *r, struct response *a, struct str location)
 {
     return reply(r, a, location, no_detail, no_detail);
+}
+
+/* Like redirect(), with a page that write() makes (oidc_page.h). */
+static enum proxy_action redirect_by_page(struct proxy_request *r, struct response *a,
+                                          struct str location,
+                                          bool (*write)(struct str location, struct buf *out))
+{
+    struct str text = no_detail;
+    struct buf b;
+    buf_init(&b, PAGE_MAX);
+    const bool fits = write(location, &b) && arena_copy(&r->down->arena, buf_str(&b), &text);
+    buf_finish(&b);
+    return fits ? reply(r, a, no_detail, STR("text/html; charset=utf-8"), text)
+                : proxy_error_out_of_memory(r);
 }
 
 /* Gets the provider metadata. Returns true if the request has to wait for it. */
@@ -182,11 +198,54 @@ static bool write_own_url(struct proxy_request *r, struct str path, struct str *
                         STR_ARG(path));
 }
 
+/* Reads an attempt's cookie: the secret, a dot, and the target in base64url. Returns false and
+ * leaves *secret unchanged if it is malformed. */
+static bool parse_attempt(struct str value, struct arena *memory, struct str *secret,
+                          struct str *target)
+{
+    const size_t dot = str_index(value, '.', 0);
+    struct buf b;
+    buf_init(&b, URL_MAX);
+    const bool read = dot < value.len && dot < CREDENTIAL_KEY_SIZE &&
+                      base64_decode_url(&b, str_skip(value, dot + 1)) &&
+                      arena_copy(memory, buf_str(&b), target);
+    buf_finish(&b);
+    if (read)
+        *secret = str_slice(value, 0, dot);
+    return read;
+}
+
+static struct str without_consent_mark(struct str target)
+{
+    return str_skip(target, str_starts(target, STR(CONSENT_MARK)) ? sizeof(CONSENT_MARK) - 1 : 0);
+}
+
+/* Returns the slots (oidc_target.h) of the browser's other attempts. */
+static unsigned taken_slots(const struct proxy_request *r)
+{
+    const struct http_header *f = http_head_find(&r->down->request->headers, HTTP_HEADER_COOKIE);
+    char own[OIDC_CONFIG_NAME_SIZE];
+    const struct str own_name =
+        oidc_config_attempt_name(str_of(login_of(r)->attempt.state), client_ip_secure(r), own);
+    struct str rest = f != NULL ? f->value : no_detail;
+    struct str name;
+    struct str value;
+    unsigned taken = 0;
+    while (cookie_next(&rest, &name, &value)) {
+        struct str secret;
+        struct str target;
+        if (oidc_config_is_attempt(name) && !str_eq(name, own_name) &&
+            parse_attempt(value, &r->down->arena, &secret, &target))
+            taken |= oidc_target_slots(without_consent_mark(target));
+    }
+    return taken;
+}
+
 static struct oidc_target_cookies target_cookies(const struct proxy_request *r,
                                                  struct http_headers *response)
 {
     return (struct oidc_target_cookies){login_of(r)->policy->callback, client_ip_secure(r),
-                                        ATTEMPT_S, response};
+                                        ATTEMPT_S, response, taken_slots(r)};
 }
 
 /* --- authorization request --- */
@@ -263,7 +322,11 @@ static enum proxy_action redirect_to_provider(struct proxy_request *r)
     oidc_config_derive(l->policy, l->secret, &l->attempt);
     const bool fits = add_attempt(r, &a) && write_authorization_url(r, &url);
     l->secret = no_detail;
-    return fits ? redirect(r, &a, url) : proxy_error_out_of_memory(r);
+    if (!fits)
+        return proxy_error_out_of_memory(r);
+    return l->policy->keeps_fragment && !str_eq(r->path, l->policy->callback)
+               ? redirect_by_page(r, &a, url, oidc_page_write_departure)
+               : redirect(r, &a, url);
 }
 
 static enum proxy_action begin(struct proxy_request *r, const struct oidc_config *policy,
@@ -339,10 +402,10 @@ static enum proxy_action complete_login(struct proxy_request *r)
                     l->policy->session_ms / MS_PER_S) ||
         !add_cookie(r, &a, oidc_config_attempt_name(str_of(l->attempt.state), secure, attempt),
                     NULL, 0) ||
-        !oidc_target_delete(l->packed_target, &r->down->request->headers, &cookies,
-                            &r->down->arena))
+        !oidc_target_delete(l->packed_target, &cookies, &r->down->arena))
         return proxy_error_out_of_memory(r);
-    return redirect(r, &a, l->target);
+    return l->keeps_fragment ? redirect_by_page(r, &a, l->target, oidc_page_write_return)
+                             : redirect(r, &a, l->target);
 }
 
 /* Always creates a new session with a new secret, which prevents session fixation. */
@@ -430,27 +493,16 @@ static enum proxy_action report_denial(struct proxy_request *r, struct str error
     return proxy_error_reject(r, PROXY_CODE_LOGIN_DENIED, text, detail);
 }
 
-/* Reads the cookie of the attempt with that state: the secret, a dot, and the target in base64url.
- * Returns false and leaves *secret unchanged if it is missing or malformed. */
+/* Like parse_attempt(), for the attempt with that state. Its cookie may be missing. */
 static bool read_attempt(struct proxy_request *r, struct str state, struct str *secret,
                          struct str *target)
 {
     char name[OIDC_CONFIG_NAME_SIZE];
     struct str value;
-    struct buf b;
-    if (state.len == 0 ||
-        !cookie_find(&r->down->request->headers,
-                     oidc_config_attempt_name(state, client_ip_secure(r), name), &value))
-        return false;
-    const size_t dot = str_index(value, '.', 0);
-    buf_init(&b, URL_MAX);
-    const bool read = dot < value.len && dot < CREDENTIAL_KEY_SIZE &&
-                      base64_decode_url(&b, str_skip(value, dot + 1)) &&
-                      arena_copy(&r->down->arena, buf_str(&b), target);
-    buf_finish(&b);
-    if (read)
-        *secret = str_slice(value, 0, dot);
-    return read;
+    return state.len > 0 &&
+           cookie_find(&r->down->request->headers,
+                       oidc_config_attempt_name(state, client_ip_secure(r), name), &value) &&
+           parse_attempt(value, &r->down->arena, secret, target);
 }
 
 /* Returns the reason to reject the authorization response, or NULL. See RFC 9207 section 2.4, and
@@ -525,7 +577,7 @@ static enum proxy_action begin_callback(struct proxy_request *r)
     if (!str_eq(state, str_of(l->attempt.state)))
         return reject_unknown_attempt(r);
     l->asks_consent = str_starts(target, STR(CONSENT_MARK));
-    l->packed_target = str_skip(target, l->asks_consent ? sizeof(CONSENT_MARK) - 1 : 0);
+    l->packed_target = without_consent_mark(target);
     l->target = oidc_target_unpack(l->packed_target, &r->down->request->headers, &r->down->arena);
     l->claims.login = l->policy;
     l->claims.attempt = &l->attempt;
@@ -657,6 +709,7 @@ static bool inspect_other_policy(void *user, const struct policy *p)
     if (other == NULL)
         return false;
     if (str_eq(str_of(other->id), str_of(l->policy->id))) {
+        l->keeps_fragment = l->keeps_fragment || other->keeps_fragment;
         l->keeps_access_token = l->keeps_access_token || other->access_token_header.len > 0;
         l->keeps_refresh_token =
             l->keeps_refresh_token || other->refresh_ms > 0 || l->keeps_access_token;

@@ -1,6 +1,7 @@
 #include "policies/oidc/oidc_logout.h"
 
 #include "codec/url.h"
+#include "policies/oidc/oidc_page.h"
 
 enum { HINT_IN_URL_MAX = 4096 }; /* servers commonly accept request lines of 8 KiB */
 
@@ -30,22 +31,10 @@ bool oidc_logout_write_url(const struct oidc_logout *q, struct buf *out)
            add_optional(q, out, add_to_query);
 }
 
-static bool add_attribute(struct buf *out, struct str value)
-{
-    bool fits = buf_add(out, STR("\""));
-    for (size_t i = 0; fits && i < value.len; i++) {
-        const char c = value.p[i];
-        fits = c == '"' || c == '&' || c == '<' || c == '>'
-                   ? buf_addf(out, "&#%d;", c)
-                   : buf_add(out, str_slice(value, i, i + 1));
-    }
-    return fits && buf_add(out, STR("\""));
-}
-
 static bool add_input(struct buf *out, const char *name, struct str value)
 {
     return buf_addf(out, "<input type=\"hidden\" name=\"%s\" value=", name) &&
-           add_attribute(out, value) && buf_add(out, STR(">\n"));
+           oidc_page_add_attribute(out, value) && buf_add(out, STR(">\n"));
 }
 
 /* The button is for browsers that do not run the script. */
@@ -53,7 +42,7 @@ bool oidc_logout_write_form(const struct oidc_logout *q, struct buf *out)
 {
     return buf_add(out,
                    STR("<!doctype html>\n<title>Log out</title>\n<form method=\"post\" action=")) &&
-           add_attribute(out, q->endpoint) && buf_add(out, STR(">\n")) &&
+           oidc_page_add_attribute(out, q->endpoint) && buf_add(out, STR(">\n")) &&
            add_input(out, "client_id", q->client_id) && add_optional(q, out, add_input) &&
            buf_add(out,
                    STR("<button>Log "

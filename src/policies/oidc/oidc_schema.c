@@ -149,6 +149,12 @@ static const struct policies_field fields[] = {
      .since = 6,
      .doc = "header in which the upstream gets the session's access token; Authorization has the "
             "Bearer scheme"},
+    {.path = "auth.login.keepFragment",
+     .type = POLICIES_BOOL,
+     .default_value = "false",
+     .since = 6,
+     .doc = "also return to the URL's fragment (#...); pages with a script then replace the "
+            "login's two redirects"},
     {.path = "auth.login.postLogoutRedirect",
      .type = POLICIES_STRING,
      .max = POLICIES_STRING_MAX,

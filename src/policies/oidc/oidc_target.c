@@ -1,5 +1,6 @@
-/* Packed text is the target, or "#", the hash of a long target, and its path. The parts of a long
- * target are in base64url. */
+/* Packed text is the target. For a long target it is "#", a letter each for its first slot and its
+ * number of parts, its hash, and its path. The parts are in base64url, in consecutive slots of a
+ * ring. */
 #include "policies/oidc/oidc_target.h"
 
 #include <stdio.h>
@@ -13,6 +14,12 @@ enum {
     PARTS_MAX = 12,
     LONG_MAX_BYTES = PART_BYTES * PARTS_MAX,
     COOKIE_MAX = 8192,
+    HASH_AT = 3, /* in packed text */
+};
+
+struct range {
+    unsigned first;
+    unsigned count; /* 0: the target is short */
 };
 
 /* Percent-encodes what a Location must not have. Browsers send backslashes in a query as they
@@ -72,20 +79,60 @@ static bool set_part(size_t i, struct str part, const struct oidc_target_cookies
     return fits && http_head_add(c->response, a, STR("Set-Cookie"), text);
 }
 
+static unsigned slot_of(struct range r, unsigned i)
+{
+    return (r.first + i) % PARTS_MAX;
+}
+
+static unsigned mask_of(struct range r)
+{
+    unsigned mask = 0;
+    for (unsigned i = 0; i < r.count; i++)
+        mask |= 1U << slot_of(r, i);
+    return mask;
+}
+
+static struct range range_of(struct str packed)
+{
+    if (packed.len < HASH_AT || packed.p[0] != '#')
+        return (struct range){0};
+    const struct range r = {(unsigned)(packed.p[1] - 'a'), (unsigned)(packed.p[2] - 'a')};
+    return r.first < PARTS_MAX && r.count <= PARTS_MAX ? r : (struct range){0};
+}
+
+unsigned oidc_target_slots(struct str packed)
+{
+    return mask_of(range_of(packed));
+}
+
+/* Tabs that load at the same moment do not see each other's attempts, so the search begins at a
+ * slot that depends on the target. Without free slots, it takes those of another attempt. */
+static struct range find_range(struct str target, struct str hash, unsigned taken)
+{
+    struct range r = {.count = (unsigned)((target.len + PART_BYTES - 1) / PART_BYTES)};
+    for (size_t i = 0; i < hash.len; i++)
+        r.first = (r.first + (unsigned char)hash.p[i]) % PARTS_MAX;
+    for (unsigned i = 0; i < PARTS_MAX && (mask_of(r) & taken) != 0; i++)
+        r.first = slot_of(r, 1);
+    return r;
+}
+
 bool oidc_target_pack(struct str target, const struct oidc_target_cookies *c, struct arena *a,
                       struct str *ret)
 {
-    char hash[CREDENTIAL_ID_SIZE];
+    char id[CREDENTIAL_ID_SIZE];
     const struct str path = str_slice(target, 0, str_index(target, '?', 0));
     *ret = target;
     if (target.len <= SHORT_MAX)
         return true;
-    bool fits = arena_printf(a, ret, "#%s%.*s", credential_id(target, hash).p,
-                             STR_ARG(path.len <= SHORT_MAX ? path : STR("/")));
-    /* A part that is not full marks the end, whatever an earlier target left behind it. */
-    for (size_t at = 0; fits && at <= target.len; at += PART_BYTES) {
-        const size_t end = at + PART_BYTES < target.len ? at + PART_BYTES : target.len;
-        fits = set_part(at / PART_BYTES, str_slice(target, at, end), c, a);
+    const struct str hash = credential_id(target, id);
+    const struct range r = find_range(target, hash, c->taken);
+    bool fits = arena_printf(a, ret, "#%c%c%.*s%.*s", 'a' + (int)r.first, 'a' + (int)r.count,
+                             STR_ARG(hash), STR_ARG(path.len <= SHORT_MAX ? path : STR("/")));
+    for (unsigned i = 0; fits && i < r.count; i++) {
+        const struct str rest = str_skip(target, (size_t)i * PART_BYTES);
+        fits = set_part(slot_of(r, i),
+                        rest.len > PART_BYTES ? str_slice(rest, 0, PART_BYTES) : rest, c, a);
     }
     return fits;
 }
@@ -93,17 +140,17 @@ bool oidc_target_pack(struct str target, const struct oidc_target_cookies *c, st
 /* Initializes out and reads the long target into it. Returns false unless packed has its hash. */
 static bool read_parts(struct str packed, const struct http_headers *request, struct buf *out)
 {
+    const struct range r = range_of(packed);
     char name[OIDC_CONFIG_NAME_SIZE];
     char hash[CREDENTIAL_ID_SIZE];
     struct str value;
     buf_init(out, LONG_MAX_BYTES + 3);
-    if (!str_starts(packed, STR("#")))
-        return false;
-    for (size_t i = 0; i < PARTS_MAX && out->len == i * PART_BYTES; i++) {
-        if (cookie_find(request, part_name(i, name), &value) && !base64_decode_url(out, value))
+    for (unsigned i = 0; i < r.count; i++) {
+        if (!cookie_find(request, part_name(slot_of(r, i), name), &value) ||
+            !base64_decode_url(out, value))
             return false;
     }
-    return str_starts(str_skip(packed, 1), credential_id(buf_str(out), hash));
+    return r.count > 0 && str_starts(str_skip(packed, HASH_AT), credential_id(buf_str(out), hash));
 }
 
 struct str oidc_target_unpack(struct str packed, const struct http_headers *request,
@@ -118,14 +165,11 @@ struct str oidc_target_unpack(struct str packed, const struct http_headers *requ
     return oidc_config_is_local_target(target) ? target : STR("/");
 }
 
-bool oidc_target_delete(struct str packed, const struct http_headers *request,
-                        const struct oidc_target_cookies *c, struct arena *a)
+bool oidc_target_delete(struct str packed, const struct oidc_target_cookies *c, struct arena *a)
 {
-    struct buf b;
-    const size_t len = read_parts(packed, request, &b) ? b.len : 0;
+    const unsigned slots = oidc_target_slots(packed) & ~c->taken;
     bool fits = true;
-    buf_finish(&b);
-    for (size_t at = 0; fits && at < len; at += PART_BYTES)
-        fits = set_part(at / PART_BYTES, STR(""), c, a);
+    for (unsigned i = 0; fits && i < PARTS_MAX; i++)
+        fits = (slots >> i & 1) == 0 || set_part(i, STR(""), c, a);
     return fits;
 }

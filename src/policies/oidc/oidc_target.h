@@ -1,8 +1,9 @@
 /* OIDC login target: the page to return to, as it travels in the browser's cookies.
  *
  * A short target is in the attempt's cookie. A longer one does not fit there. It is split over
- * further cookies that only the callback receives, and the attempt's cookie has its hash. A browser
- * holds one long target at a time, which bounds the size of the callback request. */
+ * further cookies that only the callback receives, and the attempt's cookie has its hash. A browser's
+ * attempts share a fixed number of such cookies, the slots, which bounds the size of the callback
+ * request. */
 #ifndef POLICIES_OIDC_OIDC_TARGET_H
 #define POLICIES_OIDC_OIDC_TARGET_H
 
@@ -22,6 +23,7 @@ struct oidc_target_cookies {
     bool is_secure;
     unsigned seconds;
     struct http_headers *response;
+    unsigned taken; /* the slots of the other attempts */
 };
 bool oidc_target_pack(struct str target, const struct oidc_target_cookies *c, struct arena *a,
                       struct str *ret) __attribute__((warn_unused_result));
@@ -31,9 +33,11 @@ bool oidc_target_pack(struct str target, const struct oidc_target_cookies *c, st
 struct str oidc_target_unpack(struct str packed, const struct http_headers *request,
                               struct arena *a);
 
-/* Deletes the cookies of a long target, if they belong to packed. */
-bool oidc_target_delete(struct str packed, const struct http_headers *request,
-                        const struct oidc_target_cookies *c, struct arena *a)
+/* Returns a bit for each slot that packed text uses. */
+unsigned oidc_target_slots(struct str packed);
+
+/* Deletes the cookies of a long target, unless another attempt uses them. */
+bool oidc_target_delete(struct str packed, const struct oidc_target_cookies *c, struct arena *a)
     __attribute__((warn_unused_result));
 
 #endif

@@ -66,11 +66,17 @@ test('the user returns to the page, whatever its URL', (t) => withGateway({}, as
         assert.equal(new URL(location, gateway.proxyUrl).origin, gateway.proxyUrl);
         assert.equal(jar.size, 1, 'only the session cookie stays');
     }
-    // Of two long URLs at once, the earlier one keeps its path.
-    const { open, complete } = browser(gateway);
-    const [first, second] = [await open(long(9000)), await open(long(5700))];
-    assert.equal((await complete(first)).headers.location, '/app');
-    assert.equal((await complete(second)).headers.location, long(5700));
+    const { jar, open, complete } = browser(gateway);
+    const pages = [long(5700), long(5699), long(2001), long(2001)];
+    const redirects = [];
+    for (const page of pages) redirects.push(await open(page));
+    for (const [i, page] of pages.entries()) assert.equal((await complete(redirects[i])).headers.location, page);
+    assert.equal(jar.size, 1, 'only the session cookie stays');
+    // Beyond the cookies' room, an earlier URL keeps its path.
+    jar.clear();
+    const [first, second, last] = [await open(long(16000)), await open(long(16001)), await open(long(16002))];
+    assert.equal((await complete(last)).headers.location, long(16002));
+    assert.ok([await complete(first), await complete(second)].some(({ headers }) => headers.location === '/app'));
 }));
 
 test('a logout sends the ID token of any size, and has a page to return to', (t) => withGateway({}, async (gateway) => {

@@ -149,6 +149,33 @@ static void test_issuer_without_scheme(void **state)
     }
 }
 
+static void test_email_domains_at_google(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *issuer;
+        const char *email;
+        const char *hd;
+        bool is_allowed;
+    } cases[] = {
+        {"https://accounts.google.com", "a@example.com", "example.com", true},
+        {"https://accounts.google.com", "a@example.com", NULL, false},
+        {"https://accounts.google.com", "a@gmail.com", NULL, true},
+        {"https://id.example", "a@example.com", NULL, true},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        json_t *section = json_pack("{s:s, s:s, s:[s, s]}", "issuer", cases[i].issuer, "clientId",
+                                    "a", "emailDomains", "example.com", "gmail.com");
+        json_t *claims = json_pack("{s:s, s:b, s:s*}", "email", cases[i].email, "email_verified", 1,
+                                   "hd", cases[i].hd);
+        struct oidc_config *l = oidc_config_create(section, STR("n"));
+        assert_int_equal(oidc_config_allows_email(l, claims, false), cases[i].is_allowed);
+        oidc_config_destroy(l);
+        json_decref(claims);
+        json_decref(section);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +185,7 @@ int main(void)
         cmocka_unit_test(test_navigation_detection),
         cmocka_unit_test(test_id_tokens),
         cmocka_unit_test(test_issuer_without_scheme),
+        cmocka_unit_test(test_email_domains_at_google),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
