@@ -592,6 +592,7 @@ static bool on_lease_lost(void *user)
     struct acme *a = user;
     if (a->writes > 0)
         return false;
+    log_warn("acme", "another node has taken the order lease; this node abandons its order");
     postpone(a, now_wall_ms() + LEASE_RETRY_MS);
     return true;
 }

@@ -20,7 +20,7 @@ struct acme_lease {
     struct acme_lease_options options;
     char holder[HOLDER_SIZE];
     uint64_t revision;
-    int64_t renew_ms; /* by the wall clock, like the lease's expiry */
+    int64_t renew_ms; /* by the wall clock */
     struct timeout tick;
     bool held;
     bool taking;    /* on_taken is due */
@@ -87,6 +87,13 @@ static bool write_entry(struct acme_lease *l)
     return true;
 }
 
+/* The lease expires by elapsed time, so a wall clock that was set back must not delay the renewal. */
+static bool is_due(const struct acme_lease *l)
+{
+    const int64_t left_ms = l->renew_ms - now_wall_ms();
+    return left_ms <= 0 || left_ms > RENEW_MS;
+}
+
 /* A renewal that failed is repeated on the next tick. */
 static void on_tick(struct timeout *t)
 {
@@ -94,7 +101,7 @@ static void on_tick(struct timeout *t)
     if (!l->held)
         return;
     timeout_set(t, TICK_MS);
-    if (l->writing || now_wall_ms() < l->renew_ms || write_entry(l))
+    if (l->writing || !is_due(l) || write_entry(l))
         return;
     l->held = false;
     if (!l->options.on_lost(l->options.user))

@@ -1,5 +1,6 @@
 /* A shim before libc whose wall clock a test moves while the program runs. The file DGATE_SHIM_CLOCK
- * has the offset in seconds, as a 32-bit integer in the machine's byte order.
+ * has the offset in seconds, as a 32-bit integer in the machine's byte order. With
+ * DGATE_SHIM_SUSPEND, the boot clock moves too, as if the machine had been suspended.
  *
  * cc -shared -fPIC moved_clock.c -o moved_clock.so -ldl
  */
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 static const volatile int32_t *offset;
+static int moves_boot_clock;
 
 __attribute__((constructor)) static void map_offset(void)
 {
@@ -21,6 +23,7 @@ __attribute__((constructor)) static void map_offset(void)
         return;
     const void *p = mmap(NULL, sizeof(*offset), PROT_READ, MAP_SHARED, fd, 0);
     offset = p != MAP_FAILED ? p : NULL;
+    moves_boot_clock = getenv("DGATE_SHIM_SUSPEND") != NULL;
     (void)close(fd);
 }
 
@@ -30,7 +33,8 @@ __attribute__((visibility("default"))) int clock_gettime(clockid_t id, struct ti
     if (real == NULL)
         *(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
     const int rc = real(id, ret);
-    if (rc == 0 && id == CLOCK_REALTIME && offset != NULL)
+    if (rc == 0 && offset != NULL &&
+        (id == CLOCK_REALTIME || (id == CLOCK_BOOTTIME && moves_boot_clock)))
         ret->tv_sec += *offset;
     return rc;
 }

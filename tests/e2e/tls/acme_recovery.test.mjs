@@ -200,9 +200,9 @@ describe('ACME', { concurrency: 4 }, () => {
         acme.intercept = ({ path }) => (path === '/order' ? { body: { status: 'pending' } } : undefined);
         await want(gateway, 'a');
         await until('the order is polled', () => acme.sentTo('/order').length > 0);
-        for (let i = 0; i < 3; i++) {
+        for (const minutes of [4, 4, -5, 9]) {
             const at = gateway.log.length;
-            clock.advance(4 * MINUTE);
+            clock.advance(minutes * MINUTE);
             await gateway.logged(/renewed the order lease/, at);
         }
         acme.intercept = () => undefined;
