@@ -8,9 +8,23 @@
 #include "codec/json/yaml_write.h"
 #include "config/load/resource_file.h"
 
-/* Appends nothing if the YAML parser would reject the result. */
-static bool add_yaml(struct buf *b, const json_t *lists)
+/* Counts the values of a tree, and stops soon after max. */
+static size_t count_values(json_t *value, size_t max)
 {
+    size_t n = 1;
+    for (size_t i = 0; n <= max && i < json_array_size(value); i++)
+        n += count_values(json_array_get(value, i), max - n);
+    for (void *at = json_object_iter(value); n <= max && at != NULL;
+         at = json_object_iter_next(value, at))
+        n += count_values(json_object_iter_value(at), max - n);
+    return n;
+}
+
+/* Appends nothing if the YAML parser would reject the result. */
+static bool add_yaml(struct buf *b, json_t *lists)
+{
+    if (count_values(lists, YAML_NODES_MAX) > YAML_NODES_MAX)
+        return false;
     struct buf text;
     buf_init(&text, buf_available(b));
     json_t *parsed =

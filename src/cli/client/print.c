@@ -26,11 +26,11 @@ static enum global_options_format resolve_format(enum global_options_format form
     return terminal_is_stdout() ? GLOBAL_OPTIONS_TABLE : GLOBAL_OPTIONS_JSON;
 }
 
-static void print_line(struct str line)
+static void print_line(struct str line, bool is_terminal)
 {
     struct buf shown;
     buf_init(&shown, TEXT_MAX);
-    if (terminal_is_stdout() && term_escape_add(&shown, line))
+    if (is_terminal && term_escape_add(&shown, line))
         line = buf_str(&shown);
     (void)fwrite(line.p, 1, line.len, stdout);
     (void)fputc('\n', stdout);
@@ -39,9 +39,10 @@ static void print_line(struct str line)
 
 void print_lines(struct str text)
 {
+    const bool is_terminal = terminal_is_stdout();
     while (text.len > 0) {
         const size_t end = str_index(text, '\n', 0);
-        print_line(str_slice(text, 0, end));
+        print_line(str_slice(text, 0, end), is_terminal);
         text = str_skip(text, end < text.len ? end + 1 : end);
     }
 }
@@ -125,7 +126,7 @@ void print_resource(enum global_options_format format, enum model_kind kind, con
 {
     format = resolve_format(format);
     if (format == GLOBAL_OPTIONS_NAME) {
-        print_line(resource_path_ref(resource, kind).name);
+        print_line(resource_path_ref(resource, kind).name, terminal_is_stdout());
     } else if (format == GLOBAL_OPTIONS_TABLE) {
         json_t *shown = print_humanize(kind, resource);
         print_value(GLOBAL_OPTIONS_YAML, shown);
@@ -199,7 +200,8 @@ void print_resources(enum global_options_format format, enum model_kind kind, co
     if (format == GLOBAL_OPTIONS_TABLE) {
         print_table(kind, list);
     } else if (format == GLOBAL_OPTIONS_NAME) {
-        json_array_foreach(list, i, resource) print_line(resource_path_ref(resource, kind).name);
+        json_array_foreach(list, i, resource)
+            print_line(resource_path_ref(resource, kind).name, terminal_is_stdout());
     } else {
         print_value(format, list);
     }

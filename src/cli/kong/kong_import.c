@@ -33,9 +33,11 @@ struct import {
     json_t *service_names;
     json_t *namespace_names;
     json_t *domain_names;
-    json_t *services;  /* by source address; null: cannot be converted */
-    json_t *documents; /* without a namespace; NULL until first needed */
-    json_t *secrets;   /* that the documents name */
+    json_t *method_names;   /* see cli/kong_routes/kong_methods.h */
+    json_t *services;       /* by source address; null: cannot be converted */
+    json_t *documents;      /* without a namespace; NULL until first needed */
+    json_t *secrets;        /* that the documents name */
+    json_t *valid_policies; /* of the last route that passed its check; may be NULL */
     json_t *result;
     bool has_identity;
 };
@@ -95,12 +97,24 @@ static void link_service(struct import *m, struct kong_route *r, json_t *policie
 }
 
 /* Clears and closes a route whose fields the server would reject. */
-static void check_fields(const struct import *m, struct kong_route *r)
+static void check_fields(struct import *m, struct kong_route *r)
 {
     json_t *sample =
         json_pack("{s:s, s:[s], s:[s]}", "name", r->name, "paths", "/", "methods", "*");
     (void)json_object_update(sample, r->fields);
-    if (!kong_report_check(m->report, r->where, MODEL_ROUTE, sample)) {
+    json_t *policies = json_object_get(r->fields, "policies");
+    /* Consecutive routes often have the same policies. They share them, and their check. */
+    const bool is_known = json_equal(policies, m->valid_policies) != 0;
+    if (is_known) {
+        (void)json_object_del(sample, "policies");
+        (void)json_object_set(r->fields, "policies", m->valid_policies);
+    }
+    if (kong_report_check(m->report, r->where, MODEL_ROUTE, sample)) {
+        if (!is_known) {
+            json_decref(m->valid_policies);
+            m->valid_policies = json_incref(policies);
+        }
+    } else {
         (void)json_object_clear(r->fields);
         r->service = NULL;
         r->has_callers = false;
@@ -184,7 +198,7 @@ static void add_route(struct import *m, const json_t *source)
     if (!is_routed(m, r))
         return;
     json_t *policies = json_object();
-    kong_route_read(r, m->file, &m->pool, m->report);
+    kong_route_read(r, m->file, m->method_names, &m->pool, m->report);
     link_service(m, r, policies);
     add_plugins(m, r, policies);
     if (r->service == NULL && !responds(policies)) { /* as Kong does */
@@ -260,7 +274,8 @@ static void fill_namespace(struct import *m, const char *ns, const json_t *own,
         json_array_foreach(lists[k], i, value)
             kong_priority_add(&claims, m->routes.v[json_integer_value(value)]);
     }
-    json_t *routes = kong_namespace_routes(&claims, m->route_names, &m->pool, m->report);
+    json_t *routes =
+        kong_namespace_routes(&claims, m->route_names, m->method_names, &m->pool, m->report);
     json_array_foreach(routes, i, value) add(m, "routes", ns, json_incref(value));
     add_dependencies(m, ns, &claims);
     json_decref(routes);
@@ -444,9 +459,11 @@ static void finish(struct import *m)
     json_decref(m->service_names);
     json_decref(m->namespace_names);
     json_decref(m->domain_names);
+    json_decref(m->method_names);
     json_decref(m->services);
     json_decref(m->documents);
     json_decref(m->secrets);
+    json_decref(m->valid_policies);
     json_decref(m->result);
 }
 
@@ -457,6 +474,7 @@ json_t *kong_import_convert(const struct kong_file *f, struct kong_report *repor
                        .route_names = json_object(),
                        .service_names = json_object(),
                        .namespace_names = json_object(),
+                       .method_names = kong_methods_create(),
                        .domain_names = json_object(),
                        .services = json_object(),
                        .secrets = json_array(),

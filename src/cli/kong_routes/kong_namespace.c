@@ -11,6 +11,7 @@ struct builder {
     struct kong_regex_pool *pool;
     struct kong_report *report;
     json_t *names;
+    const json_t *method_names;
     json_t *routes;
     json_t *groups; /* the route that takes further paths, keyed by their shared settings */
     json_t *named;  /* Kong routes whose own name is already used in this namespace */
@@ -29,24 +30,10 @@ void kong_namespace_close(json_t *fields)
                               create_response("route closed: its Kong import is incomplete"));
 }
 
-static json_t *list_methods(unsigned methods)
-{
-    json_t *list = json_array();
-    if ((methods & KONG_ROUTE_OTHER_METHODS) != 0) {
-        (void)json_array_append_new(list, json_string("*"));
-        return list;
-    }
-    for (size_t i = 0; i < KONG_ROUTE_METHOD_NAMES; i++) {
-        if ((methods >> i & 1) != 0)
-            (void)json_array_append_new(list, json_string(kong_route_methods[i]));
-    }
-    return list;
-}
-
 static json_t *add_route(const struct builder *s, const char *name, unsigned methods)
 {
-    json_t *route =
-        json_pack("{s:s, s:[], s:o}", "name", name, "paths", "methods", list_methods(methods));
+    json_t *route = json_pack("{s:s, s:[], s:o}", "name", name, "paths", "methods",
+                              kong_methods_list(s->method_names, methods));
     (void)json_array_append_new(s->routes, route);
     return route;
 }
@@ -60,7 +47,10 @@ static json_t *add_copy(const struct builder *s, struct kong_route *source, unsi
     (void)json_object_set_new(s->named, source->name, json_true());
     if (target->strips)
         (void)json_object_set_new(route, "stripPath", json_true());
-    (void)json_object_update_new(route, json_deep_copy(source->fields));
+    /* Copies that change nothing share the policies. */
+    const bool is_changed = is_closed || target->rewrite.len > 0;
+    (void)json_object_update_new(route, is_changed ? json_deep_copy(source->fields)
+                                                   : json_incref(source->fields));
     if (target->rewrite.len > 0) {
         (void)json_object_set_new(kong_json_section(route, "policies.rewrite"), "path",
                                   json_text_string(target->rewrite));
@@ -112,7 +102,7 @@ static void add_path(const struct builder *s, const struct kong_claim *c, unsign
 
 /* The claim that gets each method of a pattern. The last one is for unlisted methods. */
 struct owners {
-    const struct kong_claim *of[KONG_ROUTE_METHOD_NAMES + 1];
+    const struct kong_claim *of[KONG_METHODS_NAMES + 1];
 };
 
 static bool is_live(const struct kong_claim *c)
@@ -133,7 +123,7 @@ static void find_owners(const struct kong_claims *claims, struct owners *owners,
         if (position == NULL)
             (void)json_object_set_new_nocheck(positions, c->pattern->key.p,
                                               json_integer((json_int_t)i));
-        for (size_t k = 0; k <= KONG_ROUTE_METHOD_NAMES; k++) {
+        for (size_t k = 0; k <= KONG_METHODS_NAMES; k++) {
             const struct kong_claim **owner = &owners[first[i]].of[k];
             if ((c->methods >> k & 1) != 0 &&
                 (*owner == NULL || kong_priority_compare(c, *owner) > 0))
@@ -147,18 +137,18 @@ static void add_claim(const struct builder *s, const struct kong_claim *c,
                       const struct owners *owners)
 {
     unsigned methods = 0;
-    for (size_t k = 0; k <= KONG_ROUTE_METHOD_NAMES; k++)
+    for (size_t k = 0; k <= KONG_METHODS_NAMES; k++)
         methods |= owners->of[k] == c ? 1U << k : 0;
-    if ((methods & KONG_ROUTE_OTHER_METHODS) == 0) {
+    if ((methods & KONG_METHODS_OTHER) == 0) {
         if (methods != 0)
             add_path(s, c, methods);
         return;
     }
-    add_path(s, c, KONG_ROUTE_ALL_METHODS);
+    add_path(s, c, KONG_METHODS_ALL);
     /* The router prefers another route's GET to "*" for HEAD. */
-    if ((methods & (KONG_ROUTE_GET | KONG_ROUTE_HEAD)) == KONG_ROUTE_HEAD &&
+    if ((methods & (KONG_METHODS_GET | KONG_METHODS_HEAD)) == KONG_METHODS_HEAD &&
         kong_priority_loses_guard(c, owners->of[0]))
-        add_path(s, c, KONG_ROUTE_HEAD);
+        add_path(s, c, KONG_METHODS_HEAD);
 }
 
 /* --- other spellings --- */
@@ -168,7 +158,7 @@ static void add_claim(const struct builder *s, const struct kong_claim *c,
 static void add_spellings(const struct builder *s, json_t *patterns, const char *name,
                           const char *error, const char *note)
 {
-    json_t *by_methods[KONG_ROUTE_ALL_METHODS + 1] = {0};
+    json_t *by_methods = json_object();
     const char *key = NULL;
     json_t *entry = NULL;
     if (json_object_size(patterns) > 0)
@@ -177,23 +167,27 @@ static void add_spellings(const struct builder *s, json_t *patterns, const char 
     json_object_foreach(patterns, key, entry)
     {
         const unsigned methods = (unsigned)json_integer_value(json_array_get(entry, 1));
-        json_t **route = &by_methods[methods];
-        if (!can_add_path(*route)) {
-            *route = add_route(s, kong_names_reserve(s->names, name), methods);
-            (void)json_object_set_new(*route, "policies",
+        const char *group = kong_regex_pool_printf(s->pool, "%x", methods).p;
+        json_t *route = json_object_get(by_methods, group);
+        if (!can_add_path(route)) {
+            route = add_route(s, kong_names_reserve(s->names, name), methods);
+            (void)json_object_set_nocheck(by_methods, group, route);
+            (void)json_object_set_new(route, "policies",
                                       json_pack("{s:o}", "respond", create_response(error)));
         }
-        (void)json_array_append(json_object_get(*route, "paths"), json_array_get(entry, 0));
+        (void)json_array_append(json_object_get(route, "paths"), json_array_get(entry, 0));
     }
+    json_decref(by_methods);
     json_decref(patterns);
 }
 
-json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names,
+json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names, const json_t *method_names,
                               struct kong_regex_pool *pool, struct kong_report *report)
 {
     const struct builder s = {.pool = pool,
                               .report = report,
                               .names = names,
+                              .method_names = method_names,
                               .routes = json_array(),
                               .groups = json_object(),
                               .named = json_object()};

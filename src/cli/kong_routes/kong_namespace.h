@@ -8,7 +8,7 @@
 /* Returns a new list of routes without a namespace; no two share a pattern and a method. One Kong
  * route can become several, whose extra names are reserved in names
  * (cli/kong_routes/kong_names.h). */
-json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names,
+json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names, const json_t *method_names,
                               struct kong_regex_pool *pool, struct kong_report *report);
 
 /* Makes a route with these fields respond with 503. */

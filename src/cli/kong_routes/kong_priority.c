@@ -141,10 +141,10 @@ static void enforce_head(struct resolver *r, size_t owner_at, size_t other_at)
 {
     const struct kong_claim *owner = &r->claims->v[owner_at];
     const struct kong_claim *other = &r->claims->v[other_at];
-    if ((owner->methods & KONG_ROUTE_HEAD) != 0 &&
-        (other->methods & (KONG_ROUTE_GET | KONG_ROUTE_HEAD)) == KONG_ROUTE_GET &&
+    if ((owner->methods & KONG_METHODS_HEAD) != 0 &&
+        (other->methods & (KONG_METHODS_GET | KONG_METHODS_HEAD)) == KONG_METHODS_GET &&
         kong_priority_loses_guard(owner, other)) {
-        enforce(r, owner_at, other_at, KONG_ROUTE_HEAD);
+        enforce(r, owner_at, other_at, KONG_METHODS_HEAD);
     }
 }
 
@@ -250,7 +250,7 @@ static void resolve_overlap(struct resolver *r, size_t high_at, size_t low_at)
 
 static unsigned served_methods(const struct kong_claim *c)
 {
-    return c->methods | ((c->methods & KONG_ROUTE_GET) != 0 ? KONG_ROUTE_HEAD : 0);
+    return c->methods | ((c->methods & KONG_METHODS_GET) != 0 ? KONG_METHODS_HEAD : 0);
 }
 
 /* Activates a dormant claim if the other one would serve its requests. */

@@ -11,10 +11,10 @@
 
 enum { TEMPLATE_MAX = 2048, LENGTH_MAX = 0x7FFFF, HEADERS_MAX = 255 };
 
-#define RANK_UNKNOWN UINT64_MAX
+/* Segments that a wide parameter may span. Its patterns can all overlap, so a large file gets 1. */
+enum { WIDE_SEGMENTS_MAX = 4, WIDE_ROUTES_MAX = 300 };
 
-const char *const kong_route_methods[KONG_ROUTE_METHOD_NAMES] = {
-    "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE"};
+#define RANK_UNKNOWN UINT64_MAX
 
 struct reader {
     struct kong_route *route;
@@ -139,40 +139,67 @@ static void push_rules(const struct reader *r, struct kong_rule rule, struct kon
     vec_finish(paths);
 }
 
-/* Older Insomnia versions write a path parameter as "(?<id>\S+)", which also matches slashes. The
- * route gets the paths with one segment per parameter. The others are closed where another route
- * would serve them. Returns false if the expression is not of that kind. */
-static bool add_wide_parameters(const struct reader *r, struct kong_rule rule, struct str regex)
+#define WIDE_PARAMETER ">\\S+)"
+
+/* Adds the paths in which the wide parameter at offset chosen has that many segments, and each other
+ * one has one. Returns false if they have no pattern. */
+static bool add_narrowed(const struct reader *r, struct kong_rule rule, struct str regex,
+                         size_t chosen, size_t segments)
 {
-    const struct str wide = STR(">\\S+)");
+    const struct str wide = STR(WIDE_PARAMETER);
     struct kong_paths paths = {0};
-    struct buf narrow;
+    struct buf text;
     bool ok = true;
-    buf_init(&narrow, 2 * regex.len + 1);
+    buf_init(&text, 2 * regex.len + segments * sizeof("/[^/]+"));
     for (size_t at = 0; ok && at < regex.len;) {
         const bool is_wide = str_starts(str_skip(regex, at), wide);
-        ok = buf_add(&narrow, is_wide ? STR(">[^/]+)") : str_slice(regex, at, at + 1));
+        ok = buf_add(&text, is_wide ? STR(">[^/]+") : str_slice(regex, at, at + 1));
+        for (size_t i = 1; ok && at == chosen && i < segments; i++)
+            ok = buf_add(&text, STR("/[^/]+"));
+        ok = ok && (!is_wide || buf_add(&text, STR(")")));
         at += is_wide ? wide.len : 1;
     }
-    ok = ok && narrow.len > regex.len &&
-         kong_path_add(r->pool, &paths, kong_regex_pool_printf(r->pool, "%s", buf_cstr(&narrow)),
-                       true);
-    buf_finish(&narrow);
+    ok = ok && kong_path_add(r->pool, &paths,
+                             kong_regex_pool_printf(r->pool, "%s", buf_cstr(&text)), true);
+    buf_finish(&text);
     push_rules(r, rule, &paths);
-    if (!ok)
+    return ok;
+}
+
+static struct kong_rule one_rank_lower(struct kong_rule rule)
+{
+    return (struct kong_rule){
+        .rank = rule.rank - 1, .other_rank = rule.other_rank - 1, .old_rank = rule.old_rank};
+}
+
+/* Older Insomnia versions write a path parameter as "(?<id>\S+)", which also matches slashes. The
+ * route gets the paths with one segment per parameter and, one rank lower, those in which one
+ * parameter has a few. The others are closed where another route would serve them. Returns false
+ * if the expression is not of that kind. */
+static bool add_wide_parameters(const struct reader *r, struct kong_rule rule, struct str regex)
+{
+    const struct str wide = STR(WIDE_PARAMETER);
+    const bool is_small = json_array_size(kong_file_list(r->file, "routes")) <= WIDE_ROUTES_MAX;
+    const size_t segments_max = is_small ? WIDE_SEGMENTS_MAX : 1;
+    struct kong_paths paths = {0};
+    if (!str_contains(regex, wide) || !add_narrowed(r, rule, regex, SIZE_MAX, 1))
         return false;
+    rule = one_rank_lower(rule);
+    for (size_t at = 0; at < regex.len; at++) {
+        for (size_t n = 2; n <= segments_max && str_starts(str_skip(regex, at), wide); n++)
+            (void)add_narrowed(r, rule, regex, at, n);
+    }
     kong_path_add_cover(r->pool, &paths, regex, true);
     for (size_t i = 0; i < paths.n; i++)
         paths.v[i].is_optional = true;
     kong_report_unsupported(
         r->report, r->route->where,
-        "path %.*s: each parameter matches one segment; the rest of %s is closed (503) where a "
+        "path %.*s: each parameter matches one segment%s; the rest of %s is closed (503) where a "
         "route of lower priority would serve it. Write [^/]+ for \\S+",
-        STR_ARG(regex), paths.v[paths.n - 1].pattern->text.p);
-    rule = (struct kong_rule){.rank = rule.rank - 1,
-                              .other_rank = rule.other_rank - 1,
-                              .old_rank = rule.old_rank,
-                              .is_closed = true};
+        STR_ARG(regex), is_small ? ", or one of them up to four" : "",
+        paths.v[paths.n - 1].pattern->text.p);
+    rule = one_rank_lower(rule);
+    rule.is_closed = true;
     push_rules(r, rule, &paths);
     return true;
 }
@@ -249,22 +276,21 @@ static void read_paths(const struct reader *r)
         set_ranks(r, &r->route->rules.v[0], rule.rank);
 }
 
-static void read_methods(const struct reader *r)
+static void read_methods(const struct reader *r, json_t *names)
 {
     size_t i = 0;
     const json_t *method = NULL;
     json_array_foreach(json_object_get(r->conditions, "methods"), i, method)
     {
-        size_t k = 0;
-        while (k < KONG_ROUTE_METHOD_NAMES &&
-               !str_eq_nocase(json_text_str(method), str_of(kong_route_methods[k])))
-            k++;
-        if (k == KONG_ROUTE_METHOD_NAMES)
-            close_route(r, "a route cannot list the method ", json_text_str(method));
-        r->route->methods |= 1U << k;
+        const unsigned bit = kong_methods_add(names, json_text_str(method));
+        if (bit == 0) {
+            close_route(
+                r, "not a method name, or the file has over 30 methods: ", json_text_str(method));
+        }
+        r->route->methods |= bit != 0 ? bit : KONG_METHODS_ALL;
     }
-    if (i == 0 || (r->route->methods & KONG_ROUTE_OTHER_METHODS) != 0)
-        r->route->methods = KONG_ROUTE_ALL_METHODS;
+    if (i == 0)
+        r->route->methods = KONG_METHODS_ALL;
 }
 
 /* A host with a port adds nothing if the list has it without one, too. */
@@ -364,7 +390,7 @@ static json_t *read_conditions(struct reader *r)
     return conditions;
 }
 
-void kong_route_read(struct kong_route *route, const struct kong_file *f,
+void kong_route_read(struct kong_route *route, const struct kong_file *f, json_t *method_names,
                      struct kong_regex_pool *pool, struct kong_report *report)
 {
     const json_t *source = route->source;
@@ -379,7 +405,7 @@ void kong_route_read(struct kong_route *route, const struct kong_file *f,
     r.paths_rank = rank_all_paths(&r);
     check_unsupported(&r);
     read_paths(&r);
-    read_methods(&r);
+    read_methods(&r, method_names);
     read_hosts(&r, json_object_get(r.conditions, "hosts"));
     read_snis(&r);
     if (json_is_true(json_object_get(source, "preserve_host")))

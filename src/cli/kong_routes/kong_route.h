@@ -4,17 +4,7 @@
 
 #include "cli/kong_file/kong_file.h"
 #include "cli/kong_paths/kong_path.h"
-
-/* Method masks: a bit for each name in kong_route_methods, and one for all other methods. */
-enum {
-    KONG_ROUTE_METHOD_NAMES = 9,
-    KONG_ROUTE_GET = 1,
-    KONG_ROUTE_HEAD = 2,
-    KONG_ROUTE_OTHER_METHODS = 1 << KONG_ROUTE_METHOD_NAMES,
-    KONG_ROUTE_ALL_METHODS = 2 * KONG_ROUTE_OTHER_METHODS - 1,
-};
-
-extern const char *const kong_route_methods[KONG_ROUTE_METHOD_NAMES];
+#include "cli/kong_routes/kong_methods.h"
 
 enum kong_route_strictness {
     KONG_ROUTE_OPEN,
@@ -57,9 +47,10 @@ struct kong_route {
     size_t copies; /* number of DGate routes that serve it */
 };
 
-/* Reads the conditions of r->source. r->name and r->where must be set, and the rest zeroed. */
-void kong_route_read(struct kong_route *r, const struct kong_file *f, struct kong_regex_pool *pool,
-                     struct kong_report *report);
+/* Reads the conditions of r->source. r->name and r->where must be set, and the rest zeroed.
+ * New methods are added to method_names (kong_methods.h). */
+void kong_route_read(struct kong_route *r, const struct kong_file *f, json_t *method_names,
+                     struct kong_regex_pool *pool, struct kong_report *report);
 void kong_route_finish(struct kong_route *r);
 
 /* Sets guards and strictness, once plugins have added their fields. */

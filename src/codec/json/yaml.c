@@ -17,7 +17,6 @@
 #include "codec/json/yaml_scalar.h"
 
 enum {
-    NODES_MAX = 100000,
     DEPTH_MAX = 64,
     PATH_BYTES_MAX = 4096,
     COPIED_MAX = 16 << 20, /* key and scalar bytes that aliases may add to the input size */
@@ -525,17 +524,17 @@ static json_t *parse_text(struct str text, size_t nodes_max, yaml_scalar_fn on_s
 json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e)
 {
-    return parse_text(text, NODES_MAX, on_scalar, user, lines, e);
+    return parse_text(text, YAML_NODES_MAX, on_scalar, user, lines, e);
 }
 
 json_t *yaml_parse_large(struct str text, struct err *e)
 {
-    return parse_text(text, NODES_MAX + text.len / 4, NULL, NULL, NULL, e);
+    return parse_text(text, YAML_NODES_MAX + text.len / 4, NULL, NULL, NULL, e);
 }
 
 size_t yaml_memory_bound(struct str text)
 {
     const bool may_have_aliases = str_index(text, '&', 0) < text.len;
-    const size_t nodes = may_have_aliases || text.len > NODES_MAX ? NODES_MAX : text.len;
+    const size_t nodes = may_have_aliases || text.len > YAML_NODES_MAX ? YAML_NODES_MAX : text.len;
     return nodes * NODE_MEMORY + text.len + (may_have_aliases ? COPIED_MAX : 0);
 }

@@ -8,6 +8,8 @@
 #include "base/err.h"
 #include "codec/json/value_lines.h"
 
+enum { YAML_NODES_MAX = 100000 };
+
 /* Called for every scalar value (not for keys) before its type is resolved. To replace the text,
  * set *ret (initially NULL) to a malloc()ed string; the parser frees it. Return false with e set to
  * abort the parse. */
@@ -20,7 +22,7 @@ typedef bool (*yaml_scalar_fn)(void *user, const char *path, int line, struct st
  * that neither int64 nor a finite double can hold is an error. A replaced plain scalar is resolved
  * in the same way, but never becomes a map or list. Quoted and block scalars are always strings.
  *
- * Supports anchors, aliases and merge keys (a map or a list of maps), within 100,000 nodes and 64
+ * Supports anchors, aliases and merge keys (a map or a list of maps), within YAML_NODES_MAX and 64
  * levels. Keys are strings. Rejects non-scalar keys, duplicate keys, multiple documents, NUL
  * characters, unknown tags and more than 32 %TAG directives.
  *

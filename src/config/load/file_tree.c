@@ -185,18 +185,29 @@ static bool escape_scalar(void *user, const char *path, int line, struct str tex
     return true;
 }
 
+static bool has_variable(json_t *value)
+{
+    bool found = str_contains(json_text_str(value), STR("${"));
+    for (size_t i = 0; !found && i < json_array_size(value); i++)
+        found = has_variable(json_array_get(value, i));
+    for (void *at = json_object_iter(value); !found && at != NULL;
+         at = json_object_iter_next(value, at))
+        found = has_variable(json_object_iter_value(at));
+    return found;
+}
+
 /* The tree goes through the parser, so that both directions see the same paths. */
 json_t *file_tree_escape(json_t *tree, file_tree_wants_fn wants)
 {
     struct expansion expansion = {.wants = wants};
     struct err e = {0};
     struct buf text;
+    if (!expands_variables() || !has_variable(tree))
+        return json_incref(tree);
     buf_init(&text, SIZE_MAX / 4);
     const bool fits = json_text_write(&text, tree);
     assert(fits);
-    json_t *escaped = expands_variables() && str_contains(buf_str(&text), STR("${"))
-                          ? json_document_parse(buf_str(&text), escape_scalar, &expansion, NULL, &e)
-                          : json_incref(tree);
+    json_t *escaped = json_document_parse(buf_str(&text), escape_scalar, &expansion, NULL, &e);
     buf_finish(&text);
     return escaped;
 }

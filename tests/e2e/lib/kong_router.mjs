@@ -62,7 +62,7 @@ const WORDS = ['a', 'ab', 'api', 'admin', '7', '42', 'v1', 'a.b'];
 const SEGMENTS = ['\\d+', '[a-z]+', '[^/]+', '(?<id>\\w+)', '(a|api)', 'v\\d', 'a.b', '\\d*', 'a[a-z]*'];
 const ENDINGS = ['', '', '', '$', '$', '/?$', '/.*', '(/.*)?$', '/.+', '(/|$)(.*)', '/'];
 const HOSTS = ['a.example', 'b.example', 'x.a.example', '*.example', '*.a.example', 'a.*', 'x.*'];
-const METHODS = ['GET', 'HEAD', 'POST', 'DELETE'];
+const METHODS = ['GET', 'HEAD', 'POST', 'MOVE'];
 
 // level 0: prefixes, hosts and methods; 1: also regular expressions; 2: also what cannot be translated.
 export function generator(seed, level) {

@@ -23,7 +23,7 @@ const UNTRANSLATED = [
     [{ headers: { 'x-v': ['2'] } }, 'a route cannot match on headers'],
     [{ sources: [{ ip: '10.0.0.0/8' }] }, 'a route cannot match on sources'],
     [{ protocols: ['https'] }, 'protocols: a route cannot require TLS'],
-    [{ methods: ['GET', 'PURGE'] }, 'a route cannot list the method PURGE'],
+    [{ methods: ['GET', 'GET,POST'] }, 'not a method name, or the file has over 30 methods: GET,POST'],
     [{ hosts: ['${DOMAIN}'] }, 'hosts: contains the placeholder ${DOMAIN}'],
     [{ filter_chains: [{ filters: [{ name: 'waf' }] }] }, "filter_chains: only Kong's default"],
     [{}, 'plugin: unknown field', { plugin: [KEY_AUTH] }],

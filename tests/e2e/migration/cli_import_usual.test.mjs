@@ -107,15 +107,32 @@ test("the paths of decK, Insomnia and the ingress controller are served, with th
     }
 }));
 
-test('a parameter that spans segments serves one segment, and keeps its guard', () => withKong(async ({ upstream, load, send }) => {
+test('a parameter that spans segments serves up to four, and keeps its guard', () => withKong(async ({ upstream, load, send }) => {
     const tracks = { name: 'tracks', paths: ['~/tracks/(?<a>\\S+)/parts/(?<b>\\S+)$'], strip_path: false, plugins: [{ name: 'key-auth' }] };
     const file = (...routes) => ({ consumers: [{ username: 'a', keyauth_credentials: [{ key: 'k' }] }], services: [{ name: 's', url: upstream, routes }] });
-    const statuses = () => Promise.all(['/tracks/1/parts/2?apikey=k', '/tracks/1/parts/2', '/tracks/1/2/parts/3', '/tracks/1/name'].map(async (path) => (await send(path)).status));
+    const statuses = () => Promise.all(['/tracks/1/parts/2?apikey=k', '/tracks/1/parts/2', '/tracks/1/2/3/4/5/parts/3', '/tracks/1/name', '/tracks/1/2/3/4/parts/5?apikey=k', '/tracks/1/parts/2/3?apikey=k', '/tracks/1/2/parts/3'].map(async (path) => (await send(path)).status));
     const sibling = { name: 'name', paths: ['~/tracks/(?<a>[^/]+)/name$'] };
     assert.match((await load(file(tracks, sibling))).stderr, /each parameter matches one segment/);
-    assert.deepEqual(await statuses(), [200, 401, 404, 200]);
+    assert.deepEqual(await statuses(), [200, 401, 404, 200, 200, 200, 401]);
     await load(file(tracks, sibling, { name: 'rest', paths: ['/'] }));
-    assert.deepEqual(await statuses(), [200, 401, 503, 200]);
+    assert.deepEqual(await statuses(), [200, 401, 503, 200, 200, 200, 401]);
+}));
+
+test('routes keep methods such as PROPFIND, with their guards', () => withKong(async ({ upstream, load, send }) => {
+    const file = (...routes) => ({ consumers: [{ username: 'a', keyauth_credentials: [{ key: 'k' }] }], services: [{ name: 's', url: upstream, routes }] });
+    const read = { name: 'read', paths: ['/dav'], methods: ['GET', 'PROPFIND'] };
+    const write = { name: 'write', paths: ['/dav'], methods: ['PUT', 'MOVE', 'MKCOL'], plugins: [{ name: 'key-auth' }] };
+    const statuses = (path) => Promise.all(['PROPFIND', 'MOVE', 'MKCOL', 'LOCK'].map(async (method) => (await send(path, { method })).status));
+    assert.equal((await load(file(read, write))).status, 0);
+    assert.deepEqual(await statuses('/dav/a'), [200, 401, 401, 405]);
+    assert.deepEqual(await statuses('/dav/a?apikey=k'), [200, 200, 200, 405]);
+    await load(file(write, { name: 'public', paths: ['/dav/public'] }));
+    assert.deepEqual(await statuses('/dav/public/a'), [200, 401, 401, 200]);
+    const methods = (n) => Array.from({ length: n }, (_, i) => `X${String.fromCharCode(65 + i)}`);
+    assert.equal((await load(file({ ...read, methods: [...methods(20), 'PROPFIND'] }))).status, 0);
+    assert.deepEqual(await statuses('/dav/a'), [200, 405, 405, 405]);
+    assert.equal((await load(file({ ...read, methods: [...methods(21), 'PROPFIND'] }))).status, 1);
+    assert.deepEqual(await statuses('/dav/a'), [503, 503, 503, 503]);
 }));
 
 test('the keys of a consumer share its rate limit, unless Kong counts by credential', () => withKong(async ({ upstream, load, send }) => {
