@@ -12,7 +12,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .NOTPARALLEL:
 .PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: test-arm64 test-mixed install uninstall types deb image test-packages
-.PHONY: deps-run deps-test deps-lint deps-bench deps-package deps-docs docs
+.PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
 
@@ -25,7 +25,7 @@ dev: ## build unit tests and fuzz targets with ASan and UBSan into build/dev
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)"
 
-deps-run deps-test deps-lint deps-bench deps-package deps-docs:
+deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs:
 	@tools/bootstrap $(@:deps-%=%)
 
 run: deps-run release ## install missing dependencies, build, and start the server with the example config
@@ -73,7 +73,7 @@ soak-cluster: deps-test release ## like test-cluster, with 200 faults: three and
 	FAULTS=100 NODES=3 SEED=3 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 	FAULTS=100 NODES=5 SEED=5 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 
-interop: deps-test release ## run third-party conformance suites: h2spec, gRPC, http-cache-tests, Keycloak, workerd (needs Go, npm, Java and Maven)
+interop: deps-interop release ## run third-party conformance suites: h2spec, gRPC, http-cache-tests, Keycloak, workerd (needs Go, npm, Java and Maven)
 	node tests/interop/h2spec.mjs
 	node tests/interop/grpc.mjs
 	node tests/interop/go_http.mjs
