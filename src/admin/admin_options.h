@@ -61,7 +61,7 @@ struct admin_cluster_host {
     json_t *(*admit_node)(void *user, const json_t *query, bool is_local, struct err *e);
     void (*run_operation)(void *user, enum admin_cluster_operation what, const char *name,
                           void (*done)(void *done_user, const struct err *e), void *done_user);
-    /* Same as node_query_send(); server/cluster/cluster_queries.h defines the queries. */
+    /* Same as node_query_send(); server/cluster_ops/cluster_queries.h defines the queries. */
     void (*query)(void *user, json_t *query, uint64_t duration_ms, admin_cluster_responses_fn done,
                   void *done_user);
     /* Returns why this node permanently rejects changes, or NULL if it accepts them. */

@@ -12,8 +12,8 @@
 #include "config/keys.h"
 #include "config/resources.h"
 #include "model/fields.h"
-#include "model/model_schema.h"
 #include "model/module_options.h"
+#include "model/operations/model_schema.h"
 
 enum { NAME_SIZE = 128 };
 

@@ -41,7 +41,7 @@ enum {
     FIELDS_CONFIG_ONLY = 32, /* not part of the API */
     FIELDS_LISTED = 64,      /* SERVER_SET, but shown in listings for users */
     FIELDS_OMIT_UNSET = 128, /* REDACTED, and omitted when empty */
-    FIELDS_PEM = 256, /* certificates and CRLs: private keys are removed (model/pem_fields.h) */
+    FIELDS_PEM = 256,        /* certificates and CRLs: private keys are removed (pem_fields.h) */
     /* a list that keeps its stored value when omitted (model_inherit_omitted()) */
     FIELDS_KEEP_IF_OMITTED = 512,
     FIELDS_WITH_OPTIONS = 4096, /* STRINGS: an element may be {name, options} */

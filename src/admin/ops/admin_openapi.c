@@ -10,7 +10,7 @@
 #include "admin/admin_response.h"
 #include "base/container.h"
 #include "codec/json/json.h"
-#include "model/model_schema.h"
+#include "model/operations/model_schema.h"
 
 enum { TEXT_SIZE = 160 };
 

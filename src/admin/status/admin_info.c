@@ -13,7 +13,7 @@
 #include "change/change_log.h"
 #include "codec/json/json.h"
 #include "codec/json/json_scan.h"
-#include "model/pem_fields.h"
+#include "model/operations/pem_fields.h"
 #include "store/store.h"
 
 enum {

@@ -7,8 +7,8 @@
 #include "change/validate/change_check.h"
 #include "codec/json/json.h"
 #include "model/fields.h"
-#include "model/pem_fields.h"
-#include "model/relations.h"
+#include "model/operations/pem_fields.h"
+#include "model/operations/relations.h"
 #include "store/store.h"
 
 enum { LIST_NAME_SIZE = 32, PATH_SIZE = 64 };

@@ -36,9 +36,9 @@ enum system_entries_kind { /* Name -> value of each kind: */
                             * (apply_barrier.c) */
                            SYSTEM_ENTRIES_SERVING,
                            /* node -> {"hash": text} of its last init_resources
-                            * (server/control/init_node.c) */
+                            * (server/init/init_node.c) */
                            SYSTEM_ENTRIES_INIT_HASH,
-                           /* a module's store key -> see server/control/schedule_state.h */
+                           /* a module's store key -> see server/jobs/schedule_state.h */
                            SYSTEM_ENTRIES_SCHEDULE,
 };
 

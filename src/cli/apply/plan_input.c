@@ -10,7 +10,7 @@
 #include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 #include "config/load/resource_file.h"
-#include "model/aliases.h"
+#include "model/operations/aliases.h"
 
 enum { PATH_MAX_BYTES = 4096, DELETES_LIMIT = 1000000000 };
 

@@ -15,8 +15,8 @@
 #include "codec/json/json.h"
 #include "codec/json/merge_patch.h"
 #include "codec/json/yaml_write.h"
-#include "model/aliases.h"
 #include "model/fields.h"
+#include "model/operations/aliases.h"
 
 enum { TEXT_MAX = 64 * 1024 * 1024 };
 

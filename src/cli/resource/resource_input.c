@@ -12,7 +12,7 @@
 #include "cli/term/terminal.h"
 #include "cli/term/value_file.h"
 #include "codec/json/json.h"
-#include "model/aliases.h"
+#include "model/operations/aliases.h"
 
 enum { COLLECTION, FILE_OPTION, ALL };
 

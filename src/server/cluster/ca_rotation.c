@@ -6,8 +6,8 @@
 #include "codec/base64.h"
 #include "codec/x509/certificate.h"
 #include "codec/x509/cluster_ca.h"
-#include "server/cluster/cluster_files.h"
 #include "server/cluster/cluster_secrets.h"
+#include "server/join/cluster_files.h"
 
 enum {
     ROTATE_DAYS = 365, /* before the CA expires */

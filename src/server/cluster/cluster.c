@@ -25,15 +25,15 @@
 #include "io/loop.h"
 #include "io/signals.h"
 #include "process/launch.h"
-#include "server/cluster/cluster_check.h"
 #include "server/cluster/cluster_internal.h"
 #include "server/cluster/cluster_rejoin.h"
 #include "server/cluster/cluster_secrets.h"
 #include "server/cluster/cluster_start.h"
 #include "server/cluster/external_etcd.h"
-#include "server/cluster/join_client.h"
 #include "server/cluster/node_certs.h"
 #include "server/cluster/revocation.h"
+#include "server/join/cluster_check.h"
+#include "server/join/join_client.h"
 
 void cluster_wake(struct cluster *c)
 {

@@ -7,7 +7,7 @@
 
 #include "base/err.h"
 #include "config/config.h"
-#include "server/cluster/cluster_options.h"
+#include "server/join/cluster_options.h"
 
 struct cluster;
 struct shared_log;

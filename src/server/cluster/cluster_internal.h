@@ -3,11 +3,11 @@
 #define SERVER_CLUSTER_CLUSTER_INTERNAL_H
 
 #include "etcd/etcd_binary.h"
-#include "server/cluster/bootstrap_election.h"
-#include "server/cluster/cluster_files.h"
-#include "server/cluster/cluster_options.h"
-#include "server/cluster/join_messages.h"
-#include "server/cluster/node_identity.h"
+#include "server/join/bootstrap_election.h"
+#include "server/join/cluster_files.h"
+#include "server/join/cluster_options.h"
+#include "server/join/join_messages.h"
+#include "server/join/node_identity.h"
 
 enum {
     CLUSTER_TEXT_MAX = 64 * 1024,

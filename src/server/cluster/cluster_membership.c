@@ -9,11 +9,11 @@
 #include "etcd/managed/etcd_members.h"
 #include "server/cluster/ca_registry.h"
 #include "server/cluster/cluster_internal.h"
-#include "server/cluster/join_client.h"
-#include "server/cluster/join_survey.h"
 #include "server/cluster/node_certs.h"
 #include "server/cluster/readmission.h"
 #include "server/cluster/revocation.h"
+#include "server/join/join_client.h"
+#include "server/join/join_survey.h"
 
 /* Returns true if this node manages etcd's membership; otherwise sets e. */
 static bool manages_members(const struct cluster *c, struct err *e)

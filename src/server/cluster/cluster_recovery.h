@@ -3,7 +3,7 @@
 #ifndef SERVER_CLUSTER_CLUSTER_RECOVERY_H
 #define SERVER_CLUSTER_CLUSTER_RECOVERY_H
 
-#include "server/cluster/cluster_options.h"
+#include "server/join/cluster_options.h"
 
 struct cluster;
 struct engine;

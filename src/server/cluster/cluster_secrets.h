@@ -3,7 +3,7 @@
 #ifndef SERVER_CLUSTER_CLUSTER_SECRETS_H
 #define SERVER_CLUSTER_CLUSTER_SECRETS_H
 
-#include "server/cluster/cluster_files.h"
+#include "server/join/cluster_files.h"
 
 struct cluster;
 struct config;

@@ -11,7 +11,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_internal.h"
 #include "server/cluster/cluster_secrets.h"
-#include "server/cluster/own_address.h"
+#include "server/join/own_address.h"
 
 static bool joins_others(const struct cluster *c)
 {

@@ -14,9 +14,9 @@
 #include "http/client/http_client.h"
 #include "server/cluster/ca_registry.h"
 #include "server/cluster/cluster_internal.h"
-#include "server/cluster/join_keys.h"
-#include "server/cluster/join_request.h"
-#include "server/cluster/own_address.h"
+#include "server/join/join_keys.h"
+#include "server/join/join_request.h"
+#include "server/join/own_address.h"
 
 /* The "members" of a response to a removed node. The HMAC covers it. */
 static const char removed[] = "removed";

@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 #include "base/buf.h"
-#include "server/cluster/cluster_options.h"
+#include "server/join/cluster_options.h"
 
 struct cluster;
 struct revocation;

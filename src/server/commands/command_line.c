@@ -5,7 +5,7 @@
 #include "base/container.h"
 #include "config/config_schema.h"
 #include "config/keys_text.h"
-#include "model/model_describe.h"
+#include "model/operations/model_describe.h"
 
 static const struct usage_option OPTIONS[] = {
     [COMMAND_LINE_CONFIG] =

@@ -14,7 +14,7 @@
 #include "server/commands/start_check.h"
 #include "server/control/compile_pool.h"
 #include "server/control/compile_setup.h"
-#include "server/control/init_resources.h"
+#include "server/init/init_resources.h"
 #include "server/server_keys.h"
 #include "store/store_check.h"
 

@@ -7,8 +7,8 @@
 #include "base/container.h"
 #include "io/listener.h"
 #include "sandbox/sandbox.h"
-#include "server/cluster/cluster_check.h"
 #include "server/file_access.h"
+#include "server/join/cluster_check.h"
 
 struct listener_group {
     const char *name;

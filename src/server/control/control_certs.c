@@ -9,11 +9,11 @@
 #include "http/tls/tls_client_config.h"
 #include "process/worker_links.h"
 #include "server/cluster/cluster.h"
-#include "server/control/cert_expiry.h"
 #include "server/control/control_internal.h"
-#include "server/control/file_watch.h"
 #include "server/control/job_runner.h"
 #include "server/control/jobs.h"
+#include "server/jobs/cert_expiry.h"
+#include "server/jobs/file_watch.h"
 #include "server/server_certs.h"
 
 /* Puts the texts into t, if they are a certificate and its key. */

@@ -7,7 +7,7 @@
 #include "engine/job.h"
 #include "http/fetch/fetch.h"
 #include "io/timeout.h"
-#include "server/cluster/cluster_catch_up.h"
+#include "server/cluster_ops/cluster_catch_up.h"
 
 struct control {
     struct loop *loop;

@@ -7,7 +7,7 @@
 #include "codec/json/json.h"
 #include "codec/x509/cluster_ca.h"
 #include "server/cluster/ca_rotation.h"
-#include "server/cluster/cluster_files.h"
+#include "server/join/cluster_files.h"
 #include "testing.h"
 
 static char dir[32];

@@ -1,0 +1,54 @@
+#include "model/operations/aliases.h"
+
+#include "model/fields.h"
+#include "model/policies.h"
+
+/* Returns true if a key of input can be renamed to name without replacing another one. */
+static bool is_free(const json_t *input, const json_t *result, const char *name)
+{
+    return json_object_get(input, name) == NULL && json_object_get(result, name) == NULL;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the table */
+static json_t *resolve_section(const char *path, json_t *section)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    if (!json_is_object(section))
+        return json_incref(section);
+    json_t *result = json_object();
+    json_object_foreach(section, key, value)
+    {
+        const struct policies_field *f = policies_find(path, str_of(key));
+        const char *name = f != NULL ? policies_name_in(path, f) : key;
+        const bool is_section = f != NULL && f->type == POLICIES_SECTION;
+        (void)json_object_set_new(result, is_free(section, result, name) ? name : key,
+                                  is_section ? resolve_section(f->path, value)
+                                             : json_incref(value));
+    }
+    return result;
+}
+
+json_t *aliases_resolve_policies(json_t *policies)
+{
+    return resolve_section("", policies);
+}
+
+json_t *aliases_resolve(enum model_kind kind, json_t *resource)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    if (!json_is_object(resource))
+        return json_incref(resource);
+    json_t *result = json_object();
+    json_object_foreach(resource, key, value)
+    {
+        const struct fields_field *f = fields_find(kind, str_of(key), MODEL_FROM_API);
+        const bool is_alias = f != NULL && fields_is_spelling(f->standard, str_of(key));
+        const bool has_policies = f != NULL && f->type == FIELDS_POLICIES;
+        (void)json_object_set_new(
+            result, is_alias && is_free(resource, result, f->name) ? f->name : key,
+            has_policies ? aliases_resolve_policies(value) : json_incref(value));
+    }
+    return result;
+}

@@ -1,0 +1,97 @@
+#include "model/operations/model_describe.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "model/fields.h"
+#include "model/policies.h"
+
+static const char *const field_types[] = {
+    [FIELDS_STRING] = "string",
+    [FIELDS_STRINGS] = "list of strings",
+    [FIELDS_INTS] = "list of integers",
+    [FIELDS_BOOL] = "boolean",
+    [FIELDS_INT] = "integer",
+    [FIELDS_DURATION] = "duration",
+    [FIELDS_ENUM] = "enum",
+    [FIELDS_JSON] = "JSON",
+    [FIELDS_ROLES] = "map or string",
+    [FIELDS_POLICIES] = "object",
+    [FIELDS_SOURCE] = "string",
+    [FIELDS_RAW_SOURCE] = "string",
+    [FIELDS_REJECTED] = "path",
+};
+
+static const char *const policy_types[] = {
+    [POLICIES_SECTION] = "object",
+    [POLICIES_STRING] = "string",
+    [POLICIES_STRINGS] = "list of strings",
+    [POLICIES_BOOL] = "boolean",
+    [POLICIES_INT] = "integer",
+    [POLICIES_DURATION] = "duration",
+    [POLICIES_MAP] = "map of strings",
+    [POLICIES_JSON] = "JSON",
+};
+
+/* Takes ownership of row. */
+static void print_row(FILE *to, const char *what, json_t *row)
+{
+    assert(row != NULL);
+    (void)fprintf(to, "%s\t", what);
+    (void)json_dumpf(row, to, JSON_COMPACT);
+    (void)fputc('\n', to);
+    json_decref(row);
+}
+
+static json_t *choices_of(const struct fields_field *f)
+{
+    json_t *choices = json_array();
+    for (const struct fields_choice *w = f->choices; w != NULL && w->text != NULL; w++) {
+        if (strcmp(w->text, fields_choice_text(f, w->value)) == 0)
+            (void)json_array_append_new(choices, json_string(w->text));
+    }
+    return choices;
+}
+
+static json_t *default_of(const struct fields_field *f)
+{
+    if (f->type == FIELDS_ENUM)
+        return json_string(fields_choice_text(f, f->default_int));
+    if (f->type == FIELDS_BOOL)
+        return json_boolean(f->default_int != 0);
+    if (f->type == FIELDS_INT || f->type == FIELDS_DURATION)
+        return json_integer(f->default_int);
+    return (f->flags & FIELDS_NS) != 0 ? json_string("default") : json_null();
+}
+
+static json_t *field_row(enum model_kind kind, const struct fields_field *f)
+{
+    return json_pack("{s:s, s:s, s:s?, s:s, s:b, s:I, s:I, s:o, s:o, s:s}", "kind",
+                     model_kind_name(kind), "name", f->name, "alias", f->standard, "type",
+                     field_types[f->type], "required",
+                     (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED, "min",
+                     (json_int_t)f->min, "max", (json_int_t)f->max, "choices", choices_of(f),
+                     "default", default_of(f), "help", f->doc);
+}
+
+static json_t *policy_row(const struct policies_field *f)
+{
+    return json_pack("{s:s, s:s?, s:s, s:b, s:I, s:I, s:s?, s:s}", "name", f->path, "alias",
+                     f->alias, "type", policy_types[f->type], "required", f->required, "min",
+                     (json_int_t)f->min, "max", (json_int_t)f->max, "default",
+                     f->default_value != NULL ? f->default_value : f->default_text, "help", f->doc);
+}
+
+void model_describe_fields(FILE *to)
+{
+    for (enum model_kind kind = 0; kind < MODEL_ALL_COUNT; kind++) {
+        const struct fields_table table = fields_of(kind);
+        for (size_t i = 0; i < table.n; i++) {
+            if (table.v[i].output != FIELDS_INTERNAL)
+                print_row(to, "field", field_row(kind, &table.v[i]));
+        }
+    }
+    const struct policies_table policies = policies_fields();
+    for (size_t i = 0; i < policies.n; i++)
+        print_row(to, "policy", policy_row(&policies.v[i]));
+}

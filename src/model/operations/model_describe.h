@@ -1,0 +1,10 @@
+/* Machine-readable listing of the resource and policy field tables, for tools/reference.mjs. */
+#ifndef MODEL_OPERATIONS_MODEL_DESCRIBE_H
+#define MODEL_OPERATIONS_MODEL_DESCRIBE_H
+
+#include <stdio.h>
+
+/* Prints one line per field: "field" or "policy", a tab, and a JSON object. */
+void model_describe_fields(FILE *to);
+
+#endif

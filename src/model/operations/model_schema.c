@@ -1,0 +1,193 @@
+/* API schemas have no "default": openapi-typescript would make such fields required. */
+#include "model/operations/model_schema.h"
+
+#include <string.h>
+
+#include "codec/json/json.h"
+#include "model/fields.h"
+#include "model/module_options.h"
+#include "model/policies.h"
+
+#define DURATION_PATTERN "^([0-9]+(\\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$"
+
+json_t *model_schema_or_variable(json_t *schema)
+{
+    return json_pack("{s:[o, {s:s, s:s}]}", "anyOf", schema, "type", "string", "pattern",
+                     "\\$\\{[^}]*\\}");
+}
+
+static json_t *text(const struct fields_field *f)
+{
+    json_t *schema = json_pack("{s:s}", "type", "string");
+    if (f->max > 0)
+        (void)json_object_set_new(schema, "maxLength", json_integer(f->max));
+    return schema;
+}
+
+static json_t *integer(const struct fields_field *f)
+{
+    return json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum", (json_int_t)f->min, "maximum",
+                     (json_int_t)f->max);
+}
+
+static json_t *list(const struct fields_field *f, json_t *element)
+{
+    json_t *schema = json_pack("{s:s, s:o, s:i}", "type", "array", "items", element, "maxItems",
+                               (int)FIELDS_LIST_MAX);
+    if ((f->flags & FIELDS_REQUIRED) != 0)
+        (void)json_object_set_new(schema, "minItems", json_integer(1));
+    if ((f->flags & FIELDS_UNIQUE) != 0)
+        (void)json_object_set_new(schema, "uniqueItems", json_true());
+    return schema;
+}
+
+/* Output is a number; input may also be a string with units. */
+static json_t *duration(const struct fields_field *f, enum model_schema_use use)
+{
+    json_t *number =
+        json_pack("{s:s, s:I, s:I, s:s}", "type", "integer", "minimum", (json_int_t)f->min,
+                  "maximum", (json_int_t)f->max, "description", "nanoseconds");
+    if (use == MODEL_SCHEMA_OUTPUT)
+        return number;
+    return json_pack("{s:[{s:s, s:s, s:[s]}, o]}", "anyOf", "type", "string", "pattern",
+                     DURATION_PATTERN, "examples", "1.5s", number);
+}
+
+static json_t *enum_schema(const struct fields_field *f, enum model_schema_use use)
+{
+    json_t *all = json_array();
+    for (const struct fields_choice *w = f->choices; w->text != NULL; w++) {
+        if (use != MODEL_SCHEMA_OUTPUT || strcmp(w->text, fields_choice_text(f, w->value)) == 0)
+            (void)json_array_append_new(all, json_string(w->text));
+    }
+    return json_pack("{s:s, s:o}", "type", "string", "enum", all);
+}
+
+static json_t *value_schema(const struct fields_field *f, enum model_schema_use use)
+{
+    switch (f->type) {
+    case FIELDS_STRINGS:
+        if ((f->flags & FIELDS_WITH_OPTIONS) != 0 && use != MODEL_SCHEMA_OUTPUT)
+            return list(f, module_options_entry_schema(text(f)));
+        return list(f, text(f));
+    case FIELDS_INTS:
+        return list(f, integer(f));
+    case FIELDS_BOOL:
+        return json_pack("{s:s}", "type", "boolean");
+    case FIELDS_INT:
+        return integer(f);
+    case FIELDS_DURATION:
+        return duration(f, use);
+    case FIELDS_ENUM:
+        return enum_schema(f, use);
+    case FIELDS_JSON:
+        return json_object(); /* anything */
+    case FIELDS_ROLES:
+        return json_pack("{s:s, s:{s:[s, s, s]}}", "type", "object", "additionalProperties", "enum",
+                         "admin", "editor", "viewer");
+    case FIELDS_POLICIES:
+        return policies_schema(use != MODEL_SCHEMA_OUTPUT);
+    case FIELDS_SOURCE:
+        return json_pack("{s:s, s:s}", "type", "string", "contentEncoding", "base64");
+    case FIELDS_STRING:
+        return text(f);
+    case FIELDS_RAW_SOURCE:
+    case FIELDS_REJECTED:
+    default:
+        return json_pack("{s:s}", "type", "string");
+    }
+}
+
+static bool is_rejected(const struct fields_field *f, enum model_schema_use use)
+{
+    const bool file = strcmp(f->name, "payloadFile") == 0;
+    return f->type == FIELDS_REJECTED ? !file || use != MODEL_SCHEMA_CONFIG
+                                      : f->reject_reason != NULL;
+}
+
+static bool is_included(const struct fields_field *f, enum model_schema_use use)
+{
+    if (f->output == FIELDS_INTERNAL)
+        return false;
+    if (use == MODEL_SCHEMA_OUTPUT)
+        return f->output != FIELDS_INPUT_ONLY;
+    return (f->flags & FIELDS_SERVER_SET) == 0 && !is_rejected(f, use);
+}
+
+/* Returns true if the field is always present. Input may take the name and the namespace from the
+ * URL path, and the source from one of several fields. */
+static bool is_required(const struct fields_field *f, enum model_schema_use use)
+{
+    if (use == MODEL_SCHEMA_OUTPUT)
+        return f->output == FIELDS_ALWAYS ||
+               (f->output == FIELDS_REDACTED && (f->flags & FIELDS_OMIT_UNSET) == 0);
+    const bool identity = strcmp(f->name, "name") == 0 || strcmp(f->name, "id") == 0 ||
+                          strcmp(f->name, "collection") == 0;
+    return (f->flags & FIELDS_REQUIRED) != 0 && (f->flags & FIELDS_NS) == 0 &&
+           f->type != FIELDS_SOURCE && !(use == MODEL_SCHEMA_INPUT && identity);
+}
+
+/* Returns an object schema without properties. Input schemas reject unknown ones. */
+static json_t *empty_object(enum model_schema_use use)
+{
+    json_t *schema = json_pack("{s:s, s:{}, s:[]}", "type", "object", "properties", "required");
+    if (use != MODEL_SCHEMA_OUTPUT) /* later releases may add response fields */
+        (void)json_object_set_new(schema, "additionalProperties", json_false());
+    return schema;
+}
+
+/* Adds an alternative spelling, which editors accept but do not suggest. */
+static void add_alias(json_t *properties, const char *alias, json_t *schema)
+{
+    const char *dot = strchr(alias, '.');
+    json_t *copy = json_copy(schema);
+    (void)json_object_set_new(copy, "doNotSuggest", json_true());
+    (void)json_object_set_new(properties, dot != NULL ? dot + 1 : alias, copy);
+}
+
+static void add_field(json_t *object, const struct fields_field *f, enum model_schema_use use)
+{
+    const char *dot = strchr(f->name, '.');
+    json_t *schema = value_schema(f, use);
+    if (use == MODEL_SCHEMA_CONFIG)
+        schema = model_schema_or_variable(schema);
+    (void)json_object_set_new(schema, "description", json_string(f->doc));
+    json_t *properties = json_object_get(object, "properties");
+    (void)json_object_set(properties, dot != NULL ? dot + 1 : f->name, schema);
+    if (use != MODEL_SCHEMA_OUTPUT && f->standard != NULL)
+        (void)json_object_set(properties, f->standard, schema);
+    if (use == MODEL_SCHEMA_CONFIG && f->alias != NULL)
+        add_alias(properties, f->alias, schema);
+    if (use == MODEL_SCHEMA_CONFIG && f->config_alias != NULL)
+        add_alias(properties, f->config_alias, schema);
+    if (is_required(f, use))
+        (void)json_array_append_new(json_object_get(object, "required"), json_string(f->name));
+    json_decref(schema);
+}
+
+/* Returns the schema that has f as a property: the resource's, or that of a group in it. */
+static json_t *object_of(json_t *all, const struct fields_field *f, enum model_schema_use use)
+{
+    const size_t len = strcspn(f->name, ".");
+    if (f->name[len] == '\0')
+        return all;
+    json_t *properties = json_object_get(all, "properties");
+    json_t *group = json_object_getn(properties, f->name, len);
+    if (group == NULL) {
+        group = empty_object(use);
+        (void)json_object_setn_new(properties, f->name, len, group);
+    }
+    return group;
+}
+
+json_t *model_schema(enum model_kind kind, enum model_schema_use use)
+{
+    json_t *all = empty_object(use);
+    const struct fields_table table = fields_of(kind);
+    for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
+        if (is_included(f, use))
+            add_field(object_of(all, f, use), f, use);
+    }
+    return all;
+}

@@ -1,0 +1,43 @@
+/* Cluster backend of the admin API: status and membership operations, for cluster nodes and
+ * standalone servers. */
+#ifndef SERVER_CLUSTER_OPS_CLUSTER_ADMIN_H
+#define SERVER_CLUSTER_OPS_CLUSTER_ADMIN_H
+
+#include "admin/admin_options.h"
+
+struct cluster_admin;
+struct cluster;
+struct engine;
+struct loop;
+struct node_segment;
+struct broadcast;
+struct scoreboard;
+struct store;
+
+/* All borrowed. */
+struct cluster_admin_options {
+    struct loop *loop;
+    struct store *store;
+    struct node_segment *node;
+    const struct admin_node_env *local;
+    struct cluster *cluster; /* NULL: standalone */
+    struct engine *engine;   /* a replicated engine if there is a cluster */
+    struct scoreboard *scoreboard;
+};
+
+/* Needed even if the admin API is disabled, because it responds to other nodes' queries. */
+struct cluster_admin *cluster_admin_create(const struct cluster_admin_options *options);
+
+/* Call after the engine is closed and the admin API has stopped. a may be NULL. */
+void cluster_admin_destroy(struct cluster_admin *a);
+
+/* To be called from the engine's on_broadcast. */
+void cluster_admin_on_broadcast(struct cluster_admin *a, const struct broadcast *n);
+
+/* Appends the cluster metrics, if there is a cluster. Returns false if out is full. */
+bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
+    __attribute__((warn_unused_result));
+
+struct admin_cluster_host cluster_admin_host(struct cluster_admin *a);
+
+#endif

@@ -1,0 +1,244 @@
+#include "server/cluster_ops/cluster_move.h"
+
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "cluster/lineage.h"
+#include "cluster/replicated_engine.h"
+#include "codec/json/json.h"
+#include "etcd/etcd_client.h"
+#include "etcd/managed/etcd_join.h"
+#include "etcd/managed/etcd_members.h"
+#include "etcd/managed/etcd_process.h"
+#include "io/loop.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_internal.h"
+#include "server/cluster/cluster_rejoin.h"
+#include "server/join/join_survey.h"
+
+enum { TIMEOUT_MS = 5000, SURVEY_AFTER_MS = 1500, REQUEST_MAX = 4096 };
+
+/* --- registering the address --- */
+
+static void on_updated(void *user, const struct etcd_response *a)
+{
+    struct cluster_move *m = user;
+    m->update = NULL;
+    if (a->error.code == ERR_OK)
+        log_info("cluster", "this node has moved to %s", m->recovery->cluster->peer_url);
+    else
+        log_warn("cluster", "cannot register this node's new address yet: %s", a->error.msg);
+}
+
+/* etcd 3.4 would turn a learner into a voter. */
+static void update_address(void *user, const struct etcd_member *member)
+{
+    struct cluster_move *m = user;
+    const struct cluster *c = m->recovery->cluster;
+    const bool is_own =
+        str_eq(member->client_url, str_of(c->client_url))
+            ? str_eq(member->name, str_of(c->node))
+            : cluster_has_moved(c) && str_eq(member->name, str_of(c->identity.name));
+    if (!is_own || member->is_learner || m->update != NULL ||
+        str_eq(member->peer_url, str_of(c->peer_url)))
+        return;
+    struct buf message;
+    buf_init(&message, REQUEST_MAX);
+    etcd_message_update_member(&message, member->id, str_of(c->peer_url));
+    const struct etcd_request_spec q = {
+        .method = ETCD_UPDATE_MEMBER, .message = buf_str(&message), .timeout_ms = TIMEOUT_MS};
+    m->update = etcd_client_send(c->client, &q, on_updated, m);
+    buf_finish(&message);
+}
+
+/* --- finding the others --- */
+
+static void add_name(void *user, const struct etcd_member *member)
+{
+    (void)json_object_setn_new(user, member->name.len > 0 ? member->name.p : "", member->name.len,
+                               json_true());
+}
+
+json_t *cluster_move_state(const struct cluster_move *m)
+{
+    const struct cluster *c = m->recovery->cluster;
+    struct replicated_engine_status s;
+    struct lineage own = {0};
+    json_t *members = json_object();
+    replicated_engine_status_get(m->recovery->engine, &s);
+    (void)!lineage_read(m->recovery->store, &own, NULL);
+    etcd_members_each(c->members, add_name, members);
+    const bool is_idle = m->recovery->done == NULL;
+    const bool has_quorum = is_idle && s.log.writable && !cluster_has_moved(c);
+    const bool is_stranded =
+        is_idle && !s.log.writable && cluster_has_moved(c) && !c->identity.is_learner;
+    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:I, s:b, s:b}", "node_id", c->node, "cluster",
+                     json_sprintf("%" PRIx64, own.cluster), "voters", cluster_stored_voters(c),
+                     "members", members, "recovery", (json_int_t)own.recovery, "position",
+                     (json_int_t)own.position.count, "has_quorum", (int)has_quorum, "is_stranded",
+                     (int)is_stranded);
+}
+
+static json_int_t number_of(const json_t *state, const char *name)
+{
+    return json_integer_value(json_object_get(state, name));
+}
+
+static struct str text_of(const json_t *state, const char *name)
+{
+    return json_text_str(json_object_get(state, name));
+}
+
+static bool is_set(const json_t *state, const char *name)
+{
+    return json_is_true(json_object_get(state, name));
+}
+
+/* A member that is missing for any other reason than a recovery was removed, and stays so. */
+static void follow_peer(struct cluster *c, const json_t *own, const json_t *peer)
+{
+    const struct str voters = text_of(peer, "voters");
+    if (c->process == NULL) {
+        (void)!etcd_client_set_members(c->client, voters, NULL);
+    } else if (cluster_has_moved(c) && number_of(peer, "recovery") > number_of(own, "recovery") &&
+               !is_set(json_object_get(peer, "members"), c->identity.name)) {
+        log_warn("cluster", "the cluster was recovered: this node rejoins as a new member");
+        cluster_rejoin_start(c, voters);
+    }
+}
+
+static bool is_ahead(const json_t *a, const json_t *b)
+{
+    const json_int_t x = number_of(a, "position");
+    const json_int_t y = number_of(b, "position");
+    return x != y ? x > y : str_cmp(text_of(a, "node_id"), text_of(b, "node_id")) < 0;
+}
+
+static size_t count_items(struct str list)
+{
+    struct str item;
+    size_t n = 0;
+    while (str_next_item(&list, &item))
+        n++;
+    return n;
+}
+
+/* Every voter must respond: each change that one has acknowledged is then in the chosen state. */
+static bool is_chosen(const json_t *own, const struct join_survey_response *all, size_t n)
+{
+    json_t *others = json_object();
+    bool is_best = is_set(own, "is_stranded");
+    for (size_t i = 0; i < n; i++) {
+        const json_t *peer = all[i].state;
+        const struct str name = text_of(peer, "node_id");
+        if (!is_set(peer, "is_stranded") || str_eq(name, text_of(own, "node_id")) ||
+            !str_eq(text_of(peer, "cluster"), text_of(own, "cluster")) ||
+            !str_eq(text_of(peer, "voters"), text_of(own, "voters")))
+            continue;
+        is_best = is_best && !is_ahead(peer, own);
+        (void)json_object_setn_new(others, name.p, name.len, json_true());
+    }
+    const size_t found = json_object_size(others);
+    json_decref(others);
+    return is_best && found > 0 && found + 1 == count_items(text_of(own, "voters"));
+}
+
+static void on_recovered(void *user, const struct err *e)
+{
+    (void)user;
+    if (e->code != ERR_OK)
+        log_warn("cluster", "cannot recover the cluster at its new addresses: %s", e->msg);
+}
+
+static void on_surveyed(void *user, const struct join_survey_response *all, size_t n)
+{
+    struct cluster_move *m = user;
+    struct cluster *c = m->recovery->cluster;
+    const json_t *peer = NULL;
+    m->survey = NULL;
+    if (m->lost_ms == 0 || m->recovery->done != NULL || cluster_rejection_reason(c) != NULL)
+        return;
+    json_t *own = cluster_move_state(m);
+    for (size_t i = 0; i < n && peer == NULL; i++) {
+        if (is_set(all[i].state, "has_quorum") &&
+            str_eq(text_of(all[i].state, "cluster"), text_of(own, "cluster")))
+            peer = all[i].state;
+    }
+    if (peer != NULL) {
+        follow_peer(c, own, peer);
+    } else if (is_chosen(own, all, n)) {
+        log_warn("cluster", "all voting nodes have new addresses, and none has a later state than "
+                            "this one");
+        cluster_recovery_start(m->recovery, c->node, CLUSTER_RECOVERY_MOVE, on_recovered, m);
+    }
+    json_decref(own);
+}
+
+/* Finds out whether the node that holds this node's name runs an etcd member elsewhere. */
+struct twin_search {
+    const struct cluster *cluster;
+    bool is_found;
+};
+
+static bool check_twin(void *user, const struct shared_log_node *n)
+{
+    struct twin_search *s = user;
+    if (!str_eq(n->id, str_of(s->cluster->node)))
+        return true;
+    json_t *description = json_text_parse(n->description, NULL);
+    const struct str url = text_of(description, "peer_url");
+    s->is_found = url.len > 0 && !str_eq(url, str_of(s->cluster->peer_url));
+    json_decref(description);
+    return false;
+}
+
+/* This node and a copy of it could not reach each other at the start. Only one may vote. */
+static void stop_clone(struct cluster *c)
+{
+    etcd_join_cancel(c->join);
+    c->join = NULL;
+    if (c->force_new != NULL)
+        return;
+    etcd_process_destroy(c->process);
+    c->process = NULL;
+}
+
+void cluster_move_tick(struct cluster_move *m)
+{
+    struct cluster *c = m->recovery->cluster;
+    const uint64_t now = loop_now_ms(c->options.loop);
+    struct replicated_engine_status s;
+    replicated_engine_status_get(m->recovery->engine, &s);
+    if (c->members == NULL || cluster_rejection_reason(c) != NULL)
+        return;
+    m->has_moved = m->has_moved || cluster_has_moved(c);
+    struct twin_search twin = {.cluster = c};
+    if (s.log.is_duplicate)
+        replicated_engine_each_node(m->recovery->engine, check_twin, &twin);
+    if (s.log.is_duplicate && (m->has_moved || twin.is_found)) {
+        stop_clone(c);
+        return;
+    }
+    if (s.log.writable) {
+        m->lost_ms = 0;
+        if (c->process != NULL)
+            etcd_members_each(c->members, update_address, m);
+        return;
+    }
+    if (m->lost_ms == 0)
+        m->lost_ms = now;
+    if (now - m->lost_ms < SURVEY_AFTER_MS || m->survey != NULL ||
+        (c->process != NULL && !cluster_has_moved(c)))
+        return;
+    if (!m->has_logged && cluster_quorum_advice(c) != NULL)
+        log_warn("cluster", "%s", cluster_quorum_advice(c));
+    m->has_logged = true;
+    m->survey = join_survey_start(&(struct join_survey_options){
+        .server = &c->options, .self = cluster_identity(c), .done = on_surveyed, .user = m});
+}
+
+void cluster_move_finish(struct cluster_move *m)
+{
+    etcd_client_cancel(m->update);
+    join_survey_cancel(m->survey);
+}

@@ -1,0 +1,183 @@
+#include "server/cluster_ops/cluster_status.h"
+
+#include "base/container.h"
+#include "cluster/replicated_engine.h"
+#include "codec/json/json.h"
+#include "codec/prometheus.h"
+#include "process/version.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_membership.h"
+#include "server/cluster/revocation.h"
+
+static void set(json_t *object, const char *name, json_t *value)
+{
+    (void)json_object_set_new(object, name, value);
+}
+
+/* Returns this node's own problem, or NULL. */
+static const char *problem_of(const struct cluster *c, const struct replicated_engine_status *r)
+{
+    if (cluster_rejection_reason(c) != NULL)
+        return cluster_rejection_reason(c);
+    if (!r->log.writable && cluster_access_problem(c) != NULL)
+        return cluster_access_problem(c);
+    if (r->problem[0] != '\0')
+        return r->problem;
+    if (cluster_member_problem(c) != NULL)
+        return cluster_member_problem(c);
+    if (!r->log.writable && cluster_quorum_advice(c) != NULL)
+        return cluster_quorum_advice(c);
+    return r->log.writable && cluster_is_etcd_unresponsive(c)
+               ? "the node's own etcd is not responding"
+               : NULL;
+}
+
+/* Uses DGate 2's member names, and null for absent values as DGate 2 does. */
+json_t *cluster_status_get(const struct cluster *c, const struct engine *g)
+{
+    struct engine_status status = {0};
+    struct replicated_engine_status r = {0};
+    engine_status_get(g, &status);
+    json_t *all = json_pack("{s:b, s:s, s:n, s:b, s:b, s:n, s:n, s:n, s:n, s:s}", "enabled",
+                            (int)(c != NULL), "mode", "standalone", "node_id", "can_write",
+                            (int)status.writable, "is_leader", 1, "leader_id", "term",
+                            "last_applied_log", "commit_index", "state", "standalone");
+    if (c == NULL)
+        return all;
+    replicated_engine_status_get(g, &r);
+    const char *node = cluster_node_id(c);
+    const bool is_leader = str_eq(r.log.leader, str_of(node));
+    set(all, "mode", json_string("raft"));
+    set(all, "node_id", json_string(node));
+    set(all, "is_leader", json_boolean(is_leader));
+    set(all, "state",
+        json_string(is_leader        ? "leader"
+                    : r.log.writable ? "follower"
+                                     : "candidate"));
+    set(all, "last_applied_log", json_integer((json_int_t)r.position.count));
+    set(all, "commit_index", json_integer((json_int_t)r.log.last.count));
+    if (r.log.leader.len > 0)
+        set(all, "leader_id", json_text_string(r.log.leader));
+    if (r.log.term > 0)
+        set(all, "term", json_integer((json_int_t)r.log.term));
+    if (problem_of(c, &r) != NULL)
+        set(all, "problem", json_string(problem_of(c, &r)));
+    else if (!r.log.writable)
+        set(all, "problem", json_string("no quorum: this node serves its last state"));
+    if (cluster_rejection_reason(c) != NULL) {
+        set(all, "state", json_string("removed"));
+        set(all, "can_write", json_false());
+    }
+    if (r.is_diverged)
+        set(all, "diverged", json_true());
+    set(all, "members", cluster_status_members(c, g));
+    set(all, "certificates", revocation_status(c));
+    return all;
+}
+
+static bool is_named(const json_t *member, struct str id)
+{
+    return str_eq(json_text_str(json_object_get(member, "id")), id);
+}
+
+static bool add_node(void *user, const struct shared_log_node *n)
+{
+    json_t *all = user;
+    size_t i = 0;
+    while (i < json_array_size(all) && !is_named(json_array_get(all, i), n->id))
+        i++;
+    if (i == json_array_size(all)) {
+        (void)json_array_append_new(all,
+                                    json_pack("{s:o, s:s, s:b, s:b}", "id", json_text_string(n->id),
+                                              "addr", "", "learner", 0, "votes", 0));
+    }
+    json_t *description = json_text_parse(n->description, NULL);
+    (void)json_object_del(description, "peer_url");
+    (void)json_object_del(description, "recovery");
+    set(json_array_get(all, i), "alive", json_true());
+    (void)json_object_update_missing(json_array_get(all, i), description);
+    json_decref(description);
+    return true;
+}
+
+json_t *cluster_status_members(const struct cluster *c, const struct engine *g)
+{
+    struct replicated_engine_status r = {0};
+    json_t *all = cluster_membership_members(c);
+    replicated_engine_status_get(g, &r);
+    replicated_engine_each_node(g, add_node, all);
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *one = json_array_get(all, i);
+        const bool is_alive = json_object_get(one, "alive") != NULL;
+        set(one, "alive", r.log.writable ? json_boolean(is_alive) : json_null());
+        set(one, "is_leader", json_boolean(is_named(one, r.log.leader)));
+    }
+    return all;
+}
+
+void cluster_status_announce(const struct cluster *c, struct engine *g)
+{
+    struct buf text;
+    struct replicated_engine_status r = {0};
+    replicated_engine_status_get(g, &r);
+    json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", STORE_FORMAT,
+                             "problem", problem_of(c, &r));
+    set(self, "peer_url", json_string(cluster_peer_url(c)));
+    if (r.is_diverged) {
+        set(self, "diverged", json_true());
+        set(self, "recovery", json_integer((json_int_t)r.recovery));
+    }
+    buf_init(&text, SHARED_LOG_DESCRIPTION_MAX);
+    if (self != NULL && json_text_write(&text, self))
+        replicated_engine_describe(g, buf_str(&text));
+    buf_finish(&text);
+    json_decref(self);
+}
+
+static bool count(void *user, const struct shared_log_node *n)
+{
+    (void)n;
+    ++*(uint32_t *)user;
+    return true;
+}
+
+uint32_t cluster_status_nodes(const struct engine *g)
+{
+    uint32_t n = 0;
+    replicated_engine_each_node(g, count, &n);
+    return n > 0 ? n : 1;
+}
+
+bool cluster_status_is_excluded(const struct cluster *c, const struct engine *g)
+{
+    struct replicated_engine_status r = {0};
+    replicated_engine_status_get(g, &r);
+    return r.is_excluded || cluster_rejection_reason(c) != NULL;
+}
+
+bool cluster_status_write(const struct cluster *c, const struct engine *g, struct buf *out)
+{
+    struct replicated_engine_status r = {0};
+    replicated_engine_status_get(g, &r);
+    const struct {
+        const char *name;
+        const char *help;
+        uint64_t value;
+    } all[] = {
+        {"dgate_cluster_writable", "1 if this node accepts changes.",
+         r.is_following && r.log.writable && !r.is_outnumbered &&
+             cluster_rejection_reason(c) == NULL},
+        {"dgate_cluster_leader", "1 if this node is the leader.",
+         str_eq(r.log.leader, str_of(cluster_node_id(c)))},
+        {"dgate_cluster_nodes", "Live nodes; 1 without a quorum.",
+         r.log.writable ? cluster_status_nodes(g) : 1},
+        {"dgate_cluster_behind_batches", "Batches of changes that this node has not applied yet.",
+         r.log.last.count > r.position.count ? r.log.last.count - r.position.count : 0},
+    };
+    bool ok = revocation_write_metrics(c, out);
+    for (size_t i = 0; ok && i < ARRAY_LEN(all); i++) {
+        ok = prometheus_family(out, all[i].name, PROMETHEUS_GAUGE, all[i].help) &&
+             prometheus_sample(out, all[i].name, NULL, all[i].value);
+    }
+    return ok;
+}

@@ -1,0 +1,32 @@
+/* Cluster status, as seen by this node. g is the commit engine: a replicated one if there is a
+ * cluster. */
+#ifndef SERVER_CLUSTER_OPS_CLUSTER_STATUS_H
+#define SERVER_CLUSTER_OPS_CLUSTER_STATUS_H
+
+#include <jansson.h>
+
+#include "base/buf.h"
+
+struct cluster;
+struct engine;
+
+/* Returns a new object. c is NULL for a standalone server. */
+json_t *cluster_status_get(const struct cluster *c, const struct engine *g);
+
+/* Returns a new array of the etcd members and the live nodes. */
+json_t *cluster_status_members(const struct cluster *c, const struct engine *g);
+
+/* Publishes this node's version, store format and problem to the other nodes. */
+void cluster_status_announce(const struct cluster *c, struct engine *g);
+
+/* Returns the number of live nodes, at least 1. */
+uint32_t cluster_status_nodes(const struct engine *g);
+
+/* Returns true if this node's state or name is not the cluster's, so that it must get no traffic. */
+bool cluster_status_is_excluded(const struct cluster *c, const struct engine *g);
+
+/* Appends the cluster metrics. Returns false if out is full. */
+bool cluster_status_write(const struct cluster *c, const struct engine *g, struct buf *out)
+    __attribute__((warn_unused_result));
+
+#endif

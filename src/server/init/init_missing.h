@@ -1,0 +1,22 @@
+/* Missing initial resources: warns about resources that were removed from proxy.init_resources but
+ * remain in the store. */
+#ifndef SERVER_INIT_INIT_MISSING_H
+#define SERVER_INIT_INIT_MISSING_H
+
+#include "base/hmap.h"
+#include "store/store.h"
+
+/* The set of entries in the file, by their META keys. A zeroed struct is empty. */
+struct init_missing {
+    struct hmap has;
+};
+
+void init_missing_finish(struct init_missing *m);
+void init_missing_add(struct init_missing *m, struct str key);
+bool init_missing_contains(const struct init_missing *m, struct str key);
+
+/* Logs one line with the resources that were once applied and still exist, but are no longer in the
+ * file. Skips members of set, which are deleted instead. */
+void init_missing_log(const struct init_missing *m, struct store_read *read, struct str set);
+
+#endif

@@ -1,0 +1,111 @@
+#include "server/init/init_node.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "change/kv/system_entries.h"
+#include "codec/json/json.h"
+
+enum { FILE_MAX = 1024 * 1024 * 1024, HASH_SIZE = 17 };
+
+struct init_run {
+    struct init_node node;
+    char file[HASH_SIZE]; /* hash; "": too large to hash, always treated as changed */
+    init_resources_done done;
+    void *user;
+};
+
+static void hash_file(const struct config *config, char out[HASH_SIZE])
+{
+    struct buf text;
+    buf_init(&text, FILE_MAX);
+    if (buf_addf(&text, "%d %s ", (int)config->disable_default_namespace, config->proxy.init_set) &&
+        (config->init_resources == NULL || json_text_write(&text, config->init_resources)))
+        (void)snprintf(out, HASH_SIZE, "%016llx", (unsigned long long)str_hash(buf_str(&text)));
+    buf_finish(&text);
+}
+
+static bool on_hash_entry(void *user, struct str key, struct str value)
+{
+    (void)key;
+    (void)value;
+    *(bool *)user = true;
+    return false;
+}
+
+/* Returns true if any node has recorded its file hash. */
+static bool has_recorded_hashes(struct store_read *read)
+{
+    struct buf prefix;
+    bool found = false;
+    buf_init(&prefix, STORE_KEY_MAX);
+    if (system_entries_key(&prefix, SYSTEM_ENTRIES_INIT_HASH, STR("")))
+        store_each(read, STORE_ENTRIES, buf_str(&prefix), STR(""), on_hash_entry, &found);
+    buf_finish(&prefix);
+    return found;
+}
+
+static void finish(struct init_run *s, const struct err *e)
+{
+    const struct init_run call = *s;
+    free(s);
+    call.done(call.user, e);
+}
+
+/* A failure is harmless: the next start compares the entries again. */
+static void on_recorded(void *user, const struct engine_result *result)
+{
+    if (result->outcome != ENGINE_COMMITTED)
+        log_warn("state", "cannot record that proxy.init_resources was applied: %s",
+                 result->error.msg);
+    finish(user, NULL);
+}
+
+static void record_hash(struct init_run *s)
+{
+    json_t *value = json_pack("{s:s}", "hash", s->file);
+    const struct system_entries_write w = {
+        .kind = SYSTEM_ENTRIES_INIT_HASH, .name = str_of(s->node.node_id), .value = value};
+    system_entries_write(s->node.engine, s->node.store, &w, on_recorded, s);
+    json_decref(value);
+}
+
+static void on_applied(void *user, const struct err *e)
+{
+    struct init_run *s = user;
+    if (e != NULL || *s->node.is_stopping)
+        finish(s, e);
+    else
+        record_hash(s);
+}
+
+void init_node_apply(const struct init_node *node, init_resources_done done, void *user)
+{
+    struct store_read *read = NULL;
+    struct err e = {0};
+    if (store_read_begin(node->store, &read, &e) != ERR_OK) {
+        done(user, &e);
+        return;
+    }
+    json_t *last = system_entries_get(read, SYSTEM_ENTRIES_INIT_HASH, str_of(node->node_id), NULL);
+    const bool joins = last == NULL && (!node->bootstraps || has_recorded_hashes(read));
+    store_read_end(read);
+    struct init_run *s = mem_alloc(sizeof(*s));
+    *s = (struct init_run){.node = *node, .done = done, .user = user};
+    hash_file(node->config, s->file);
+    const struct str hash = json_text_str(json_object_get(last, "hash"));
+    if (hash.len > 0 && str_eq(hash, str_of(s->file))) {
+        finish(s, NULL);
+    } else if (joins) {
+        if (json_object_size(node->config->init_resources) > 0)
+            log_info("state", "proxy.init_resources is not applied: this node adopts the cluster's "
+                              "state; later changes to it will be applied");
+        record_hash(s);
+    } else {
+        init_resources_apply(node->sink, node->store, node->config, on_applied, s);
+    }
+    json_decref(last);
+}

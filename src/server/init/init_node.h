@@ -1,0 +1,24 @@
+/* Initial resources in a cluster: the first node that starts with a changed proxy.init_resources
+ * applies it. Each node records a hash of its last file, so a restart with an old file reverts
+ * nothing. A joining node adopts the cluster's state. */
+#ifndef SERVER_INIT_INIT_NODE_H
+#define SERVER_INIT_INIT_NODE_H
+
+#include "server/init/init_resources.h"
+
+struct engine;
+
+struct init_node {
+    struct change_sink *sink; /* borrowed until done is called, like all pointers here */
+    struct store *store;
+    struct engine *engine;
+    const struct config *config;
+    const char *node_id;
+    bool bootstraps;         /* this node may be bootstrapping the cluster */
+    const bool *is_stopping; /* when true, the engine may be gone */
+};
+
+/* Like init_resources_apply(), for a cluster node. */
+void init_node_apply(const struct init_node *node, init_resources_done done, void *user);
+
+#endif

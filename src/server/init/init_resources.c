@@ -1,0 +1,369 @@
+#include "server/init/init_resources.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "change/validate/change_set.h"
+#include "codec/json/json.h"
+#include "server/init/init_missing.h"
+
+/* Entries are applied in this order, so that referenced resources come first. */
+static const struct {
+    const char *list;
+    enum model_kind kind;
+} LISTS[] = {
+    {"namespaces", MODEL_NAMESPACE}, {"collections", MODEL_COLLECTION}, {"services", MODEL_SERVICE},
+    {"modules", MODEL_MODULE},       {"routes", MODEL_ROUTE},           {"domains", MODEL_DOMAIN},
+    {"documents", MODEL_DOCUMENT},   {"secrets", MODEL_SECRET},
+};
+
+/* META key that marks the first start as done. It cannot collide with a resource kind. */
+#define DEFAULT_CREATED_KEY STR("init\0default-made")
+
+struct items {
+    VEC_OF(struct change_item);
+};
+
+struct ops {
+    VEC_OF(struct engine_op);
+};
+
+/* State of one attempt to apply the resources. */
+struct apply_run {
+    struct items items;
+    struct ops ops;
+    struct model_strings strings; /* keys, hashes and paths that items and ops point to */
+    const struct config *config;
+    struct store_read *read; /* open while entries are collected */
+    struct init_missing file;
+    struct model_problems problems;
+    struct change_sink *sink;
+    struct store *store;
+    struct str set;   /* proxy.init_set; "": none */
+    size_t deletes;   /* items that delete set members missing from the file */
+    bool keep_others; /* deleting them failed, so keep them */
+    init_resources_done done;
+    void *user;
+};
+
+static void apply_run_destroy(struct apply_run *a)
+{
+    vec_finish(&a->items);
+    vec_finish(&a->ops);
+    for (size_t i = 0; i < a->strings.n; i++)
+        free(a->strings.v[i]);
+    vec_finish(&a->strings);
+    init_missing_finish(&a->file);
+    model_problems_finish(&a->problems);
+    free(a);
+}
+
+static struct str copy_string(struct apply_run *a, struct str s)
+{
+    char *copy = mem_dup(s.p, s.len);
+    vec_push(&a->strings, copy);
+    return (struct str){copy, s.len};
+}
+
+static void add_meta(struct apply_run *a, struct str key, struct str value)
+{
+    struct engine_op op = {.type = ENGINE_PUT,
+                           .table = STORE_META,
+                           .key = copy_string(a, key),
+                           .value = copy_string(a, value)};
+    vec_push(&a->ops, op);
+}
+
+static bool hash_entry(const json_t *entry, char out[17])
+{
+    struct buf text;
+    buf_init(&text, (size_t)16 * 1024 * 1024);
+    bool ok = json_text_write(&text, entry);
+    (void)snprintf(out, 17, "%016llx", (unsigned long long)str_hash(buf_str(&text)));
+    buf_finish(&text);
+    return ok;
+}
+
+/* Adds an unchanged resource to the file's set by rewriting it as is. A resource that another set
+ * has adopted stays in that set. */
+static void add_member(struct apply_run *a, const struct model_ref *ref, struct str key,
+                       const char *path)
+{
+    uint64_t joined = 0;
+    struct str value = {0};
+    struct err e = {0};
+    char *set = a->set.len > 0 ? change_set_of(a->read, key, &joined) : NULL;
+    const enum store_table table = ref->kind == MODEL_DOCUMENT ? STORE_DOCUMENTS : STORE_RESOURCES;
+    const bool joins = a->set.len > 0 && set == NULL;
+    if (set != NULL && !a->keep_others && !str_eq(str_of(set), a->set))
+        log_warn("state", "%s now belongs to the set %s and stays in it", path, set);
+    free(set);
+    if (!joins || !store_get(a->read, table, key, &value))
+        return;
+    struct change_item item = {.command = CHANGE_PUT,
+                               .resource =
+                                   model_decode_stored(ref->kind, store_value_json(value), &e),
+                               .path = copy_string(a, str_of(path)).p,
+                               .revision = store_value_revision(value)};
+    if (item.resource != NULL)
+        vec_push(&a->items, item);
+}
+
+/* Adds an entry unless it is unchanged since it was last applied. */
+static void add_entry(struct apply_run *a, enum model_kind kind, const json_t *entry,
+                      const char *path)
+{
+    const char *default_ns = a->config->disable_default_namespace ? NULL : "default";
+    struct model_resource *r =
+        model_decode(kind, entry, MODEL_FROM_CONFIG, default_ns, path, &a->problems);
+    if (r == NULL)
+        return;
+    struct buf key;
+    buf_init(&key, STORE_KEY_MAX);
+    struct model_ref ref = model_ref_of(r);
+    char hash[17];
+    struct str applied = {0};
+    bool ok = hash_entry(entry, hash) && buf_add(&key, (struct str){"init\0", 5}) &&
+              model_key(&key, &ref);
+    if (ok)
+        init_missing_add(&a->file, buf_str(&key));
+    if (!ok) {
+        model_problems_add(&a->problems, path,
+                           "the entry is too large, or its names are too long for a store key");
+        model_destroy(r);
+    } else if (store_get(a->read, STORE_META, buf_str(&key), &applied) &&
+               str_eq(applied, str_of(hash))) {
+        add_member(a, &ref, str_skip(buf_str(&key), 5), path);
+        model_destroy(r);
+    } else {
+        struct change_item item = {
+            .command = CHANGE_PUT, .resource = r, .path = copy_string(a, str_of(path)).p};
+        vec_push(&a->items, item);
+        add_meta(a, buf_str(&key), str_of(hash));
+    }
+    buf_finish(&key);
+}
+
+/* Returns true if an entry creates the default namespace, or it already exists because it was
+ * created while disabled. */
+static bool has_default_namespace(const struct apply_run *a)
+{
+    struct str stored = {0};
+    for (size_t i = 0; i < a->items.n; i++) {
+        const struct model_resource *r = a->items.v[i].resource;
+        if (r->kind == MODEL_NAMESPACE && strcmp(r->namespace.name, "default") == 0)
+            return true;
+    }
+    return store_get(a->read, STORE_RESOURCES, STR("namespace\0\0default"), &stored);
+}
+
+static void add_default_namespace(struct apply_run *a)
+{
+    struct str made = {0};
+    if (a->config->disable_default_namespace ||
+        store_get(a->read, STORE_META, DEFAULT_CREATED_KEY, &made))
+        return;
+    if (has_default_namespace(a)) {
+        add_meta(a, DEFAULT_CREATED_KEY, STR("1"));
+        return;
+    }
+    json_t *text = json_pack("{s:s, s:[s]}", "name", "default", "tags", "default");
+    struct model_problems none = {0};
+    struct model_resource *r =
+        model_decode(MODEL_NAMESPACE, text, MODEL_FROM_CONFIG, NULL, "", &none);
+    json_decref(text);
+    model_problems_finish(&none);
+    if (r == NULL)
+        return;
+    struct change_item item = {.command = CHANGE_PUT, .resource = r, .path = "namespace default"};
+    vec_push(&a->items, item);
+    add_meta(a, DEFAULT_CREATED_KEY, STR("1"));
+}
+
+/* Deletes an entry's hash, so that it counts as new if it returns to the file. */
+static void delete_entry_hash(struct apply_run *a, struct str init_key)
+{
+    struct str value = {0};
+    struct engine_op op = {.type = ENGINE_DELETE, .table = STORE_META};
+    if (!store_get(a->read, STORE_META, init_key, &value))
+        return;
+    op.key = copy_string(a, init_key);
+    vec_push(&a->ops, op);
+}
+
+static bool on_member(void *user, struct str key)
+{
+    struct apply_run *a = user;
+    struct buf init_key;
+    struct change_item item = {.command = CHANGE_DELETE, .path = ""};
+    if (str_eq(key, STR("namespace\0\0default"))) /* exists independently of the file */
+        return true;
+    buf_init(&init_key, STORE_KEY_MAX);
+    if (buf_add(&init_key, (struct str){"init\0", 5}) && buf_add(&init_key, key) &&
+        !init_missing_contains(&a->file, buf_str(&init_key)) &&
+        model_key_parse(copy_string(a, key), &item.ref)) {
+        delete_entry_hash(a, buf_str(&init_key));
+        vec_push(&a->items, item);
+        a->deletes++;
+    }
+    buf_finish(&init_key);
+    return true;
+}
+
+/* Deletes the set members that are missing from the file. An empty file is assumed to be a mistake
+ * and deletes nothing. */
+static void prune(struct apply_run *a, size_t entries)
+{
+    if (a->set.len == 0 || a->keep_others)
+        return;
+    if (entries > 0) {
+        change_set_each(a->read, a->set, on_member, a);
+    } else if (change_set_revision(a->read, a->set) != 0) {
+        log_warn("state",
+                 "proxy.init_resources is empty: the resources of the set %.*s remain until "
+                 "deleted through the admin API",
+                 STR_ARG(a->set));
+    }
+}
+
+static void log_problems(const struct model_problems *problems, const struct config *config)
+{
+    const char *file = config->file != NULL ? config->file : "configuration";
+    for (size_t i = 0; i < problems->n; i++) {
+        const char *path = problems->v[i].path;
+        log_error("state", "%s: %s%s%s", file, path, path[0] != '\0' ? ": " : "",
+                  problems->v[i].text);
+    }
+}
+
+static void finish(struct apply_run *a, const struct err *e)
+{
+    init_resources_done done = a->done;
+    void *user = a->user;
+    apply_run_destroy(a);
+    done(user, e);
+}
+
+static void start(struct apply_run *a);
+
+/* Starts again from the current state. */
+static void retry(struct apply_run *a, bool keep_others)
+{
+    struct apply_run *next = mem_alloc(sizeof(*next));
+    *next = (struct apply_run){.sink = a->sink,
+                               .store = a->store,
+                               .config = a->config,
+                               .set = a->set,
+                               .keep_others = keep_others,
+                               .done = a->done,
+                               .user = a->user};
+    apply_run_destroy(a);
+    start(next);
+}
+
+/* Resources that are now in use cannot be deleted, which must not prevent startup. */
+static void keep_members(struct apply_run *a, const struct change_result *result)
+{
+    log_warn("state", "cannot delete %zu resources that proxy.init_resources no longer has: %s",
+             a->deletes, result->error.msg);
+    retry(a, true);
+}
+
+static void on_changed(void *user, const struct change_result *result)
+{
+    struct apply_run *a = user;
+    if (result->error.code == ERR_CHANGED ||
+        (result->error.code == ERR_NOT_FOUND && a->deletes > 0)) {
+        retry(a, a->keep_others);
+        return;
+    }
+    if ((result->error.code == ERR_INVALID || result->error.code == ERR_CONFLICT) &&
+        a->deletes > 0) {
+        keep_members(a, result);
+        return;
+    }
+    if (result->error.code == ERR_OK) {
+        const size_t applied = a->items.n - a->deletes;
+        log_info("state", "applied %zu resource%s from the configuration", applied,
+                 applied == 1 ? "" : "s");
+        if (a->deletes > 0)
+            log_info("state", "deleted resources that proxy.init_resources no longer has: %zu",
+                     a->deletes);
+        finish(a, NULL);
+        return;
+    }
+    for (size_t i = 0; i < result->problems.n; i++)
+        log_error("state", "%s%s%s", result->problems.v[i].path,
+                  result->problems.v[i].path[0] != '\0' ? ": " : "", result->problems.v[i].text);
+    struct err e = result->error;
+    finish(a, &e);
+}
+
+static void collect(struct apply_run *a)
+{
+    size_t entries = 0;
+    for (size_t l = 0; l < sizeof(LISTS) / sizeof(LISTS[0]); l++) {
+        const json_t *list = json_object_get(a->config->init_resources, LISTS[l].list);
+        entries += json_array_size(list);
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            char path[96];
+            (void)snprintf(path, sizeof(path), "proxy.init_resources.%s[%zu]", LISTS[l].list, i);
+            add_entry(a, LISTS[l].kind, json_array_get(list, i), path);
+        }
+        if (l == 0)
+            add_default_namespace(a);
+    }
+    prune(a, entries);
+}
+
+static void submit(struct apply_run *a)
+{
+    struct change_request request = {
+        .items = a->items.v,
+        .item_count = a->items.n,
+        .source = STR("config"),
+        .meta_ops = a->ops.v,
+        .meta_op_count = a->ops.n,
+        .set = a->set,
+    };
+    change_submit(a->sink, &request, on_changed, a);
+}
+
+static void start(struct apply_run *a)
+{
+    struct err e = {0};
+    if (store_read_begin(a->store, &a->read, &e) != ERR_OK) {
+        finish(a, &e);
+        return;
+    }
+    collect(a);
+    if (a->problems.n == 0)
+        init_missing_log(&a->file, a->read, a->keep_others ? STR("") : a->set);
+    store_read_end(a->read);
+    if (a->problems.n == 0 && a->items.n > 0) {
+        submit(a);
+        return;
+    }
+    for (size_t i = 0; i < a->items.n; i++)
+        model_destroy(a->items.v[i].resource);
+    const bool rejected = a->problems.n > 0;
+    if (rejected)
+        (void)err_set(&e, ERR_INVALID, "%s", a->problems.v[0].text);
+    log_problems(&a->problems, a->config);
+    finish(a, rejected ? &e : NULL);
+}
+
+void init_resources_apply(struct change_sink *sink, struct store *store,
+                          const struct config *config, init_resources_done done, void *user)
+{
+    struct apply_run *a = mem_alloc(sizeof(*a));
+    *a = (struct apply_run){.sink = sink,
+                            .store = store,
+                            .config = config,
+                            .set = str_of(config->proxy.init_set),
+                            .done = done,
+                            .user = user};
+    start(a);
+}

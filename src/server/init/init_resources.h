@@ -1,0 +1,19 @@
+/* Initial resources (proxy.init_resources): applied at startup if an entry is new or differs from
+ * its last applied version, but never because the resource was changed by other means. The store
+ * keeps a hash of each entry. */
+#ifndef SERVER_INIT_INIT_RESOURCES_H
+#define SERVER_INIT_INIT_RESOURCES_H
+
+#include "change/pipeline/change.h"
+#include "config/config.h"
+
+/* Called once; e is NULL on success. */
+typedef void (*init_resources_done)(void *user, const struct err *e);
+
+/* Creates the "default" namespace on the first start (unless disabled) and applies the entries as
+ * one change. Before it calls done, it logs all problems and the resources that were removed from
+ * the file. config must stay valid until then. */
+void init_resources_apply(struct change_sink *sink, struct store *store,
+                          const struct config *config, init_resources_done done, void *user);
+
+#endif

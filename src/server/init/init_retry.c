@@ -1,0 +1,74 @@
+#include "server/init/init_retry.h"
+
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "engine/engine.h"
+#include "io/timeout.h"
+
+enum { POLL_MS = 500, RETRY_MS = 5000 };
+
+struct init_retry {
+    struct init_node node;
+    struct timeout timer;
+};
+
+bool init_retry_is_transient(const struct err *e)
+{
+    return e->code == ERR_UNAVAILABLE || e->code == ERR_UNKNOWN_OUTCOME || e->code == ERR_NO_SPACE;
+}
+
+/* The node is serving by now, so a rejection does not stop it. */
+static void on_applied(void *user, const struct err *e)
+{
+    struct init_retry *r = user;
+    if (*r->node.is_stopping)
+        return;
+    if (e == NULL)
+        log_info("state", "the quorum is back: proxy.init_resources is in effect");
+    else if (init_retry_is_transient(e))
+        timeout_set(&r->timer, RETRY_MS);
+    else
+        log_error("state", "proxy.init_resources was rejected: %s; fix it and reload", e->msg);
+}
+
+static void on_current(void *user, const struct engine_result *result)
+{
+    struct init_retry *r = user;
+    if (*r->node.is_stopping)
+        return;
+    if (result->outcome == ENGINE_COMMITTED)
+        init_node_apply(&r->node, on_applied, r);
+    else
+        timeout_set(&r->timer, POLL_MS);
+}
+
+static void on_timer(struct timeout *t)
+{
+    struct init_retry *r = container_of(t, struct init_retry, timer);
+    struct engine_status status = {0};
+    if (*r->node.is_stopping)
+        return;
+    engine_status_get(r->node.engine, &status);
+    if (!status.writable || !engine_barrier(r->node.engine, on_current, r))
+        timeout_set(t, POLL_MS);
+}
+
+struct init_retry *init_retry_start(struct loop *loop, const struct init_node *node)
+{
+    struct init_retry *r = mem_alloc(sizeof(*r));
+    r->node = *node;
+    timeout_init(&r->timer, loop, on_timer);
+    timeout_set(&r->timer, POLL_MS);
+    return r;
+}
+
+void init_retry_destroy(struct init_retry *r)
+{
+    if (r == NULL)
+        return;
+    timeout_finish(&r->timer);
+    free(r);
+}

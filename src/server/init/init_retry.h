@@ -1,0 +1,19 @@
+/* Deferred init_resources: applies them once a node that started without a quorum has one. */
+#ifndef SERVER_INIT_INIT_RETRY_H
+#define SERVER_INIT_INIT_RETRY_H
+
+#include "server/init/init_node.h"
+
+struct init_retry;
+struct loop;
+
+/* Copies node. */
+struct init_retry *init_retry_start(struct loop *loop, const struct init_node *node);
+
+/* Call after the commit engine and the change sink are gone. r may be NULL. */
+void init_retry_destroy(struct init_retry *r);
+
+/* Returns true if the error may pass without a change to the configuration. */
+bool init_retry_is_transient(const struct err *e);
+
+#endif

@@ -1,0 +1,31 @@
+/* File watch: notices when a group of files changes, and hands their contents to its owner.
+ *
+ * It polls the files' status through their symbolic links. That covers rewrites, renames and swapped
+ * links anywhere in the path, on any file system (decision 0040). */
+#ifndef SERVER_JOBS_FILE_WATCH_H
+#define SERVER_JOBS_FILE_WATCH_H
+
+#include <jansson.h>
+
+#include "base/err.h"
+
+struct file_watch;
+struct loop;
+
+/* Gets {name: text} for the files of a group; texts is borrowed. After an error, the watch logs it
+ * and waits for the next change. ERR_UNAVAILABLE makes it call again on the next pass. */
+typedef enum err_code (*file_watch_fn)(void *user, json_t *texts, struct err *e);
+
+struct file_watch *file_watch_create(struct loop *loop);
+void file_watch_destroy(struct file_watch *w); /* w may be NULL */
+
+/* Watches a group. Groups are numbered from 0. paths is {name: path}; the watch takes a reference.
+ * label names the group in the log, and is copied. fn is called before this function returns, and
+ * then after each change. */
+void file_watch_add(struct file_watch *w, const char *label, json_t *paths, file_watch_fn fn,
+                    void *user);
+
+/* Calls the group's function again on the next pass, even if its files are unchanged. */
+void file_watch_retry(struct file_watch *w, size_t group);
+
+#endif

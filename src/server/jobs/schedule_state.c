@@ -1,0 +1,189 @@
+#include "server/jobs/schedule_state.h"
+
+#include "base/now.h"
+#include "base/time_units.h"
+#include "change/kv/system_entries.h"
+#include "codec/cron.h"
+#include "codec/json/json.h"
+#include "model/model.h"
+
+enum {
+    MINUTE_MS = 60 * 1000,
+    MISSED_MINUTES_MAX = 366 * 24 * 60, /* older due times are not counted */
+    /* New schedules discard a cursor that is further ahead, because a clock was wrong. */
+    AHEAD_MINUTES_MAX = 60,
+};
+
+bool schedule_state_may_have_schedules(struct str value)
+{
+    return str_contains(store_value_json(value), STR("\"schedules\":"));
+}
+
+struct schedule_state_module schedule_state_read_module(struct str value)
+{
+    struct schedule_state_module out = {.schedules = json_array()};
+    struct err e = {0};
+    struct model_resource *r = model_decode_stored(MODEL_MODULE, store_value_json(value), &e);
+    if (r == NULL)
+        return out;
+    for (size_t i = 0; i < r->module.schedules.n; i++)
+        (void)json_array_append_new(out.schedules, json_string(r->module.schedules.v[i]));
+    out.wall_ms = (r->module.limits.wall_ns + NS_PER_MS - 1) / NS_PER_MS;
+    model_destroy(r);
+    return out;
+}
+
+int64_t schedule_state_number(const json_t *state, const char *name)
+{
+    return json_integer_value(json_object_get(state, name));
+}
+
+static void set_number(json_t *state, const char *name, int64_t n)
+{
+    (void)json_object_set_new(state, name, json_integer(n));
+}
+
+static void add_number(json_t *state, const char *name, int64_t n)
+{
+    set_number(state, name, schedule_state_number(state, name) + n);
+}
+
+static json_t *time_text(int64_t ms)
+{
+    char text[NOW_RFC3339_SIZE];
+    now_rfc3339(ms, text);
+    return json_string(text);
+}
+
+static bool parse_at(const json_t *schedules, size_t i, struct cron *ret)
+{
+    return cron_parse(json_text_str(json_array_get(schedules, i)), ret, NULL) == ERR_OK;
+}
+
+const char *schedule_state_running(const json_t *state)
+{
+    return json_object_get(state, "until") != NULL
+               ? json_string_value(json_object_get(json_object_get(state, "run"), "id"))
+               : NULL;
+}
+
+/* Counts the due times from the cursor up to, but not including, minute. */
+static int64_t count_missed(const json_t *state, int64_t minute)
+{
+    const json_t *schedules = json_object_get(state, "schedules");
+    const int64_t oldest = minute - MISSED_MINUTES_MAX;
+    uint64_t n = 0;
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        struct cron c;
+        const bool is_passed = (int64_t)i < schedule_state_number(state, "index");
+        const int64_t first = schedule_state_number(state, "minute") + (is_passed ? 1 : 0);
+        if (parse_at(schedules, i, &c))
+            n += cron_count(&c, first > oldest ? first : oldest, minute);
+    }
+    return (int64_t)n;
+}
+
+static void restart(json_t *state, json_t *schedules, int64_t since)
+{
+    /* The cursor does not go back, so a node with a slow clock repeats no due time. */
+    const int64_t old = schedule_state_number(state, "minute");
+    const bool is_ahead = old > since && old <= since + AHEAD_MINUTES_MAX;
+    (void)json_object_set(state, "schedules", schedules);
+    set_number(state, "minute", is_ahead ? old : since);
+    set_number(state, "index", (int64_t)json_array_size(schedules));
+}
+
+bool schedule_state_advance(json_t *state, json_t *schedules, int64_t since, int64_t minute)
+{
+    const json_t *known = json_object_get(state, "schedules");
+    const bool is_changed =
+        known != NULL ? !json_equal(known, schedules) : json_array_size(schedules) > 0;
+    if (is_changed)
+        restart(state, schedules, since);
+    if (schedule_state_number(state, "minute") >= minute)
+        return is_changed;
+    const int64_t missed = count_missed(state, minute);
+    add_number(state, "missed", missed);
+    set_number(state, "minute", minute);
+    set_number(state, "index", 0);
+    return is_changed || missed > 0;
+}
+
+int schedule_state_due(const json_t *state, int64_t minute)
+{
+    const json_t *schedules = json_object_get(state, "schedules");
+    if (schedule_state_number(state, "minute") != minute)
+        return -1;
+    for (size_t i = (size_t)schedule_state_number(state, "index"); i < json_array_size(schedules);
+         i++) {
+        struct cron c;
+        if (parse_at(schedules, i, &c) && cron_matches(&c, minute))
+            return (int)i;
+    }
+    return -1;
+}
+
+void schedule_state_begin(json_t *state, const struct schedule_state_run *run)
+{
+    if (run->index >= 0)
+        set_number(state, "index", run->index + 1);
+    add_number(state, "runs", 1);
+    set_number(state, "until", (int64_t)run->until_ms);
+    (void)json_object_set_new(state, "run",
+                              json_pack("{s:s, s:s, s:s, s:s, s:o, s:o, s:s*}", "id", run->id,
+                                        "status", "running", "trigger",
+                                        run->index >= 0 ? "schedule" : "manual", "cron", run->cron,
+                                        "scheduledTime", time_text(run->scheduled_ms), "startedAt",
+                                        time_text(run->started_ms), "node", run->node));
+}
+
+void schedule_state_end(json_t *state, const json_t *result)
+{
+    json_t *run = json_object_get(state, "run");
+    json_t *error = json_object_get(result, "error");
+    const char *status = error != NULL ? "failed" : "succeeded";
+    (void)json_object_del(state, "until");
+    (void)json_object_set_new(run, "status", json_string(result != NULL ? status : "lost"));
+    if (result != NULL)
+        set_number(run, "durationMs", schedule_state_number(result, "durationMs"));
+    if (json_is_string(error))
+        (void)json_object_set(run, "error", error);
+    add_number(state, "failures", result == NULL || error != NULL ? 1 : 0);
+}
+
+static json_t *next_run(const json_t *schedules)
+{
+    const int64_t minute = now_wall_ms() / MINUTE_MS;
+    int64_t first = INT64_MAX;
+    for (size_t i = 0; i < json_array_size(schedules); i++) {
+        struct cron c;
+        const int64_t next = parse_at(schedules, i, &c) ? cron_next(&c, minute) : INT64_MAX;
+        first = next < first ? next : first;
+    }
+    return first != INT64_MAX ? time_text(first * MINUTE_MS) : json_null();
+}
+
+json_t *schedule_state_describe(struct store_read *read, struct str key, struct str value,
+                                bool only_scheduled)
+{
+    struct model_ref ref;
+    if (!model_key_parse(key, &ref))
+        return NULL;
+    json_t *schedules = schedule_state_may_have_schedules(value)
+                            ? schedule_state_read_module(value).schedules
+                            : json_array();
+    if (only_scheduled && json_array_size(schedules) == 0) {
+        json_decref(schedules);
+        return NULL;
+    }
+    json_t *state = system_entries_get(read, SYSTEM_ENTRIES_SCHEDULE, key, NULL);
+    json_t *out = json_pack("{s:o, s:o, s:o, s:o, s:O?, s:I, s:I, s:I}", "namespace",
+                            json_text_string(ref.ns), "module", json_text_string(ref.name),
+                            "schedules", schedules, "nextRun", next_run(schedules), "lastRun",
+                            json_object_get(state, "run"), "runs",
+                            (json_int_t)schedule_state_number(state, "runs"), "failures",
+                            (json_int_t)schedule_state_number(state, "failures"), "missed",
+                            (json_int_t)schedule_state_number(state, "missed"));
+    json_decref(state);
+    return out;
+}

@@ -1,0 +1,28 @@
+/* Cluster options: the arguments of cluster_open(), shared by cluster.c and its parts. */
+#ifndef SERVER_JOIN_CLUSTER_OPTIONS_H
+#define SERVER_JOIN_CLUSTER_OPTIONS_H
+
+#include "base/err.h"
+#include "config/config.h"
+
+struct cluster;
+struct loop;
+struct resolver;
+
+typedef void (*cluster_done_fn)(void *user, const struct err *e);
+
+struct cluster_options {
+    struct loop *loop;
+    const struct config *config; /* has cluster.enabled; borrowed, as is resolver */
+    struct resolver *resolver;
+    int64_t admin_port; /* as bound */
+    bool was_member;    /* the store has a position in a cluster's log */
+    bool is_serving;    /* workers are: only the control process starts again */
+    void (*on_cluster_changed)(
+        void *user); /* the directory has changed: close and reopen the node */
+    /* cluster_open() is about to wait for other servers, perhaps for long. May repeat. */
+    void (*on_waiting)(void *user, struct cluster *c);
+    void *user;
+};
+
+#endif

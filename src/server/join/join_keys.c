@@ -1,0 +1,31 @@
+#include "server/join/join_keys.h"
+
+#include "codec/json/json.h"
+#include "server/server_keys.h"
+#include "store/store_encryption.h"
+
+void join_keys_add(json_t *request, const struct config *c)
+{
+    const struct keyring keys = server_keys_of(c);
+    json_t *ids = json_array();
+    for (size_t i = 0; i < keys.n; i++)
+        (void)json_array_append_new(ids, json_string(keys.v[i].id.text));
+    (void)json_object_set_new(request, "encryption_key_ids", ids);
+}
+
+enum err_code join_keys_check(struct store *s, const json_t *request, struct err *e)
+{
+    const struct keyring_key *active = NULL;
+    const json_t *ids = json_object_get(request, "encryption_key_ids");
+    const enum err_code code = store_encryption_key(s, &active, e);
+    if (code != ERR_OK || active == NULL)
+        return code;
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        if (str_eq(json_text_str(json_array_get(ids, i)), str_of(active->id.text)))
+            return ERR_OK;
+    }
+    return err_set(e, ERR_CONFLICT,
+                   "the cluster encrypts secrets with the key %s, which the joining server lacks: "
+                   "give it the members' storage.encryption_key_file",
+                   active->id.text);
+}
