@@ -1,6 +1,7 @@
 // Namespaces share a worker's thread: the fair queue and load shedding. The tests count runs of
 // JavaScript instead of measuring time.
 import assert from 'node:assert/strict';
+import http from 'node:http';
 import test from 'node:test';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { addNamespace, getIn, metric } from '../lib/namespaces.mjs';
@@ -20,6 +21,61 @@ const HANDLERS = {
     'end of the request': 'asyncSleep(60).catch(() => spin()); return new Response("done");',
 };
 
+// A steady load can spread the spins over many turns of the event loop even without a queue.
+// So these kinds also run as a burst, in which CLIENTS spins become ready in one turn.
+const BURSTS = {
+    handler: { requests: CLIENTS, holds: 'head', body: 'spin();' },
+    timer: { requests: 1, body: `await fetch(GATE); await Promise.all(Array.from({ length: ${CLIENTS} }, () => asyncSleep(0.001).then(() => spin())));` },
+    fetch: { requests: CLIENTS, body: 'await fetch(GATE); spin();' },
+    'response stream': { requests: CLIENTS, body: `await fetch(GATE); ${HANDLERS['response stream']}` },
+    'request stream': { requests: CLIENTS, holds: 'body', body: 'for await (const _ of request.body) spin();' },
+    'end of the request': { requests: CLIENTS, body: 'asyncSleep(60).catch(() => spin()); await fetch(GATE);' },
+};
+const gated = []; // responses that the upstream holds back
+const respond = (req, res) => (req.url === '/gate' ? gated.push(res) : res.end('ok'));
+
+async function addBurstNamespaces(gateway, upstream) {
+    const head = `import { asyncSleep } from "dgate"; const GATE = "${upstream}/gate";`;
+    await addNamespace(gateway, 'late', `${head}
+        export default { async fetch() { await fetch(GATE); await asyncSleep(0.005); console.log("<late>"); return new Response("done"); } };`);
+    await addNamespace(gateway, 'burst', `${head} ${SPIN.replace('<spin>', '<burst>')}
+        const handlers = [${Object.values(BURSTS).map(({ body }) => `async (request) => { ${body} }`)}];
+        export default { async fetch(request) { console.log("<parked>"); return await handlers[request.headers.get("x-kind")](request) ?? new Response("done"); } };`);
+}
+
+/** Returns how many spins of a burst ran before the work of "late", which became ready after all of them. */
+async function spinsBeforeLateWork(gateway, kind) {
+    const { requests, holds } = BURSTS[kind];
+    const from = gateway.log.length;
+    const count = (mark, text = gateway.log.slice(from)) => text.split(mark).length - 1;
+    const headers = { Host: 'burst.test', 'X-Kind': Object.keys(BURSTS).indexOf(kind), 'Content-Length': holds ? 1 : 0 };
+    const clients = Array.from({ length: requests }, () => http.request(gateway.proxyUrl, { method: 'POST', agent: false, headers }));
+    const statuses = Promise.all(clients.map((client) => new Promise((done) => {
+        client.on('response', (res) => done(res.resume().statusCode)).on('error', done);
+        if (holds === 'body') client.flushHeaders();
+        if (!holds) client.end();
+    })));
+    const gates = holds ? 0 : requests;
+    await until('the burst is connected', () => clients.every(({ socket }) => socket?.connecting === false));
+    await until('the burst is parked', () => (holds === 'head' || count('<parked>') === requests) && gated.length === gates);
+    const late = getIn(gateway, 'late');
+    await until('the late request is parked', () => gated.length === gates + 1);
+
+    // The worker is stopped meanwhile, so that it finds all these events at once.
+    const [{ pid }] = gateway.children('worker');
+    process.kill(pid, 'SIGSTOP');
+    try {
+        for (const message of [...(holds ? clients : []), ...gated.splice(0)])
+            await new Promise((done) => message.end('x', done));
+    } finally {
+        process.kill(pid, 'SIGCONT');
+    }
+    assert.deepEqual(await statuses, clients.map(() => 200));
+    assert.equal((await late).text, 'done');
+    await until('all have run', () => count('<burst>') === CLIENTS && count('<late>') === 1);
+    return count('<burst>', gateway.log.slice(from).split('<late>')[0]);
+}
+
 /** Returns how many spins the worker ran while one request of "quiet" was with its upstream. */
 async function spinsDuringProbe(gateway) {
     const from = gateway.log.length;
@@ -28,15 +84,20 @@ async function spinsDuringProbe(gateway) {
     return /<begin>([^]*)<end>/.exec(gateway.log.slice(from))[1].split('<spin>').length - 1;
 }
 
-test('a busy namespace does not hold up another one', (t) => withUpstream((req, res) => res.end('ok'), (upstream) =>
-    withGateway({ workers: 1, limits: { module_queue_ms: 0, module_cpu_ms: 1000 } }, async (gateway) => {
+test('a busy namespace does not hold up another one', (t) => withUpstream(respond, (upstream) =>
+    withGateway({ workers: 1, limits: { module_queue_ms: 0, module_cpu_ms: 1000, module_log_rate: 10000 } }, async (gateway) => {
         await addNamespace(gateway, 'quiet', QUIET, upstream);
         await addNamespace(gateway, 'busy', `import { asyncSleep } from "dgate"; ${SPIN} const UPSTREAM = "${upstream}";
             const handlers = [${Object.values(HANDLERS).map((body) => `async (request) => { ${body} }`)}];
             export default { fetch: (request) => handlers[request.headers.get("x-kind")](request) };`);
+        await addBurstNamespaces(gateway, upstream);
         await spinsDuringProbe(gateway);
         for (const [index, kind] of Object.keys(HANDLERS).entries()) {
             await t.test(kind, async () => {
+                if (kind in BURSTS) {
+                    const ahead = await spinsBeforeLateWork(gateway, kind);
+                    assert.ok(ahead < CLIENTS / 2, `${ahead} of ${CLIENTS} spins ran before the other namespace`);
+                }
                 let isRunning = true;
                 const from = gateway.log.length;
                 const clients = Array.from({ length: CLIENTS }, async () => {
@@ -101,6 +162,46 @@ test('a route with only a responseModifier is shed before it reaches the upstrea
             assert.equal(forwarded, statuses.filter((status) => status === 200).length);
         }));
 });
+
+test('requestFinished does not run for a shed request', (t) => withUpstream((req, res) => res.end('ok'), (upstream) =>
+    withGateway({ workers: 1, limits: { module_queue_ms: 100, module_cpu_ms: 1000 } }, async (gateway) => {
+        for (const name of ['requestModifier', 'requestHandler']) {
+            await t.test(name, async () => {
+                const namespace = name.toLowerCase();
+                await addNamespace(gateway, namespace, `${SPIN} const finished = [];
+                    export function ${name}(ctx) {
+                        if (ctx.request().path === "/finished") return Response.json(finished);
+                        spin(30);
+                        ${name === 'requestHandler' ? 'return new Response("ok");' : ''}
+                    }
+                    export function requestFinished(ctx) { if (ctx.request().path !== "/finished") finished.push(ctx.request().path); }`,
+                name === 'requestHandler' ? undefined : upstream);
+                // The first requests are shed from the queue, and those that follow them on arrival.
+                const served = [];
+                let sent = 0;
+                let shed = 0;
+                await Promise.all(Array.from({ length: 2 * CLIENTS }, async () => {
+                    while (shed < 2 * CLIENTS && sent < 300) {
+                        const path = `/${sent++}`;
+                        const response = await getIn(gateway, namespace, path);
+                        if (response.status === 200) {
+                            served.push(path);
+                        } else {
+                            assert.equal(response.json.code, 'module_overloaded');
+                            shed++;
+                        }
+                    }
+                }));
+                assert.ok(shed > 0 && served.length > 0, `${shed} were shed, ${served.length} served`);
+                // A namespace's queue keeps its order, so this request runs after all earlier calls.
+                const finished = await until('the queue has drained', async () => {
+                    const { status, json } = await getIn(gateway, namespace, '/finished');
+                    return status === 200 && json.length >= served.length && json;
+                });
+                assert.deepEqual(finished.sort(), served.sort());
+            });
+        }
+    })));
 
 test('queued calls of clients that disconnect never run', () => withGateway({ workers: 1, limits: { module_queue_ms: 0 } }, async (gateway) => {
     await addNamespace(gateway, 'busy', `${SPIN} let calls = 0;
