@@ -29,7 +29,7 @@ const BURSTS = {
     fetch: { requests: CLIENTS, body: 'await fetch(GATE); spin();' },
     'response stream': { requests: CLIENTS, body: `await fetch(GATE); ${HANDLERS['response stream']}` },
     'request stream': { requests: CLIENTS, holds: 'body', body: 'for await (const _ of request.body) spin();' },
-    'end of the request': { requests: CLIENTS, body: 'asyncSleep(60).catch(() => spin()); await fetch(GATE);' },
+    'end of the request': { requests: CLIENTS, namespace: 'ending' }, // proxied, so that no queued JavaScript ends them
 };
 const gated = []; // responses that the upstream holds back
 const respond = (req, res) => (req.url === '/gate' ? gated.push(res) : res.end('ok'));
@@ -38,18 +38,21 @@ async function addBurstNamespaces(gateway, upstream) {
     const head = `import { asyncSleep } from "dgate"; const GATE = "${upstream}/gate";`;
     await addNamespace(gateway, 'late', `${head}
         export default { async fetch() { await fetch(GATE); await asyncSleep(0.005); console.log("<late>"); return new Response("done"); } };`);
-    await addNamespace(gateway, 'burst', `${head} ${SPIN.replace('<spin>', '<burst>')}
-        const handlers = [${Object.values(BURSTS).map(({ body }) => `async (request) => { ${body} }`)}];
+    const spin = SPIN.replace('<spin>', '<burst>');
+    await addNamespace(gateway, 'ending', `${head} ${spin}
+        export function requestModifier() { console.log("<parked>"); asyncSleep(60).catch(() => spin()); }`, upstream);
+    await addNamespace(gateway, 'burst', `${head} ${spin}
+        const handlers = [${Object.values(BURSTS).map(({ body = '' }) => `async (request) => { ${body} }`)}];
         export default { async fetch(request) { console.log("<parked>"); return await handlers[request.headers.get("x-kind")](request) ?? new Response("done"); } };`);
 }
 
 /** Returns how many spins of a burst ran before the work of "late", which became ready after all of them. */
 async function spinsBeforeLateWork(gateway, kind) {
-    const { requests, holds } = BURSTS[kind];
+    const { requests, holds, namespace = 'burst' } = BURSTS[kind];
     const from = gateway.log.length;
     const count = (mark, text = gateway.log.slice(from)) => text.split(mark).length - 1;
-    const headers = { Host: 'burst.test', 'X-Kind': Object.keys(BURSTS).indexOf(kind), 'Content-Length': holds ? 1 : 0 };
-    const clients = Array.from({ length: requests }, () => http.request(gateway.proxyUrl, { method: 'POST', agent: false, headers }));
+    const headers = { Host: `${namespace}.test`, 'X-Kind': Object.keys(BURSTS).indexOf(kind), 'Content-Length': holds ? 1 : 0 };
+    const clients = Array.from({ length: requests }, () => http.request(`${gateway.proxyUrl}/gate`, { method: 'POST', agent: false, headers }));
     const statuses = Promise.all(clients.map((client) => new Promise((done) => {
         client.on('response', (res) => done(res.resume().statusCode)).on('error', done);
         if (holds === 'body') client.flushHeaders();
