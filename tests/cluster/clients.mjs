@@ -2,6 +2,8 @@
 // history that checker/ verifies. Keys are rotated after some calls, which keeps each history short enough to check.
 import http from 'node:http';
 import { setTimeout as rest } from 'node:timers/promises';
+import { SECRET_ROUTE } from '../e2e/lib/encryption.mjs';
+import { eventually } from './nodes.mjs';
 
 const CALLS_PER_KEY = 120;
 const UNKNOWN_PER_KEY = 6;
@@ -69,6 +71,8 @@ export async function prepare(node, upstream) {
     await node.put('route', { name: 'calls', paths: ['/call'], methods: ['POST'], modules: ['calls'] });
     await node.put('service', { name: 'upstream', urls: [upstream] });
     await node.put('route', { name: 'proxied', paths: ['/proxied'], methods: ['GET'], service: 'upstream' });
+    await node.put('module', SECRET_ROUTE.modules[0]);
+    await node.put('route', SECRET_ROUTE.routes[0]);
 }
 
 export class Clients {
@@ -80,6 +84,8 @@ export class Clients {
     #current = {};
     #going = true;
     #loops;
+    #paused; // a promise
+    #inFlight = 0;
 
     // random(n) returns an integer below n.
     constructor(nodes, random, restMs) {
@@ -99,8 +105,14 @@ export class Clients {
         const stop = () => (running = false);
         then.then(stop, stop);
         this.#loops.push(...nodes.map(async (node) => {
-            while (running) await this.#call(node, this.#keyOf('counter'), 'increment');
+            while (running) if (!await this.#call(node, this.#keyOf('counter'), 'increment')) await rest(20);
         }));
+    }
+
+    // Runs fn while no call is in flight.
+    async pauseFor(fn) {
+        this.#paused = eventually('all calls have ended', () => this.#inFlight === 0).then(fn);
+        await this.#paused.finally(() => (this.#paused = undefined));
     }
 
     #keyOf(kind) {
@@ -125,8 +137,10 @@ export class Clients {
     }
 
     // Rejected calls stay out of the history. If one took effect anyway, the checker finds a value that was never
-    // written.
+    // written. Returns true if the call was answered.
     async #call(node, key, op) {
+        await this.#paused?.catch(() => {});
+        this.#inFlight++;
         const { run, values } = KINDS[key.kind];
         const { spared } = this;
         const { outages } = node;
@@ -135,14 +149,18 @@ export class Clients {
             this.history.push({ ...call, result: await run(node, call), ended: now() });
             this.counts.answered++;
             key.calls++;
+            return true;
         } catch (error) {
             const hangs = error.message === 'timeout' && outages % 2 === 0; // a starting node queues connections until it is ready
             if (error.status < 500 || hangs || (spared === this.spared && spared.includes(node))) this.#complain(node, `${op} ${key.name}`, error);
-            const rejected = op === 'read' || error.code === 'ECONNREFUSED' || error.status === 507 || /try again later|came in between|gave up after \d+ conflicts/.test(error.message);
+            const rejected = op === 'read' || error.syscall === 'connect' || error.status === 507 || /try again later|came in between|gave up after \d+ conflicts/.test(error.message);
             this.counts[rejected ? 'refused' : 'unknown']++;
-            if (rejected) return;
+            if (rejected) return false;
             this.history.push({ ...call, unknown: true, error: error.message });
             key.unknown++;
+            return false;
+        } finally {
+            this.#inFlight--;
         }
     }
 
@@ -150,7 +168,8 @@ export class Clients {
     async finish(nodes) {
         this.#going = false;
         await Promise.all(this.#loops);
-        this.spared = nodes;
-        for (const key of this.#keys) await Promise.all(nodes.map((node) => this.#call(node, key, KINDS[key.kind].last ?? 'read')));
+        this.spared = [];
+        for (const key of this.#keys)
+            await Promise.all(nodes.map((node) => eventually(`${node.name} reads ${key.name}`, () => this.#call(node, key, KINDS[key.kind].last ?? 'read'))));
     }
 }

@@ -6,14 +6,15 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as rest } from 'node:timers/promises';
 import { until } from '../e2e/lib/gateway.mjs';
+import { wipeDisk } from '../e2e/lib/operator_actions.mjs';
 import { TIMEOUT_MS } from './nodes.mjs';
 
-const all = (nodes, fn) => Promise.all(nodes.map(fn));
-const minority = (nodes) => nodes.slice(0, (nodes.length - 1) / 2);
-const majority = (nodes) => nodes.slice(0, (nodes.length + 1) / 2);
+export const all = (nodes, fn) => Promise.all(nodes.map(fn));
+export const minority = (nodes) => nodes.slice(0, (nodes.length - 1) / 2);
+export const majority = (nodes) => nodes.slice(0, (nodes.length + 1) / 2);
 
 // The proxies of these nodes may be unavailable meanwhile. All others must respond, whatever the fault.
-async function whileDown(nodes, fn) {
+export async function whileDown(nodes, fn) {
     for (const node of nodes) node.outages++;
     await fn();
     for (const node of nodes) node.outages++;
@@ -53,13 +54,13 @@ async function slowDisks(nodes, hold) {
 async function fullDisk([node, other], hold) {
     const from = node.log.length;
     let count = 0;
-    await until('the disk is full', () => (node.host.fillDisk(), true));
     await until(`${node.name} has no room`, async () => {
+        node.host.disk.fill();
         await other.admin('PUT', '/api/v1/document', { id: `ballast${count++}`, collection: 'ballast', data: randomBytes(200000).toString('hex') });
         return /has stopped replicating|does not follow the others|etcd (was )?ended/.test(node.log.slice(from));
     }, TIMEOUT_MS);
     await hold();
-    node.host.freeDisk();
+    node.host.disk.free();
     while (count > 0) await other.admin('DELETE', `/api/v1/document/default/ballast/ballast${--count}`);
 }
 
@@ -69,17 +70,16 @@ const longOutage = ([node, other]) => kill([node], async () => {
     await rest(3000);
 });
 
-const order = (node, method, path, body) => until(`${method} ${path}`, async () => {
+export const order = (node, method, path, body) => until(`${method} ${path}`, async () => {
     const response = await node.admin(method, `/api/v1/cluster/${path}`, body);
-    if (response.status !== 200 && response.status !== 404) throw new Error(response.text);
+    if (response.status >= 300 && !(method === 'DELETE' && response.status === 404)) throw new Error(response.text);
     return true;
 }, TIMEOUT_MS, 200);
 
 const replace = ([node, ...others], remove) => whileDown([node], async () => {
     await node.killAll();
     if (remove) await order(others[0], 'DELETE', `members/${node.name}`);
-    node.loseDisk();
-    node.joinAt(others.map((other) => other.host));
+    wipeDisk(node);
     await node.start();
 });
 

@@ -1,9 +1,8 @@
 // Hosts for cluster tests: each is a network namespace on one bridge, with its own small disk. All are nested in the
 // test's own namespaces, which reach no other network and end with the test.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { Disk } from './disks.mjs';
 
-const DISK = '1g';
 const run = (command, input) => execFileSync('sh', ['-ec', command], { input, encoding: 'utf8' });
 
 export const OUR_ADDRESS = '192.0.2.254';
@@ -28,9 +27,8 @@ export class Host {
         this.address = `192.0.2.${number}`;
         this.dir = `/run/${this.name}`;
         this.enter = ['nsenter', `--net=/run/netns/${this.name}`];
-        mkdirSync(this.dir);
-        run(`mount -t tmpfs -o size=${DISK} none ${this.dir}
-            ip netns add ${this.name}
+        this.disk = new Disk(this.dir);
+        run(`ip netns add ${this.name}
             ip link add ${this.name} up master switch type veth peer name eth0 netns ${this.name}
             ip -n ${this.name} address add ${this.address}/24 dev eth0
             ip -n ${this.name} link set eth0 up
@@ -47,12 +45,11 @@ export class Host {
         run(`${this.enter.join(' ')} nft -f -`, `flush ruleset\ntable ip faults { chain in { type filter hook input priority 0; ${rules} }; }`);
     }
 
-    // Throws if the disk has grown meanwhile.
-    fillDisk() {
-        run(`mount -o remount,size=$(df --output=used -k ${this.dir} | tail -n 1 | tr -d ' ')k ${this.dir} 2>&1`);
-    }
-
-    freeDisk() {
-        run(`mount -o remount,size=${DISK} ${this.dir}`);
+    // Gives the host an address that no host has had for a long time.
+    renumber() {
+        const last = Number(this.address.split('.').at(-1));
+        this.address = `192.0.2.${(last + 10) % 250}`;
+        run(`ip -n ${this.name} address flush dev eth0
+            ip -n ${this.name} address add ${this.address}/24 dev eth0`);
     }
 }

@@ -1,11 +1,13 @@
 // Cluster nodes, each on its own host.
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { storageWith } from '../e2e/lib/encryption.mjs';
 import { childrenOf, Gateway, SERVER, until } from '../e2e/lib/gateway.mjs';
 
-export const TIMEOUT_MS = 90000;
+export const TIMEOUT_MS = 180000;
 const [PROXY_PORT, ADMIN_PORT] = [8080, 9080];
 const KEY = 'the key of this test';
+
+export const eventually = (what, check) => until(what, check, TIMEOUT_MS, 200);
+export const allHealthy = (nodes) => Promise.all(nodes.map((node) => eventually(`${node.name} is a voter of ${nodes.length} and current`, () => node.isHealthy(nodes.length))));
 
 export class Node extends Gateway {
     // others: the hosts through which it joins.
@@ -21,7 +23,8 @@ export class Node extends Gateway {
         this.name = host.name;
         this.earlier = ''; // the log of previous runs
         this.outages = 0; // incremented on each outage and recovery: odd while the node may be unavailable
-        this.joinAt(others);
+        this.others = others;
+        this.keys = []; // for encryption at rest, from the next start on
     }
 
     get proxyUrl() {
@@ -40,10 +43,6 @@ export class Node extends Gateway {
         return [this.supervisorPid, ...this.children().map((child) => child.pid), this.etcd];
     }
 
-    joinAt(others) {
-        this.config.cluster.join = others.map((other) => `${other.address}:${ADMIN_PORT}`).join(',');
-    }
-
     admin(method, path, body, options = {}) {
         return super.admin(method, path, body, { ...options, headers: { 'X-Key': KEY, ...options.headers } });
     }
@@ -56,24 +55,28 @@ export class Node extends Gateway {
         this.earlier += this.log;
         this.log = '';
         this.exit = undefined;
+        this.config.cluster.join = this.others.map((other) => `${other.address}:${ADMIN_PORT}`).join(',');
+        this.config.storage = storageWith(this.dir, this.keys);
         return super.start();
+    }
+
+    // Starts a node that may never become ready. The promise never rejects.
+    launch() {
+        return this.start().catch(() => undefined);
     }
 
     async killAll() {
         await super.killAll();
-        await until('its ports are free', () => !this.host.listens());
+        await until('its ports are free', () => !this.host.listens(), TIMEOUT_MS, 100);
     }
 
-    loseDisk() {
-        rmSync(join(this.dir, 'data'), { recursive: true });
-    }
-
-    // Waits until its etcd runs and votes like all others, and the node has caught up.
-    healthy(count) {
-        return until(`${this.name} is a voter of ${count} and current`, async () => {
-            const { json } = await this.admin('GET', '/api/v1/cluster/status?consistency=linearizable');
-            const voters = json.data.members.filter((member) => member.votes && member.alive);
-            return json.data.can_write && json.data.problem === undefined && voters.length === count && (await this.admin('GET', '/readyz')).status === 200;
-        }, TIMEOUT_MS, 100);
+    // Whether its etcd runs and votes like all others, at its address, and the node has caught up.
+    async isHealthy(count) {
+        const { json, text } = await this.admin('GET', '/api/v1/cluster/status?consistency=linearizable');
+        const members = json.data?.members.filter((member) => member.addr !== '') ?? [];
+        const isWhole = members.length === count && members.every((member) => member.votes && member.alive && !member.problem);
+        const isListed = members.some((member) => member.id === this.name && new URL(member.addr).hostname === this.host.address);
+        if (!isWhole || !isListed || !json.data.can_write || json.data.problem) throw new Error(text);
+        return (await this.admin('GET', '/readyz')).status === 200;
     }
 }

@@ -2,22 +2,26 @@
 //
 //     NODES=3 ETCD=3.4 FAULTS=200 SEED=1 node tests/cluster/run.mjs
 //
-// FAULT_SECONDS limits the duration, and ONLY=deaf,mute selects faults. With ETCD=3.4,3.5,3.6 the nodes do a rolling
-// upgrade through these versions. Logs and history stay in build/cluster/SEED/.
+// FAULT_SECONDS limits the duration, and ONLY=deaf,mute selects faults; ONLY=operator selects those of
+// operator_faults.mjs. With ETCD=3.4,3.5,3.6 the nodes do a rolling upgrade through these versions. REST_MS is a
+// client's mean time between calls. Logs and history stay in build/cluster/SEED/.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join, resolve } from 'node:path';
 import { setTimeout as rest } from 'node:timers/promises';
 import { until } from '../e2e/lib/gateway.mjs';
+import { assertWritable, changeSecret } from './claims.mjs';
 import { Clients, prepare } from './clients.mjs';
-import { FAULTS, GRACEFUL, restart } from './faults.mjs';
+import { all, FAULTS as BASIC_FAULTS, GRACEFUL, restart } from './faults.mjs';
 import { Host, isolate, OUR_ADDRESS } from './hosts.mjs';
-import { Node, TIMEOUT_MS } from './nodes.mjs';
+import { allHealthy, Node, TIMEOUT_MS } from './nodes.mjs';
+import { OPERATOR_FAULTS } from './operator_faults.mjs';
 
+const FAULTS = { ...BASIC_FAULTS, ...OPERATOR_FAULTS };
 const setting = (name, usual) => Number(process.env[name] ?? usual);
 const [NODES, COUNT, SECONDS, SEED] = [setting('NODES', 3), setting('FAULTS', 200), setting('FAULT_SECONDS', 7200), setting('SEED', 1)];
-const KINDS = process.env.ONLY?.split(',') ?? Object.keys(FAULTS);
+const KINDS = process.env.ONLY?.split(',').flatMap((kind) => (kind === 'operator' ? Object.keys(OPERATOR_FAULTS) : kind)) ?? Object.keys(FAULTS);
 const REPEATABLE = KINDS.filter((kind) => kind !== 'long-away' || KINDS.length === 1); // that one takes as long as twenty others
 const VERSIONS = (process.env.ETCD ?? '3.4').split(',');
 const OUT = resolve(process.env.DGATE_BUILD ?? 'build', 'cluster', String(SEED));
@@ -33,7 +37,8 @@ const seeded = (state) => (n) => Math.floor(((state = (Math.imul(state, 1664525)
 const random = seeded(SEED);
 const hosts = Array.from({ length: NODES }, (_, i) => new Host(i + 1));
 const nodes = hosts.map((host) => new Node(host, [hosts[0]], programs[0]));
-const allHealthy = () => Promise.all(nodes.map((node) => node.healthy(NODES)));
+const spare = new Node(new Host(NODES + 1), hosts, programs[0]);
+const keys = [];
 const injected = {};
 
 // Most faults last about as long as an election. Some last until calls time out, including the first, so that short
@@ -50,8 +55,9 @@ async function shuffled() {
 async function inject(clients, kind, order, fault, isGraceful) {
     console.log(`${new Date().toISOString()} ${kind}: ${order.map((node) => node.name).join(' ')}`);
     clients.spared = isGraceful ? order.slice(1) : [];
-    await fault(order, hold);
-    await allHealthy();
+    await fault(order, hold, { clients, spare, keys, random });
+    await allHealthy(nodes);
+    await all(nodes, assertWritable);
     injected[kind] = (injected[kind] ?? 0) + 1;
 }
 
@@ -80,17 +86,19 @@ async function checkHistory({ history, problems, counts }) {
         ...verdicts.Illegal.map((key) => `${key} is not linearizable`),
         ...verdicts.Unknown.map((key) => `${key} could not be judged in time`),
         ...(compared.json.data?.equal ? [] : [`the nodes differ: ${compared.text}`]),
-        ...nodes.flatMap((node) => (node.earlier + node.log).match(/.*(Assertion|supervisor.* signal (6|7|11)\b).*/g) ?? []),
+        ...[...nodes, spare].flatMap((node) => (node.earlier + node.log).match(/.*(Assertion|supervisor.* signal (6|7|11)\b).*/g) ?? []),
         ...problems,
     ];
 }
 
-process.once('exit', () => nodes.forEach((node) => writeFileSync(join(OUT, `${node.name}.log`), node.earlier + node.log)));
+process.once('exit', () => [...nodes, spare].forEach((node) => writeFileSync(join(OUT, `${node.name}.log`), node.earlier + node.log)));
 http.createServer({ keepAliveTimeout: 0 }, (request, response) => response.end('ok')).listen(8000, OUR_ADDRESS);
 await nodes[0].start();
 await prepare(nodes[0], `http://${OUR_ADDRESS}:8000`);
 await Promise.all(nodes.slice(1).map((node) => node.start()));
-await allHealthy();
+for (const node of nodes) node.others = hosts;
+await allHealthy(nodes);
+await changeSecret(nodes[0]);
 const clients = new Clients(nodes, seeded(SEED), setting('REST_MS', 40));
 await until('the clients are at work', () => clients.counts.answered > 200, TIMEOUT_MS);
 // A cluster that does not recover fails the run. Its history is still checked.
