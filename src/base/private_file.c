@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,6 +22,19 @@ static bool write_all(int fd, struct str text)
     return true;
 }
 
+/* Makes a rename durable, where the directory can be read and synced. Modifies path. */
+static bool sync_directory_of(char *path)
+{
+    const int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == EACCES;
+    const bool ok = fsync(fd) == 0 || errno == EINVAL;
+    const int saved_errno = errno;
+    (void)close(fd);
+    errno = saved_errno;
+    return ok;
+}
+
 /* Writes a temporary file in the same directory, then renames it. */
 static bool replace(const char *path, struct str text)
 {
@@ -36,8 +50,10 @@ static bool replace(const char *path, struct str text)
     bool ok = fd >= 0 && write_all(fd, text) && fsync(fd) == 0;
     if (fd >= 0)
         ok = close(fd) == 0 && ok && rename(temp_path, path) == 0;
+    const bool is_left_over = fd >= 0 && !ok;
+    ok = ok && sync_directory_of(temp_path);
     const int saved_errno = errno;
-    if (fd >= 0 && !ok)
+    if (is_left_over)
         (void)unlink(temp_path);
     free(temp_path);
     errno = saved_errno;

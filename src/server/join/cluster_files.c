@@ -14,8 +14,9 @@
 #include "codec/json/json.h"
 #include "codec/x509/certificate_request.h"
 #include "codec/x509/cluster_ca.h"
+#include "store/store_dir.h"
 
-enum { TEXT_MAX = 64 * 1024, DIR_MODE = 0700, NFTW_FDS_MAX = 16 };
+enum { TEXT_MAX = 64 * 1024, NFTW_FDS_MAX = 16 };
 
 static char *path_of(const char *dir, const char *name)
 {
@@ -65,10 +66,20 @@ static bool has_file(const char *dir, const char *name)
     return exists;
 }
 
+/* A power cut must not undo a rename or a removal in dir. */
+static void sync_dir(const char *dir)
+{
+    struct err e = {0};
+    if (store_dir_sync(dir, &e) != ERR_OK)
+        log_warn("cluster", "%s", e.msg);
+}
+
 static void delete_file(const struct cluster_files *f, const char *name)
 {
     char *path = path_of(f->dir, name);
-    if (unlink(path) != 0 && errno != ENOENT)
+    if (unlink(path) == 0)
+        sync_dir(f->dir);
+    else if (errno != ENOENT)
         log_warn("cluster", "cannot remove %s: %s", path, strerror(errno));
     free(path);
 }
@@ -109,9 +120,8 @@ static enum err_code open_dir(struct cluster_files *f, const char *storage_dir, 
     char *dir = path_of(found, name);
     char *data = path_of(dir, "data/member/wal");
     free(found);
-    if (mkdir(dir, DIR_MODE) != 0 && errno != EEXIST) {
-        const enum err_code code =
-            err_set(e, err_from_errno(errno), "cannot create %s: %s", dir, strerror(errno));
+    const enum err_code code = store_dir_create(dir, e);
+    if (code != ERR_OK) {
         free(dir);
         free(data);
         return code;
@@ -142,6 +152,8 @@ enum err_code cluster_files_open(struct cluster_files *f, const char *storage_di
         (void)cluster_files_leave(storage_dir);
         if (rename(next, dir) != 0)
             code = err_set(e, err_from_errno(errno), "cannot rename %s: %s", next, strerror(errno));
+        else
+            code = store_dir_sync(storage_dir, e);
     }
     free(cert);
     free(next);
@@ -182,8 +194,10 @@ bool cluster_files_leave(const char *storage_dir)
     char *key = path_of(dir, "node.key"); /* without it, the directory is not DGate's */
     const bool existed = access(key, F_OK) == 0 && rename(dir, left) == 0;
     free(key);
-    if (existed)
+    if (existed) {
+        sync_dir(storage_dir);
         (void)nftw(left, remove_one, NFTW_FDS_MAX, FTW_DEPTH | FTW_PHYS);
+    }
     free(dir);
     free(left);
     return existed;
@@ -206,6 +220,7 @@ enum err_code cluster_files_set_data_aside(struct cluster_files *f, struct err *
         f->has_data = false;
     else
         code = err_set(e, err_from_errno(errno), "cannot rename %s: %s", data, strerror(errno));
+    sync_dir(f->dir);
     free(aside);
     free(data);
     return code;

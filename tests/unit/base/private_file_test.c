@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/private_file.h"
@@ -10,6 +11,21 @@
 enum { PATH_SIZE = STORE_TEMP_SIZE + 16, TEXT_MAX = 64 };
 
 static char dir[STORE_TEMP_SIZE];
+
+static int directory_error; /* of the next fsync() of a directory */
+static bool was_renamed_at_sync;
+
+/* Replaces the C library's. */
+int fsync(int fd)
+{
+    struct stat found;
+    if (fstat(fd, &found) != 0 || !S_ISDIR(found.st_mode))
+        return (int)syscall(SYS_fsync, fd);
+    was_renamed_at_sync = faccessat(fd, "durable", F_OK, 0) == 0;
+    errno = directory_error;
+    directory_error = 0;
+    return errno == 0 ? 0 : -1;
+}
 
 static int setup(void **state)
 {
@@ -99,6 +115,19 @@ static void sets_errno_on_failure(void **state)
     assert_int_equal(errno, ENOENT);
 }
 
+static void syncs_directory_after_rename(void **state)
+{
+    (void)state;
+    char path[PATH_SIZE];
+    assert_true(private_file_write(path_of("durable", path), STR("a")));
+    assert_true(was_renamed_at_sync);
+    directory_error = EINVAL; /* not supported */
+    assert_true(private_file_write(path, STR("b")));
+    directory_error = EIO;
+    assert_false(private_file_write(path, STR("c")));
+    assert_int_equal(errno, EIO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +136,7 @@ int main(void)
         T(preserves_symlink),
         T(writes_to_fifo),
         T(sets_errno_on_failure),
+        T(syncs_directory_after_rename),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
