@@ -27,6 +27,10 @@ export class Disk {
         run('mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, this.image, this.dir);
     }
 
+    sync() {
+        run('sync', '--file-system', this.dir);
+    }
+
     // Drops all that was not synced. The disk rejects all access until powerOn().
     powerOff() {
         writeFileSync(join(this.dir, 'unsynced'), 'data');

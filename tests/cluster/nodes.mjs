@@ -44,7 +44,7 @@ export class Node extends Gateway {
     }
 
     admin(method, path, body, options = {}) {
-        return super.admin(method, path, body, { ...options, headers: { 'X-Key': KEY, ...options.headers } });
+        return super.admin(method, path, body, { timeout: TIMEOUT_MS / 3, ...options, headers: { 'X-Key': KEY, ...options.headers } });
     }
 
     async status() {

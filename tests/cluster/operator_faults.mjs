@@ -11,6 +11,7 @@ import { allHealthy, eventually } from './nodes.mjs';
 
 const REMOVED = 'this node was removed from the cluster';
 const hasSnapshot = (node) => existsSync(`${node.config.storage.dir}.snapshot`);
+const clusterFilesOf = (node) => readdirSync(join(node.config.storage.dir, 'cluster'));
 const backupsOf = (node) => readdirSync(node.config.storage.dir).filter((name) => name.startsWith('discarded-'));
 
 async function powerOff(nodes) {
@@ -34,7 +35,8 @@ const powerCut = (nodes, victims, hold, { clients }) => whileDown(victims, async
 const whileOff = ([node, other], action) => whileDown([node], async () => {
     await powerOff([node]);
     await changeSecret(other);
-    await action(node);
+    action(node);
+    node.host.disk.sync();
     await assertCurrent(await node.start());
 });
 
@@ -51,6 +53,7 @@ const restore = (nodes, { keys }) => whileDown([nodes[0]], async () => {
     await changeSecret(other);
     restoreDiskSnapshot(node);
     for (;;) {
+        node.host.disk.sync();
         const launched = node.launch();
         const symptom = await eventually(`${node.name} heals or says why not`, () => symptomOf(node, Object.keys(cures)) ?? node.isHealthy(nodes.length));
         if (symptom === true) return;
@@ -121,7 +124,9 @@ const removeAndAdd = ([node, ...others]) => whileDown([node], async () => {
     await assertExcluded(node);
     await rotated(others, before);
     await changeSecret(others[0]);
+    const files = clusterFilesOf(node);
     await powerOff([node]);
+    assert.deepEqual(clusterFilesOf(node), files, 'the power cut has undone a step of the removal');
     await node.start();
     await reports(node, REMOVED);
     await assertExcluded(node);

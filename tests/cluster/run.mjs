@@ -15,7 +15,7 @@ import { assertWritable, changeSecret } from './claims.mjs';
 import { Clients, prepare } from './clients.mjs';
 import { all, FAULTS as BASIC_FAULTS, GRACEFUL, restart } from './faults.mjs';
 import { Host, isolate, OUR_ADDRESS } from './hosts.mjs';
-import { allHealthy, Node, TIMEOUT_MS } from './nodes.mjs';
+import { allHealthy, eventually, Node, TIMEOUT_MS } from './nodes.mjs';
 import { OPERATOR_FAULTS } from './operator_faults.mjs';
 
 const FAULTS = { ...BASIC_FAULTS, ...OPERATOR_FAULTS };
@@ -91,10 +91,12 @@ async function checkHistory({ history, problems, counts }) {
     ];
 }
 
-process.once('exit', () => [...nodes, spare].forEach((node) => writeFileSync(join(OUT, `${node.name}.log`), node.earlier + node.log)));
+const saveLogs = () => [...nodes, spare].forEach((node) => writeFileSync(join(OUT, `${node.name}.log`), node.earlier + node.log));
+process.once('exit', saveLogs);
+setInterval(saveLogs, 10000);
 http.createServer({ keepAliveTimeout: 0 }, (request, response) => response.end('ok')).listen(8000, OUR_ADDRESS);
 await nodes[0].start();
-await prepare(nodes[0], `http://${OUR_ADDRESS}:8000`);
+await eventually('the routes exist', () => prepare(nodes[0], `http://${OUR_ADDRESS}:8000`).then(() => true));
 await Promise.all(nodes.slice(1).map((node) => node.start()));
 for (const node of nodes) node.others = hosts;
 await allHealthy(nodes);
