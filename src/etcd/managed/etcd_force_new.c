@@ -1,4 +1,8 @@
-/* A linearizable read detects whether there is a quorum: no member can serve it alone. */
+/* A linearizable read detects whether there is a quorum: no member can serve it alone.
+ *
+ * A forced start cuts the Raft log at its stored commit index. After a crash, the database of etcd
+ * 3.4 can be further than that, so a new member that replays the log would get other data. etcd
+ * therefore takes a snapshot, and restarts: it then sends its database to every new member. */
 #include "etcd/managed/etcd_force_new.h"
 
 #include <stdlib.h>
@@ -19,6 +23,7 @@ struct etcd_force_new {
     struct etcd_request *request;
     struct timeout retry;
     uint64_t until_ms;
+    bool is_forced; /* etcd runs with the flag */
 };
 
 static void destroy(struct etcd_force_new *a)
@@ -36,22 +41,38 @@ static void finish(struct etcd_force_new *a, const struct err *e)
     o.done(o.user, e);
 }
 
+static void set_forced(struct etcd_force_new *a, bool is_forced)
+{
+    a->is_forced = is_forced;
+    a->until_ms = loop_now_ms(a->options.loop) + TIMEOUT_MS;
+    etcd_process_force_new_cluster(a->options.process, is_forced);
+    timeout_set(&a->retry, PAUSE_MS);
+}
+
 static void on_recovered(void *user, const struct etcd_response *response)
 {
     struct etcd_force_new *a = user;
+    const bool ok = response->error.code == ERR_OK;
     a->request = NULL;
-    if (response->error.code != ERR_OK && loop_now_ms(a->options.loop) < a->until_ms) {
+    if (!ok && loop_now_ms(a->options.loop) < a->until_ms) {
         timeout_set(&a->retry, PAUSE_MS);
         return;
     }
-    /* the flag applies to one start, even a failed one */
-    etcd_process_force_new_cluster(a->options.process, false);
-    finish(a, &response->error);
+    const bool was_forced = a->is_forced;
+    if (was_forced) /* the flag applies to one start, even a failed one */
+        set_forced(a, false);
+    if (!ok || !was_forced)
+        finish(a, &response->error);
 }
 
 static void on_retry(struct timeout *t)
 {
     struct etcd_force_new *a = container_of(t, struct etcd_force_new, retry);
+    if (etcd_process_is_restarting(a->options.process) &&
+        loop_now_ms(a->options.loop) < a->until_ms) { /* the previous process may still respond */
+        timeout_set(t, PAUSE_MS);
+        return;
+    }
     a->request =
         etcd_client_probe(a->options.client, str_of(a->own_url), PROBE_MS, on_recovered, a);
 }
@@ -71,9 +92,7 @@ static void on_quorum_checked(void *user, const struct etcd_response *response)
     log_warn(
         "cluster",
         "recovering the cluster with this node as its only member: all other members are removed");
-    a->until_ms = loop_now_ms(a->options.loop) + TIMEOUT_MS;
-    etcd_process_force_new_cluster(a->options.process, true);
-    timeout_set(&a->retry, PAUSE_MS);
+    set_forced(a, true);
 }
 
 struct etcd_force_new *etcd_force_new_start(const struct etcd_force_new_options *options)

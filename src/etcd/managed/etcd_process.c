@@ -35,9 +35,9 @@ enum {
 
 static const char role[] = "dgate-etcd";
 
-/* The last argument. */
-static const char force_new_off[] = "--force-new-cluster=false";
-static const char force_new_on[] = "--force-new-cluster=true";
+/* The last arguments. etcd_force_new.c says why a forced start takes a snapshot at once. */
+static const char *const force_new_off[] = {"--snapshot-count=5000", "--force-new-cluster=false"};
+static const char *const force_new_on[] = {"--snapshot-count=1", "--force-new-cluster=true"};
 
 struct etcd_process {
     struct etcd_process_options options;
@@ -109,7 +109,6 @@ static void add_settings(struct etcd_process *p)
         "--heartbeat-interval=100",
         "--election-timeout=500",
         "--pre-vote",
-        "--snapshot-count=5000",
         "--quota-backend-bytes=2147483648",
         "--max-request-bytes=1572864",
         "--auto-compaction-retention=0",
@@ -139,7 +138,8 @@ static void make_arguments(struct etcd_process *p)
     add_urls(p);
     add_certificates(p);
     add_settings(p);
-    add(p, "%s", force_new_off);
+    for (size_t i = 0; i < ARRAY_LEN(force_new_off); i++)
+        add(p, "%s", force_new_off[i]);
     vec_push(&p->args, NULL);
 }
 
@@ -272,13 +272,15 @@ static void terminate(struct etcd_process *p)
 
 void etcd_process_force_new_cluster(struct etcd_process *p, bool force)
 {
-    char **last = &p->args.v[p->args.n - 2];
-    free(*last);
-    *last = mem_strdup(force ? force_new_on : force_new_off);
-    p->restarts = force && p->child != NULL;
+    char **last = &p->args.v[p->args.n - 1 - ARRAY_LEN(force_new_off)];
+    for (size_t i = 0; i < ARRAY_LEN(force_new_off); i++) {
+        free(last[i]);
+        last[i] = mem_strdup(force ? force_new_on[i] : force_new_off[i]);
+    }
+    p->restarts = p->child != NULL;
     if (p->restarts)
         terminate(p);
-    else if (force)
+    else
         timeout_set(&p->timer, 0);
 }
 

@@ -40,8 +40,8 @@ enum err_code etcd_process_start(const struct etcd_process_options *options,
     __attribute__((warn_unused_result));
 
 /* With true, restarts etcd with --force-new-cluster: it keeps its data and becomes the only member.
- * The flag applies to every later start until this is called with false. Do that once etcd
- * responds, so that other members can join. */
+ * The flag applies to every later start until this is called with false, which restarts etcd
+ * without it. Do that once etcd responds, so that other members can join. */
 void etcd_process_force_new_cluster(struct etcd_process *p, bool force);
 
 /* Restarts etcd, which then reads its CA bundle again. Fails, and leaves etcd running, if the

@@ -17,6 +17,7 @@
 #include "server/join/join_survey.h"
 
 enum { TIMEOUT_MS = 5000, SURVEY_AFTER_MS = 1500, REQUEST_MAX = 4096 };
+enum { UNMOVED_SURVEY_AFTER_MS = 5000 }; /* longer than an election */
 
 /* --- registering the address --- */
 
@@ -59,24 +60,35 @@ static void add_name(void *user, const struct etcd_member *member)
                                json_true());
 }
 
+static void add_id(void *user, const struct etcd_member *member)
+{
+    if (member->name.len == 0)
+        return;
+    (void)json_object_setn_new(user, member->name.p, member->name.len,
+                               json_pack("{s:o, s:o}", "id", json_sprintf("%" PRIx64, member->id),
+                                         "peer_url", json_text_string(member->peer_url)));
+}
+
 json_t *cluster_move_state(const struct cluster_move *m)
 {
     const struct cluster *c = m->recovery->cluster;
     struct replicated_engine_status s;
     struct lineage own = {0};
     json_t *members = json_object();
+    json_t *ids = json_object();
     replicated_engine_status_get(m->recovery->engine, &s);
     (void)!lineage_read(m->recovery->store, &own, NULL);
     etcd_members_each(c->members, add_name, members);
+    etcd_members_each(c->members, add_id, ids);
     const bool is_idle = m->recovery->done == NULL;
     const bool has_quorum = is_idle && s.log.writable && !cluster_has_moved(c);
     const bool is_stranded =
         is_idle && !s.log.writable && cluster_has_moved(c) && !c->identity.is_learner;
-    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:I, s:b, s:b}", "node_id", c->node, "cluster",
+    return json_pack("{s:s, s:o, s:s, s:o, s:o, s:I, s:I, s:b, s:b}", "node_id", c->node, "cluster",
                      json_sprintf("%" PRIx64, own.cluster), "voters", cluster_stored_voters(c),
-                     "members", members, "recovery", (json_int_t)own.recovery, "position",
-                     (json_int_t)own.position.count, "has_quorum", (int)has_quorum, "is_stranded",
-                     (int)is_stranded);
+                     "members", members, "ids", ids, "recovery", (json_int_t)own.recovery,
+                     "position", (json_int_t)own.position.count, "has_quorum", (int)has_quorum,
+                     "is_stranded", (int)is_stranded);
 }
 
 static json_int_t number_of(const json_t *state, const char *name)
@@ -94,6 +106,17 @@ static bool is_set(const json_t *state, const char *name)
     return json_is_true(json_object_get(state, name));
 }
 
+/* Returns true if the cluster has this node, at its address, under another member id than its data.
+ * Its etcd cannot learn that by itself if the others have moved since. */
+static bool is_superseded(const struct cluster *c, const json_t *own, const json_t *peer)
+{
+    const json_t *stored = json_object_get(json_object_get(own, "ids"), c->identity.name);
+    const json_t *current = json_object_get(json_object_get(peer, "ids"), c->node);
+    return stored != NULL && !c->identity.is_learner &&
+           str_eq(text_of(current, "peer_url"), str_of(c->peer_url)) &&
+           !str_eq(text_of(current, "id"), text_of(stored, "id"));
+}
+
 /* A member that is missing for any other reason than a recovery was removed, and stays so. */
 static void follow_peer(struct cluster *c, const json_t *own, const json_t *peer)
 {
@@ -103,6 +126,12 @@ static void follow_peer(struct cluster *c, const json_t *own, const json_t *peer
     } else if (cluster_has_moved(c) && number_of(peer, "recovery") > number_of(own, "recovery") &&
                !is_set(json_object_get(peer, "members"), c->identity.name)) {
         log_warn("cluster", "the cluster was recovered: this node rejoins as a new member");
+        cluster_rejoin_start(c, voters);
+    } else if (is_superseded(c, own, peer)) {
+        log_warn("cluster",
+                 "%s/data is damaged or was restored from an older snapshot: this node rejoins as "
+                 "a new member",
+                 c->files.dir);
         cluster_rejoin_start(c, voters);
     }
 }
@@ -227,12 +256,14 @@ void cluster_move_tick(struct cluster_move *m)
     }
     if (m->lost_ms == 0)
         m->lost_ms = now;
-    if (now - m->lost_ms < SURVEY_AFTER_MS || m->survey != NULL ||
-        (c->process != NULL && !cluster_has_moved(c)))
+    const bool is_unmoved = c->process != NULL && !cluster_has_moved(c);
+    if (now - m->lost_ms < (is_unmoved ? UNMOVED_SURVEY_AFTER_MS : SURVEY_AFTER_MS) ||
+        m->survey != NULL)
         return;
-    if (!m->has_logged && cluster_quorum_advice(c) != NULL)
+    if (!m->has_logged && cluster_quorum_advice(c) != NULL) {
         log_warn("cluster", "%s", cluster_quorum_advice(c));
-    m->has_logged = true;
+        m->has_logged = true;
+    }
     m->survey = join_survey_start(&(struct join_survey_options){
         .server = &c->options, .self = cluster_identity(c), .done = on_surveyed, .user = m});
 }
