@@ -61,17 +61,20 @@ soak: deps-test release ## run long load tests that detect memory and file descr
 	node tests/soak/shared_promises.mjs
 	node tests/soak/soak.mjs
 
-test-cluster: deps-test release ## inject faults into a cluster for 20 s and check linearizability (needs root and Go)
+test-cluster: deps-test release ## inject faults into a cluster for a minute and check linearizability (needs root and Go)
 	FAULT_SECONDS=20 node tests/cluster/run.mjs
+	FAULT_SECONDS=20 SEED=2 ONLY=operator node tests/cluster/run.mjs
 	tools/test-e2e tests/cluster/runbook.test.mjs tests/cluster/clones.test.mjs
 
 test-mixed: deps-test release ## test upgrades and mixed-version clusters; builds the earlier release from git history
 	tools/test-e2e tests/mixed/*.test.mjs
 
-soak-cluster: deps-test release ## like test-cluster, with 200 faults: three and five nodes, etcd 3.4 to 3.6
+soak-cluster: deps-test release ## like test-cluster, with 500 faults: three and five nodes, etcd 3.4 to 3.6
 	for version in 3.5 3.6; do DGATE_ETCD=$$(tools/etcd $$version) node --test tests/e2e/cluster/cluster_quota.test.mjs; done
 	FAULTS=100 NODES=3 SEED=3 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 	FAULTS=100 NODES=5 SEED=5 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
+	FAULTS=200 NODES=3 SEED=13 ETCD=3.4,3.5,3.6 ONLY=operator node tests/cluster/run.mjs
+	FAULTS=100 NODES=5 SEED=15 ETCD=3.4,3.5,3.6 ONLY=operator node tests/cluster/run.mjs
 
 interop: deps-interop release ## run third-party conformance suites: h2spec, gRPC, http-cache-tests, Keycloak, workerd (needs Go, npm, Java and Maven)
 	node tests/interop/h2spec.mjs

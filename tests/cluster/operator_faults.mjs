@@ -121,6 +121,7 @@ const removeAndAdd = ([node, ...others]) => whileDown([node], async () => {
     const before = (await node.status()).certificates.ca_fingerprint;
     await order(others[0], 'DELETE', `members/${node.name}`);
     await reports(node, REMOVED);
+    await eventually(`${node.name} has recorded its removal`, () => clusterFilesOf(node).includes('revoked'));
     await assertExcluded(node);
     await rotated(others, before);
     await changeSecret(others[0]);

@@ -1,12 +1,13 @@
-// Injects faults into a cluster, one at a time, while clients use all nodes. Needs root and Go.
+// Injects faults into a cluster, one at a time, while clients use all nodes. Needs root, loop devices and Go.
 //
 //     NODES=3 ETCD=3.4 FAULTS=200 SEED=1 node tests/cluster/run.mjs
 //
 // FAULT_SECONDS limits the duration, and ONLY=deaf,mute selects faults; ONLY=operator selects those of
 // operator_faults.mjs. With ETCD=3.4,3.5,3.6 the nodes do a rolling upgrade through these versions. REST_MS is a
-// client's mean time between calls. Logs and history stay in build/cluster/SEED/.
+// client's mean time between calls. A run tries each kind once, from number FIRST on, and then picks at random.
+// Logs and history stay in build/cluster/SEED/.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join, resolve } from 'node:path';
 import { setTimeout as rest } from 'node:timers/promises';
@@ -22,12 +23,17 @@ const FAULTS = { ...BASIC_FAULTS, ...OPERATOR_FAULTS };
 const setting = (name, usual) => Number(process.env[name] ?? usual);
 const [NODES, COUNT, SECONDS, SEED] = [setting('NODES', 3), setting('FAULTS', 200), setting('FAULT_SECONDS', 7200), setting('SEED', 1)];
 const KINDS = process.env.ONLY?.split(',').flatMap((kind) => (kind === 'operator' ? Object.keys(OPERATOR_FAULTS) : kind)) ?? Object.keys(FAULTS);
+const FIRST = setting('FIRST', 0);
 const REPEATABLE = KINDS.filter((kind) => kind !== 'long-away' || KINDS.length === 1); // that one takes as long as twenty others
 const VERSIONS = (process.env.ETCD ?? '3.4').split(',');
 const OUT = resolve(process.env.DGATE_BUILD ?? 'build', 'cluster', String(SEED));
 const CHECKER = join(OUT, 'checker');
 
 if (KINDS.some((kind) => !(kind in FAULTS))) throw new Error(`ONLY: there are ${Object.keys(FAULTS).join(', ')}`);
+if (!existsSync('/dev/loop-control')) {
+    console.log('cluster: SKIPPED, this machine has no loop devices');
+    process.exit(0);
+}
 mkdirSync(OUT, { recursive: true });
 execFileSync('go', ['build', '-buildvcs=false', '-o', CHECKER], { cwd: 'tests/cluster/checker' });
 const programs = VERSIONS.map((version) => execFileSync('tools/etcd', [version], { encoding: 'utf8' }).trim());
@@ -69,7 +75,7 @@ async function injectAll(clients) {
             node.config.cluster.etcd = program;
             await inject(clients, 'upgrade-etcd', [node, ...nodes.filter((other) => other !== node)], () => restart(node), true);
         }
-        const kind = KINDS[i] ?? REPEATABLE[random(REPEATABLE.length)];
+        const kind = i < KINDS.length ? KINDS[(i + FIRST) % KINDS.length] : REPEATABLE[random(REPEATABLE.length)];
         const over = shuffled().then((order) => inject(clients, kind, order, FAULTS[kind], kind in GRACEFUL));
         if (i === 0) clients.press(nodes, over);
         await over;
@@ -102,7 +108,7 @@ for (const node of nodes) node.others = hosts;
 await allHealthy(nodes);
 await changeSecret(nodes[0]);
 const clients = new Clients(nodes, seeded(SEED), setting('REST_MS', 40));
-await until('the clients are at work', () => clients.counts.answered > 200, TIMEOUT_MS);
+await until('the clients are at work', () => clients.counts.answered > 50, TIMEOUT_MS);
 // A cluster that does not recover fails the run. Its history is still checked.
 const recovered = await injectAll(clients).then(() => true, (error) => void clients.problems.unshift(error.message));
 await clients.finish(recovered ? nodes : []);
