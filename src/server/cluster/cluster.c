@@ -112,6 +112,8 @@ static void on_removed(void *user)
         cluster_rejoin_start(c, str_of(cluster_stored_voters(c)));
         return;
     }
+    if (!c->files.is_revoked) /* after the CA rotation, no member may be able to tell it again */
+        cluster_files_revoke(&c->files);
     c->is_removed = true;
     c->is_rejoining = false;
     if (c->members != NULL)

@@ -1,8 +1,9 @@
-// What a recovery leaves for the nodes that come back later. tests/cluster/ adds power cuts.
+// What a recovery or a removal leaves for the nodes that come back later. tests/cluster/ adds power cuts.
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { status } from '../lib/cluster.mjs';
 import { allVote, withFleet } from '../lib/fleet.mjs';
 import { changeHost, restoreDiskSnapshot, takeDiskSnapshot } from '../lib/operator_actions.mjs';
 
@@ -26,4 +27,14 @@ test('after a recovery, a member gets a snapshot, and rejoins from a disk that k
     await allVote(nodes);
     await c.route('rejoined');
     await Promise.all([c.serves('missed'), a.serves('rejoined')]);
+}));
+
+test('a removed founder without join remembers its removal', () => withFleet(async (fleet) => {
+    const [a, b, c] = await fleet.cluster('abc');
+    await b.cluster('remove a');
+    await a.reports('this node was removed from the cluster');
+    await Promise.all([a, b, c].map((node) => node.stop()));
+    await a.joins().start();
+    assert.deepEqual([(await status(a)).state, (await a.admin('GET', '/readyz')).status], ['removed', 503]);
+    assert.ok(!existsSync(join(a.config.storage.dir, 'cluster/ca.key')));
 }));
