@@ -108,7 +108,7 @@ for (const node of nodes) node.others = hosts;
 await allHealthy(nodes);
 await changeSecret(nodes[0]);
 const clients = new Clients(nodes, seeded(SEED), setting('REST_MS', 40));
-await until('the clients are at work', () => clients.counts.answered > 50, TIMEOUT_MS);
+await until('the clients are at work', () => clients.counts.answered > 200, TIMEOUT_MS);
 // A cluster that does not recover fails the run. Its history is still checked.
 const recovered = await injectAll(clients).then(() => true, (error) => void clients.problems.unshift(error.message));
 await clients.finish(recovered ? nodes : []);
