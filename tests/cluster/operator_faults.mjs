@@ -174,7 +174,6 @@ const recover = ([survivor, ...lost], { clients }, isBehind) => whileDown([survi
             await survivor.stop();
             await eventually('a change is missed', () => lost[0].put('document', { id: 'missed', collection: 'ballast', data: 1 }));
             await all(lost, (node) => eventually(`${node.name} has it`, async () => (await node.admin('GET', path)).status === 200));
-            for (const node of lost) for (const name of backupsOf(node)) rmSync(join(node.config.storage.dir, name), { recursive: true });
         }
         await powerOff(lost);
     });
@@ -182,12 +181,13 @@ const recover = ([survivor, ...lost], { clients }, isBehind) => whileDown([survi
     await assertReadOnly(survivor);
     await order(survivor, 'POST', 'found-again', { node_id: survivor.name });
     await changeSecret(survivor);
+    for (const node of lost) for (const name of backupsOf(node)) rmSync(join(node.config.storage.dir, name), { recursive: true });
     lost.forEach(isBehind ? wipeClusterDirectory : wipeDisk);
     await all(lost, (node) => node.start());
     await allHealthy([survivor, ...lost]);
     for (const node of isBehind ? lost : []) {
         assert.equal((await node.admin('GET', path)).status, 404, `${node.name} keeps a change that the cluster lacks`);
-        assert.equal(backupsOf(node).length, 1, `${node.name} has saved no backup`);
+        assert.equal(backupsOf(node).length, 1, `the backups of ${node.name}`);
     }
 });
 
