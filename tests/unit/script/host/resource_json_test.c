@@ -54,17 +54,21 @@ static void assert_declared(enum model_kind kind, struct buf *b, const char *nam
     assert_non_null(exposed);
     const struct str declared = interface(name);
     const struct fields_table table = fields_of(kind);
+    size_t absent = 0; /* fields that are declared optional, and not set here */
     for (size_t i = 0; i < table.n; i++) {
         char type[LINE_MAX] = "";
         char line[2 * LINE_MAX];
-        if (json_object_get(exposed, table.v[i].name) == NULL)
+        if (json_object_get(exposed, table.v[i].name) == NULL) {
+            (void)snprintf(line, sizeof(line), "\n    readonly %s?: ", table.v[i].name);
+            absent += str_contains(declared, str_of(line)) ? 1U : 0U;
             continue;
+        }
         type_of(&table.v[i], type);
         (void)snprintf(line, sizeof(line), "\n    readonly %s: %s;\n", table.v[i].name, type);
         if (!str_contains(declared, str_of(line)))
             fail_msg("interface %s lacks%s", name, line);
     }
-    assert_int_equal(count(declared, "\n    readonly "), json_object_size(exposed));
+    assert_int_equal(count(declared, "\n    readonly "), json_object_size(exposed) + absent);
     json_decref(exposed);
     buf_clear(b);
 }
