@@ -1,3 +1,5 @@
+#include <fcntl.h>
+
 #include "io/ipc.h"
 #include "process/messages.h"
 #include "process/worker_links.h"
@@ -19,6 +21,7 @@ struct fixture {
     struct launch launch;
     struct scoreboard *scoreboard;
     int listen_fd;
+    int lock_fd;
     struct worker_links *links;
     uint64_t confirm_ms;
     struct worker_links_call *call; /* the most recent call */
@@ -112,6 +115,17 @@ static void worker_reaped(const struct fixture *w, uint32_t i)
     atomic_store(&w->scoreboard->worker[i].applied, 0);
 }
 
+/* LMDB expects one user per process: when one closes and finds no other process's lock, 0.9.31
+ * destroys the shared mutexes. An open file description lock counts as another process's. */
+static int hold_store(const char *dir)
+{
+    char path[256];
+    (void)snprintf(path, sizeof(path), "%s/lock.mdb", dir);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_RDLCK, .l_len = 1}), 0);
+    return fd;
+}
+
 static void fixture_init(struct fixture *w, uint64_t confirm_ms)
 {
     struct err e = {0};
@@ -131,6 +145,7 @@ static void fixture_init(struct fixture *w, uint64_t confirm_ms)
     w->state.publish = publish;
     w->state.when_served = when_served;
     w->state.user = w;
+    w->lock_fd = hold_store(w->launch.store_dir);
 }
 
 static void fixture_finish(struct fixture *w)
@@ -138,6 +153,7 @@ static void fixture_finish(struct fixture *w)
     for (uint32_t i = 0; i < WORKERS; i++)
         worker_kill(&w->workers[i]);
     worker_links_close(w->links);
+    (void)close(w->lock_fd);
     state_finish(&w->state);
     scoreboard_unmap(w->scoreboard);
     (void)close(w->listen_fd);

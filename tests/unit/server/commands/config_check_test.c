@@ -54,7 +54,9 @@ static void test_with_a_state(void **state)
     struct err e = {0};
     store_temp_create(dir);
     assert_int_equal(store_open(dir, STORE_READ_WRITE, (size_t)MAP_MB << 20, &s, &e), ERR_OK);
+    store_close(s); /* LMDB allows one environment per store and process */
     assert_false(check(dir, ROUTE));
+    assert_int_equal(store_open(dir, STORE_READ_WRITE, (size_t)MAP_MB << 20, &s, &e), ERR_OK);
     struct str key = STR("service\0default\0s");
     assert_int_equal(store_write_begin(s, &w, &e), ERR_OK);
     assert_int_equal(

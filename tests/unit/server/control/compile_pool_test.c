@@ -445,8 +445,8 @@ static int recv_request(void)
     if (len >= sizeof(request))
         _exit(EXIT_FAILURE);
     recv_bytes(request, len);
-    if (sscanf(request, "{\"id\":%d,", &id) != 1 &&                 /* NOLINT(cert-err34-c) */
-        sscanf(request, "{\"validate\":true,\"id\":%d,", &id) != 1) /* NOLINT(cert-err34-c) */
+    if (sscanf(request, "{\"id\":%d,", &id) != 1 &&                   /* NOLINT(cert-err34-c) */
+        sscanf(request, "{\"jsonSchema\":true,\"id\":%d,", &id) != 1) /* NOLINT(cert-err34-c) */
         _exit(EXIT_FAILURE);
     return id;
 }
