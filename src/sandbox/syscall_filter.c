@@ -33,6 +33,8 @@ static const int BASIC_CALLS[] = {
     SCMP_SYS(statfs), SCMP_SYS(fstatfs), SCMP_SYS(access), SCMP_SYS(faccessat),
     SCMP_SYS(faccessat2), SCMP_SYS(readlink), SCMP_SYS(readlinkat), SCMP_SYS(getdents64),
     SCMP_SYS(getcwd),
+    /* Debian 13's JavaScriptCore and c-ares watch files */
+    SCMP_SYS(inotify_init1), SCMP_SYS(inotify_add_watch), SCMP_SYS(inotify_rm_watch),
     /* memory; the JIT needs it writable and executable */
     SCMP_SYS(brk), SCMP_SYS(mmap), SCMP_SYS(munmap), SCMP_SYS(mremap), SCMP_SYS(mprotect),
     SCMP_SYS(madvise), SCMP_SYS(mincore), SCMP_SYS(membarrier),
@@ -57,10 +59,9 @@ static const int BASIC_CALLS[] = {
 };
 
 static const int NETWORK_CALLS[] = {
-    /* the event loop; newer versions of c-ares can watch resolv.conf */
+    /* the event loop */
     SCMP_SYS(epoll_create1), SCMP_SYS(epoll_ctl), SCMP_SYS(epoll_wait), SCMP_SYS(epoll_pwait),
-    SCMP_SYS(epoll_pwait2), SCMP_SYS(pselect6), SCMP_SYS(io_uring_enter), SCMP_SYS(inotify_init1),
-    SCMP_SYS(inotify_add_watch), SCMP_SYS(inotify_rm_watch),
+    SCMP_SYS(epoll_pwait2), SCMP_SYS(pselect6), SCMP_SYS(io_uring_enter),
     /* sockets: no bind() and no listen() */
     SCMP_SYS(accept4), SCMP_SYS(connect), SCMP_SYS(shutdown), SCMP_SYS(sendmsg),
     SCMP_SYS(sendmmsg), SCMP_SYS(recvmsg), SCMP_SYS(setsockopt), SCMP_SYS(getsockopt),
