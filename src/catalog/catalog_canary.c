@@ -65,8 +65,16 @@ struct script_program *catalog_canary_link(struct catalog_canary *t, struct cata
 {
     size_t count = 0;
     const char *missing = NULL;
-    if (t->program != NULL || t->link_failed)
-        return t->program;
+    if (t->link_failed)
+        return NULL;
+    if (t->program != NULL) {
+        const struct err *why = script_start_error(t->program);
+        if (why == NULL)
+            return t->program;
+        *e = *why;
+        t->link_failed = true;
+        return NULL;
+    }
     const struct model_module **list = catalog_route_modules(r, t->module, &count, &missing);
     const enum err_code rc = missing != NULL
                                  ? err_set(e, ERR_NOT_FOUND, "module %s does not exist", missing)

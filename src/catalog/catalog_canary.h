@@ -39,7 +39,7 @@ struct catalog_canary *catalog_canary_create(struct catalog_route *r, const stru
 void catalog_canary_destroy(struct catalog_canary *t); /* t may be NULL */
 
 /* Returns the route's program with the canary, linking it on first use. The result is borrowed.
- * Returns NULL if linking fails; only the first failure sets e. */
+ * Returns NULL if linking or the start has failed; only the first failure sets e. */
 struct script_program *catalog_canary_link(struct catalog_canary *t, struct catalog_route *r,
                                            struct script_vm *vm, struct err *e);
 

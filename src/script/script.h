@@ -315,8 +315,9 @@ struct script_exchange {
     bool streams_body;
     /* a module listens to request.signal: the run lasts as long as the response */
     bool watches_client;
-    /* For a program with SCRIPT_REQUEST_FINISHED, set before the run is detached or cancelled. The
-     * run then switches to this copy, and waits for script_finish_begin(). */
+    /* For a program with SCRIPT_REQUEST_FINISHED, or if script_run_must_queue_cancel(): set before
+     * the run is detached or cancelled. The run then switches to this copy, and waits for
+     * script_finish_begin(). */
     struct script_exchange *successor;
 };
 
@@ -477,6 +478,10 @@ void script_run_detach(struct script_run *r);
  * like script_run_detach(). The current call continues until its promise settles, within the same
  * limits. */
 void script_run_cancel(struct script_run *r);
+
+/* Returns true if ending the run now would run abort listeners or a stream's cancel() out of turn.
+ * They wait in the fair queue if the exchange has a successor. */
+bool script_run_must_queue_cancel(const struct script_run *r, bool is_disconnected);
 
 /* Calls the requestFinished function of each module that the request reached, and takes ownership
  * of r, which has switched to its exchange's successor. outcome is JSON, as js/runtime/finished.ts

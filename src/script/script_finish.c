@@ -54,7 +54,16 @@ void script_finish_begin(struct script_run *r, struct str outcome, void (*releas
     *r->finish = (struct script_finish){outcome, r->program->finisher_count, release, user};
     script_wait_until_adjust(r, 1);
     ilist_push(&r->vm->detached, &r->detached_node); /* a draining worker waits for it */
-    script_run_call(r, SCRIPT_REQUEST_FINISHED, outcome, on_done, r);
+    if (!r->is_cancel_queued)
+        script_finish_call(r);
+}
+
+void script_finish_call(struct script_run *r)
+{
+    if (r->finish->calls_left > 0)
+        script_run_call(r, SCRIPT_REQUEST_FINISHED, r->finish->outcome, on_done, r);
+    else
+        end_calls(r);
 }
 
 void script_finish_destroy(struct script_finish *f)

@@ -137,6 +137,29 @@ void script_job_load(struct script_run *r, void (*load)(void *user))
     j->load = load;
 }
 
+static void run_cancel(struct script_queue_item *item, uint64_t waited_ns)
+{
+    (void)waited_ns;
+    const struct script_job j = take(item);
+    script_run_cancel_now(j.run, j.ticket);
+}
+
+void script_job_cancel(struct script_run *r, double ticket)
+{
+    struct script_job *first = add(r, run_cancel);
+    first->ticket = ticket;
+    r->is_cancel_queued = true;
+    /* Continuations must find the signal aborted. Requeue them, oldest first. */
+    for (struct ilist_node *n = r->pending.head.prev; n != &first->pending.node; n = n->prev) {
+        struct script_pending *p = container_of(n, struct script_pending, node);
+        if (p->kind != &kind)
+            continue;
+        struct script_job *j = container_of(p, struct script_job, pending);
+        script_queue_remove(&j->item);
+        script_queue_add(&r->vm->queue, &r->program->realm->share, &j->item);
+    }
+}
+
 static void run_end(struct script_queue_item *item, uint64_t waited_ns)
 {
     (void)waited_ns;

@@ -25,6 +25,9 @@ void script_job_settle(struct script_run *r, double ticket, enum script_run_sett
 /* Queues load(r->user), which runs the top-level code of a program. */
 void script_job_load(struct script_run *r, void (*load)(void *user));
 
+/* Queues script_run_cancel_now(), ahead of the run's other jobs. */
+void script_job_cancel(struct script_run *r, double ticket);
+
 /* Queues the destruction of a detached run, which rejects what its code still awaits. */
 void script_job_end(struct script_run *r);
 

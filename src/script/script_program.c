@@ -285,15 +285,6 @@ enum err_code script_program_load(struct script_program *p,
     return ERR_OK;
 }
 
-/* A canary is never queued, because its request falls back to the stable modules if it fails. */
-static bool has_canary(const struct model_module *const *modules, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (str_of(modules[i]->version_of).len > 0)
-            return true;
-    return false;
-}
-
 enum err_code script_program_create(struct script_vm *vm, const struct model_route *route,
                                     const struct model_module *const *modules, size_t count,
                                     struct script_program **ret, struct err *e)
@@ -319,8 +310,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
         (struct script_call_site){.ns = str_of(realm->ns),
                                   .route = str_of(p->route),
                                   .program = script_program_fingerprint(route, modules, count)};
-    const bool is_queued =
-        realm->programs > 0 && script_job_must_wait(realm) && !has_canary(modules, count);
+    const bool is_queued = script_job_must_wait(realm);
     ilist_init(&p->runs);
     ilist_push(&engine->programs, &p->node);
     realm->programs++;

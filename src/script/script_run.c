@@ -136,7 +136,8 @@ static void stop_detached(struct script_run *r, enum script_status status)
     char text[LIMIT_TEXT_MAX];
     if (status == SCRIPT_WALL) {
         (void)snprintf(text, sizeof(text), "%s did not settle within %llu ms (limit wall)",
-                       r->finish != NULL ? "the work of requestFinished or ctx.waitUntil()"
+                       r->program->finisher_count > 0
+                           ? "the work of requestFinished or ctx.waitUntil()"
                        : r->is_cancelled ? "the work of a cancelled request"
                                          : "the promise passed to ctx.waitUntil()",
                        (unsigned long long)r->module->limits.wall_ms);
@@ -152,7 +153,7 @@ static void stop_detached(struct script_run *r, enum script_status status)
 static void stop(struct script_run *r, enum script_status status)
 {
     r->vm->limit_hits[limit_of(status)]++;
-    if (r->x == NULL || (r->finish != NULL && !r->calling)) {
+    if (r->x == NULL || (r->finish != NULL && !r->calling && !r->is_cancel_queued)) {
         stop_detached(r, status);
         return;
     }
@@ -350,6 +351,7 @@ void script_run_enter(struct script_run *r, struct str error_text)
 {
     struct script_vm *vm = r->vm;
     const enum script_function f = r->function;
+    r->has_entered = true;
     if (f == SCRIPT_ERROR_HANDLER)
         discard_response(r);
     if (r->program->has_fetch_handler)
@@ -481,6 +483,7 @@ static bool drop_pending(struct script_run *r)
 
 void script_run_abandon(struct script_run *r)
 {
+    r->is_cancel_queued = false;
     stop(r, SCRIPT_HEAP);
     (void)drop_pending(r);
 }
@@ -537,10 +540,48 @@ bool script_run_defer_end(struct script_run *r)
     return true;
 }
 
+static bool must_notify(const struct script_run *r)
+{
+    return r->program->has_fetch_handler || (r->calling && !r->ended) || r->body_stream.ticket > 0;
+}
+
+bool script_run_must_queue_cancel(const struct script_run *r, bool is_disconnected)
+{
+    return (is_disconnected ? r->has_entered && must_notify(r) : r->body_stream.ticket > 0) &&
+           script_job_must_wait(r->program->realm);
+}
+
+/* Closes the response body without entering JavaScript, and queues the notification. */
+static void queue_cancel(struct script_run *r)
+{
+    struct script_body_stream *body = &r->body_stream;
+    script_job_cancel(r, body->ticket);
+    body->ticket = 0;
+    body->finished = true;
+    timeout_clear(&body->idle);
+}
+
+void script_run_cancel_now(struct script_run *r, double ticket)
+{
+    if (r->is_cancelled)
+        notify(r, REALM_CLIENT_DISCONNECTED);
+    if (r->is_cancel_queued) { /* else the run was abandoned meanwhile */
+        r->body_stream.ticket = ticket;
+        r->vm->bindings->body_drop(r);
+    }
+    if (!r->is_cancel_queued)
+        return;
+    r->is_cancel_queued = false;
+    if (r->finish != NULL)
+        script_finish_call(r);
+}
+
 void script_run_detach(struct script_run *r)
 {
     if (r == NULL)
         return;
+    if (r->x->successor != NULL && !r->is_cancelled && script_run_must_queue_cancel(r, false))
+        queue_cancel(r);
     const struct script_program *p = r->program;
     discard_call(r);
     r->awaits_service = p->has_fetch_handler && p->has_service && !r->x->response_sent &&
@@ -576,11 +617,13 @@ void script_run_detach(struct script_run *r)
 
 void script_run_cancel(struct script_run *r)
 {
-    const bool must_notify =
-        r->program->has_fetch_handler || (r->calling && !r->ended) || r->body_stream.ticket > 0;
+    const bool is_notified = must_notify(r);
+    const bool is_queued = r->x->successor != NULL && script_run_must_queue_cancel(r, true);
     r->is_cancelled = true;
     discard_call(r);
-    if (must_notify)
+    if (is_queued)
+        queue_cancel(r);
+    else if (is_notified)
         notify(r, REALM_CLIENT_DISCONNECTED);
     script_run_detach(r);
 }

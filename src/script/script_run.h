@@ -49,6 +49,8 @@ struct script_run {
     bool awaits_service;
     bool has_dropped_awaited; /* an awaited operation was dropped; JavaScript does not know yet */
     bool is_end_queued;       /* see script_job_end() */
+    bool has_entered;         /* JavaScript knows the request */
+    bool is_cancel_queued;    /* see script_job_cancel() */
     struct ilist_node detached_node; /* in the VM's detached runs */
     struct ilist_node slot_node;     /* in the realm's detached runs; unlinked: holds no slot */
 
@@ -108,6 +110,10 @@ void script_run_shed(struct script_run *r);
 /* Prepares the destruction of a run whose request has ended. Returns true if that would enter
  * JavaScript out of turn and was queued instead. The run must then be detached. */
 bool script_run_defer_end(struct script_run *r);
+
+/* Runs the abort listeners of a cancelled run, then cancels the response body that had ticket (0:
+ * none). The run has switched to its exchange's successor. */
+void script_run_cancel_now(struct script_run *r, double ticket);
 
 /* Counts and logs an exceeded limit that the module sees as an exception. */
 void script_run_limit_exceeded(struct script_run *r, enum script_limit limit);

@@ -140,6 +140,8 @@ void script_start_queue(struct script_program *p, const struct model_module *con
     s->queued_count = count;
     for (size_t i = 0; i < count; i++) {
         s->queued[i].name = mem_strdup(modules[i]->name);
+        if (modules[i]->version_of != NULL)
+            s->queued[i].version_of = mem_strdup(modules[i]->version_of);
         s->queued[i].compiled = json_incref(modules[i]->compiled);
     }
     /* The run is in a call, so that on_done() learns if the realm is abandoned meanwhile. */
@@ -157,6 +159,7 @@ void script_start_destroy(struct script_start *s)
     arena_finish(&s->arena);
     for (size_t i = 0; i < s->queued_count; i++) {
         free(s->queued[i].name);
+        free(s->queued[i].version_of);
         json_decref(s->queued[i].compiled);
     }
     free(s->queued);

@@ -210,9 +210,11 @@ void proxy_modules_end(struct proxy_request *r)
     r->run = NULL;
     r->times.cpu_ns += script_run_cpu_ns(run);
     r->modules->pending = false;
-    if (proxy_request_has_function(r, SCRIPT_REQUEST_FINISHED))
+    const bool is_disconnected = r->abort_reason != NULL && !r->down->end_sent;
+    if (proxy_request_has_function(r, SCRIPT_REQUEST_FINISHED) ||
+        script_run_must_queue_cancel(run, is_disconnected))
         module_finish_prepare(r, run);
-    if (r->abort_reason != NULL && !r->down->end_sent)
+    if (is_disconnected)
         script_run_cancel(run);
     else
         script_run_detach(run);

@@ -36,10 +36,37 @@ static void on_started(struct script_waiter *w)
         loop_schedule(r->proxy->loop, &r->wake);
 }
 
-/* Top-level code may await. The first requests are suspended until it completes. */
+/* Returns the route's current program, or NULL with e set. */
+static struct script_program *find_program(struct proxy_request *r, struct err *e)
+{
+    struct script_program *program = NULL;
+    if (catalog_route_canary(r->route) != NULL)
+        program = module_canary_choose(r);
+    return program != NULL ? program
+                           : catalog_route_link(r->route, catalog_vm(r->proxy->catalog), e);
+}
+
+static bool is_failed_canary(const struct proxy_request *r)
+{
+    return r->canary != NULL && r->canary->is_canary && script_start_error(r->program) != NULL &&
+           catalog_route_is_current(r->route) && catalog_route_has_program(r->route);
+}
+
+/* Top-level code may await, or wait in the fair queue. The first requests are suspended until it
+ * completes. */
 static enum proxy_action wait_for_start(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
+    if (is_failed_canary(r)) { /* choosing again rolls it back */
+        struct err e;
+        r->canary = NULL;
+        struct script_program *program = find_program(r, &e);
+        if (program == NULL)
+            return fail_to_load(r, &e);
+        struct script_program *failed = r->program;
+        r->program = script_program_ref(program);
+        script_program_unref(failed);
+    }
     if (script_start_is_pending(r->program)) {
         m->waiter.started = on_started;
         if (!ilist_linked(&m->waiter.node))
@@ -61,16 +88,6 @@ enum proxy_action proxy_program_retain(struct proxy_request *r)
     if (program != NULL)
         r->program = script_program_ref(program);
     return PROXY_NEXT;
-}
-
-/* Returns the route's current program, or NULL with e set. */
-static struct script_program *find_program(struct proxy_request *r, struct err *e)
-{
-    struct script_program *program = NULL;
-    if (catalog_route_canary(r->route) != NULL)
-        program = module_canary_choose(r);
-    return program != NULL ? program
-                           : catalog_route_link(r->route, catalog_vm(r->proxy->catalog), e);
 }
 
 enum proxy_action proxy_program_link(struct proxy_request *r)

@@ -132,6 +132,82 @@ test('a busy namespace does not hold up another one', (t) => withUpstream(respon
         });
     })));
 
+/** Calls act for CLIENTS connected requests at once. Checks that "late" overtakes most of their spins. */
+async function overtake(gateway, namespace, pathOf, isParked, act) {
+    const from = gateway.log.length;
+    const count = (mark, text = gateway.log.slice(from)) => text.split(mark).length - 1;
+    const clients = Array.from({ length: CLIENTS }, (_, i) =>
+        http.request(`${gateway.proxyUrl}${pathOf(i)}`, { agent: false, headers: { Host: `${namespace}.test`, 'X-Beta': '1' } }));
+    const statuses = clients.map((client) => new Promise((done) => {
+        client.on('response', (res) => done(res.on('error', () => {}).resume().statusCode)).on('error', done);
+        if (isParked) client.end();
+    }));
+    await until('the burst is ready', () => clients.every(({ socket }) => socket?.connecting === false) && count('<parked>') === (isParked ? CLIENTS : 0));
+    const late = getIn(gateway, 'late');
+    await until('the late request is parked', () => gated.length === 1);
+    const [{ pid }] = gateway.children('worker');
+    process.kill(pid, 'SIGSTOP');
+    try {
+        for (const client of clients) await new Promise((done) => act(client, done));
+        await new Promise((done) => gated.pop().end('x', done));
+    } finally {
+        process.kill(pid, 'SIGCONT');
+    }
+    assert.equal((await late).text, 'done');
+    await until('all have run', () => count('<spin>') === CLIENTS && count('<late>') === 1);
+    const ahead = count('<spin>', gateway.log.slice(from).split('<late>')[0]);
+    assert.ok(ahead < CLIENTS / 2, `${ahead} of ${CLIENTS} spins ran before the other namespace`);
+    return { from, count, statuses: await Promise.all(statuses) };
+}
+
+test('cancellations and every kind of top-level code wait in the queue', (t) => withUpstream(respond, (upstream) =>
+    withGateway({ workers: 1, limits: { module_queue_ms: 0, module_cpu_ms: 1000, module_log_rate: 10000 } }, async (gateway) => {
+        await addBurstNamespaces(gateway, upstream);
+        const CANCELS = {
+            'abort listener': 'request.signal.addEventListener("abort", cleanUp); console.log("<parked>"); await new Promise((done) => request.signal.addEventListener("abort", done)); return new Response("");',
+            'cancel() of a stream': 'return new Response(new ReadableStream({ pull() { console.log("<parked>"); return new Promise(() => {}); }, cancel: cleanUp }, { highWaterMark: 0 }));',
+        };
+        for (const [index, [kind, body]] of Object.entries(CANCELS).entries()) {
+            for (const hasFinisher of [false, true]) {
+                await t.test(hasFinisher ? `${kind}, then requestFinished` : kind, async () => {
+                    const namespace = `cancel${index}${hasFinisher}`;
+                    await addNamespace(gateway, namespace, `import { asyncSleep } from "dgate"; ${SPIN}
+                        ${hasFinisher ? 'export const requestFinished = (ctx) => console.log(`<finished ${ctx.request().path}>`);' : ''}
+                        export default { async fetch(request, env, ctx) {
+                            const cleanUp = () => {
+                                spin();
+                                const path = new URL(request.url).pathname;
+                                console.log("<cancelled " + path + " " + request.headers.get("x-beta") + ">");
+                                ctx.waitUntil(asyncSleep(0.001).then(() => console.log("<kept>")));
+                            };
+                            ${body}
+                        } };`);
+                    const { from, count } = await overtake(gateway, namespace, (i) => `/${i}`, true, (client, done) => client.socket.once('close', done).destroy());
+                    await until('the work of waitUntil() has run', () => count('<kept>') === CLIENTS);
+                    for (let i = 0; i < CLIENTS; i++)
+                        await gateway.logged(new RegExp(`<cancelled /${i} 1>${hasFinisher ? `[^]*<finished /${i}>` : ''}`), from);
+                });
+            }
+        }
+        const STARTS = {
+            canary: { canary: 'spin(); export const requestHandler = () => new Response("", { status: 201 });', status: 201 },
+            'canary that fails': { canary: 'spin(); throw new Error("broken");', status: 200 },
+            // No load succeeds, so each program is the first of its namespace.
+            'first program': { base: 'spin(); throw new Error("broken");', status: 500 },
+        };
+        for (const [index, [kind, { base = 'export const requestHandler = () => new Response("");', canary, status }]] of Object.entries(STARTS).entries()) {
+            await t.test(kind, async () => {
+                const namespace = `start${index}`;
+                await addNamespace(gateway, namespace, `${SPIN} ${base}`);
+                if (canary) await gateway.put('module', { namespace, name: 'm2', moduleType: 'javascript', payloadRaw: `${SPIN} ${canary}`, versionOf: 'm', header: 'X-Beta' });
+                for (let i = 0; i < CLIENTS; i++) await gateway.put('route', { namespace, name: `r${i}`, paths: [`/${i}`], methods: ['GET'], modules: ['m'] });
+                const { from, statuses } = await overtake(gateway, namespace, (i) => `/${i}`, false, (client, done) => client.end(done));
+                assert.deepEqual(statuses, statuses.map(() => status));
+                if (kind === 'canary that fails') await until('all are rolled back', () => gateway.log.slice(from).split('is rolled back').length - 1 === CLIENTS);
+            });
+        }
+    })));
+
 test('an overloaded namespace sheds its own load', () =>
     withGateway({ workers: 1, limits: { module_queue_ms: 100, module_stops_max: 2 } }, async (gateway) => {
         await addNamespace(gateway, 'quiet', 'export const requestHandler = () => new Response("quiet");');
