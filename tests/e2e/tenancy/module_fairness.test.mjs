@@ -182,7 +182,7 @@ test('cancellations and every kind of top-level code wait in the queue', (t) => 
                             };
                             ${body}
                         } };`);
-                    const { from, count } = await overtake(gateway, namespace, (i) => `/${i}`, true, (client, done) => client.socket.once('close', done).destroy());
+                    const { from, count } = await overtake(gateway, namespace, (i) => `/${i}`, true, (client, done) => client.socket.once('close', done).resetAndDestroy());
                     await until('the work of waitUntil() has run', () => count('<kept>') === CLIENTS);
                     for (let i = 0; i < CLIENTS; i++)
                         await gateway.logged(new RegExp(`<cancelled /${i} 1>${hasFinisher ? `[^]*<finished /${i}>` : ''}`), from);
