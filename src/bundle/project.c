@@ -203,9 +203,9 @@ static bool has_alias(const char *folder, struct str specifier)
     struct str text = buf_str(&file);
     while (has_text && !found && next_string(&text, &word)) {
         if (str_eq(word, STR("baseUrl")) && next_string(&text, &word)) {
-            char base[PATH_BYTES_MAX];
-            (void)snprintf(base, sizeof(base), "../%.*s", STR_ARG(word));
-            char *at = project_join(path, base);
+            char relative[PATH_BYTES_MAX];
+            (void)snprintf(relative, sizeof(relative), "../%.*s", STR_ARG(word));
+            char *at = project_join(path, relative);
             found = has_file(at, specifier);
             free(at);
         } else {

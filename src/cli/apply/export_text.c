@@ -9,6 +9,7 @@
 #include "config/load/resource_file.h"
 
 /* Counts the values of a tree, and stops soon after max. */
+/* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
 static size_t count_values(json_t *value, size_t max)
 {
     size_t n = 1;

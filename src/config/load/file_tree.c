@@ -185,6 +185,7 @@ static bool escape_scalar(void *user, const char *path, int line, struct str tex
     return true;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
 static bool has_variable(json_t *value)
 {
     bool found = str_contains(json_text_str(value), STR("${"));

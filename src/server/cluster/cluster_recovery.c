@@ -20,12 +20,13 @@ static void complete(struct cluster_recovery *r, const struct err *e)
 static void on_rotation_requested(void *user, const struct err *e)
 {
     struct cluster_recovery *r = user;
-    if (e->code == ERR_OK)
+    if (e->code == ERR_OK) {
         log_warn("cluster", "the lost nodes lose access when the CA rotation is complete; they "
                             "still know cluster.token and all secrets: change them then");
-    else
+    } else {
         log_error("cluster", "the lost nodes keep access (%s): run dgate-cli cluster rotate",
                   e->msg);
+    }
     if (r->done != NULL)
         complete(r, &(struct err){0});
 }

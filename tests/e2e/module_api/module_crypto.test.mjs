@@ -53,7 +53,7 @@ test('digest', async () => {
         ['subtle.digest({ name: "sha-256" }, utf8("abc").buffer).then(hex)', 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad'],
         ['subtle.digest("SHA-384", new Uint8Array(0)).then(hex)', '38b060a751ac96384cd9327eb1b1e36a21fdb71114be07434c0cc7bf63f6e1da274edebfe76f65fbd51ad2f14898b95b'],
         ['subtle.digest("sha-512", utf8("abc")).then((d) => d.byteLength)', '64'], ['subtle.digest("SHA-256", new DataView(utf8("xabc").buffer, 1)).then((d) => hex(d).slice(0, 8))', 'ba7816bf'],
-        ['subtle.digest("MD5", utf8("abc"))', '! NotSupportedError'], ['subtle.digest("SHA-256", "abc")', '! TypeError'], ['subtle.digest("SHA-256")', '! TypeError'], ['subtle.digest({}, utf8("a"))', '! TypeError'],
+        ['subtle.digest("MD4", utf8("abc"))', '! NotSupportedError'], ['subtle.digest("SHA-256", "abc")', '! TypeError'], ['subtle.digest("SHA-256")', '! TypeError'], ['subtle.digest({}, utf8("a"))', '! TypeError'],
         ['subtle.digest(undefined, utf8("a"))', '! TypeError', OURS], ['typeof subtle.digest("nope", utf8("")).catch', 'function', OURS],
     ], { head: HEAD });
 });
