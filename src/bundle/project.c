@@ -197,15 +197,15 @@ static bool has_alias(const char *folder, struct str specifier)
     struct str word;
     bool found = false;
     bool is_in_paths = false;
-    char *path = project_find(folder, "tsconfig.json");
+    char *tsconfig = project_find(folder, "tsconfig.json");
     buf_init(&file, TSCONFIG_BYTES_MAX);
-    const bool has_text = path != NULL && file_text_read(path, &file, &e) == ERR_OK;
+    const bool has_text = tsconfig != NULL && file_text_read(tsconfig, &file, &e) == ERR_OK;
     struct str text = buf_str(&file);
     while (has_text && !found && next_string(&text, &word)) {
         if (str_eq(word, STR("baseUrl")) && next_string(&text, &word)) {
             char relative[PATH_BYTES_MAX];
             (void)snprintf(relative, sizeof(relative), "../%.*s", STR_ARG(word));
-            char *at = project_join(path, relative);
+            char *at = project_join(tsconfig, relative);
             found = has_file(at, specifier);
             free(at);
         } else {
@@ -216,7 +216,7 @@ static bool has_alias(const char *folder, struct str specifier)
         is_in_paths = is_in_paths && !str_contains(gap, STR("}"));
     }
     buf_finish(&file);
-    free(path);
+    free(tsconfig);
     return found;
 }
 
