@@ -171,7 +171,7 @@ test('YAML, lists under resources, and a namespace in the query', async () => {
 test('invalid input reports every error and changes nothing', async () => {
     const start = await revision();
     const response = await post('apply', {
-        routes: [{ name: 'r', paths: ['x'], methods: ['GET'] }, { name: 's', paths: ['/s'], methods: ['FROB'] }],
+        routes: [{ name: 'r', paths: ['x'], methods: ['GET'] }, { name: 's', paths: ['/s'], methods: ['FR OB'] }],
         secrets: [{ name: 'new' }, { name: 'new', data: 'x' }],
         modules: [{ name: 'm', payloadFile: 'm.ts' }],
     });

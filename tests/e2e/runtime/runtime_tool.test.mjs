@@ -644,7 +644,7 @@ test('fake timers', async () => {
             await advanceTimersByTime(5);
         });
     });`;
-    const files = { 'poller.ts': POLLER, 'pass.ts': 'export const requestModifier = async () => { await null; };', 'a.test.ts': source };
+    const files = { 'poller.ts': POLLER, 'pass.ts': 'export const requestModifier = async () => { await null; };', 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits: { module_cpu_ms: 2000 }\n' };
     await withFiles(files, async (folder) => {
         const { stdout, stderr, status } = await run(['test'], folder);
         assert.deepEqual(names(results(stdout), false), [], stdout + stderr);
