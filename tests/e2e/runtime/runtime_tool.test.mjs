@@ -646,7 +646,7 @@ test('fake timers', async () => {
     });`;
     const files = { 'poller.ts': POLLER, 'pass.ts': 'export const requestModifier = async () => { await null; };', 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits: { module_cpu_ms: 2000 }\n' };
     await withFiles(files, async (folder) => {
-        const { stdout, stderr, status } = await run(['test'], folder);
+        const { stdout, stderr, status } = await run(['test', '-c', 'c.yaml'], folder);
         assert.deepEqual(names(results(stdout), false), [], stdout + stderr);
         assert.equal(names(results(stdout), true).length, 9);
         assert.equal(status, 0);
