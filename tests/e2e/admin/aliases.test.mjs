@@ -134,7 +134,7 @@ test('the CLI sends only the original names, which older servers know', async ()
     let sent = '';
     const server = createServer((request, response) => {
         sent += `${request.url}\n`;
-        request.on('data', (chunk) => (sent += chunk)).on('end', () => response.writeHead(400).end('{}'));
+        request.on('data', (chunk) => (sent += chunk)).on('end', () => response.writeHead(request.url.endsWith('/cluster/status') ? 200 : 400).end('{"data":{}}'));
     });
     await new Promise((done) => server.listen(0, '127.0.0.1', done));
     write('old.json', {
