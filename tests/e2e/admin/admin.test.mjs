@@ -59,7 +59,7 @@ test('every kind: PUT creates and replaces, GET one, GET list, DELETE', async ()
 
 test('wrong input: 400 with the path of every problem, and no trace', async () => {
     const before = await gateway.admin('GET', '/changelog');
-    const answer = await put('route', { name: 'bad', paths: ['x', '/{'], methods: ['GET', 'FROB'], servise: 's' });
+    const answer = await put('route', { name: 'bad', paths: ['x', '/{'], methods: ['GET', 'FR OB'], servise: 's' });
     assert.equal(answer.status, 400);
     assert.equal(answer.json.success, false);
     const paths = answer.json.errors.map((e) => e.path);

@@ -143,6 +143,14 @@ void script_program_unref(struct script_program *p)
     free(p);
 }
 
+/* No namespace is throttled here. */
+bool script_run_must_queue_cancel(const struct script_run *r, bool is_disconnected)
+{
+    (void)r;
+    (void)is_disconnected;
+    return false;
+}
+
 /* Top-level code never awaits here. */
 bool script_start_is_pending(const struct script_program *p)
 {
