@@ -43,7 +43,7 @@ static const int BASIC_CALLS[] = {
     SCMP_SYS(sched_getaffinity), SCMP_SYS(sched_getparam), SCMP_SYS(sched_getscheduler),
     SCMP_SYS(sched_setscheduler), SCMP_SYS(sched_get_priority_min),
     SCMP_SYS(sched_get_priority_max), SCMP_SYS(getpriority), SCMP_SYS(getcpu), SCMP_SYS(exit),
-    SCMP_SYS(exit_group),
+    SCMP_SYS(exit_group), SCMP_SYS(sched_setattr),
     /* signals */
     SCMP_SYS(rt_sigaction), SCMP_SYS(rt_sigprocmask), SCMP_SYS(rt_sigreturn),
     SCMP_SYS(rt_sigsuspend), SCMP_SYS(rt_sigtimedwait), SCMP_SYS(sigaltstack),
@@ -158,6 +158,13 @@ static void allow_network(struct filter *f)
     add(f, SCMP_ACT_ERRNO(EAFNOSUPPORT), SCMP_SYS(socket), &netlink, 1);
 }
 
+/* Debian 13's libraries try a local socket at start-up and do without it, so it is no violation. */
+static void deny_local_socket(struct filter *f)
+{
+    const struct scmp_arg_cmp local = equals(0, AF_UNIX);
+    add(f, SCMP_ACT_ERRNO(EACCES), SCMP_SYS(socket), &local, 1);
+}
+
 static void allow_children(struct filter *f, const struct sandbox_profile *p)
 {
     for (size_t i = 0; i < p->child_count; i++) {
@@ -212,6 +219,8 @@ bool syscall_filter_apply(const struct config *c, const struct sandbox_profile *
     allow_basic(&f);
     if (p->network)
         allow_network(&f);
+    else
+        deny_local_socket(&f);
     allow_children(&f, p);
     if (fatal)
         report_violations(&f);

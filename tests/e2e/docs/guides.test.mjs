@@ -17,7 +17,8 @@ import { mockProvider } from '../lib/mock_provider.mjs';
 import { Pebble } from '../lib/pebble.mjs';
 
 const FOLDERS = ['docs/guides/traffic', 'docs/guides/security'];
-const SKIPPED = ['index.md', 'admin-api-and-rbac.md', 'multi-tenancy.md']; // reference.test.mjs runs both guides
+// The sandbox guide has no steps to follow; reference.test.mjs runs the last two.
+const SKIPPED = ['index.md', 'sandbox.md', 'admin-api-and-rbac.md', 'multi-tenancy.md'];
 SKIPPED.push('identity-providers.md'); // policies/provider_recipes.test.mjs runs it
 const PORTS = ['80', '443', '8080', '8443', '8888', '9001', '9080'];
 const PORT_PATTERN = new RegExp(`(?<=:|:-|port: |listen\\()(${PORTS.join('|')})\\b`, 'g');

@@ -175,7 +175,7 @@ static void compiler(void)
     enter(&COMPILER);
     CHECK(is_denied("store/data.mdb", O_RDONLY));
     CHECK(fails(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), ENOSYS));
-    CHECK(fails(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), ENOSYS));
+    CHECK(fails(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), EACCES));
 }
 
 static void named_files(void)
