@@ -23,7 +23,7 @@ export async function requestHandler(ctx) {
     const results = [];
     for (const f of [${functions}]) results.push(await show(f));
     ctx.response().json(results);
-}`, { moduleType: 'javascript' });
+}`, { moduleType: 'javascript', limits: { cpu: '1s' } }); // one call loads much of the library
     await gateway.put('route', { name, paths: [`/${name}`], methods: ['*'], modules: [name] });
     const answer = await gateway.proxy(`/${name}`);
     assert.equal(answer.status, 200, answer.text);
