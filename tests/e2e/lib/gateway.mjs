@@ -216,6 +216,15 @@ export class Gateway {
             }
         }
         await this.exited;
+        // A child holds the storage lock until its last thread has exited.
+        const hasExited = (pid) => {
+            try {
+                return /^State:\s+Z[^]*^Threads:\s+1$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+            } catch {
+                return true;
+            }
+        };
+        await until('the children have exited', () => pids.every(hasExited));
     }
 
     async [Symbol.asyncDispose]() {
