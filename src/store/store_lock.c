@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -12,7 +13,7 @@
 #include "base/str.h"
 #include "store/store_dir.h"
 
-enum { TEXT_MAX = PATH_MAX + 32 };
+enum { TEXT_MAX = PATH_MAX + 32, RETRIES_MAX = 100, RETRY_US = 20 * 1000 };
 
 /* Content: "PID\n", optionally followed by "PATH\n". */
 static struct str read_text(int fd, char text[TEXT_MAX])
@@ -48,6 +49,26 @@ static enum err_code in_use(int fd, const char *dir, struct err *e)
     return err_set(e, ERR_CONFLICT,
                    "storage directory %s is in use by process %llu or one of its children", dir,
                    (unsigned long long)pid);
+}
+
+static bool has_owner_exited(int fd)
+{
+    const uint64_t pid = read_owner(fd);
+    return pid != 0 && kill((pid_t)pid, 0) != 0 && errno == ESRCH;
+}
+
+/* The children of a server that has exited hold the lock until they have exited too, so this waits
+ * up to two seconds for them. Sets errno on failure. */
+static bool try_lock(int fd)
+{
+    for (int i = 0; i < RETRIES_MAX; i++) {
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+            return true;
+        if (errno != EWOULDBLOCK || !has_owner_exited(fd))
+            break;
+        (void)usleep(RETRY_US);
+    }
+    return flock(fd, LOCK_EX | LOCK_NB) == 0;
 }
 
 static bool write_text(int fd, struct str view_path)
@@ -97,7 +118,7 @@ enum err_code store_lock(const char *dir, int *ret_fd, struct err *e)
     if (fd < 0)
         return err_set(e, err_from_errno(errno), "cannot open %s: %s", path,
                        strerrordesc_np(errno));
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    if (!try_lock(fd)) {
         code = errno == EWOULDBLOCK ? in_use(fd, dir, e)
                                     : err_set(e, err_from_errno(errno), "cannot lock %s: %s", path,
                                               strerrordesc_np(errno));

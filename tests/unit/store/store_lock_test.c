@@ -89,11 +89,35 @@ static void test_errors_name_the_path(void **state)
     assert_int_equal(fd, -1);
 }
 
+static void test_waits_for_the_children_of_an_exited_owner(void **state)
+{
+    char dir[STORE_TEMP_SIZE];
+    struct err e = {0};
+    int fd = -1;
+    int status = -1;
+    (void)state;
+    store_temp_create(dir);
+    const pid_t owner = fork();
+    if (owner == 0) {
+        if (store_lock(dir, &fd, &e) != ERR_OK)
+            _exit(1);
+        if (fork() == 0)
+            (void)usleep(100 * 1000);
+        _exit(0);
+    }
+    assert_int_equal(waitpid(owner, &status, 0), owner);
+    assert_int_equal(status, 0);
+    assert_int_equal(store_lock(dir, &fd, &e), ERR_OK);
+    (void)close(fd);
+    store_temp_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_owner),
         cmocka_unit_test(test_child_inherits_lock),
+        cmocka_unit_test(test_waits_for_the_children_of_an_exited_owner),
         cmocka_unit_test(test_lock_ignores_file_content),
         cmocka_unit_test(test_errors_name_the_path),
     };
