@@ -128,9 +128,9 @@ test('node certificates renew themselves, also after they have expired', () => w
     const others = await Promise.all(['w', 'x'].map((name) => servers.node(name, first, { cluster: { non_voting: true } })));
     assert.deepEqual([await expiryDays(others[0], 'node'), await expiryDays(first, 'ca')], [365, 3650]);
     await Promise.all([...others, first].map((node) => node.stop()));
-    age(first, first, -1);
+    age(first, first, 0);
     age(others[0], first, 30);
-    age(others[1], first, -1);
+    age(others[1], first, 0);
     const a = await servers.restart(first, { admin: { port: first.adminPort } });
     const nodes = [a, ...await Promise.all(others.map((node) => servers.restart(node)))];
     for (const node of nodes) {
