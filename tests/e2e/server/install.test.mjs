@@ -90,7 +90,7 @@ test('the SBOM has what the programs load and carry, with versions and licences'
     const version = Object.fromEntries(sbom.components.map((c) => [c.purl.replace(/@[^@]*$/, ''), c.version]));
     for (const name of ['typescript', 'ajv'])
         assert.equal(version[`pkg:npm/${name}`], JSON.parse(readFileSync(`node_modules/${name}/package.json`, 'utf8')).version);
-    for (const name of ['libjavascriptcoregtk-4.1-0', 'libuv1', 'libc6'])
+    for (const name of ['libjavascriptcoregtk-4.1-0', 'liblmdb0', 'libc6'])
         assert.equal(version[`pkg:deb/debian/${name}`], execFileSync('dpkg-query', ['-W', '-f', '${Version}', name], { encoding: 'utf8' }));
     for (const c of sbom.components) assert.ok(c.licenses.length > 0, c.purl);
     assert.deepEqual(sbom.dependencies[0].dependsOn, sbom.components.map((c) => c['bom-ref']));
