@@ -113,7 +113,8 @@ test('workers write by io_uring, unless the configuration or the system says no'
     const usual = await proxyMany({ log_level: 'debug' });
     assert.equal(usual.hasRing, !usual.log.includes('io_uring is unavailable'));
     assert.equal((await proxyMany({ proxy: { io_uring: false } })).hasRing, false);
-    const command = ['strace', '-D', '-f', '-o', '/dev/null', '-e', 'trace=io_uring_setup', '-e', 'inject=io_uring_setup:error=EPERM', SERVER];
+    // strace injects the error by replacing the call's number, which the sandbox would report.
+    const command = ['env', 'DGATE_SANDBOX_FATAL=0', 'strace', '-D', '-f', '-o', '/dev/null', '-e', 'trace=io_uring_setup', '-e', 'inject=io_uring_setup:error=EPERM', SERVER];
     const refused = await proxyMany({ log_level: 'debug' }, { command });
     assert.equal(refused.hasRing, false);
     assert.match(refused.log, /io_uring is unavailable, using one system call per write: Operation not permitted/);
