@@ -12,7 +12,7 @@ process.setMaxListeners(0);
 // A system call that the sandbox forbids kills its process, and fails the test file even if a restart hides it.
 process.env.DGATE_SANDBOX_FATAL ??= '1';
 function reportViolation(log) {
-    const line = /sandbox: forbidden system call.*|\S+ ended with signal \d+ \(Bad system call\)/.exec(log)?.[0];
+    const line = /sandbox: forbidden system call.*|ended with signal \d+ \(Bad system call\)/.exec(log)?.[0];
     if (line === undefined) return;
     console.error(`SANDBOX VIOLATION: ${line}`);
     process.once('exit', () => { process.exitCode = 1; });

@@ -14,11 +14,11 @@ test('expiry of certificates in metrics, statistics and log', async () => {
         return { name, patterns: [`${name}.test`], cert, key };
     };
     const { certFile, keyFile } = ca.issue(['localhost'], { days: 90 });
-    const domains = [domain('over', -1), domain('soon', 5), domain('late', 60), { name: 'none', patterns: ['*'] }];
+    const domains = [domain('over', 0), domain('soon', 5), domain('late', 60), { name: 'none', patterns: ['*'] }];
     await withGateway({ proxy: { tls: { port: 0, cert_file: certFile, key_file: keyFile }, init_resources: { domains } } }, async (gateway) => {
         const known = async () => (await metrics(gateway)).families.get('dgate_certificate_expiry_seconds')?.samples ?? {};
-        const days = (samples) => Object.fromEntries(Object.entries(samples).map(([label, s]) => [label.slice('certificate="'.length, -1), Math.round((s - Date.now() / 1000) / DAY)]));
-        const start = { 'domain default/over': -1, 'domain default/soon': 5, 'domain default/late': 60, 'proxy.tls': 90 };
+        const days = (samples) => Object.fromEntries(Object.entries(samples).map(([label, s]) => [label.slice('certificate="'.length, -1), Math.round((s - Date.now() / 1000) / DAY) + 0]));
+        const start = { 'domain default/over': 0, 'domain default/soon': 5, 'domain default/late': 60, 'proxy.tls': 90 };
         await until('all are known', async () => Object.keys(await known()).length === 4);
         assert.deepEqual(days(await known()), start);
         await gateway.logged(/error .*tls: the certificate of domain default\/over expired at /);
