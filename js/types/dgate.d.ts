@@ -236,6 +236,14 @@ interface DGateUpstream {
     cookie(): DGateCookie[];
 }
 
+/** A route's condition on one header, query parameter or cookie. */
+type DGateCondition = string | readonly string[] | {
+    readonly exact?: string | readonly string[];
+    readonly regex?: string;
+    readonly present?: boolean;
+    readonly ignoreCase?: boolean;
+};
+
 /** A route, with the fields of the admin API. */
 interface DGateRoute {
     readonly name: string;
@@ -244,6 +252,12 @@ interface DGateRoute {
     readonly paths: readonly string[];
     /** ["*"] for all. */
     readonly methods: readonly string[];
+    /** The hosts that the route is limited to; empty: all. */
+    readonly hosts: readonly string[];
+    /** Conditions by name. Absent if there are none. */
+    readonly when?: Readonly<Partial<Record<"headers" | "query" | "cookies", Readonly<Record<string, DGateCondition>>>>>;
+    /** Breaks ties between equally specific routes; "": none. */
+    readonly order: string;
     /** True if upstreams get the client's Host header. */
     readonly preserveHost: boolean;
     /** True if the pattern's literal prefix is stripped from the path before proxying. */

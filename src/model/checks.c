@@ -47,8 +47,8 @@ enum err_code checks_host(struct str text, struct err *e)
 
 enum err_code checks_route_path(struct str text, struct err *e)
 {
-    if (!str_starts(text, STR("/")))
-        return err_set(e, ERR_INVALID, "must begin with '/'");
+    if (!str_starts(text, STR("/")) && !str_starts(text, STR("~")))
+        return err_set(e, ERR_INVALID, "must begin with '/', or with '~' for a regular expression");
     if (str_has_control(text))
         return err_set(e, ERR_INVALID, "must not contain control characters");
     return ERR_OK;

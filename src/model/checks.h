@@ -16,7 +16,7 @@ enum err_code checks_upstream_url(struct str text, struct err *e);
 /* A host name or IP address, without a port. */
 enum err_code checks_host(struct str text, struct err *e);
 
-/* A route path must begin with "/". The route compiler checks the rest. */
+/* A route path must begin with "/" or "~". The route compiler checks the rest. */
 enum err_code checks_route_path(struct str text, struct err *e);
 
 /* An HTTP method in upper case, or "*". */

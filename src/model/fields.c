@@ -9,6 +9,7 @@
 #include "model/expiry.h"
 #include "model/policies_checks.h"
 #include "model/rate.h"
+#include "model/route_match.h"
 
 #define AT(member) .offset = offsetof(struct model_resource, member)
 
@@ -430,7 +431,8 @@ static const struct fields_field route_fields[] = {
      AT(route.paths),
      .max = TEXT_MAX,
      .check = checks_route_path,
-     .doc = "path patterns: /literal, {name}, {name:regex}, a trailing * or **"},
+     .doc = "path patterns: /literal, {name}, {name:regex}, a trailing * or **; or ~REGEX for "
+            "the whole path"},
     {.name = "methods",
      .type = FIELDS_STRINGS,
      .flags = FIELDS_REQUIRED | FIELDS_UNIQUE | FIELDS_UPPER,
@@ -439,6 +441,34 @@ static const struct fields_field route_fields[] = {
      .exclusive = "*",
      .check = checks_method,
      .doc = "HTTP methods such as GET or PROPFIND, or \"*\" alone for all"},
+    {.name = "hosts",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_KEEP_IF_OMITTED,
+     AT(route.match.hosts),
+     .max = HOST_MAX,
+     .check = route_match_check_host,
+     .since = 7,
+     .doc = "hosts that the route is limited to, exact or *.suffix; kept if omitted, [] removes "
+            "them"},
+    {.name = "when",
+     .type = FIELDS_JSON,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(route.match.when),
+     .shape = &route_match_when_shape,
+     .since = 7,
+     .doc = "conditions on headers, query and cookies, by name: a value, a list of values, "
+            "{regex} or {present}; kept if omitted, {} removes them"},
+    {.name = "order",
+     .type = FIELDS_STRING,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(route.match.order),
+     .max = ROUTE_MATCH_ORDER_MAX,
+     .check = route_match_check_order,
+     .since = 7,
+     .doc = "among equally specific routes, the one whose text sorts first wins; kept if omitted"},
     BOOL_FIELD("preserveHost", "preserve_host", route.preserve_host,
                .doc = "forward the client's Host header to the upstream"),
     BOOL_FIELD("stripPath", "strip_path", route.strip_path,
@@ -877,4 +907,19 @@ const char *fields_choice_text(const struct fields_field *f, int64_t value)
             return w->text;
     }
     return "";
+}
+
+json_t *fields_reset_value(const struct fields_field *f)
+{
+    if (f->type == FIELDS_STRINGS || f->type == FIELDS_INTS)
+        return json_array();
+    if (f->type == FIELDS_STRING)
+        return json_string("");
+    if (f->type == FIELDS_BOOL)
+        return json_boolean(f->default_int != 0);
+    if (f->type == FIELDS_ENUM)
+        return json_string(fields_choice_text(f, f->default_int));
+    if (f->type == FIELDS_DURATION || f->type == FIELDS_INT)
+        return json_integer(f->default_int);
+    return json_null();
 }

@@ -42,7 +42,7 @@ enum {
     FIELDS_LISTED = 64,      /* SERVER_SET, but shown in listings for users */
     FIELDS_OMIT_UNSET = 128, /* REDACTED, and omitted when empty */
     FIELDS_PEM = 256,        /* certificates and CRLs: private keys are removed (pem_fields.h) */
-    /* a list that keeps its stored value when omitted (model_inherit_omitted()) */
+    /* keeps its stored value when omitted (model_inherit_omitted()) */
     FIELDS_KEEP_IF_OMITTED = 512,
     FIELDS_WITH_OPTIONS = 4096, /* STRINGS: an element may be {name, options} */
     FIELDS_NULL_CLEARS = 8192,  /* JSON: null removes the value, and omission keeps it */
@@ -50,12 +50,21 @@ enum {
 
 enum {
     FIELDS_LIST_MAX = 256, /* elements per list */
-    FIELDS_COUNT_MAX = 48, /* fields per kind */
+    FIELDS_COUNT_MAX = 64, /* fields per kind: the bits of model_resource.omitted */
 };
 
 struct fields_choice {
     const char *text;
     int64_t value; /* output uses the first text of each value */
+};
+
+/* The structure of a FIELDS_JSON value. Such a field is NULL when it is absent, null, {} or []. */
+struct fields_shape {
+    /* Validates input, and returns its canonical form as a new reference; or adds problems and
+     * returns NULL. path is the field's. is_loose: see model/scalar.h. */
+    json_t *(*read)(json_t *value, const char *path, bool is_loose,
+                    struct model_problems *problems);
+    json_t *(*schema)(void); /* returns a new JSON Schema */
 };
 
 struct fields_field {
@@ -75,6 +84,7 @@ struct fields_field {
     const char *reject_reason; /* if set, any non-empty value is rejected with this message */
     const struct fields_choice *choices;                    /* ENUM; ends with a NULL text */
     enum err_code (*check)(struct str text, struct err *e); /* validates each string; may be NULL */
+    const struct fields_shape *shape;                       /* JSON; NULL: any value */
     /* REDACTED: this is the private key for the named certificate field; each requires the other */
     const char *certificate;
     int since; /* store format (store/store.h) that introduced it; 0: the first */
@@ -106,6 +116,9 @@ const char *fields_key_in(enum model_kind kind, json_t *object, const struct fie
 
 /* Returns true if name is a spelling of f's alias and not of its name. */
 bool fields_is_alias(const struct fields_field *f, struct str name);
+
+/* Returns the input, a new reference, that resets a FIELDS_KEEP_IF_OMITTED field. */
+json_t *fields_reset_value(const struct fields_field *f);
 
 /* Returns the canonical text of an ENUM value. */
 const char *fields_choice_text(const struct fields_field *f, int64_t value);

@@ -10,6 +10,7 @@
 #include "codec/json/json.h"
 #include "model/fields.h"
 #include "model/module_options.h"
+#include "model/route_match.h"
 
 static const char *const kind_names[MODEL_ALL_COUNT] = {
 #define X(name, text) [MODEL_##name] = (text),
@@ -107,14 +108,50 @@ void model_destroy(struct model_resource *r)
     free(r);
 }
 
+/* Copies the field from stored, or gives it its default if stored is NULL. */
+static void inherit_field(struct model_resource *r, const struct model_resource *stored,
+                          const struct fields_field *f)
+{
+    void *slot = (char *)r + f->offset;
+    const void *from = stored != NULL ? (const char *)stored + f->offset : NULL;
+    destroy_field(r, f);
+    if (f->type == FIELDS_STRINGS) {
+        const struct model_strings *list = from;
+        for (size_t i = 0; list != NULL && i < list->n; i++)
+            vec_push((struct model_strings *)slot, mem_strdup(list->v[i]));
+    } else if (f->type == FIELDS_INTS) {
+        const struct model_ints *list = from;
+        for (size_t i = 0; list != NULL && i < list->n; i++)
+            vec_push((struct model_ints *)slot, list->v[i]);
+    } else if (f->type == FIELDS_STRING) {
+        *(char **)slot = mem_strdup(from != NULL ? *(char *const *)from : "");
+    } else if (f->type == FIELDS_JSON) {
+        *(json_t **)slot = from != NULL ? json_incref(*(json_t *const *)from) : NULL;
+    } else if (f->type == FIELDS_BOOL) {
+        *(bool *)slot = from != NULL ? *(const bool *)from : f->default_int != 0;
+    } else {
+        assert(f->type == FIELDS_INT || f->type == FIELDS_DURATION || f->type == FIELDS_ENUM);
+        *(int64_t *)slot = from != NULL ? *(const int64_t *)from : f->default_int;
+    }
+}
+
 void model_inherit_omitted(struct model_resource *r, const struct model_resource *stored)
 {
+    const struct fields_table table = fields_of(r->kind);
     module_options_inherit(r, stored);
-    if (r->kind != MODEL_NAMESPACE || !r->namespace.keeps_allowed_hosts)
-        return;
-    destroy_field(r, fields_find(MODEL_NAMESPACE, STR("allowedHosts"), MODEL_FROM_STORE));
-    for (size_t i = 0; stored != NULL && i < stored->namespace.allowed_hosts.n; i++)
-        vec_push(&r->namespace.allowed_hosts, mem_strdup(stored->namespace.allowed_hosts.v[i]));
+    for (size_t i = 0; i < table.n; i++) {
+        if ((r->omitted >> i & 1) != 0)
+            inherit_field(r, stored, &table.v[i]);
+    }
+    if (r->kind == MODEL_ROUTE)
+        r->route.match.digest = route_match_digest(r->route.match.when);
+}
+
+bool model_field_was_omitted(const struct model_resource *r, const char *name)
+{
+    const struct fields_field *f = fields_find(r->kind, str_of(name), MODEL_FROM_STORE);
+    assert(f != NULL);
+    return (r->omitted >> (f - fields_of(r->kind).v) & 1) != 0;
 }
 
 static const char *text_at(const struct model_resource *r, const char *field)

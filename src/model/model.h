@@ -78,7 +78,6 @@ struct model_namespace {
     json_t *policies;      /* see model/policies.h; NULL: omitted in the input */
     json_t *policy_module; /* see policies_field.is_compiled; may be NULL; not part of the API */
     struct model_strings allowed_hosts; /* host patterns; empty: any host */
-    bool keeps_allowed_hosts;           /* omitted in the input: see model_inherit_omitted() */
     struct model_strings tags;
 };
 
@@ -171,11 +170,20 @@ struct model_service {
     struct model_strings tags;
 };
 
+/* What a request needs besides the path and the method (model/route_match.h). */
+struct model_route_match {
+    struct model_strings hosts; /* exact or "*.suffix"; empty: any host */
+    json_t *when;               /* NULL: no conditions */
+    uint64_t digest;            /* route_match_digest() of when */
+    char *order;                /* breaks ties; "": after all others */
+};
+
 struct model_route {
     char *name;
     char *ns;
     struct model_strings paths;
     struct model_strings methods; /* upper-case names, or exactly "*" */
+    struct model_route_match match;
     bool preserve_host;
     bool strip_path;
     bool raw_path;
@@ -293,6 +301,8 @@ struct model_token {
 struct model_resource {
     enum model_kind kind;
     bool was_stored; /* decoded from the store, its history or a backup */
+    /* The FIELDS_KEEP_IF_OMITTED fields that the input lacks, by position in the field table. */
+    uint64_t omitted;
     union {
         struct model_namespace namespace;
         struct model_domain domain;
@@ -402,6 +412,9 @@ bool model_equal(const struct model_resource *a, const struct model_resource *b)
  * client that does not know such a field cannot remove it. May be called again with a newer stored
  * resource. */
 void model_inherit_omitted(struct model_resource *r, const struct model_resource *stored);
+
+/* Returns true if r's input lacks the named FIELDS_KEEP_IF_OMITTED field. */
+bool model_field_was_omitted(const struct model_resource *r, const char *name);
 
 void model_destroy(struct model_resource *r);
 

@@ -144,6 +144,9 @@ struct policy_type {
     /* Returns the method by which to route an OPTIONS request, or empty. It applies only if the
      * route for that method has the policy. */
     struct str (*route_method)(const struct http_head *request);
+    /* Required with route_method: returns true if the policy would permit the announced request.
+     * It chooses among routes whose conditions the OPTIONS request cannot show. */
+    bool (*permits_announced)(const void *config, const struct http_head *request);
     /* Returns true if an error before routing needs the response_headers of the request's route. */
     bool (*needs_error_headers)(const struct http_head *request);
 };

@@ -72,8 +72,23 @@ static bool needs_put(enum model_kind kind)
     return false;
 }
 
-static enum exit_status send(const struct edit *e, const json_t *after, const json_t *patch)
+/* Resets the fields that the user deleted and that a PUT would keep. */
+static void reset_deleted(const struct edit *e, json_t *after)
 {
+    const struct fields_table table = fields_of(e->call->kind);
+    for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
+        const json_t *value = json_object_get(after, f->name);
+        if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0 && (value == NULL || json_is_null(value)) &&
+            json_object_get(e->before, f->name) != NULL &&
+            (value != NULL || fields_key_in(e->call->kind, after, f) == NULL))
+            (void)json_object_set_new(after, f->name, fields_reset_value(f));
+    }
+}
+
+static enum exit_status send(const struct edit *e, json_t *after, const json_t *patch)
+{
+    reset_deleted(e, after);
     struct client_response response = {0};
     const bool use_put = needs_put(e->call->kind);
     const json_t *body = use_put ? after : patch;

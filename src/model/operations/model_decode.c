@@ -16,6 +16,7 @@
 #include "model/operations/relations.h"
 #include "model/policies.h"
 #include "model/roles.h"
+#include "model/route_match.h"
 #include "model/scalar.h"
 #include "model/suggestion.h"
 
@@ -303,6 +304,28 @@ static void decode_json(struct decoding *d, const struct fields_field *f, json_t
     *slot = json_incref(value);
 }
 
+static bool is_nothing(const json_t *value)
+{
+    return json_is_null(value) || (json_is_object(value) && json_object_size(value) == 0) ||
+           (json_is_array(value) && json_array_size(value) == 0);
+}
+
+/* A stored value is read again, because a backup may have been edited. */
+static void decode_shaped(struct decoding *d, const struct fields_field *f, json_t *value)
+{
+    struct buf path;
+    if (is_nothing(value))
+        return;
+    buf_init(&path, PATH_MAX_BYTES);
+    const bool fits = buf_addf(&path, "%s%s%s", d->base, d->base[0] != '\0' ? "." : "", f->name);
+    json_t *read = f->shape->read(value, fits ? buf_cstr(&path) : f->name,
+                                  d->source == MODEL_FROM_CONFIG, d->problems);
+    d->failed = read == NULL;
+    *(json_t **)slot_of(d, f) = is_nothing(read) ? NULL : json_incref(read);
+    json_decref(read);
+    buf_finish(&path);
+}
+
 static void decode_roles(struct decoding *d, const struct fields_field *f, const json_t *value)
 {
     struct err e = {0};
@@ -421,7 +444,7 @@ static void decode_field(struct decoding *d, const struct fields_field *f,
         decode_enum(d, f, given->value);
         break;
     case FIELDS_JSON:
-        decode_json(d, f, given->value);
+        (f->shape != NULL ? decode_shaped : decode_json)(d, f, given->value);
         break;
     case FIELDS_ROLES:
         decode_roles(d, f, given->value);
@@ -460,7 +483,7 @@ static void fill_default(struct decoding *d, const struct fields_field *f)
         *(int64_t *)slot = f->default_int;
         break;
     case FIELDS_JSON:
-        if (f->output != FIELDS_INTERNAL && (f->flags & FIELDS_REQUIRED) == 0)
+        if (f->output != FIELDS_INTERNAL && (f->flags & FIELDS_REQUIRED) == 0 && f->shape == NULL)
             *(json_t **)slot = json_null();
         break;
     case FIELDS_POLICIES:
@@ -622,8 +645,8 @@ static void decode_fields(struct decoding *d, const json_t *input)
         bool absent = json_is_null(given[i].value) && f->type != FIELDS_JSON;
         fill_default(d, f);
         if (given[i].value == NULL || absent) {
-            if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0) /* allowedHosts is the only one */
-                d->r->namespace.keeps_allowed_hosts = d->source != MODEL_FROM_STORE;
+            if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0 && d->source != MODEL_FROM_STORE)
+                d->r->omitted |= UINT64_C(1) << i;
             continue;
         }
         d->failed = false;
@@ -675,6 +698,8 @@ struct model_resource *model_decode(enum model_kind kind, const json_t *input,
         return NULL;
     }
     pem_fields_remove_keys(d.r);
+    if (kind == MODEL_ROUTE)
+        d.r->route.match.digest = route_match_digest(d.r->route.match.when);
     return d.r;
 }
 

@@ -8,6 +8,7 @@
 #include "model/model.h"
 #include "model/module_source.h"
 #include "model/policies.h"
+#include "model/route_match.h"
 
 static json_t *encode_ints(const struct model_ints *list)
 {
@@ -192,6 +193,8 @@ uint64_t model_encode_format(const struct model_resource *r)
     int format = limits_by_caller(r) ? 3 : format_of_urls(r);
     if (has_extension_method(r))
         format = 6;
+    if (r->kind == MODEL_ROUTE && route_match_has_regex_path(&r->route))
+        format = 7;
     const struct fields_table table = fields_of(r->kind);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];

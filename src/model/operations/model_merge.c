@@ -58,7 +58,8 @@ static void merge_field(struct merge *m, json_t *object, const char *key, struct
         if (f->type == FIELDS_POLICIES) /* omitted policies would be kept */
             (void)json_object_set_new(object, key, json_object());
         if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0)
-            (void)json_object_set_new(object, key, json_array());
+            (void)json_object_set_new(object, f->type == FIELDS_DURATION ? member_of(f) : key,
+                                      fields_reset_value(f));
         if ((f->flags & FIELDS_NULL_CLEARS) != 0)
             (void)json_object_set_new(object, key, json_null());
         return;
@@ -100,8 +101,14 @@ static void clear_group(struct merge *m, const char *key)
     for (size_t i = 0; i < m->table.n; i++) {
         const struct fields_field *f = &m->table.v[i];
         const size_t len = strcspn(f->name, ".");
-        if (f->name[len] == '.' && str_eq_nocase(str_of(key), (struct str){f->name, len}))
-            m->touched[i] = true;
+        if (f->name[len] != '.' || !str_eq_nocase(str_of(key), (struct str){f->name, len}))
+            continue;
+        m->touched[i] = true;
+        if ((f->flags & FIELDS_KEEP_IF_OMITTED) == 0)
+            continue;
+        if (object_of(f, m->result) == NULL)
+            (void)json_object_setn_new(m->result, f->name, len, json_object());
+        (void)json_object_set_new(object_of(f, m->result), member_of(f), fields_reset_value(f));
     }
 }
 

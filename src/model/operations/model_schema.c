@@ -81,7 +81,7 @@ static json_t *value_schema(const struct fields_field *f, enum model_schema_use 
     case FIELDS_ENUM:
         return enum_schema(f, use);
     case FIELDS_JSON:
-        return json_object(); /* anything */
+        return f->shape != NULL ? f->shape->schema() : json_object(); /* anything */
     case FIELDS_ROLES:
         return json_pack("{s:s, s:{s:[s, s, s]}}", "type", "object", "additionalProperties", "enum",
                          "admin", "editor", "viewer");

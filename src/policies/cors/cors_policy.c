@@ -45,6 +45,11 @@ static bool has_origin(const struct http_head *request)
     return http_head_find_name(&request->headers, STR("Origin")) != NULL;
 }
 
+static bool permits_announced(const void *config, const struct http_head *request)
+{
+    return cors_config_allows(config, http_head_find_name(&request->headers, STR("Origin"))->value);
+}
+
 const struct policy_type cors_policy = {
     .section = "cors",
     .create = create,
@@ -52,5 +57,6 @@ const struct policy_type cors_policy = {
     .phases[POLICY_EARLY_RESPONSE] = handle_preflight,
     .response_headers = add_headers,
     .route_method = cors_config_preflight_method,
+    .permits_announced = permits_announced,
     .needs_error_headers = has_origin,
 };

@@ -30,7 +30,8 @@ static const struct property_case PROPERTIES[] = {
     {"ctx.upstream()", "null"},
     {"ctx.route()",
      "{\"name\":\"api\",\"paths\":[\"/things/"
-     "{id}\"],\"methods\":[\"GET\"],\"preserveHost\":false,\"stripPath\":false,"
+     "{id}\"],\"methods\":[\"GET\"],\"hosts\":[],\"order\":\"\","
+     "\"preserveHost\":false,\"stripPath\":false,"
      "\"rawPath\":false,\"service\":"
      "\"backend\",\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
      "\"rateBurst\":0,\"rateScope\":\"node\",\"rateBlock\":0,"
