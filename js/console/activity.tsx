@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { encodePath, call, get, hasRole, message, type Fields } from './api.js';
+import { backendsOf } from './backends.js';
 import { examplePath } from './module_test.js';
 import { HourGraphs, type Minute } from './graph.js';
 import { nameOf, namespaceOf, type Kind } from './kinds.js';
@@ -63,9 +64,10 @@ function Address({ value }: { value: Fields }) {
 
 /** Links to the route's modules and service. */
 function Target({ value }: { value: Fields }) {
-    const all = [...stringsOf(value.modules).map(name => ['module', name]), ...(value.service ? [['service', String(value.service)]] : [])];
+    const all = [...stringsOf(value.modules).map(name => ['module', namespaceOf(value), name, name]),
+        ...backendsOf(value).flatMap(b => (b.service ? [['service', b.service.namespace, b.service.name, b.label]] : []))];
     if (all.length === 0) return null;
-    return <p>Routes to {all.map(([kind, name], i) => <>{i > 0 && ', '}{kind} <a href={`#/${encodePath(kind, namespaceOf(value), name)}`}>{name}</a></>)}</p>;
+    return <p>Routes to {all.map(([kind, namespace, name, label], i) => <>{i > 0 && ', '}{kind} <a href={`#/${encodePath(kind, namespace, name)}`}>{label}</a></>)}</p>;
 }
 
 async function reenable(route: Fields) {

@@ -2,6 +2,7 @@
 // breakers and error logs.
 import { signal } from '@preact/signals';
 import { get, type Fields, type Json } from './api.js';
+import { backendsOf } from './backends.js';
 import { nameOf, namespaceOf } from './kinds.js';
 import { keyOf, resources, poll } from './lists.js';
 
@@ -72,7 +73,7 @@ const isEmpty = (v: Json | undefined) => v === undefined || v === null || Object
 /** Returns true if a route has no service, module or policy that could respond. */
 function hasNoTarget(route: Fields): boolean {
     const namespace = resources('namespace').value.items.find(n => nameOf(n) === namespaceOf(route));
-    return !route.service && isEmpty(route.modules) && isEmpty(route.policies) && isEmpty(namespace?.policies);
+    return backendsOf(route).length === 0 && isEmpty(route.modules) && isEmpty(route.policies) && isEmpty(namespace?.policies);
 }
 
 export function faultOf(kind: string, r: Fields): Fault | undefined {
@@ -81,5 +82,6 @@ export function faultOf(kind: string, r: Fields): Fault | undefined {
     if (kind === 'module') return modules.value.get(key);
     if (hasNoTarget(r)) return { level: 'bad', text: 'no service or module configured' };
     const routeFault = routes.value.get(key);
-    return routeFault?.level === 'bad' ? routeFault : typeof r.service === 'string' ? (services.value.get(keyOf(namespaceOf(r), r.service)) ?? routeFault) : routeFault;
+    const serviceFault = backendsOf(r).map(b => b.service && services.value.get(keyOf(b.service.namespace, b.service.name))).find(Boolean);
+    return routeFault?.level === 'bad' ? routeFault : (serviceFault ?? routeFault);
 }

@@ -66,7 +66,7 @@ function ScalarField(p: FieldProps) {
                 if (shape === 'json') return <JsonText common={common} value={p.value} set={p.set} />;
                 if (shape === 'number')
                     return (
-                        <input {...common} type="number" min={p.schema.minimum} max={p.schema.maximum} value={textOf(p.value)}
+                        <input {...common} type="number" min={p.schema.minimum} max={p.schema.maximum} step={p.schema.type === 'number' ? 'any' : undefined} value={textOf(p.value)}
                             onInput={e => p.set(e.currentTarget.value === '' ? undefined : e.currentTarget.valueAsNumber)} />
                     );
                 const display = isHidden ? '' : shape === 'duration' && typeof p.value === 'number' ? duration(p.value) : textOf(p.value);
@@ -161,6 +161,38 @@ function ListField(p: FieldProps) {
     );
 }
 
+/** A list of objects: a group of fields for each, and a button that adds one. */
+function EntriesField(p: FieldProps) {
+    const entries = (Array.isArray(p.value) ? p.value : []) as Fields[];
+    // Fields keep state, so removing an entry must not hand its fields to the next one.
+    const [removals, setRemovals] = useState(0);
+    const label = labelOf(p.name);
+    const errorsAt = (path: string) => p.problems.filter(e => e.path === path).map(e => <p class="error" role="alert">{e.error}</p>);
+    const remove = (i: number) => {
+        setRemovals(removals + 1);
+        p.set(entries.length > 1 ? entries.filter((_, k) => k !== i) : undefined);
+    };
+    return (
+        <fieldset class="field">
+            <legend>{label}</legend>
+            {p.schema.description && <p class="about">{p.schema.description}</p>}
+            {errorsAt(p.path)}
+            {entries.map((entry, i) => (
+                <fieldset class="group on" key={`${removals} ${i}`}>
+                    <legend>{label} {i + 1}</legend>
+                    {errorsAt(`${p.path}[${i}]`)}
+                    <SchemaFields problems={p.problems} suggest={p.suggest} readonly={p.readonly} schema={p.schema.items!} path={`${p.path}[${i}]`} value={entry}
+                        set={v => p.set(entries.map((e, k) => (k === i ? v : e)))} />
+                    {!p.readonly && <button type="button" class="plain" name={`${p.path}[${i}]`} onClick={() => remove(i)}>Remove {label.toLowerCase()} {i + 1}</button>}
+                </fieldset>
+            ))}
+            {!p.readonly && entries.length < (p.schema.maxItems ?? Infinity) && (
+                <button type="button" class="plain" name={p.path} onClick={() => p.set([...entries, {}])}>Add to {label.toLowerCase()}</button>
+            )}
+        </fieldset>
+    );
+}
+
 /** Name-value pairs, plus an empty row to add a pair. */
 function MapField(p: FieldProps) {
     const pairs = Object.entries((p.value ?? {}) as Fields);
@@ -233,7 +265,7 @@ function GroupField(p: FieldProps) {
 
 function Field(p: FieldProps) {
     const shape = shapeOf(p.schema);
-    const Shape = shape === 'flag' ? CheckboxField : shape === 'list' ? ListField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
+    const Shape = shape === 'flag' ? CheckboxField : shape === 'list' ? ListField : shape === 'entries' ? EntriesField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
     return <Shape {...p} />;
 }
 

@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { hasRole, canWriteAnywhere, me, type Fields } from './api.js';
+import { backendsOf } from './backends.js';
 import { kinds, nameOf, pathOf, namespaceOf, type Kind } from './kinds.js';
 import { affectsKind, subscribe } from './events.js';
 import { keyOf, reload, resources, pollStats, type Stats } from './lists.js';
@@ -27,12 +28,12 @@ const textColumn = (id: string, label: string, minor?: 1 | 2): Column<Fields> =>
 
 function target(r: Fields) {
     const modules = joined(r.modules);
-    return <span class="cut">{[joined(r.service), modules && `{ ${modules} }`].filter(Boolean).join(' ') || 'policies only'}</span>;
+    return <span class="cut">{[joined(backendsOf(r).map(b => b.label)), modules && `{ ${modules} }`].filter(Boolean).join(' ') || 'policies only'}</span>;
 }
 
 /** The columns of each kind, apart from name and statistics. */
 const columnsOf: Record<string, Column<Fields>[]> = {
-    route: [textColumn('paths', 'Paths', 1), textColumn('methods', 'Methods', 2), { id: 'target', label: 'Target', minor: 2, sortKey: r => `${joined(r.service)}${joined(r.modules)}`, cell: target }],
+    route: [textColumn('paths', 'Paths', 1), textColumn('methods', 'Methods', 2), { id: 'target', label: 'Target', minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target }],
     service: [textColumn('urls', 'URLs', 1)],
     module: [textColumn('moduleType', 'Language', 1)],
     domain: [textColumn('patterns', 'Hosts'), { id: 'priority', label: 'Priority', number: true, minor: 1, sortKey: r => Number(r.priority), cell: r => String(r.priority ?? 0) }],

@@ -11,6 +11,7 @@ export interface Schema {
     items?: Schema;
     anyOf?: Schema[];
     required?: string[];
+    maxItems?: number;
     maxLength?: number;
     minimum?: number;
     maximum?: number;
@@ -26,7 +27,7 @@ export function schemaOf(kind: string): Promise<Schema> {
     return all.then(schemas => schemas[`${kind[0].toUpperCase()}${kind.slice(1)}Input`]);
 }
 
-export type Shape = 'text' | 'long' | 'number' | 'flag' | 'choice' | 'list' | 'map' | 'group' | 'duration' | 'json';
+export type Shape = 'text' | 'long' | 'number' | 'flag' | 'choice' | 'list' | 'entries' | 'map' | 'group' | 'duration' | 'json';
 
 /** Returns the control type for a schema. A section that can be disabled counts as a group. */
 export function shapeOf(s: Schema): Shape {
@@ -34,7 +35,7 @@ export function shapeOf(s: Schema): Shape {
     if (s.anyOf) return s.anyOf[0].type === 'object' ? 'group' : 'duration';
     if (s.properties) return 'group';
     if (s.type === 'object' && typeof s.additionalProperties === 'object') return 'map';
-    if (s.type === 'array') return 'list';
+    if (s.type === 'array') return s.items?.properties ? 'entries' : 'list';
     if (s.type === 'boolean') return 'flag';
     if (s.type === 'integer' || s.type === 'number') return 'number';
     if (s.type === 'string') return (s.maxLength ?? 0) >= 16384 ? 'long' : 'text';

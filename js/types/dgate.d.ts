@@ -264,8 +264,20 @@ interface DGateRoute {
     readonly stripPath: boolean;
     /** True if the upstream gets the path byte for byte instead of the normalized path. */
     readonly rawPath: boolean;
-    /** The service name, or "" if the route has none. */
+    /** The service as NAME or NAMESPACE/NAME, or "" if the route has backends or none. */
     readonly service: string;
+    /** The weighted backends, without their policies. Absent if there are none. */
+    readonly backends?: readonly { readonly service?: string; readonly status?: number; readonly weight: number }[];
+    /** The timeout for the whole request, in nanoseconds; 0: the service's. */
+    readonly totalTimeout: number;
+    /** The timeout for the response headers of each attempt; 0: the service's requestTimeout. */
+    readonly attemptTimeout: number;
+    /** The number of retries after the first attempt; -1: the service's. */
+    readonly retries: number;
+    /** Statuses after which an idempotent request is retried. */
+    readonly retryOn: readonly number[];
+    /** The delay between attempts; 0: the service's. */
+    readonly retryTimeout: number;
     /** The module names, in order. */
     readonly modules: readonly string[];
     /** The options of its modules, by name. Absent if there are none. */
@@ -322,6 +334,12 @@ interface DGateService {
     readonly retries: number;
     /** The delay between attempts. */
     readonly retryTimeout: number;
+    /** The maximum retries in percent of the recent requests; 0: the default. */
+    readonly retryBudget: number;
+    /** Retries per second that are allowed beyond retryBudget. */
+    readonly retryBudgetMin: number;
+    /** The namespaces that may use the service. Empty for modules of those namespaces. */
+    readonly sharedWith: readonly string[];
     /** 0: the server's default. */
     readonly connectTimeout: number;
     /** The timeout for the response headers; 0: the server's default. */
@@ -441,7 +459,7 @@ interface DGateContext<Options = Record<string, any>> {
     fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
     /** Returns the matched route. */
     route(): DGateRoute;
-    /** Returns the route's service, or null if it has none. */
+    /** Returns the request's service (with backends, the chosen one), or null if it has none. */
     service(): DGateService | null;
     /** Returns the route's namespace. */
     namespace(): DGateNamespace;

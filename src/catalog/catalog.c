@@ -494,6 +494,14 @@ struct tls_client_ca *catalog_client_ca(const struct catalog *c, struct str host
     return domain_tls_client_ca(c->hosts, e->rank.ns, host);
 }
 
+struct catalog_service *catalog_find_service(const struct catalog *c, struct str ns,
+                                             struct str name)
+{
+    const struct ns_entry *s = entry_find(c, ns);
+    const struct catalog_slot *slot = s != NULL ? catalog_slot_find(&s->services, name) : NULL;
+    return slot != NULL ? slot->service : NULL;
+}
+
 bool catalog_uses_mtls(const struct catalog *c)
 {
     return c->mtls_domains > 0;

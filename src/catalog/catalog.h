@@ -13,6 +13,7 @@
 #include "node/node_series.h"
 
 struct catalog;
+struct catalog_service;
 struct node_segment;
 struct policy;
 struct certificate;
@@ -87,6 +88,11 @@ struct certificate *catalog_certificate(const struct catalog *c, struct str host
 /* Returns the mTLS settings for host (catalog/domain_tls.h), or NULL. They are borrowed until the
  * next update. */
 struct tls_client_ca *catalog_client_ca(const struct catalog *c, struct str host);
+
+/* Returns a service, borrowed until the next update, or NULL. Routes get theirs through
+ * catalog/catalog_backends.h, which checks the consent of other namespaces. */
+struct catalog_service *catalog_find_service(const struct catalog *c, struct str ns,
+                                             struct str name);
 
 /* Returns true if any domain uses mTLS. */
 bool catalog_uses_mtls(const struct catalog *c);

@@ -10,10 +10,12 @@
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
+#include "catalog/catalog_backends.h"
 #include "catalog/catalog_canary.h"
 #include "catalog/catalog_limits.h"
 #include "catalog/catalog_service.h"
 #include "codec/hex.h"
+#include "model/backends.h"
 #include "model/model.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
@@ -77,7 +79,8 @@ struct catalog_route *catalog_route_create(struct model_resource *resource, stru
     r->refs = 1;
     r->resource = resource;
     r->model = model;
-    r->services = services;
+    r->backends = catalog_backends_create(model);
+    r->has_retry_rules = backends_has_retry_rules(&model->forwarding);
     r->limits = catalog_limits_create(model);
     compile_patterns(r);
     make_loop_token(r, node);
@@ -122,6 +125,7 @@ void catalog_route_unref(struct catalog_route *r)
     free(r->patterns);
     free(r->headers.v);
     free(r->modules);
+    free(r->backends);
     policy_unref(r->policy);
     catalog_limits_destroy(r->limits);
     model_destroy(r->resource);
@@ -130,7 +134,6 @@ void catalog_route_unref(struct catalog_route *r)
 
 void catalog_route_detach(struct catalog_route *r, struct hmap *services, struct hmap *modules)
 {
-    r->services = NULL;
     r->canaries = NULL;
     catalog_route_unlink(r);
     catalog_slot_release(services, &r->service);
@@ -172,13 +175,6 @@ bool catalog_route_register(struct catalog_route *r, struct router *router)
 struct catalog_service *catalog_route_service(const struct catalog_route *r)
 {
     return r->service.slot != NULL ? r->service.slot->service : NULL;
-}
-
-struct catalog_service *catalog_route_other_service(const struct catalog_route *r, struct str name)
-{
-    const struct catalog_slot *slot =
-        r->services != NULL ? catalog_slot_find(r->services, name) : NULL;
-    return slot != NULL ? slot->service : NULL;
 }
 
 struct policy *catalog_route_policy(struct catalog_route *r)

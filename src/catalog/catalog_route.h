@@ -7,6 +7,7 @@
 #include "codec/http/http_head.h"
 #include "node/node_series.h"
 
+struct catalog_backends;
 struct catalog_limits;
 struct catalog_canary;
 struct catalog_canaries;
@@ -34,14 +35,15 @@ struct catalog_route {
     struct http_headers headers; /* the X-DGate-* headers for upstreams */
     /* CDN-Loop token; unique among the routes of all servers */
     char loop_token[CATALOG_ROUTE_LOOP_TOKEN_SIZE];
-    struct catalog_slot_ref service;  /* slot is NULL: the route has no service */
-    const struct hmap *services;      /* the namespace's; NULL after removal from the catalog */
-    struct catalog_slot_ref *modules; /* in the route's order */
+    struct catalog_slot_ref service;   /* slot is NULL: the route has no service */
+    struct catalog_backends *backends; /* NULL: none */
+    struct catalog_slot_ref *modules;  /* in the route's order */
     size_t module_count;
     struct node_series_handle series; /* per-route statistics */
     struct catalog_limits *limits;    /* NULL: no limits */
     const struct model_namespace *ns; /* borrowed; NULL: the namespace is not declared */
     const struct policy_table *policy_table;
+    bool has_retry_rules;  /* backends_has_retry_rules() */
     bool has_policy;       /* also true until policy is compiled */
     struct policy *policy; /* valid if is_policy_compiled; may be NULL */
     bool is_policy_compiled;
@@ -75,12 +77,8 @@ bool catalog_route_register(struct catalog_route *r, struct router *router)
 void catalog_route_unregister(struct catalog_route *r, struct router *router);
 
 /* Returns the current version of the route's service, borrowed from the catalog. Returns NULL if
- * the route has no service or the service does not exist. */
+ * the route has no service in its own namespace: see catalog_backends_pick(). */
 struct catalog_service *catalog_route_service(const struct catalog_route *r);
-
-/* Returns the current version of a service in the route's namespace, borrowed from the catalog, or
- * NULL. */
-struct catalog_service *catalog_route_other_service(const struct catalog_route *r, struct str name);
 
 /* Returns the route's policies, compiling them on first use. The result is borrowed, or NULL. */
 struct policy *catalog_route_policy(struct catalog_route *r);

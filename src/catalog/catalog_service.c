@@ -12,6 +12,7 @@
 #include "node/node_upstream.h"
 #include "upstream/balancer/balancer.h"
 #include "upstream/endpoint_set.h"
+#include "upstream/retry_budget.h"
 #include "upstream/upstream_transport.h"
 #include "upstream/upstream_url.h"
 
@@ -62,6 +63,7 @@ struct catalog_service *catalog_service_create(struct model_resource *r,
     s->refs = 1;
     s->resource = r;
     s->model = model;
+    s->retry_budget = mem_alloc(sizeof(*s->retry_budget));
     s->health_policy = (struct node_health_policy){.max_fails = (uint32_t)model->max_fails,
                                                    .fail_ns = (uint64_t)model->fail_timeout_ns,
                                                    .probe_ns = (uint64_t)model->fail_timeout_ns};
@@ -90,6 +92,7 @@ void catalog_service_unref(struct catalog_service *s)
     if (--s->refs > 0)
         return;
     model_destroy(s->resource);
+    free(s->retry_budget);
     balancer_destroy(s->balancer);
     endpoint_set_unref(s->endpoints);
     tls_client_config_release(s->tls_config);

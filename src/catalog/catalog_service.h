@@ -12,6 +12,7 @@ struct endpoint_set;
 struct model_resource;
 struct model_service;
 struct node_segment;
+struct retry_budget;
 struct tls_client_config;
 struct upstream_url;
 
@@ -29,6 +30,7 @@ struct catalog_service {
     struct node_health_handle *health;       /* one per URL; NULL without a node segment */
     struct node_health_policy health_policy; /* passive health check settings */
     struct node_series_handle series;        /* per-service statistics */
+    struct retry_budget *retry_budget;       /* of this worker */
 };
 
 /* Takes ownership of r, a service. Invalid URLs are logged and skipped. node may be NULL, which

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "catalog/catalog_service.h"
 #include "model/model.h"
+#include "upstream/retry_budget.h"
 
 struct catalog_slot *catalog_slot_find(const struct hmap *m, struct str name)
 {
@@ -56,8 +57,10 @@ void catalog_slot_set_service(struct hmap *m, struct catalog_slot *s,
                               struct catalog_service *service)
 {
     struct catalog_service *old = s->service;
-    if (service != NULL && old != NULL)
+    if (service != NULL && old != NULL) {
         catalog_service_inherit(service, old);
+        *service->retry_budget = *old->retry_budget;
+    }
     s->service = service;
     catalog_service_unref(old);
     drop_if_empty(m, s);

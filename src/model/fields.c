@@ -5,11 +5,13 @@
 #include "base/container.h"
 #include "base/time_units.h"
 #include "codec/cron.h"
+#include "model/backends.h"
 #include "model/checks.h"
 #include "model/expiry.h"
 #include "model/policies_checks.h"
 #include "model/rate.h"
 #include "model/route_match.h"
+#include "model/service_sharing.h"
 
 #define AT(member) .offset = offsetof(struct model_resource, member)
 
@@ -123,6 +125,12 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_INTS, .output = FIELDS_OMIT_EMPTY,       \
         AT(member), .min = (low), .max = (high), .doc = (text)                                     \
+    }
+/* A route's override of a service's duration. */
+#define FORWARDING_DURATION_FIELD(field, snake, member, text)                                      \
+    {                                                                                              \
+        .name = (field), .alias = (snake), .type = FIELDS_DURATION, .output = FIELDS_OMIT_EMPTY,   \
+        AT(route.forwarding.member), .max = NS_PER_DAY, .since = 7, .doc = (text)                  \
     }
 /* A module limit; 0 selects the server's limit and is omitted from output. */
 #define MODULE_LIMIT_FIELD(field, snake, member, kind, high, text)                                 \
@@ -320,6 +328,26 @@ static const struct fields_field service_fields[] = {
      .doc = "maximum retries, capped by limits.retries_max"},
     DURATION_FIELD("retryTimeout", "retry_timeout_ms", service.retry_timeout_ns,
                    "delay before each retry"),
+    {.name = "retryBudget",
+     .alias = "retry_budget",
+     .type = FIELDS_INT,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(service.retry_budget),
+     .max = 10000,
+     .since = 7,
+     .doc = "maximum retries, in percent of the last 10 seconds' requests; 0: 20 for routes with "
+            "their own retry settings, and no limit for others; omitted: unchanged"},
+    {.name = "retryBudgetMin",
+     .alias = "retry_budget_min",
+     .type = FIELDS_INT,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(service.retry_budget_min),
+     .default_int = 10,
+     .max = 1000000,
+     .since = 7,
+     .doc = "retries per second and node that are allowed beyond retryBudget; omitted: unchanged"},
     DURATION_FIELD("connectTimeout", "connect_timeout_ms", service.connect_timeout_ns,
                    "connect timeout; 0: limits.connect_timeout_ms"),
     DURATION_FIELD("requestTimeout", "request_timeout_ms", service.request_timeout_ns,
@@ -420,6 +448,17 @@ static const struct fields_field service_fields[] = {
      .max = INT64_C(1) << 50,
      .since = 3,
      .doc = "maximum response body size in bytes (502 if larger); 0: no limit"},
+    {.name = "sharedWith",
+     .alias = "shared_with",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE,
+     AT(service.shared_with),
+     .max = MODEL_NAME_MAX,
+     .check = service_sharing_check_namespace,
+     .since = 7,
+     .doc = "namespaces whose routes may use the service as NAMESPACE/NAME, with its client "
+            "certificate and without the policies of its namespace"},
     TAGS_FIELD(service.tags),
 };
 
@@ -479,9 +518,44 @@ static const struct fields_field route_fields[] = {
      .type = FIELDS_STRING,
      .output = FIELDS_OMIT_EMPTY,
      AT(route.service),
-     .max = MODEL_NAME_MAX,
-     .check = checks_name,
-     .doc = "service in the same namespace; without one, a module or policy must respond"},
+     .max = SERVICE_SHARING_REFERENCE_MAX,
+     .check = service_sharing_check_reference,
+     .doc = "service in the same namespace, or a shared one as NAMESPACE/NAME; without it or "
+            "backends, a module or policy must respond"},
+    {.name = "backends",
+     .type = FIELDS_JSON,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.forwarding.backends),
+     .shape = &backends_shape,
+     .since = 7,
+     .doc = "instead of service: a list of {service, weight, policies} or {status, weight}, of "
+            "which each request gets one by weight"},
+    FORWARDING_DURATION_FIELD("totalTimeout", "total_timeout_ms", total_timeout_ns,
+                              "timeout of the whole request, including retries and the response "
+                              "body; 0: the service's"),
+    FORWARDING_DURATION_FIELD("attemptTimeout", "attempt_timeout_ms", attempt_timeout_ns,
+                              "response header timeout of each attempt; 0: the service's "
+                              "requestTimeout"),
+    {.name = "retries",
+     .type = FIELDS_INT,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.forwarding.retries),
+     .default_int = -1,
+     .min = -1,
+     .max = 100,
+     .since = 7,
+     .doc = "maximum retries, capped by limits.retries_max; -1: the service's"},
+    {.name = "retryOn",
+     .alias = "retry_on",
+     .type = FIELDS_INTS,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.forwarding.retry_on),
+     .min = 400,
+     .max = 599,
+     .since = 7,
+     .doc = "response statuses after which an idempotent request is retried"},
+    FORWARDING_DURATION_FIELD("retryTimeout", "retry_timeout_ms", retry_timeout_ns,
+                              "delay before each retry; 0: the service's"),
     NS_FIELD(route.ns),
     {.name = "modules",
      .type = FIELDS_STRINGS,

@@ -163,10 +163,13 @@ struct model_service {
     bool disable_query_params;
     bool hide_via;
     bool keep_request_id;
-    int64_t grpc_web;          /* enum model_grpc_web */
-    int64_t rewrite_redirects; /* enum model_redirects */
-    int64_t max_request_body;  /* bytes; 0: the server's limit */
-    int64_t max_response_body; /* bytes; 0: no limit */
+    int64_t grpc_web;                 /* enum model_grpc_web */
+    int64_t rewrite_redirects;        /* enum model_redirects */
+    int64_t max_request_body;         /* bytes; 0: the server's limit */
+    int64_t max_response_body;        /* bytes; 0: no limit */
+    int64_t retry_budget;             /* percent of the requests; 0: none of its own */
+    int64_t retry_budget_min;         /* retries per second beyond retry_budget */
+    struct model_strings shared_with; /* namespaces: see model/service_sharing.h */
     struct model_strings tags;
 };
 
@@ -176,6 +179,16 @@ struct model_route_match {
     json_t *when;               /* NULL: no conditions */
     uint64_t digest;            /* route_match_digest() of when */
     char *order;                /* breaks ties; "": after all others */
+};
+
+/* A route's backends, and the settings with which it overrides its services (model/backends.h). */
+struct model_forwarding {
+    json_t *backends;           /* NULL: none */
+    int64_t total_timeout_ns;   /* 0: the service's, like the next two */
+    int64_t attempt_timeout_ns; /* replaces request_timeout_ns */
+    int64_t retry_timeout_ns;
+    int64_t retries;            /* -1: the service's */
+    struct model_ints retry_on; /* statuses */
 };
 
 struct model_route {
@@ -189,6 +202,7 @@ struct model_route {
     bool raw_path;
     char *service;            /* "" for none */
     int64_t max_request_body; /* bytes; 0: the service's limit */
+    struct model_forwarding forwarding;
     struct model_strings modules;
     json_t *module_options; /* by module name (model/module_options.h); NULL: none */
     json_t *given_options;  /* those of the input, if the others are inherited; else NULL */

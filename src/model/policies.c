@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,11 +32,19 @@ struct policies_table policies_fields(void)
     return (struct policies_table){all_fields, all_field_count};
 }
 
+/* Compares paths, ignoring a list index in the second. */
+static bool is_same_path(const char *row, const char *path)
+{
+    const size_t open = strcspn(path, "[");
+    const char *rest = path[open] == '[' ? path + strcspn(path, "]") + 1 : "";
+    return strncmp(row, path, open) == 0 && strcmp(row + open, rest) == 0;
+}
+
 const struct policies_field *policies_field_at(const char *path)
 {
     const struct policies_table table = policies_fields();
     for (size_t i = 0; i < table.n; i++) {
-        if (strcmp(table.v[i].path, path) == 0)
+        if (is_same_path(table.v[i].path, path))
             return &table.v[i];
     }
     abort(); /* a path in the code has no row */
@@ -113,6 +122,23 @@ json_t *policies_value_at(const json_t *policies, const char *path)
     return json_object_get(policies, path);
 }
 
+static void each_list_reference(const struct policies_field *list, const json_t *entries,
+                                policies_reference_fn fn, void *user)
+{
+    const struct policies_table table = policies_fields();
+    for (size_t i = 0; i < table.n && entries != NULL; i++) {
+        const struct policies_field *f = &table.v[i];
+        const char *member = f->is_reference ? policies_name_in(list->path, f) : NULL;
+        for (size_t k = 0; member != NULL && k < json_array_size(entries); k++) {
+            char path[POLICIES_PATH_SIZE];
+            const json_t *name = json_object_get(json_array_get(entries, k), member);
+            (void)snprintf(path, sizeof(path), "%s[%zu].%s", list->path, k, member);
+            if (json_is_string(name))
+                fn(user, f->kind, json_string_value(name), path);
+        }
+    }
+}
+
 void policies_each_reference(const json_t *policies, policies_reference_fn fn, void *user)
 {
     const struct policies_table table = policies_fields();
@@ -122,7 +148,18 @@ void policies_each_reference(const json_t *policies, policies_reference_fn fn, v
             f->is_reference ? json_string_value(policies_value_at(policies, f->path)) : NULL;
         if (name != NULL)
             fn(user, f->kind, name, f->path);
+        if (f->type == POLICIES_LIST)
+            each_list_reference(f, policies_value_at(policies, f->path), fn, user);
     }
+}
+
+/* Returns the store format that a value of the field needs. Percentages were integers before 7. */
+static int format_of(const struct policies_field *f, const json_t *value)
+{
+    enum { FRACTIONS_SINCE = 7 };
+    if (f->type == POLICIES_PERCENT && json_is_real(value) && f->since < FRACTIONS_SINCE)
+        return FRACTIONS_SINCE;
+    return value != NULL ? f->since : 0;
 }
 
 int policies_format(const struct model_resource *r)
@@ -133,8 +170,11 @@ int policies_format(const struct model_resource *r)
     const struct policies_table table = policies_fields();
     int format = 0;
     for (size_t i = 0; i < table.n; i++) {
-        if (table.v[i].since > format && policies_value_at(policies, table.v[i].path) != NULL)
-            format = table.v[i].since;
+        const struct policies_field *f = &table.v[i];
+        if (f->since <= format && f->type != POLICIES_PERCENT)
+            continue;
+        const int needed = format_of(f, policies_value_at(policies, f->path));
+        format = needed > format ? needed : format;
     }
     return format;
 }

@@ -17,6 +17,8 @@ enum policies_type {
     POLICIES_DURATION, /* a string with a unit */
     POLICIES_MAP,      /* an object with string values */
     POLICIES_JSON,     /* any value */
+    POLICIES_LIST,     /* up to max objects, each with fields like a section */
+    POLICIES_PERCENT,  /* a number above 0 and up to 100, with up to four decimals */
 };
 
 typedef enum err_code (*policies_check_fn)(struct str text, struct err *e);
@@ -34,7 +36,9 @@ struct policies_field {
      * stored, restored or in the configuration file only gets a warning. May be NULL. */
     policies_check_fn check_new;
     bool has_variables; /* STRING, MAP: values are templates (model/policies_variables.h) */
-    bool is_reference;  /* STRING: names a resource of this kind in the same namespace */
+    /* STRING: names a resource of this kind in the same namespace, or a shared service */
+    bool is_reference;
+    bool is_for_backends; /* top-level SECTION: a backend may have it (model/backends.h) */
     enum model_kind kind;
     /* Checks the resource that the field refers to; may be NULL. */
     enum err_code (*check_target)(const struct model_resource *target, struct err *e);
@@ -76,7 +80,7 @@ extern const struct policy_schema *const policy_schemas[];
 /* Returns the rows of all schemas. */
 struct policies_table policies_fields(void);
 
-/* Returns the row with that path, which must exist. */
+/* Returns the row with that path, which must exist. The path may have a list index. */
 const struct policies_field *policies_field_at(const char *path);
 
 /* Returns the value at a path such as "cors.maxAge", or NULL. policies may be NULL. */
@@ -95,10 +99,14 @@ const char *policies_name_in(const char *section, const struct policies_field *f
 
 enum { POLICIES_LIST_MAX = 256, POLICIES_PATH_SIZE = 512 };
 
+/* The value of 100 percent in the unit of policies_fields_share(). */
+enum { POLICIES_SHARE_ALL = 1000000 };
+
 struct policies_input {
     const char *base; /* path of the field: "routes[0].policies" */
     bool loose;       /* accept numbers and booleans as strings, as in configuration files */
     bool of_route;    /* a section may be false, which disables the namespace's section */
+    bool of_backend;  /* only sections with is_for_backends are allowed */
     struct model_problems *problems;
 };
 
@@ -107,7 +115,8 @@ struct policies_input {
 json_t *policies_read(json_t *value, const struct policies_input *in)
     __attribute__((warn_unused_result));
 
-/* Calls fn for each resource that policies (may be NULL) refers to; path is that of the field. */
+/* Calls fn for each resource that policies (may be NULL) refers to. path is that of the field,
+ * with the index if it is in a list. */
 typedef void (*policies_reference_fn)(void *user, enum model_kind kind, const char *name,
                                       const char *path);
 void policies_each_reference(const json_t *policies, policies_reference_fn fn, void *user);
@@ -117,6 +126,9 @@ int policies_format(const struct model_resource *r);
 
 /* Returns the JSON Schema of the field. Only input has aliases. */
 json_t *policies_schema(bool with_aliases) __attribute__((warn_unused_result));
+
+/* Returns the JSON Schema of a backend's policies. */
+json_t *policies_schema_of_backends(void) __attribute__((warn_unused_result));
 
 /* Returns the address of r's policies, or NULL if its kind has none. */
 json_t **policies_of(struct model_resource *r);

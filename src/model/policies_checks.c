@@ -4,6 +4,8 @@
 #include "codec/ip_address.h"
 #include "codec/url.h"
 #include "codec/x509/certificate.h"
+#include "model/policies.h"
+#include "model/policies_variables.h"
 
 enum err_code policies_checks_header_name(struct str text, struct err *e)
 {
@@ -68,6 +70,42 @@ enum err_code policies_checks_location(struct str text, struct err *e)
     return str_starts(text, STR("/")) && !str_starts(text, STR("//"))
                ? ERR_OK
                : policies_checks_url(text, e);
+}
+
+/* Tries the path with a letter for each variable. */
+enum err_code policies_checks_path(struct str text, struct err *e)
+{
+    struct buf sample;
+    struct arena memory;
+    struct str literal;
+    struct str name;
+    struct str normal = {0};
+    enum err_code rc = ERR_OK;
+    buf_init(&sample, POLICIES_STRING_MAX);
+    arena_init(&memory, (size_t)8 * POLICIES_STRING_MAX);
+    while (policies_variables_next(&text, &literal, &name))
+        (void)!buf_addf(&sample, "%.*sx", STR_ARG(literal));
+    (void)!buf_add(&sample, text);
+    if (url_path_normalize(buf_str(&sample), 0, &memory, &normal) != URL_PATH_OK ||
+        !str_eq(normal, buf_str(&sample)) || url_path_has_hidden_dot_segment(normal)) {
+        rc = err_set(e, ERR_INVALID,
+                     "must be a normalized path: percent-encode spaces, # and non-ASCII characters "
+                     "in upper case (%%C3%%A9) but not letters, digits or -._~, and use no "
+                     "backslash and no . or .. segment");
+    }
+    arena_finish(&memory);
+    buf_finish(&sample);
+    return rc;
+}
+
+enum err_code policies_checks_prefix(struct str text, struct err *e)
+{
+    if (!str_starts(text, STR("/")) || str_contains(text, STR("//")) ||
+        str_contains(text, STR("{")) || str_contains(text, STR("?"))) {
+        return err_set(e, ERR_INVALID,
+                       "must be a path such as /v2 or /, without variables, a query or \"//\"");
+    }
+    return policies_checks_path(text, e);
 }
 
 enum err_code policies_checks_base_url(struct str text, struct err *e)

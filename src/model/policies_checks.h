@@ -21,7 +21,11 @@ enum err_code policies_checks_url(struct str text, struct err *e);
 /* A redirect target without a fragment: such a URL, or a path on the same host. */
 enum err_code policies_checks_location(struct str text, struct err *e);
 
-/* Such a URL without a query. */
+/* A normalized path. The first may have variables, the second is a prefix for other paths. */
+enum err_code policies_checks_path(struct str text, struct err *e);
+enum err_code policies_checks_prefix(struct str text, struct err *e);
+
+/* An absolute http or https URL without a query. */
 enum err_code policies_checks_base_url(struct str text, struct err *e);
 
 /* PEM certificates, without a private key. */

@@ -34,6 +34,19 @@ int64_t policies_fields_int(const json_t *section, const char *path)
     return (int64_t)n;
 }
 
+uint32_t policies_fields_share(const json_t *section, const char *path)
+{
+    enum { PER_PERCENT = POLICIES_SHARE_ALL / 100 };
+    struct str fallback;
+    uint64_t n = 0;
+    const json_t *value = find(section, path, POLICIES_PERCENT, &fallback);
+    if (value != NULL)
+        return (uint32_t)(json_number_value(value) * PER_PERCENT + 0.5);
+    const bool is_valid = str_to_u64(fallback, 100, &n);
+    assert(is_valid);
+    return (uint32_t)n * PER_PERCENT;
+}
+
 bool policies_fields_bool(const json_t *section, const char *path)
 {
     struct str fallback;

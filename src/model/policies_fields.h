@@ -15,6 +15,9 @@ int64_t policies_fields_int(const json_t *section, const char *path);
 bool policies_fields_bool(const json_t *section, const char *path);
 int64_t policies_fields_duration_ns(const json_t *section, const char *path);
 
+/* Returns a percentage in parts of POLICIES_SHARE_ALL. */
+uint32_t policies_fields_share(const json_t *section, const char *path);
+
 /* Returns a new reference to an array of strings, which is empty without a value. */
 json_t *policies_fields_list(const json_t *section, const char *path)
     __attribute__((warn_unused_result));

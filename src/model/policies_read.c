@@ -1,3 +1,4 @@
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -48,6 +49,12 @@ set_path(char at[POLICIES_PATH_SIZE], const char *fmt, ...)
     va_end(args);
 }
 
+static bool is_allowed(const struct reading *r, const struct section_input *in,
+                       const struct policies_field *f)
+{
+    return !r->in->of_backend || in->path[0] != '\0' || f->is_for_backends;
+}
+
 /* Returns the first key of the section that has a value for f. */
 static const char *first_key(const struct section_input *in, const struct policies_field *f)
 {
@@ -70,7 +77,7 @@ static void report_unknown_name(struct reading *r, const struct section_input *i
     suggestion_init(&n, key);
     for (size_t i = 0; i < r->table.n; i++) {
         const char *name = policies_name_in(in->path, &r->table.v[i]);
-        if (name == NULL)
+        if (name == NULL || !is_allowed(r, in, &r->table.v[i]))
             continue;
         suggestion_offer(&n, name);
         if (r->table.v[i].alias != NULL)
@@ -88,6 +95,14 @@ static void report_unknown_name(struct reading *r, const struct section_input *i
     model_problems_set_code(r->in->problems, MODEL_PROBLEM_UNKNOWN_FIELD);
 }
 
+/* No older release has stored a backend, so check_new needs no exceptions there. */
+static bool passes_checks(const struct reading *r, const struct policies_field *f, struct str text,
+                          struct err *e)
+{
+    return (f->check == NULL || f->check(text, e) == ERR_OK) &&
+           (!r->in->of_backend || f->check_new == NULL || f->check_new(text, e) == ERR_OK);
+}
+
 static json_t *read_string(struct reading *r, const struct policies_field *f, const json_t *value,
                            const char *at)
 {
@@ -101,7 +116,7 @@ static json_t *read_string(struct reading *r, const struct policies_field *f, co
         report(r, at, "must have at most %lld bytes", (long long)f->max);
     else if (str_index(text, '\0', 0) < text.len)
         report(r, at, "must not contain a NUL character");
-    else if (f->check != NULL && f->check(text, &e) != ERR_OK)
+    else if (!passes_checks(r, f, text, &e))
         report(r, at, "%s", e.msg);
     else
         return json_text_string(text);
@@ -173,6 +188,28 @@ static json_t *read_int(struct reading *r, const struct policies_field *f, const
     return NULL;
 }
 
+/* A whole percentage is stored as an integer, which older releases read. */
+static json_t *read_percent(struct reading *r, const json_t *value, const char *at)
+{
+    const double per_percent = POLICIES_SHARE_ALL / 100.0;
+    json_t *parsed =
+        r->in->loose && json_is_string(value) ? json_text_parse(json_text_str(value), NULL) : NULL;
+    const bool is_number = json_is_number(parsed) || json_is_number(value);
+    const double share = json_number_value(parsed != NULL ? parsed : value) * per_percent;
+    json_decref(parsed);
+    if (!is_number) {
+        report(r, at, "expected a number, got %s", scalar_type_name(value));
+        return NULL;
+    }
+    const int64_t whole = share >= 0 && share < POLICIES_SHARE_ALL + 1 ? (int64_t)(share + 0.5) : 0;
+    if (whole < 1 || whole > POLICIES_SHARE_ALL || fabs(share - (double)whole) > 1e-6) {
+        report(r, at, "must be 0.0001 to 100, with at most four decimals");
+        return NULL;
+    }
+    return whole % (int64_t)per_percent == 0 ? json_integer(whole / (int64_t)per_percent)
+                                             : json_real((double)whole / per_percent);
+}
+
 static json_t *read_bool(struct reading *r, const json_t *value, const char *at)
 {
     bool yes = false;
@@ -217,6 +254,27 @@ static json_t *read_json(struct reading *r, const struct policies_field *f, json
 static json_t *read_section(struct reading *r, const struct section_input *in);
 
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as the table */
+static json_t *read_list(struct reading *r, const struct policies_field *f, const json_t *value,
+                         const char *at)
+{
+    const size_t n = json_array_size(value);
+    if (n == 0 || n > (size_t)f->max) {
+        report(r, at, "must be a list of 1 to %lld objects", (long long)f->max);
+        return NULL;
+    }
+    json_t *list = json_array();
+    for (size_t i = 0; i < n; i++) {
+        char element[POLICIES_PATH_SIZE];
+        set_path(element, "%s[%zu]", at, i);
+        json_t *entry =
+            read_section(r, &(struct section_input){f->path, element, json_array_get(value, i)});
+        if (entry != NULL)
+            (void)json_array_append_new(list, entry);
+    }
+    return list;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the table */
 static json_t *read_field(struct reading *r, const struct policies_field *f, json_t *value,
                           const char *at)
 {
@@ -235,6 +293,10 @@ static json_t *read_field(struct reading *r, const struct policies_field *f, jso
         return read_duration(r, f, value, at);
     case POLICIES_JSON:
         return read_json(r, f, value, at);
+    case POLICIES_LIST:
+        return read_list(r, f, value, at);
+    case POLICIES_PERCENT:
+        return read_percent(r, value, at);
     case POLICIES_BOOL:
     default:
         return read_bool(r, value, at);
@@ -257,7 +319,7 @@ static void read_member(struct reading *r, const struct section_input *in, struc
     char at[POLICIES_PATH_SIZE];
     const struct policies_field *f = policies_find(in->path, key);
     set_path(at, "%s.%.*s", in->at, STR_ARG(utf8_cut(key, QUOTED_MAX)));
-    if (f == NULL) {
+    if (f == NULL || !is_allowed(r, in, f)) {
         report_unknown_name(r, in, at, key);
         return;
     }

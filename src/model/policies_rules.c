@@ -12,6 +12,12 @@ void policies_rules_reject(struct policies_rules *r, const char *path, const cha
     r->broken = true;
 }
 
+void policies_rules_require(struct policies_rules *r, const char *path, const char *text)
+{
+    policies_rules_reject(r, path, text);
+    model_problems_set_code(r->in->problems, MODEL_PROBLEM_REQUIRED);
+}
+
 bool policies_rules_contains(const json_t *list, struct str text)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {

@@ -14,6 +14,9 @@ struct policies_rules {
 /* Adds a problem for the field at path, such as "cors.origins". */
 void policies_rules_reject(struct policies_rules *r, const char *path, const char *text);
 
+/* The same for a field that is missing. */
+void policies_rules_require(struct policies_rules *r, const char *path, const char *text);
+
 /* Returns true if the array of strings contains text. list may be NULL. */
 bool policies_rules_contains(const json_t *list, struct str text);
 

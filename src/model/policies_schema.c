@@ -32,6 +32,12 @@ static json_t *value_schema(const struct policies_field *f)
         return json_pack("{s:s, s:[s]}", "type", "string", "examples", "10m");
     case POLICIES_JSON:
         return json_object(); /* anything */
+    case POLICIES_LIST:
+        return json_pack("{s:s, s:o, s:i, s:i}", "type", "array", "items", section(), "minItems", 1,
+                         "maxItems", (int)f->max);
+    case POLICIES_PERCENT:
+        return json_pack("{s:s, s:i, s:i}", "type", "number", "exclusiveMinimum", 0, "maximum",
+                         100);
     case POLICIES_BOOL:
     default:
         return json_pack("{s:s}", "type", "boolean");
@@ -44,6 +50,8 @@ static json_t *parent_schema(json_t *all, const char *path, const char **name)
     json_t *in = all;
     for (const char *dot = strchr(path, '.'); dot != NULL; dot = strchr(path, '.')) {
         in = json_object_getn(json_object_get(in, "properties"), path, (size_t)(dot - path));
+        if (json_object_get(in, "items") != NULL)
+            in = json_object_get(in, "items");
         path = dot + 1;
     }
     *name = path;
@@ -71,7 +79,7 @@ static void allow_disabled_sections(json_t *all)
     (void)json_object_set_new(all, "properties", wrapped);
 }
 
-json_t *policies_schema(bool with_aliases)
+static json_t *all_sections(bool with_aliases)
 {
     const struct policies_table table = policies_fields();
     json_t *all = section();
@@ -87,6 +95,23 @@ json_t *policies_schema(bool with_aliases)
         if (f->required)
             (void)json_array_append_new(json_object_get(in, "required"), json_string(name));
     }
+    return all;
+}
+
+json_t *policies_schema(bool with_aliases)
+{
+    json_t *all = all_sections(with_aliases);
     allow_disabled_sections(all);
+    return all;
+}
+
+json_t *policies_schema_of_backends(void)
+{
+    json_t *all = all_sections(false);
+    for (size_t i = 0; policy_schemas[i] != NULL; i++) {
+        const struct policies_field *f = policy_schemas[i]->fields;
+        if (!f->is_for_backends)
+            (void)json_object_del(json_object_get(all, "properties"), f->path);
+    }
     return all;
 }

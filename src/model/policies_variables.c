@@ -23,6 +23,10 @@ bool policies_variables_next(struct str *rest, struct str *literal, struct str *
             continue;
         *literal = str_slice(text, 0, open);
         *name = str_slice(text, open + 1, close);
+        if (str_eq(*name, STR("brace.open"))) {
+            literal->len++;
+            name->len = 0;
+        }
         *rest = str_skip(text, close + 1);
         return true;
     }

@@ -6,7 +6,8 @@
 #include "base/str.h"
 
 /* Consumes *rest up to and including its next variable, and sets the text before it and its name.
- * Returns false, with no change, if there is none. */
+ * Returns false, with no change, if there is none. {brace.open} stands for "{": the text then ends
+ * with that brace, and the name is empty. */
 bool policies_variables_next(struct str *rest, struct str *literal, struct str *name);
 
 /* Returns true for the variables that every route has: client, caller and claims.NAME. */

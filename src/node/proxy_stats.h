@@ -26,6 +26,8 @@
       "Upstream and module failures.")                                                             \
     X(MODULE_ERRORS, "error_count_total", "error_value", "module", NULL)                           \
     X(RETRIES, "dgate_retries_total", NULL, "", "Upstream retries.")                               \
+    X(RETRIES_DENIED, "dgate_retries_denied_total", NULL, "",                                      \
+      "Retries that were not made because the service's retry budget was used up.")                \
     X(CACHE_BYPASS, "dgate_http_cache_requests_total", "result", "bypass",                         \
       "Requests on routes with the cache policy, by result; checked: revalidated "                 \
       "with the upstream.")                                                                        \

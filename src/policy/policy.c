@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "codec/json/json.h"
+#include "model/backends.h"
 #include "model/policies.h"
 
 /* Returns a new object with the merged sections. A route's `false` removes the namespace's
@@ -22,6 +24,21 @@ static json_t *merge(json_t *ns_sections, json_t *route_sections)
             (void)json_object_set(all, name, section);
     }
     return all;
+}
+
+/* Adds an empty section for each policy that only backends have. A policy reads their sections from
+ * the route. */
+static void add_backend_sections(json_t *all, const struct model_route *route)
+{
+    for (size_t i = 0; i < backends_count(route); i++) {
+        const char *name = NULL;
+        json_t *section = NULL;
+        json_object_foreach(json_text_unconst(backends_at(route, i).policies), name, section)
+        {
+            if (json_object_get(all, name) == NULL)
+                (void)json_object_set_new(all, name, json_object());
+        }
+    }
 }
 
 static bool implements(const struct policy_type *t, enum policy_hook hook)
@@ -61,6 +78,7 @@ struct policy *policy_create(const struct policy_table *table, const struct mode
 {
     json_t *source =
         merge(ns != NULL ? ns->policies : NULL, route != NULL ? route->policies : NULL);
+    add_backend_sections(source, route);
     if (json_object_size(source) == 0) {
         json_decref(source);
         return NULL;

@@ -8,6 +8,7 @@
 #include "codec/ip_address.h"
 #include "node/proxy_stats.h"
 #include "policy/policy_type.h"
+#include "proxy/proxy_lease.h"
 #include "proxy/proxy_options.h"
 #include "proxy/proxy_timer.h"
 #include "proxy/request_id.h"
@@ -52,6 +53,8 @@ struct proxy {
     struct ilist subrequest_parents; /* the requests that may make them */
     /* proxy_events_create_request(), for the layers below it */
     struct proxy_request *(*create_request)(struct proxy *p, struct exchange *x);
+    struct proxy_leases leases;
+    proxy_lease_fn on_lease_revoked; /* proxy_events_on_lease_revoked(), for the layers below it */
     struct request_id ids;
     uintptr_t last_namespace; /* address of the previous request's namespace; only for comparing */
     struct proxy_stats stats;

@@ -154,7 +154,7 @@ struct proxy_attempt {
     struct upstream_url module_url; /* the target of url if fetchUpstream chose it */
     struct str target;              /* the request target sent to the upstream */
     struct proxy_balancer_state balancer;
-    uint32_t retries;             /* counted against the service's retries */
+    uint32_t retries;             /* counted against the setting of that name */
     uint32_t stale_retries;       /* extra retries after stale keep-alive connections */
     uint32_t goaway_retries;      /* extra retries after a GOAWAY left the request out */
     uint32_t interim_count;       /* 1xx responses forwarded */
@@ -279,6 +279,8 @@ struct proxy_request {
     struct str path;           /* normalized */
     struct str query;
     bool has_query;
+    uint8_t backend;           /* position in the route's backends, from 1; 0: none */
+    uint16_t added_prefix_len; /* bytes of upstream_path that replace stripped_prefix */
 
     struct catalog_namespace *ns; /* valid only until MATCH returns */
     struct catalog_route *route;
@@ -290,15 +292,16 @@ struct proxy_request {
     enum proxy_step suspended_step;  /* the step of suspended_policies */
     struct catalog_service *service; /* NULL: none */
     const struct model_service *service_model; /* NULL: none */
+    struct proxy_lease *lease;                 /* NULL: the service is not foreign */
     struct str upstream_host;                  /* Host override from a policy; empty: none */
     struct str upstream_path;    /* the path for the upstream, after stripPath and rewrites */
-    struct str stripped_prefix;  /* removed by stripPath; may be empty */
+    struct str stripped_prefix;  /* removed by stripPath or a rewrite; may be empty */
     struct router_param *params; /* copied for modules and policies */
     uint32_t param_count;
+    uint32_t functions;            /* script_program_functions(), once the program has started */
     struct proxy_modules *modules; /* NULL: the route runs no modules */
     struct script_program *program;
     struct module_canary *canary; /* NULL: the request takes no part in a canary */
-    uint32_t functions;           /* script_program_functions(), once the program has started */
     /* the modules' view of the request; NULL before START_MODULES */
     const struct script_exchange *script;
     struct script_run *run;                     /* NULL: not started, or ended */

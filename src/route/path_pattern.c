@@ -380,6 +380,11 @@ struct str path_pattern_strip(const struct path_pattern *p, struct str path, str
     enum path_pattern_kind last = p->v[p->n - 1].kind;
     if ((last != PATH_PATTERN_REST && last != PATH_PATTERN_SUBTREE) || wildcard.len > path.len)
         return str_skip(path, path.len);
+    return path_pattern_strip_to_wildcard(path, wildcard);
+}
+
+struct str path_pattern_strip_to_wildcard(struct str path, struct str wildcard)
+{
     size_t cut = path.len - wildcard.len;
     /* The result starts at the "/" before the wildcard, or before the segment that contains it. */
     bool inside = wildcard.len > 0 && wildcard.p[0] != '/';

@@ -33,6 +33,9 @@ struct str path_pattern_text(const struct path_pattern *p);
  * "/x/a/c". */
 struct str path_pattern_strip(const struct path_pattern *p, struct str path, struct str wildcard);
 
+/* The same for a pattern that ends with a wildcard. */
+struct str path_pattern_strip_to_wildcard(struct str path, struct str wildcard);
+
 /* The kinds of parts in a pattern; the router builds its tree from them. Two captures (REGEX, PARAM
  * or REST) are never adjacent. */
 enum path_pattern_kind {

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "codec/json/json.h"
+#include "model/backends.h"
 #include "model/module_options.h"
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
@@ -304,7 +305,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
         .realm = realm,
         .route = mem_strdup(route->name),
         .window_ms = loop_now_ms(vm->loop),
-        .has_service = route->service != NULL && route->service[0] != '\0',
+        .has_service = backends_has_service(route),
     };
     p->site =
         (struct script_call_site){.ns = str_of(realm->ns),

@@ -35,6 +35,7 @@
 #include "change/pipeline/store_shares.h"
 #include "change/proposal.h"
 #include "change/validate/change_allowed_hosts.h"
+#include "change/validate/change_backends.h"
 #include "change/validate/change_certificates.h"
 #include "change/validate/change_check.h"
 #include "change/validate/change_claims.h"
@@ -306,6 +307,8 @@ static void check_hosts(struct change *c)
         change_certificates_check(&request);
     if (c->result.error.code == ERR_OK)
         change_effects_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_backends_check(&request);
     if (c->result.error.code == ERR_OK)
         change_policies_check_new_targets(&request);
 }

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "change/validate/change_import.h"
+#include "model/backends.h"
 
 enum { NAMED = 8 }; /* modules listed in a message */
 
@@ -142,7 +143,7 @@ static void check_functions(const struct chain *c, size_t index)
 {
     const struct change_module *m = c->facts[index];
     const unsigned with_service = CHANGE_FETCH_UPSTREAM | CHANGE_RESPONSE_MODIFIER;
-    const bool has_service = c->route->service != NULL && c->route->service[0] != '\0';
+    const bool has_service = backends_has_service(c->route);
     const unsigned never = has_service ? CHANGE_REQUEST_HANDLER : with_service;
     if (m == NULL || !m->knows_functions || (m->functions & ~never) != 0 || is_library(c, index))
         return;

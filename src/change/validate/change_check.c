@@ -9,9 +9,11 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "change/validate/change_backends.h"
 #include "change/validate/change_chain.h"
 #include "change/validate/change_policies.h"
 #include "change/validate/change_versions.h"
+#include "model/backends.h"
 #include "model/policies.h"
 #include "route/host_pattern.h"
 #include "route/path_pattern.h"
@@ -199,12 +201,8 @@ static void check_route_modules(struct check *c, const struct change_part *e)
 
 static void check_route(struct check *c, const struct change_part *e)
 {
-    const struct model_route *r = &e->resource->route;
-    struct model_ref service = ref_to(MODEL_SERVICE, e->ref.ns, r->service);
     check_route_paths(c, e);
-    if (r->service[0] != '\0' && !change_view_exists(c->view, &service))
-        CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_REFERENCE_NOT_FOUND, e->path, "service",
-                                "service not found: %s", r->service);
+    change_backends_check_local(c->view, e, c->problems);
     check_route_modules(c, e);
 }
 
@@ -447,7 +445,10 @@ static void record_use(void *user, enum model_kind kind, const char *name, const
 {
     const struct use *u = user;
     struct check *c = u->check;
-    const struct model_ref used = ref_to(kind, u->ns, name);
+    const char *own_name = change_backends_own_name(kind, name, u->ns);
+    struct model_ref used = ref_to(kind, u->ns, name);
+    if (own_name != NULL && find(c, CHANGE_DELETE, &used) == NULL)
+        used.name = str_of(own_name);
     const struct change_part *deleted = find(c, CHANGE_DELETE, &used);
     const struct change_part *put = find(c, CHANGE_PUT, &used);
     (void)path;
@@ -467,8 +468,7 @@ static void record_uses(struct check *c, const struct model_route *r)
 {
     const struct str ns = str_of(r->ns);
     struct use u = {c, ns, ref_to(MODEL_ROUTE, ns, r->name)};
-    if (r->service[0] != '\0')
-        record_use(&u, MODEL_SERVICE, r->service, "");
+    backends_each_service(r, record_use, &u);
     for (size_t i = 0; i < r->modules.n; i++)
         record_use(&u, MODEL_MODULE, r->modules.v[i], "");
     policies_each_reference(r->policies, record_use, &u);

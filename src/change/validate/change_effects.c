@@ -4,6 +4,7 @@
 
 #include "change/validate/change_check.h"
 #include "codec/json/json.h"
+#include "model/backends.h"
 #include "model/checks.h"
 #include "model/policies.h"
 #include "model/policies_variables.h"
@@ -14,6 +15,7 @@ struct place {
     const struct change_hosts_request *request;
     const struct change_part *part;
     json_t *parameters; /* the path parameters, as keys; NULL until needed */
+    char base[32];      /* the path of the policies */
     char field[POLICIES_PATH_SIZE];
 };
 
@@ -90,7 +92,7 @@ static void check_template(struct place *at, struct str rest)
     struct str name;
     struct err e;
     while (policies_variables_next(&rest, &literal, &name)) {
-        if (policies_variables_is_builtin(name) || has_parameter(at, name))
+        if (name.len == 0 || policies_variables_is_builtin(name) || has_parameter(at, name))
             continue;
         (void)err_set(&e, ERR_INVALID,
                       "unknown variable {%.*s} is always empty; use a parameter of a route's "
@@ -109,7 +111,7 @@ static void check_variables(struct place *at, const struct policies_field *f, js
         check_template(at, json_text_str(value));
     json_object_foreach(value, key, member)
     {
-        (void)snprintf(at->field, sizeof(at->field), "policies.%s.%s", f->path, key);
+        (void)snprintf(at->field, sizeof(at->field), "%s.%s.%s", at->base, f->path, key);
         check_template(at, json_text_str(member));
     }
 }
@@ -123,11 +125,19 @@ static void check_policies(struct place *at, const json_t *policies)
             f->check_new != NULL || f->has_variables ? policies_value_at(policies, f->path) : NULL;
         if (value == NULL)
             continue;
-        (void)snprintf(at->field, sizeof(at->field), "policies.%s", f->path);
+        (void)snprintf(at->field, sizeof(at->field), "%s.%s", at->base, f->path);
         if (f->check_new != NULL)
             check_new(at, f, value);
         if (f->has_variables)
             check_variables(at, f, value);
+    }
+}
+
+static void check_backends(struct place *at, const struct model_route *route)
+{
+    for (size_t i = 0; i < backends_count(route); i++) {
+        (void)snprintf(at->base, sizeof(at->base), "backends[%u].policies", (unsigned)i);
+        check_policies(at, backends_at(route, i).policies);
     }
 }
 
@@ -150,10 +160,12 @@ void change_effects_check(const struct change_hosts_request *r)
         const struct change_part *part = &r->parts[i];
         if (part->command != CHANGE_PUT || policies_of(part->resource) == NULL)
             continue;
-        struct place at = {.request = r, .part = part};
+        struct place at = {.request = r, .part = part, .base = "policies"};
         check_policies(&at, *policies_of(part->resource));
-        if (part->ref.kind == MODEL_ROUTE)
+        if (part->ref.kind == MODEL_ROUTE) {
+            check_backends(&at, &part->resource->route);
             check_methods(&at, &part->resource->route.methods);
+        }
         json_decref(at.parameters);
     }
 }

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "change/validate/change_backends.h"
 #include "change/validate/change_check.h"
 #include "model/policies.h"
 
@@ -31,6 +32,8 @@ static const struct model_resource *find(struct change_view *v, const struct mod
 
 static void check_reference(void *user, enum model_kind kind, const char *name, const char *path)
 {
+    if (change_backends_is_qualified(kind, name))
+        return;
     const struct reference_check *l = user;
     const struct change_part *e = l->part;
     const struct model_ref ref = {.kind = kind,

@@ -31,6 +31,8 @@ static const char *const policy_types[] = {
     [POLICIES_DURATION] = "duration",
     [POLICIES_MAP] = "map of strings",
     [POLICIES_JSON] = "JSON",
+    [POLICIES_LIST] = "list of objects",
+    [POLICIES_PERCENT] = "number, 0.0001 to 100",
 };
 
 /* Takes ownership of row. */

@@ -32,7 +32,7 @@ static bool is_empty(const struct fields_field *f, const void *slot)
         return *(const bool *)slot == (f->default_int != 0);
     if (f->type == FIELDS_INT || f->type == FIELDS_DURATION || f->type == FIELDS_ENUM)
         return *(const int64_t *)slot == f->default_int;
-    return f->type == FIELDS_STRING && **(char *const *)slot == '\0';
+    return f->type == FIELDS_STRING && str_of(*(char *const *)slot).len == 0;
 }
 
 static json_t *encode_value(const struct fields_field *f, const void *slot)

@@ -6,6 +6,7 @@
 
 #include "codec/ip_address.h"
 #include "codec/x509/certificate.h"
+#include "model/backends.h"
 #include "model/fields.h"
 #include "model/rate.h"
 
@@ -228,6 +229,7 @@ bool relations_check(const struct model_resource *r, const char *base,
                      struct model_problems *problems)
 {
     struct rules rules = {.base = base, .problems = problems};
+    rules.broken = !backends_check(r, base, problems);
     if (r->kind == MODEL_SERVICE) {
         check_balance(&rules, &r->service);
         check_health(&rules, &r->service);

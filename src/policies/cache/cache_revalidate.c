@@ -115,6 +115,7 @@ static bool copy_request(const struct proxy_request *from, struct proxy_request 
     to->headers = copy.headers;
     to->headers_complete = true;
     to->has_query = from->has_query;
+    to->added_prefix_len = from->added_prefix_len;
     to->client_secure = from->client_secure;
     return true;
 }

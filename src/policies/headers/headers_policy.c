@@ -1,60 +1,90 @@
-/* Headers policy: sets, adds and removes request and response headers. */
+/* Headers policy: sets, adds and removes request and response headers. A backend's changes follow
+ * those of the route. */
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "model/backends.h"
 #include "policies/headers/headers_config.h"
 #include "policies/policy_table.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 
-/* NULL: no changes in that direction. */
-struct directions {
-    struct headers_config *request;
-    struct headers_config *response;
+enum direction { REQUEST, RESPONSE, DIRECTION_COUNT };
+
+/* Row 0 is the route's, and the backends follow. NULL: no changes in that direction. */
+struct changes {
+    size_t n;
+    struct headers_config *rows[][DIRECTION_COUNT];
 };
 
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
-    struct directions *d = mem_alloc(sizeof(*d));
-    (void)scope;
-    d->request = headers_config_create(json_object_get(section, "request"));
-    d->response = headers_config_create(json_object_get(section, "response"));
-    return d;
+    const size_t n = 1 + backends_count(scope->route);
+    struct changes *c = mem_alloc(sizeof(*c) + n * sizeof(c->rows[0]));
+    c->n = n;
+    for (size_t i = 0; i < n; i++) {
+        const json_t *own =
+            i == 0 ? section
+                   : json_object_get(backends_at(scope->route, i - 1).policies, "headers");
+        c->rows[i][REQUEST] = headers_config_create(json_object_get(own, "request"));
+        c->rows[i][RESPONSE] = headers_config_create(json_object_get(own, "response"));
+    }
+    return c;
 }
 
 static void destroy(void *config)
 {
-    struct directions *d = config;
-    headers_config_destroy(d->request);
-    headers_config_destroy(d->response);
-    free(d);
+    struct changes *c = config;
+    for (size_t i = 0; i < c->n; i++) {
+        headers_config_destroy(c->rows[i][REQUEST]);
+        headers_config_destroy(c->rows[i][RESPONSE]);
+    }
+    free(c);
 }
 
 static bool uses(const void *config, enum policy_hook hook)
 {
-    const struct directions *d = config;
-    return (hook == POLICY_RESPONSE_HEADERS ? d->response : d->request) != NULL;
+    const struct changes *c = config;
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->rows[i][hook == POLICY_RESPONSE_HEADERS ? RESPONSE : REQUEST] != NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool apply_row(const struct proxy_request *r, const struct headers_config *h,
+                      struct http_headers *fields)
+{
+    return h == NULL || headers_config_apply(h, proxy_policy_variable, r, &r->down->arena, fields);
+}
+
+static bool apply(const struct proxy_request *r, const struct changes *c, enum direction d,
+                  struct http_headers *fields)
+{
+    assert(r->backend < c->n);
+    return apply_row(r, c->rows[0][d], fields) &&
+           (r->backend == 0 || apply_row(r, c->rows[r->backend][d], fields));
 }
 
 static enum proxy_action change_request(struct proxy_request *r, const void *config)
 {
-    const struct directions *d = config;
-    if (!headers_config_apply(d->request, proxy_policy_variable, r, &r->down->arena, &r->headers))
-        return proxy_error_out_of_memory(r);
-    return PROXY_NEXT;
+    return apply(r, config, REQUEST, &r->headers) ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }
 
 static bool change_response(const struct proxy_request *r, const void *config,
                             struct http_headers *fields)
 {
-    const struct directions *d = config;
-    return headers_config_apply(d->response, proxy_policy_variable, r, &r->down->arena, fields);
+    return apply(r, config, RESPONSE, fields);
 }
 
 static bool owns_header(const void *config, struct str name)
 {
-    const struct directions *d = config;
-    return headers_config_owns(d->request, name);
+    const struct changes *c = config;
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->rows[i][REQUEST] != NULL && headers_config_owns(c->rows[i][REQUEST], name))
+            return true;
+    }
+    return false;
 }
 
 const struct policy_type headers_policy = {

@@ -4,7 +4,10 @@
 #include "policies/policy_schemas.h"
 
 static const struct policies_field fields[] = {
-    {.path = "headers", .type = POLICIES_SECTION, .doc = "set, add and remove headers"},
+    {.path = "headers",
+     .type = POLICIES_SECTION,
+     .is_for_backends = true,
+     .doc = "set, add and remove headers"},
     {.path = "headers.request",
      .type = POLICIES_SECTION,
      .doc = "changes to the upstream request, applied after modules"},

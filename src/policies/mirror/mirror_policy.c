@@ -1,4 +1,4 @@
-/* Mirror policy: sends copies of requests to another service. A copy outlives its request. Its
+/* Mirror policy: sends copies of requests to other services. A copy outlives its request. Its
  * response is discarded, and a failure is only counted.
  */
 #include <assert.h>
@@ -7,6 +7,7 @@
 #include "base/fair_pool.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "catalog/catalog_backends.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "http/client/http_client.h"
@@ -20,15 +21,19 @@
 #include "upstream/upstream_url.h"
 
 enum {
-    PERCENT_MAX = 100,
     COPIES_MAX = 2048, /* concurrent per worker, shared by the namespaces */
     WINDOW = 64 * 1024,
     TIMEOUT_MS = 60000, /* for the whole exchange, unless the service sets one */
 };
 
+struct target {
+    const char *service; /* points into the section */
+    uint32_t share;      /* parts of POLICIES_SHARE_ALL */
+};
+
 struct mirror_config {
-    struct str service; /* points into the section */
-    uint32_t share;     /* percent of the requests */
+    size_t n;
+    struct target targets[];
 };
 
 struct mirror_worker {
@@ -144,11 +149,11 @@ static void on_timeout(struct timeout *t)
 }
 
 /* Samples by a counter, so that no property of a request makes it always or never mirrored. */
-static bool is_sampled(struct proxy *p, const struct mirror_config *m)
+static bool is_sampled(struct proxy *p, const struct target *t)
 {
-    const uint64_t sequence = worker_of(p)->sequence++;
-    return hash_bytes(0, (struct str){(const char *)&sequence, sizeof(sequence)}) % PERCENT_MAX <
-           m->share;
+    const uint64_t sequence = ++worker_of(p)->sequence; /* 0 would hash to 0 */
+    const uint64_t hash = hash_bytes(0, (struct str){(const char *)&sequence, sizeof(sequence)});
+    return hash % POLICIES_SHARE_ALL < t->share;
 }
 
 static struct str body_of(const struct proxy_upload *u)
@@ -181,7 +186,7 @@ static bool build_head(struct proxy_request *r, const struct catalog_service *s,
            http_head_add(&head->headers, a, STR("X-DGate-Service"), str_of(s->model->name));
 }
 
-/* Returns false if the namespace has used up its share of copies. */
+/* Returns false if the route's namespace has used up its share of copies. */
 static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                       const struct upstream_url *url, const struct http_head *head)
 {
@@ -195,7 +200,8 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
     const uint64_t timeout_ms = s->model->request_timeout_ns > 0
                                     ? model_ns_to_ms(s->model->request_timeout_ns)
                                     : TIMEOUT_MS;
-    if (!fair_pool_admits(&worker_of(p)->shares, str_of(s->model->ns)))
+    const struct str ns = str_of(r->route->model->ns);
+    if (!fair_pool_admits(&worker_of(p)->shares, ns))
         return false;
     struct copy *c = mem_alloc(sizeof(*c));
     struct http_client_request request = {.head = head,
@@ -204,7 +210,7 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                                           .events = &events,
                                           .user = c};
     c->proxy = p;
-    fair_pool_add(&worker_of(p)->shares, &c->share, str_of(s->model->ns), 1);
+    fair_pool_add(&worker_of(p)->shares, &c->share, ns, 1);
     c->service = catalog_service_ref(s);
     c->in_flight = proxy_balancer_begin_detached(p, s, url);
     c->has_body = !head->no_body;
@@ -227,12 +233,21 @@ static bool has_complete_body(const struct proxy_request *r)
            body_of(u).len <= r->proxy->options.replay_max;
 }
 
-/* Sends the copy once the whole request is there, unless its body exceeds the retry buffer. The
+static bool send_copy(struct proxy_request *r, const struct target *t)
+{
+    struct http_head head;
+    struct catalog_service *s =
+        catalog_backends_resolve(r->proxy->catalog, r->route->model->ns, t->service).service;
+    const struct upstream_url *url = s != NULL ? proxy_balancer_pick_detached(r, s) : NULL;
+    return url != NULL && has_complete_body(r) && build_head(r, s, url, &head) &&
+           open_copy(r, s, url, &head);
+}
+
+/* Sends the copies once the whole request is there, unless its body exceeds the retry buffer. The
  * request slot only records that the decision is made. */
-static void send_copy(struct proxy_request *r, const void *config)
+static void send_copies(struct proxy_request *r, const void *config)
 {
     const struct mirror_config *m = config;
-    struct http_head head;
     if (proxy_policy_state(r, POLICY_ID_MIRROR) != NULL || r->service == NULL ||
         !r->attempt.started || r->down->request->upgrade.len > 0 ||
         !(r->upload.ended || r->upload.replaced))
@@ -241,21 +256,29 @@ static void send_copy(struct proxy_request *r, const void *config)
         proxy_request_count(r, PROXY_COUNTER_MIRRORED_DROPPED);
         return;
     }
-    if (!is_sampled(r->proxy, m))
-        return;
-    struct catalog_service *s = catalog_route_other_service(r->route, m->service);
-    const struct upstream_url *url = s != NULL ? proxy_balancer_pick_detached(r, s) : NULL;
-    if (url == NULL || !has_complete_body(r) || !build_head(r, s, url, &head) ||
-        !open_copy(r, s, url, &head))
-        proxy_request_count(r, PROXY_COUNTER_MIRRORED_DROPPED);
+    for (size_t i = 0; i < m->n; i++) {
+        if (is_sampled(r->proxy, &m->targets[i]) && !send_copy(r, &m->targets[i]))
+            proxy_request_count(r, PROXY_COUNTER_MIRRORED_DROPPED);
+    }
 }
 
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
-    struct mirror_config *m = mem_alloc(sizeof(*m));
+    const json_t *list = json_object_get(section, "targets");
+    const size_t listed = json_array_size(list);
+    const struct str service = policies_fields_string(section, "mirror.service");
+    struct mirror_config *m = mem_alloc(sizeof(*m) + (1 + listed) * sizeof(m->targets[0]));
     (void)scope;
-    m->service = policies_fields_string(section, "mirror.service");
-    m->share = (uint32_t)policies_fields_int(section, "mirror.share");
+    if (service.len > 0) {
+        m->targets[m->n++] =
+            (struct target){service.p, policies_fields_share(section, "mirror.share")};
+    }
+    for (size_t i = 0; i < listed; i++) {
+        const json_t *entry = json_array_get(list, i);
+        m->targets[m->n++] =
+            (struct target){policies_fields_string(entry, "mirror.targets.service").p,
+                            policies_fields_share(entry, "mirror.targets.percent")};
+    }
     return m;
 }
 
@@ -282,5 +305,5 @@ const struct policy_type mirror_policy = {
     .destroy = free,
     .worker_create = worker_create,
     .worker_destroy = worker_destroy,
-    .request_sent = send_copy,
+    .request_sent = send_copies,
 };

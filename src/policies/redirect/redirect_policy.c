@@ -1,78 +1,166 @@
-/* Redirect policy: responds to every request with a redirect. */
+/* Redirect policy: responds with a redirect to a given URL, or to the request's URL with some parts
+ * replaced. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "codec/url.h"
+#include "model/backends.h"
 #include "model/policies_fields.h"
 #include "policies/policy_table.h"
 #include "policy/policy_template.h"
+#include "proxy/client_ip.h"
 #include "proxy/downstream/proxy_response.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
+#include "proxy/proxy_prefix.h"
 
+enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
+
+/* Empty parts, and port 0, come from the request. */
 struct redirect_config {
     uint16_t status;
-    struct policy_template location;
+    struct policy_template target; /* "to" or "path" */
+    struct str prefix;
+    struct str scheme;
+    struct str host;
+    uint16_t port;
+    bool skips_own_url; /* a request that is already at the target goes on */
 };
+
+struct origin {
+    bool secure;
+    struct str host; /* an IPv6 address has its brackets; empty: unknown */
+    uint16_t port;
+};
+
+/* Returns true if nothing but the redirect could respond. */
+static bool is_only_response(const struct policy_scope *scope)
+{
+    const struct model_route *route = scope->route;
+    return !scope->is_inherited && !backends_has_service(route) && route->modules.n == 0 &&
+           json_object_size(route->policies) == 1;
+}
 
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
     struct redirect_config *c = mem_alloc(sizeof(*c));
-    (void)scope;
+    const struct str to = policies_fields_string(section, "redirect.to");
     c->status = (uint16_t)policies_fields_int(section, "redirect.status");
-    policy_template_init(&c->location, policies_fields_string(section, "redirect.to"));
+    policy_template_init(&c->target,
+                         to.len > 0 ? to : policies_fields_string(section, "redirect.path"));
+    c->prefix = policies_fields_string(section, "redirect.prefix");
+    c->scheme = policies_fields_string(section, "redirect.scheme");
+    c->host = policies_fields_string(section, "redirect.host");
+    c->port = (uint16_t)policies_fields_int(section, "redirect.port");
+    c->skips_own_url = to.len == 0 && !is_only_response(scope);
     return c;
 }
 
 static void destroy(void *config)
 {
     struct redirect_config *c = config;
-    policy_template_finish(&c->location);
+    policy_template_finish(&c->target);
     free(c);
 }
 
-/* Prevents an open redirect: a variable must not turn a path into "//host". */
-static struct str keep_local(const struct redirect_config *c, struct str location)
+static uint16_t default_port(bool secure)
 {
-    const bool is_scheme_relative = str_starts(c->location.source, STR("//"));
-    while (!is_scheme_relative && str_starts(location, STR("//")))
-        location = str_skip(location, 1);
-    return location;
+    return secure ? HTTPS_PORT : HTTP_PORT;
 }
 
-/* Appends the request's query unless the target has one. Returns false at the arena's limit. */
-static bool make_location(const struct redirect_config *c, const struct proxy_request *r,
-                          struct str *ret)
+static struct origin request_origin(const struct proxy_request *r)
+{
+    const struct str authority = client_ip_host(r);
+    struct origin o = {.secure = client_ip_secure(r)};
+    struct str host = {0};
+    if (url_split_authority(authority, &host, &o.port))
+        o.host = str_slice(authority, 0, host.len + (str_starts(authority, STR("[")) ? 2 : 0));
+    if (o.port == 0)
+        o.port = default_port(o.secure);
+    return o;
+}
+
+static struct origin target_origin(const struct redirect_config *c, struct origin o)
+{
+    if (c->scheme.len > 0) {
+        o.secure = str_eq(c->scheme, STR("https"));
+        o.port = default_port(o.secure);
+    }
+    if (c->host.len > 0)
+        o.host = c->host;
+    if (c->port != 0)
+        o.port = c->port;
+    return o;
+}
+
+static bool is_same_origin(const struct origin *a, const struct origin *b)
+{
+    return a->secure == b->secure && a->port == b->port && str_eq_nocase(a->host, b->host);
+}
+
+/* Returns the path, or the whole URL of "to". */
+static bool make_target(const struct redirect_config *c, const struct proxy_request *r,
+                        struct str *ret)
 {
     struct arena *memory = &r->down->arena;
-    const struct str query = r->query;
-    struct str to;
-    if (!policy_template_expand_as(&c->location, POLICY_TEMPLATE_TARGET, proxy_policy_variable, r,
-                                   memory, &to))
-        return false;
-    to = keep_local(c, to);
-    if (query.len == 0 || str_index(to, '?', 0) < to.len) {
-        *ret = to;
-        return true;
+    if (c->target.n > 0) {
+        return policy_template_expand_as(&c->target, POLICY_TEMPLATE_TARGET, proxy_policy_variable,
+                                         r, memory, ret);
     }
-    char *text = arena_alloc_uninit(memory, to.len + 1 + query.len);
-    if (text == NULL)
-        return false;
-    memcpy(text, to.p, to.len);
-    text[to.len] = '?';
-    memcpy(text + to.len + 1, query.p, query.len);
-    *ret = (struct str){text, to.len + 1 + query.len};
-    return true;
+    *ret = r->path;
+    return c->prefix.len == 0 || proxy_prefix_join(memory, c->prefix, proxy_prefix_rest(r), ret);
+}
+
+/* Prevents an open redirect: the client must not turn a path into "//host". */
+static struct str keep_local(struct str target)
+{
+    while (str_starts(target, STR("//")))
+        target = str_skip(target, 1);
+    return target;
+}
+
+/* origin is NULL for a relative location. Appends the request's query unless the target has one.
+ * Returns false at the arena's limit. */
+static bool make_location(const struct proxy_request *r, const struct origin *origin,
+                          struct str target, struct str *ret)
+{
+    struct buf b;
+    bool ok = true;
+    buf_init(&b, r->down->arena.limit);
+    if (origin != NULL) {
+        ok = buf_addf(&b, "%s://%.*s", origin->secure ? "https" : "http", STR_ARG(origin->host)) &&
+             (origin->port == default_port(origin->secure) ||
+              buf_addf(&b, ":%u", (unsigned)origin->port));
+    }
+    ok = ok && buf_add(&b, origin != NULL ? target : keep_local(target));
+    if (r->query.len > 0 && !str_contains(target, STR("?")))
+        ok = ok && buf_add(&b, STR("?")) && buf_add(&b, r->query);
+    ok = ok && arena_copy(&r->down->arena, buf_str(&b), ret);
+    buf_finish(&b);
+    return ok;
 }
 
 static enum proxy_action redirect(struct proxy_request *r, const void *config)
 {
     const struct redirect_config *c = config;
+    const bool is_absolute = c->scheme.len > 0 || c->host.len > 0 || c->port != 0;
+    const struct origin from = request_origin(r);
+    const struct origin to = target_origin(c, from);
     struct http_headers own = {0};
     struct http_headers fields;
+    struct str target;
     struct str location;
-    if (!make_location(c, r, &location) ||
+    if (!make_target(c, r, &target))
+        return proxy_error_out_of_memory(r);
+    if (c->skips_own_url && is_same_origin(&from, &to) && str_eq(target, r->path))
+        return PROXY_NEXT;
+    if (is_absolute && to.host.len == 0) {
+        return proxy_error_reject(r, PROXY_CODE_HOST_REQUIRED, "the redirect needs a Host header",
+                                  (struct str){0});
+    }
+    if (!make_location(r, is_absolute ? &to : NULL, target, &location) ||
         !http_head_add(&own, &r->down->arena, STR("Location"), location) ||
         !proxy_headers_local_response(r, &own, &fields))
         return proxy_error_out_of_memory(r);

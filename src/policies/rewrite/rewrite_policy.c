@@ -1,29 +1,75 @@
-/* Rewrite policy: changes the path, query and host of the upstream request. */
+/* Rewrite policy: changes the path, query and host of the upstream request. A backend's changes
+ * follow those of the route. */
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "codec/url.h"
+#include "model/backends.h"
+#include "model/policies_fields.h"
 #include "policies/policy_table.h"
 #include "policies/rewrite/rewrite_config.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
+#include "proxy/proxy_prefix.h"
+
+struct row {
+    struct rewrite_config *config; /* NULL: no changes */
+    struct str prefix;             /* empty: unchanged */
+};
+
+/* Row 0 is the route's, and the backends follow. */
+struct rewrites {
+    size_t n;
+    struct row rows[];
+};
 
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
-    (void)scope;
-    return rewrite_config_create(section);
+    const size_t n = 1 + backends_count(scope->route);
+    struct rewrites *w = mem_alloc(sizeof(*w) + n * sizeof(w->rows[0]));
+    w->n = n;
+    for (size_t i = 0; i < n; i++) {
+        const json_t *own =
+            i == 0 ? section
+                   : json_object_get(backends_at(scope->route, i - 1).policies, "rewrite");
+        if (own != NULL) {
+            w->rows[i] = (struct row){rewrite_config_create(own),
+                                      policies_fields_string(own, "rewrite.prefix")};
+        }
+    }
+    return w;
 }
 
 static void destroy(void *config)
 {
-    rewrite_config_destroy(config);
+    struct rewrites *w = config;
+    for (size_t i = 0; i < w->n; i++)
+        rewrite_config_destroy(w->rows[i].config);
+    free(w);
 }
 
-static enum proxy_action rewrite(struct proxy_request *r, const void *config)
+/* Starts from the normalized path of the client, so the result always stays below the prefix. */
+static bool replace_prefix(struct proxy_request *r, struct str prefix)
 {
+    const struct str rest = proxy_prefix_rest(r);
+    r->stripped_prefix = str_slice(r->path, 0, r->path.len - rest.len);
+    r->added_prefix_len = (uint16_t)(prefix.len - (str_ends(prefix, STR("/")) ? 1 : 0));
+    return proxy_prefix_join(&r->down->arena, prefix, rest, &r->upstream_path);
+}
+
+static enum proxy_action apply_row(struct proxy_request *r, const struct row *row)
+{
+    if (row->config == NULL)
+        return PROXY_NEXT;
+    if (row->prefix.len > 0 && !replace_prefix(r, row->prefix))
+        return proxy_error_out_of_memory(r);
     struct rewrite_config_target t = {
         .path = r->upstream_path,
         .query = r->query,
         .has_query = r->has_query,
         .path_flags = proxy_options_path_flags(&r->proxy->options) & URL_PATH_BACKSLASH,
     };
-    switch (rewrite_config_apply(config, proxy_policy_variable, r, &r->down->arena, &t)) {
+    switch (rewrite_config_apply(row->config, proxy_policy_variable, r, &r->down->arena, &t)) {
     case REWRITE_CONFIG_INVALID_PATH:
         return proxy_error_reject(r, PROXY_CODE_INVALID_PATH, "the path is not valid",
                                   (struct str){0});
@@ -32,11 +78,24 @@ static enum proxy_action rewrite(struct proxy_request *r, const void *config)
     case REWRITE_CONFIG_OK:
         break;
     }
+    if (r->added_prefix_len > 0 && !str_eq(t.path, r->upstream_path)) {
+        r->added_prefix_len = 0; /* a backend's path has replaced the route's prefix */
+        r->stripped_prefix.len = 0;
+    }
     r->upstream_path = t.path;
     r->query = t.query;
     r->has_query = t.has_query;
-    r->upstream_host = t.host;
+    if (t.host.len > 0)
+        r->upstream_host = t.host;
     return PROXY_NEXT;
+}
+
+static enum proxy_action rewrite(struct proxy_request *r, const void *config)
+{
+    const struct rewrites *w = config;
+    assert(r->backend < w->n);
+    const enum proxy_action action = apply_row(r, &w->rows[0]);
+    return action != PROXY_NEXT || r->backend == 0 ? action : apply_row(r, &w->rows[r->backend]);
 }
 
 const struct policy_type rewrite_policy = {

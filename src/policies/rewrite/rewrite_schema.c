@@ -2,7 +2,8 @@
 #include "base/container.h"
 #include "codec/url.h"
 #include "model/checks.h"
-#include "model/policies_variables.h"
+#include "model/policies_checks.h"
+#include "model/policies_rules.h"
 #include "policies/policy_schemas.h"
 
 static enum err_code check_host(struct str text, struct err *e)
@@ -14,38 +15,18 @@ static enum err_code check_host(struct str text, struct err *e)
     return err_set(e, ERR_INVALID, "must be a host with an optional port");
 }
 
-/* The expanded path must be normalized (rewrite_config.c). Tries it with a letter for each
- * variable. */
+/* The expanded path must be normalized (rewrite_config.c). */
 static enum err_code check_path(struct str text, struct err *e)
 {
-    struct buf sample;
-    struct arena memory;
-    struct str literal;
-    struct str name;
-    struct str normal = {0};
-    enum err_code rc = ERR_OK;
     if (str_contains(text, STR("?")))
         return err_set(e, ERR_INVALID, "must not contain a query; use rewrite.query.set");
-    buf_init(&sample, POLICIES_STRING_MAX);
-    arena_init(&memory, (size_t)8 * POLICIES_STRING_MAX);
-    while (policies_variables_next(&text, &literal, &name))
-        (void)!buf_addf(&sample, "%.*sx", STR_ARG(literal));
-    (void)!buf_add(&sample, text);
-    if (url_path_normalize(buf_str(&sample), 0, &memory, &normal) != URL_PATH_OK ||
-        !str_eq(normal, buf_str(&sample)) || url_path_has_hidden_dot_segment(normal)) {
-        rc = err_set(e, ERR_INVALID,
-                     "must be a normalized path: percent-encode spaces, # and non-ASCII characters "
-                     "in upper case (%%C3%%A9) but not letters, digits or -._~, and use no "
-                     "backslash and no . or .. segment");
-    }
-    arena_finish(&memory);
-    buf_finish(&sample);
-    return rc;
+    return policies_checks_path(text, e);
 }
 
 static const struct policies_field fields[] = {
     {.path = "rewrite",
      .type = POLICIES_SECTION,
+     .is_for_backends = true,
      .doc = "rewrite the path, host and query of the upstream request"},
     {.path = "rewrite.path",
      .type = POLICIES_STRING,
@@ -55,6 +36,12 @@ static const struct policies_field fields[] = {
      .has_variables = true,
      .default_text = "the request path",
      .doc = "upstream path, with variables"},
+    {.path = "rewrite.prefix",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = policies_checks_prefix,
+     .since = 7,
+     .doc = "instead of path: replaces the part of the path before the pattern's final wildcard"},
     {.path = "rewrite.host",
      .type = POLICIES_STRING,
      .max = POLICIES_STRING_MAX,
@@ -73,7 +60,14 @@ static const struct policies_field fields[] = {
      .doc = "names of parameters to remove"},
 };
 
+static void check_rewrite(struct policies_rules *r, const json_t *rewrite)
+{
+    if (json_object_get(rewrite, "path") != NULL && json_object_get(rewrite, "prefix") != NULL)
+        policies_rules_reject(r, "rewrite.prefix", "cannot be combined with path");
+}
+
 const struct policy_schema rewrite_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
+    .check = check_rewrite,
 };

@@ -2,14 +2,14 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "catalog/catalog_route.h"
-#include "catalog/catalog_service.h"
 #include "model/policies_fields.h"
 #include "policies/policy_table.h"
 #include "policy/policy_caller.h"
 #include "policy/traffic_selector.h"
 #include "proxy/client_ip.h"
 #include "proxy/observe/proxy_series.h"
+#include "proxy/proxy_backend.h"
+#include "proxy/proxy_error.h"
 
 struct split_config {
     struct str service;
@@ -35,12 +35,12 @@ static enum proxy_action select_service(struct proxy_request *r, const void *con
         !traffic_selector_matches(&s->selector, r->down->request,
                                   caller != NULL ? caller->id : client_ip_address(r)))
         return PROXY_NEXT;
-    struct catalog_service *other = catalog_route_other_service(r->route, s->service);
-    if (other == NULL)
+    const struct catalog_pick other =
+        catalog_backends_resolve(r->proxy->catalog, r->route->model->ns, s->service.p);
+    if (other.service == NULL)
         return PROXY_NEXT;
-    catalog_service_unref(r->service);
-    r->service = catalog_service_ref(other);
-    r->service_model = other->model;
+    if (!proxy_backend_use(r, &other))
+        return proxy_error_out_of_memory(r);
     proxy_series_switch_service(r);
     return PROXY_NEXT;
 }

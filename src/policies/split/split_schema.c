@@ -1,8 +1,8 @@
 /* Schema of the split policy: its fields and the rules between them. */
 #include "base/container.h"
-#include "model/checks.h"
 #include "model/policies_checks.h"
 #include "model/policies_rules.h"
+#include "model/service_sharing.h"
 #include "policies/policy_schemas.h"
 
 static const struct policies_field fields[] = {
@@ -12,11 +12,11 @@ static const struct policies_field fields[] = {
     {.path = "split.service",
      .type = POLICIES_STRING,
      .required = true,
-     .max = MODEL_NAME_MAX,
-     .check = checks_name,
+     .max = SERVICE_SHARING_REFERENCE_MAX,
+     .check = service_sharing_check_reference,
      .is_reference = true,
      .kind = MODEL_SERVICE,
-     .doc = "canary service, in the same namespace"},
+     .doc = "canary service: NAME, or NAMESPACE/NAME if it is shared"},
     {.path = "split.share",
      .alias = "percent",
      .type = POLICIES_INT,

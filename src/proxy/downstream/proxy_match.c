@@ -13,6 +13,7 @@
 #include "proxy/forward/proxy_hops.h"
 #include "proxy/observe/proxy_series.h"
 #include "proxy/observe/proxy_trace.h"
+#include "proxy/proxy_backend.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 #include "route/path_pattern.h"
@@ -122,12 +123,14 @@ static enum proxy_action bind_route(struct proxy_request *r, struct str method,
     if (service != NULL) {
         r->service = catalog_service_ref(service);
         r->service_model = service->model;
-        if (r->service_model->total_timeout_ns > 0)
-            proxy_request_deadline_set(r, r->service_model->total_timeout_ns);
-    } else if (r->route->service.slot != NULL) {
-        return proxy_error_reject(r, PROXY_CODE_SERVICE_NOT_FOUND,
-                                  "the route's service does not exist", no_detail);
+    } else if (r->route->service.slot != NULL || r->route->backends != NULL) {
+        const enum proxy_action action = proxy_backend_bind(r);
+        if (action != PROXY_NEXT)
+            return action;
     }
+    const int64_t total_ns = proxy_backend_total_timeout_ns(r);
+    if (total_ns > 0)
+        proxy_request_deadline_set(r, total_ns);
     r->upstream_path = r->route->model->strip_path
                            ? path_pattern_strip(m->pattern, r->path, wildcard_of(m))
                            : r->path;

@@ -1,6 +1,7 @@
 #include "proxy/forward/failure_attribution.h"
 
 #include "model/model.h"
+#include "proxy/proxy_backend.h"
 
 static bool is_uploading(const struct proxy_request *r)
 {
@@ -14,13 +15,20 @@ static bool is_near_client_deadline(const struct proxy_request *r)
            proxy_request_now(r) - r->times.begin_ns >= (uint64_t)r->grpc.timeout_ns / 2;
 }
 
+/* Another namespace must not eject the endpoints of a shared service with a short timeout. */
+static bool is_foreign_timeout(const struct proxy_request *r, int64_t route_timeout_ns)
+{
+    return route_timeout_ns > 0 && proxy_backend_is_foreign(r);
+}
+
 bool failure_attribution_is_failure(const struct proxy_request *r)
 {
     const struct proxy_attempt *a = &r->attempt;
     const struct exchange_reset *why = &a->reset;
     /* A request that an upstream cannot handle fails on every retry: it counts once per URL. */
     const bool is_retry = !why->unsent && balance_set_has(&a->balancer.reported, a->balancer.index);
-    if (why->blameless)
+    if (why->blameless ||
+        (a->timed_out && is_foreign_timeout(r, r->route->model->forwarding.attempt_timeout_ns)))
         return false;
     switch (why->code) {
     case EXCHANGE_PEER_CLOSED:
@@ -61,5 +69,6 @@ bool failure_attribution_deadline_counts(const struct proxy_request *r)
     const bool waits_for_client = is_uploading(r) && (r->upload.credit > 0 || !r->upload.may_send);
     const uint64_t waited_ns = proxy_request_now(r) - r->attempt.last_progress_ns;
     return !r->grpc.uses_client_deadline && !waits_for_client &&
-           waited_ns >= (uint64_t)r->service_model->total_timeout_ns / 2;
+           !is_foreign_timeout(r, r->route->model->forwarding.total_timeout_ns) &&
+           waited_ns >= (uint64_t)proxy_backend_total_timeout_ns(r) / 2;
 }

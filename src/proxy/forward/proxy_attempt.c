@@ -14,8 +14,10 @@
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_pin.h"
+#include "proxy/forward/proxy_retry.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/observe/proxy_trace.h"
+#include "proxy/proxy_backend.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 #include "upstream/upstream_transport.h"
@@ -105,6 +107,9 @@ static uint64_t timeout_or_default_ms(int64_t configured_ns, uint64_t fallback_m
 
 static uint64_t head_timeout_ms(const struct proxy_request *r)
 {
+    const int64_t own_ns = r->route->model->forwarding.attempt_timeout_ns;
+    if (own_ns > 0)
+        return model_ns_to_ms(own_ns);
     const uint64_t grpc_idle_ms = proxy_grpc_idle_timeout_ms(r);
     return timeout_or_default_ms(r->service_model->request_timeout_ns,
                                  grpc_idle_ms > 0 ? grpc_idle_ms
@@ -172,6 +177,8 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
     a->failed = false;
     a->timed_out = false;
     a->too_large = false;
+    if ((r->service_model->retry_budget > 0 || r->route->has_retry_rules) && !a->started)
+        proxy_retry_deposit(r);
     a->started = true;
     a->credit = 0;
     a->received = 0;
@@ -188,7 +195,9 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
         .events = r->proxy->upstream_events,
         .user = r,
     };
-    upstream_transport_set(&request, a->url, r->service_model, r->service->tls_config);
+    upstream_transport_set(&request, a->url, r->service_model,
+                           a->url == &a->module_url ? proxy_backend_tls_config(r)
+                                                    : r->service->tls_config);
     if ((r->grpc.kind != GRPC_NONE || r->proxy->options.upstream_http2) &&
         request.protocol == HTTP_CLIENT_HTTP1)
         request.protocol = HTTP_CLIENT_EITHER;
@@ -274,14 +283,14 @@ static bool is_safe_to_retry(const struct proxy_request *r)
 }
 
 /* Starts a retry. failed is the URL of the previous attempt. */
-static enum proxy_action retry(struct proxy_request *r, struct str failed)
+static enum proxy_action retry(struct proxy_request *r, struct str failed, const char *why)
 {
     struct proxy_attempt *a = &r->attempt;
     a->retries++;
     proxy_request_count(r, PROXY_COUNTER_RETRIES);
     log_debug("proxy", "request %.*s: attempt %u at %.*s failed: %s", STR_ARG(r->id),
-              (unsigned)a->retries, STR_ARG(failed), exchange_reset_text(a->reset.code));
-    uint64_t ms = timeout_or_default_ms(r->service_model->retry_timeout_ns, 0);
+              (unsigned)a->retries, STR_ARG(failed), why);
+    const uint64_t ms = proxy_retry_delay_ms(r);
     if (ms == 0)
         return proxy_request_jump(r, PROXY_ATTEMPT);
     proxy_request_timer_set(r, ms);
@@ -300,9 +309,6 @@ static enum proxy_action on_failure(struct proxy_request *r)
 {
     struct proxy_attempt *a = &r->attempt;
     r->times.upstream_ns += proxy_request_now(r) - r->times.attempt_ns;
-    uint64_t retries = r->service_model->retries > 0 ? (uint64_t)r->service_model->retries : 0;
-    if (retries > r->proxy->options.retries_max)
-        retries = r->proxy->options.retries_max;
     proxy_request_timer_clear(r);
     if (follows_goaway(r) && is_safe_to_retry(r)) {
         a->goaway_retries++;
@@ -315,10 +321,36 @@ static enum proxy_action on_failure(struct proxy_request *r)
     proxy_request_count(r, PROXY_COUNTER_UPSTREAM_ERRORS);
     proxy_balancer_on_failure(r);
     const struct str failed = a->url->text;
-    if (a->retries < retries && is_retryable_error(a->reset.code) && is_safe_to_retry(r) &&
-        (!is_timeout(a) || proxy_balancer_exclude(r)) && proxy_balancer_next(r))
-        return retry(r, failed);
+    /* A route with its own rules may return to an endpoint that timed out, after the others. */
+    if (proxy_retry_is_left(r) && is_retryable_error(a->reset.code) && is_safe_to_retry(r) &&
+        (!is_timeout(a) || r->route->has_retry_rules || proxy_balancer_exclude(r)) &&
+        proxy_retry_withdraw(r) && proxy_balancer_next(r))
+        return retry(r, failed, exchange_reset_text(a->reset.code));
     return proxy_attempt_raise(r);
+}
+
+static bool wants_status_retry(const struct proxy_request *r)
+{
+    return model_ints_has(&r->route->model->forwarding.retry_on, r->attempt.head->status) &&
+           proxy_retry_is_left(r) && proxy_upload_is_replayable(r) &&
+           http_head_method_idempotent(r->method);
+}
+
+/* Discards the response and retries. Returns PROXY_NEXT if the client must get the response. */
+static enum proxy_action retry_after_status(struct proxy_request *r)
+{
+    struct proxy_attempt *a = &r->attempt;
+    const struct str failed = a->url->text;
+    if (!wants_status_retry(r) || !proxy_retry_withdraw(r))
+        return PROXY_NEXT;
+    proxy_balancer_end(r); /* while the balancer still names this endpoint */
+    if (!proxy_balancer_next(r))
+        return PROXY_NEXT;
+    a->failed = true;
+    a->head = NULL;
+    r->times.head_ns = 0;
+    proxy_attempt_cancel(r);
+    return retry(r, failed, "the status is in retryOn");
 }
 
 enum proxy_action proxy_attempt_await(struct proxy_request *r)
@@ -327,6 +359,11 @@ enum proxy_action proxy_attempt_await(struct proxy_request *r)
     if (a->head != NULL) {
         proxy_request_timer_clear(r);
         proxy_balancer_on_response(r);
+        if (r->route->has_retry_rules) {
+            const enum proxy_action action = retry_after_status(r);
+            if (action != PROXY_NEXT)
+                return action;
+        }
         proxy_upload_pump(r);
         return PROXY_NEXT;
     }

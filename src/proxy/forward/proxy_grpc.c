@@ -4,6 +4,7 @@
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "codec/base64.h"
+#include "proxy/proxy_backend.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 
@@ -21,13 +22,13 @@ static enum grpc_kind kind_of(const struct http_head *head, struct str *suffix)
     return type != NULL ? grpc_kind_of(type->value, suffix) : GRPC_NONE;
 }
 
-/* Applies the client's grpc-timeout if it is shorter than the service's totalTimeout. */
+/* Applies the client's grpc-timeout if it is shorter than totalTimeout. */
 static void set_deadline(struct proxy_request *r)
 {
     const struct http_header *f =
         http_head_find_name(&r->down->request->headers, STR("grpc-timeout"));
     int64_t ns = 0;
-    const int64_t total = r->service_model != NULL ? r->service_model->total_timeout_ns : 0;
+    const int64_t total = proxy_backend_total_timeout_ns(r);
     r->grpc.has_timeout = f != NULL && grpc_timeout_parse(f->value, &ns);
     r->grpc.timeout_ns = ns;
     if (!r->grpc.has_timeout || ns == 0 || (total > 0 && total <= ns))

@@ -43,6 +43,18 @@ static struct str prefix_for(const struct proxy_request *r, struct str path)
     return has_prefix ? (struct str){0} : r->stripped_prefix;
 }
 
+/* Undoes stripPath or a replaced prefix: removes from *path what the gateway added, and returns
+ * what it stripped. A path outside the added prefix has no counterpart, and stays. */
+static struct str restore_prefix(const struct proxy_request *r, struct str *path)
+{
+    if (r->added_prefix_len == 0)
+        return prefix_for(r, *path);
+    if (!is_below(*path, str_slice(r->upstream_path, 0, r->added_prefix_len)))
+        return (struct str){0};
+    *path = str_skip(*path, r->added_prefix_len);
+    return r->stripped_prefix;
+}
+
 /* Returns the explicit or default port of an authority, or 0 if it is invalid. *host has no
  * brackets. */
 static uint16_t split(struct str authority, bool secure, struct str *host)
@@ -118,8 +130,8 @@ static bool edit_location(const struct proxy_request *r, struct str url, bool pa
     const size_t from = path_offset(r, url, paths);
     if (from > url.len)
         return false;
-    const struct str path = without_base(r, str_skip(url, from));
-    const struct str prefix = prefix_for(r, path);
+    struct str path = without_base(r, str_skip(url, from));
+    const struct str prefix = restore_prefix(r, &path);
     /* Collapse leading slashes: "//" would name another host, and browsers treat a backslash as a
      * slash. */
     const size_t slashes_max = prefix.len > 0 ? 1 : path.len;
@@ -173,7 +185,7 @@ static bool edit_cookie(const struct proxy_request *r, struct str cookie, struct
     if (!str_starts(given, STR("/")))
         return false;
     struct str path = without_base(r, given);
-    const struct str prefix = prefix_for(r, path);
+    const struct str prefix = restore_prefix(r, &path);
     if (str_eq(path, STR("/")))
         path.len = 0; /* "/a/" would not match "/a" */
     const size_t from = (size_t)(given.p - cookie.p);

@@ -6,6 +6,7 @@
 #include "model/model.h"
 #include "policy/policy.h"
 #include "proxy/client_ip.h"
+#include "proxy/proxy_backend.h"
 
 /* An HTTP/2 client or a proxy may send the requests of several users over one connection. */
 static bool is_single_user(const struct proxy_request *r)
@@ -45,7 +46,7 @@ static bool build_pin(struct proxy_request *r, enum proxy_pin_target target, str
     if (!binds && !ret->persistent)
         return false;
     const struct model_route *route = r->route->model;
-    const struct str name = target == PROXY_PIN_SERVICE ? str_of(r->service_model->name) : url;
+    const struct str name = target == PROXY_PIN_SERVICE ? proxy_backend_name(r) : url;
     const struct str route_name = ret->persistent ? STR("") : str_of(route->name);
     const struct str client = ret->persistent ? STR("") : client_ip_address(r);
     return arena_printf(&r->down->arena, &ret->label, "%d %zu:%s %zu:%.*s %zu:%.*s %.*s",

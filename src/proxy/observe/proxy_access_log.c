@@ -10,6 +10,7 @@
 #include "policy/policy_caller.h"
 #include "proxy/access_record.h"
 #include "proxy/client_ip.h"
+#include "proxy/proxy_backend.h"
 #include "proxy/proxy_policy.h"
 
 void proxy_access_log_begin(struct proxy_request *r)
@@ -84,7 +85,7 @@ void proxy_access_log_end(const struct proxy_request *r)
         .retries = r->attempt.retries,
         .ns = str_of(route != NULL ? route->ns : NULL),
         .route = str_of(route != NULL ? route->name : NULL),
-        .service = str_of(r->service_model != NULL ? r->service_model->name : NULL),
+        .service = proxy_backend_name(r),
         .id = r->id,
         .caller = caller != NULL ? caller->name : (struct str){0},
         .grpc = r->grpc.kind != GRPC_NONE,

@@ -6,6 +6,7 @@
 #include "codec/hex.h"
 #include "model/model.h"
 #include "proxy/client_ip.h"
+#include "proxy/proxy_backend.h"
 #include "proxy/proxy_spans.h"
 
 enum { SPANS_MAX = 32, PERCENT = 100 };
@@ -176,7 +177,7 @@ void proxy_trace_end(struct proxy_request *r)
         .id = r->id,
         .ns = str_of(route != NULL ? route->ns : NULL),
         .route = str_of(route != NULL ? route->name : NULL),
-        .service = str_of(r->service_model != NULL ? r->service_model->name : NULL),
+        .service = proxy_backend_name(r),
     };
     r->proxy->options.on_trace(r->proxy->options.on_trace_user, &traced);
     r->trace = NULL;

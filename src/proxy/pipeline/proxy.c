@@ -49,6 +49,8 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
     p->series = series != NULL && node_series_enabled(series) ? series : NULL;
     proxy_access_init(&p->access, options);
     proxy_timer_init(&p->timers, loop, proxy_events_on_timer);
+    proxy_lease_init(&p->leases, loop, catalog);
+    p->on_lease_revoked = proxy_events_on_lease_revoked;
     request_id_init(&p->ids);
     proxy_policy_start(p);
     p->upstream_events = &proxy_events_upstream;
@@ -67,6 +69,7 @@ void proxy_destroy(struct proxy *p)
     proxy_policy_stop(p);
     assert(p->stats.active == 0);
     fetch_pool_destroy(p->fetch_pool);
+    proxy_lease_finish(&p->leases);
     proxy_timer_finish(&p->timers);
     proxy_access_finish(&p->access);
     free(p->global_headers.v);

@@ -43,6 +43,8 @@ static void release(struct proxy_request *r)
     buf_finish(&r->upload.buffer);
     buf_finish(&r->grpc.decoded);
     buf_finish(&r->response.buffer);
+    if (r->lease != NULL)
+        proxy_lease_end(r->lease);
     catalog_service_unref(r->service);
     catalog_route_unref(r->route);
     r->service = NULL;

@@ -15,6 +15,7 @@
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/pipeline/proxy_end.h"
 #include "proxy/pipeline/proxy_steps.h"
+#include "proxy/proxy_backend.h"
 #include "proxy/proxy_error.h"
 
 enum { INTERIM_RESPONSES_MAX = 16 }; /* 1xx responses forwarded per request */
@@ -200,8 +201,11 @@ static void on_wake(struct loop_task *t)
 /* Handles the deadline of the whole request. */
 static void on_deadline(struct proxy_request *r)
 {
-    const char *text = r->grpc.uses_client_deadline ? "request exceeded its grpc-timeout"
-                                                    : "request exceeded the service's totalTimeout";
+    const char *text = "request exceeded the service's totalTimeout";
+    if (r->grpc.uses_client_deadline)
+        text = "request exceeded its grpc-timeout";
+    else if (r->route->model->forwarding.total_timeout_ns > 0)
+        text = "request exceeded the route's totalTimeout";
     r->grpc.expired = true;
     proxy_request_deadline_clear(r);
     if (r->step == PROXY_CLOSED || r->down->end_sent)
@@ -217,6 +221,22 @@ static void on_deadline(struct proxy_request *r)
     } else {
         /* A module is running or the request body is being buffered: skip errorHandler. */
         (void)proxy_error_reject(r, PROXY_CODE_DEADLINE_EXCEEDED, text, (struct str){0});
+    }
+    proxy_steps_run(r);
+}
+
+void proxy_events_on_lease_revoked(struct proxy_lease *lease)
+{
+    struct proxy_request *r = lease->user;
+    if (r->step == PROXY_CLOSED || (r->down->end_sent && !r->response.tunnel))
+        return;
+    proxy_request_timer_clear(r);
+    if (r->down->head_sent) {
+        log_warn("proxy", "request %.*s: aborted: service %s is no longer shared", STR_ARG(r->id),
+                 lease->name);
+        (void)proxy_request_abort(r, EXCHANGE_CANCELED);
+    } else {
+        (void)proxy_backend_reject_missing(r);
     }
     proxy_steps_run(r);
 }

@@ -14,6 +14,9 @@ struct proxy_request *proxy_events_create_request(struct proxy *p, struct exchan
 /* The callbacks of an upstream exchange, whose user is the request. */
 extern const struct exchange_events proxy_events_upstream;
 
+/* Ends a request whose service is no longer shared with its namespace. */
+void proxy_events_on_lease_revoked(struct proxy_lease *lease);
+
 /* The timeout_fn of the timer pool. */
 void proxy_events_on_timer(struct timeout *t);
 

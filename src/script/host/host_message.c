@@ -53,7 +53,9 @@ static struct str text_of(const struct script_exchange *x, enum host_message_tex
     case HOST_MESSAGE_ROUTE_NAME:
         return str_of(x->route->name);
     case HOST_MESSAGE_SERVICE_NAME:
-        return str_of(x->route->service);
+        return str_of(x->route->forwarding.backends != NULL && x->service != NULL
+                          ? x->service->name
+                          : x->route->service);
     case HOST_MESSAGE_NAMESPACE_NAME:
         return str_of(x->route->ns);
     case HOST_MESSAGE_UPSTREAM_QUERY:
@@ -287,7 +289,7 @@ static JSValueRef resource(JSContextRef ctx, JSObjectRef function, JSObjectRef t
         fits = resource_json_route(&b, r->x->route);
         break;
     case HOST_MESSAGE_SERVICE:
-        fits = resource_json_service(&b, r->x->service);
+        fits = resource_json_service(&b, r->x->service, r->x->route->ns);
         break;
     case HOST_MESSAGE_ENDPOINTS:
         fits = resource_json_endpoints(&b, r->x->endpoint_urls, r->x->endpoint_count);

@@ -1,6 +1,7 @@
 #include "script/host/resource_json.h"
 
 #include "codec/json/json.h"
+#include "model/backends.h"
 
 static bool put(struct buf *b, const struct model_resource *r)
 {
@@ -12,14 +13,23 @@ static bool put(struct buf *b, const struct model_resource *r)
 
 bool resource_json_route(struct buf *b, const struct model_route *r)
 {
-    return put(b, &(struct model_resource){.kind = MODEL_ROUTE, .route = *r});
+    struct model_resource shown = {.kind = MODEL_ROUTE, .route = *r};
+    shown.route.forwarding.backends = backends_without_policies(r); /* modules see no policies */
+    const bool fits = put(b, &shown);
+    json_decref(shown.route.forwarding.backends);
+    return fits;
 }
 
-bool resource_json_service(struct buf *b, const struct model_service *s)
+bool resource_json_service(struct buf *b, const struct model_service *s, const char *ns)
 {
     if (s == NULL)
         return buf_add(b, STR("null"));
-    return put(b, &(struct model_resource){.kind = MODEL_SERVICE, .service = *s});
+    struct model_resource shown = {.kind = MODEL_SERVICE, .service = *s};
+    if (!str_eq(str_of(s->ns), str_of(ns))) {
+        shown.service.shared_with = (struct model_strings){0};
+        shown.service.tags = (struct model_strings){0};
+    }
+    return put(b, &shown);
 }
 
 bool resource_json_namespace(struct buf *b, const char *name)

@@ -15,9 +15,10 @@ static void test_table_is_consistent(void **state)
         assert_non_null(f->doc);
         for (size_t k = 0; k < i; k++) {
             assert_string_not_equal(f->path, t.v[k].path);
-            has_section = has_section || (t.v[k].type == POLICIES_SECTION &&
-                                          str_eq(str_of(t.v[k].path),
-                                                 (struct str){f->path, (size_t)(point - f->path)}));
+            has_section =
+                has_section ||
+                ((t.v[k].type == POLICIES_SECTION || t.v[k].type == POLICIES_LIST) &&
+                 str_eq(str_of(t.v[k].path), (struct str){f->path, (size_t)(point - f->path)}));
         }
         assert_true(has_section);
         assert_true(point != NULL || f->type == POLICIES_SECTION);

@@ -33,7 +33,9 @@ static const struct property_case PROPERTIES[] = {
      "{id}\"],\"methods\":[\"GET\"],\"hosts\":[],\"order\":\"\","
      "\"preserveHost\":false,\"stripPath\":false,"
      "\"rawPath\":false,\"service\":"
-     "\"backend\",\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
+     "\"backend\",\"totalTimeout\":0,\"attemptTimeout\":0,\"retries\":0,\"retryOn\":[],"
+     "\"retryTimeout\":0,"
+     "\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
      "\"rateBurst\":0,\"rateScope\":\"node\",\"rateBlock\":0,"
      "\"maxConcurrent\":0,\"limitBy\":\"\",\"maxRequestBody\":0,\"tags\":[]}"},
     {"[ctx.route().getName(), ctx.service().name, ctx.service().retries, ctx.service().urls, "

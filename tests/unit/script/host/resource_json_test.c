@@ -96,12 +96,12 @@ static void test_types(void **state)
         decode(MODEL_SERVICE, "{\"name\":\"s\",\"urls\":[\"http://a\"],\"weights\":[3]}");
     assert_true(resource_json_route(&b, &route->route));
     assert_declared(MODEL_ROUTE, &b, "DGateRoute");
-    assert_true(resource_json_service(&b, &service->service));
+    assert_true(resource_json_service(&b, &service->service, service->service.ns));
     assert_true(str_contains(buf_str(&b), STR("\"weights\":[3]")));
     assert_declared(MODEL_SERVICE, &b, "DGateService");
     assert_true(resource_json_namespace(&b, "n"));
     assert_declared(MODEL_NAMESPACE, &b, "DGateNamespace");
-    assert_true(resource_json_service(&b, NULL));
+    assert_true(resource_json_service(&b, NULL, "default"));
     assert_str(buf_str(&b), "null");
     model_destroy(route);
     model_destroy(service);
