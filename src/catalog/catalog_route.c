@@ -20,6 +20,7 @@
 #include "node/node_segment.h"
 #include "policy/policy.h"
 #include "route/path_pattern.h"
+#include "route/route_rule.h"
 #include "route/router.h"
 #include "script/script.h"
 
@@ -83,6 +84,7 @@ struct catalog_route *catalog_route_create(struct model_resource *resource, stru
     r->has_retry_rules = backends_has_retry_rules(&model->forwarding);
     r->limits = catalog_limits_create(model);
     compile_patterns(r);
+    r->rule = route_rule_create(model);
     make_loop_token(r, node);
     if (node != NULL)
         r->series.key = node_segment_series_key(node, NODE_SERIES_ROUTE, 0, str_of(model->ns),
@@ -123,6 +125,7 @@ void catalog_route_unref(struct catalog_route *r)
     for (size_t i = 0; i < r->pattern_count; i++)
         path_pattern_unref(r->patterns[i]);
     free(r->patterns);
+    route_rule_destroy(r->rule);
     free(r->headers.v);
     free(r->modules);
     free(r->backends);
@@ -146,7 +149,7 @@ void catalog_route_unregister(struct catalog_route *r, struct router *router)
     const struct model_strings *methods = &r->model->methods;
     for (size_t i = 0; i < r->pattern_count; i++)
         for (size_t k = 0; k < methods->n; k++)
-            router_remove(router, r->patterns[i], str_of(methods->v[k]), r);
+            router_remove_rule(router, r->patterns[i], str_of(methods->v[k]), r->rule, r);
 }
 
 static bool is_duplicate(const struct model_strings *list, size_t at)
@@ -163,7 +166,7 @@ bool catalog_route_register(struct catalog_route *r, struct router *router)
     for (size_t i = 0; i < r->pattern_count; i++) {
         for (size_t k = 0; k < methods->n; k++) {
             if (!is_duplicate(methods, k) &&
-                !router_add(router, r->patterns[i], str_of(methods->v[k]), r)) {
+                !router_add_rule(router, r->patterns[i], str_of(methods->v[k]), r->rule, r)) {
                 catalog_route_unregister(r, router);
                 return false;
             }

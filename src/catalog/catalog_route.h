@@ -17,6 +17,7 @@ struct node_segment;
 struct path_pattern;
 struct policy;
 struct policy_table;
+struct route_rule;
 struct router;
 struct script_program;
 struct script_vm;
@@ -32,6 +33,7 @@ struct catalog_route {
     const struct model_route *model; /* points into resource */
     struct path_pattern **patterns;
     size_t pattern_count;
+    struct route_rule *rule;     /* hosts, conditions and order; NULL: none */
     struct http_headers headers; /* the X-DGate-* headers for upstreams */
     /* CDN-Loop token; unique among the routes of all servers */
     char loop_token[CATALOG_ROUTE_LOOP_TOKEN_SIZE];

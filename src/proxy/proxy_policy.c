@@ -171,26 +171,14 @@ bool proxy_policy_strip_headers(const struct proxy_request *r, struct http_heade
     return true;
 }
 
-static struct policy *policy_at(struct catalog_namespace *ns, struct str method, struct str path)
+static struct policy *policy_at(struct catalog_namespace *ns, const struct http_head *head,
+                                struct str path)
 {
+    const struct router_request request = {.head = head, .method = head->method, .path = path};
     struct router_match m __attribute__((uninitialized));
-    if (router_find(ns->router, method, path, &m) == ROUTER_FOUND)
+    if (router_select(ns->router, &request, &m) == ROUTER_FOUND)
         return catalog_route_policy(m.target);
     return NULL;
-}
-
-struct str proxy_policy_method(const struct proxy_request *r)
-{
-    const struct policy_table *table = r->proxy->policies;
-    for (unsigned id = 0; id < table->count; id++) {
-        if (table->types[id]->route_method == NULL)
-            continue;
-        const struct str method = table->types[id]->route_method(r->down->request);
-        const struct policy *p = method.len > 0 ? policy_at(r->ns, method, r->path) : NULL;
-        if (p != NULL && p->configs[id] != NULL)
-            return method;
-    }
-    return r->down->request->method;
 }
 
 static bool needs_error_headers(const struct proxy_request *r)
@@ -220,7 +208,7 @@ void proxy_policy_find(struct proxy_request *r)
     struct policy *p = NULL;
     const unsigned flags = proxy_options_path_flags(&r->proxy->options);
     if (url_path_normalize(raw, flags, &r->down->arena, &path) == URL_PATH_OK)
-        p = policy_at(ns, head->method, path);
+        p = policy_at(ns, head, path);
     r->policy = policy_ref(p != NULL ? p : ns->policy);
 }
 

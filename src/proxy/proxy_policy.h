@@ -78,9 +78,6 @@ enum proxy_action proxy_policy_before_route(struct proxy_request *r);
  * step. */
 enum proxy_action proxy_policy_step(struct proxy_request *r);
 
-/* Returns the method by which the request is routed. */
-struct str proxy_policy_method(const struct proxy_request *r);
-
 /* For a request that failed before routing: sets r->policy if a policy needs_error_headers. */
 void proxy_policy_find(struct proxy_request *r);
 

@@ -290,8 +290,8 @@ static enum err_code check_segments(const struct path_pattern *p, struct err *e)
 static void write_canonical(struct path_pattern *p)
 {
     buf_init(&p->canonical, CANONICAL_MAX);
-    bool ok = true;
-    for (size_t i = 0; i < p->n && ok; i++) {
+    bool ok = !path_pattern_is_regex(p) || buf_add(&p->canonical, path_pattern_text(p));
+    for (size_t i = 0; i < p->n && ok && !path_pattern_is_regex(p); i++) {
         const struct path_pattern_part *part = &p->v[i];
         switch (part->kind) {
         case PATH_PATTERN_LITERAL:
@@ -309,14 +309,100 @@ static void write_canonical(struct path_pattern *p)
         case PATH_PATTERN_SUBTREE:
             ok = buf_add(&p->canonical, STR("/**"));
             break;
+        case PATH_PATTERN_GROUP:
+            break;
         }
     }
     assert(ok);
 }
 
+static enum err_code read_parts(struct parser *ps)
+{
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && ps->at < ps->in.len)
+        code = read_part(ps);
+    flush_literal(ps);
+    return code == ERR_OK ? check_segments(ps->p, ps->e) : code;
+}
+
+/* --- "~REGEX" --- */
+
+static struct str number_name(uint32_t group)
+{
+    static const char digits[] = "1 2 3 4 5 6 7 8 9 1011121314151617181920212223242526272829303132";
+    static_assert(sizeof(digits) == 2 * PATH_PATTERN_CAPTURES_MAX + 1, "a name for each group");
+    return (struct str){digits + 2 * (size_t)(group - 1), group < 10 ? 1 : 2};
+}
+
+static enum err_code add_group(struct parser *ps, uint32_t group, struct str name)
+{
+    if (ps->p->captures++ == PATH_PATTERN_CAPTURES_MAX) {
+        return err_set(ps->e, ERR_INVALID,
+                       "there are more than %d groups and group names; use (?:...) to group "
+                       "without capturing",
+                       PATH_PATTERN_CAPTURES_MAX);
+    }
+    if (name.len > 0 && name_taken(ps->p, name))
+        return err_set(ps->e, ERR_INVALID, "the group name \"%.*s\" is used twice", STR_ARG(name));
+    const struct path_pattern_part part = {.kind = PATH_PATTERN_GROUP,
+                                           .group = group,
+                                           .name = name.len > 0 ? name : number_name(group)};
+    vec_push(ps->p, part);
+    return ERR_OK;
+}
+
+static enum err_code add_groups(struct parser *ps, const struct regexp *regexp)
+{
+    enum err_code code = ERR_OK;
+    uint32_t group = 0;
+    for (uint32_t i = 1; code == ERR_OK && i <= regexp_group_count(regexp); i++)
+        code = add_group(ps, i, (struct str){0});
+    for (uint32_t i = 0; code == ERR_OK; i++) {
+        const struct str name = regexp_group_name(regexp, i, &group);
+        if (name.len == 0)
+            break;
+        code = add_group(ps, group, name);
+    }
+    return code;
+}
+
+/* Rejects an expression that no normalized path can match, where that is obvious. */
+static enum err_code check_expression(const struct parser *ps, struct str source)
+{
+    for (size_t i = 0; i < source.len; i++) {
+        if ((unsigned char)source.p[i] >= 0x80) {
+            return err_set(ps->e, ERR_INVALID,
+                           "paths are matched percent-encoded: write %%%02X for the byte at "
+                           "offset %zu",
+                           (unsigned char)source.p[i], i + 1);
+        }
+    }
+    if (source.p[0] == ' ' || (ps->p->literals_len > 0 && ps->p->literals[0] != '/')) {
+        return err_set(ps->e, ERR_INVALID,
+                       "the regular expression must match the whole path, which begins with \"/\"");
+    }
+    return ERR_OK;
+}
+
+static enum err_code read_expression(struct parser *ps)
+{
+    struct path_pattern *p = ps->p;
+    struct path_pattern_part part = {.kind = PATH_PATTERN_REGEX, .text = str_skip(ps->in, 1)};
+    enum err_code code = regexp_create(part.text, REGEXP_GROUPS, &part.regexp, ps->e);
+    if (code != ERR_OK)
+        return code;
+    p->literals_len = regexp_literal_prefix(part.text, p->literals, part.text.len);
+    flush_literal(ps);
+    vec_push(p, part);
+    code = check_expression(ps, part.text);
+    return code == ERR_OK ? add_groups(ps, part.regexp) : code;
+}
+
+/* --- the compiled pattern --- */
+
 enum err_code path_pattern_create(struct str text, struct path_pattern **ret, struct err *e)
 {
-    if (text.len == 0 || text.p[0] != '/')
+    if (text.len == 0 || (text.p[0] != '/' && text.p[0] != '~'))
         return err_set(e, ERR_INVALID, "a path must begin with \"/\"");
     if (text.len > PATH_PATTERN_TEXT_MAX)
         return err_set(e, ERR_INVALID, "a path may have at most %d bytes", PATH_PATTERN_TEXT_MAX);
@@ -327,12 +413,7 @@ enum err_code path_pattern_create(struct str text, struct path_pattern **ret, st
     p->text_len = text.len;
     p->literals = mem_calloc(text.len, ESCAPE_SIZE);
     struct parser ps = {.p = p, .in = {p->text, text.len}, .e = e};
-    enum err_code code = ERR_OK;
-    while (code == ERR_OK && ps.at < ps.in.len)
-        code = read_part(&ps);
-    flush_literal(&ps);
-    if (code == ERR_OK)
-        code = check_segments(p, e);
+    const enum err_code code = path_pattern_is_regex(p) ? read_expression(&ps) : read_parts(&ps);
     if (code != ERR_OK) {
         path_pattern_unref(p);
         return code;
@@ -375,10 +456,20 @@ struct str path_pattern_text(const struct path_pattern *p)
     return (struct str){p->text, p->text_len};
 }
 
+bool path_pattern_is_regex(const struct path_pattern *p)
+{
+    return p->text[0] == '~';
+}
+
+bool path_pattern_is_prefix(const struct path_pattern *p)
+{
+    const enum path_pattern_kind last = p->v[p->n - 1].kind;
+    return last == PATH_PATTERN_REST || last == PATH_PATTERN_SUBTREE;
+}
+
 struct str path_pattern_strip(const struct path_pattern *p, struct str path, struct str wildcard)
 {
-    enum path_pattern_kind last = p->v[p->n - 1].kind;
-    if ((last != PATH_PATTERN_REST && last != PATH_PATTERN_SUBTREE) || wildcard.len > path.len)
+    if (!path_pattern_is_prefix(p) || wildcard.len > path.len)
         return str_skip(path, path.len);
     return path_pattern_strip_to_wildcard(path, wildcard);
 }

@@ -1,4 +1,5 @@
-/* Path patterns of routes, compiled: "/users/{id}", "/v{n:[0-9]+}/x", and a trailing "*" or "**".
+/* Path patterns of routes, compiled: "/users/{id}", "/v{n:[0-9]+}/x", a trailing "*" or "**", and
+ * "~REGEX" for the whole path.
  * docs/reference/route-matching.md has the syntax. */
 #ifndef ROUTE_PATH_PATTERN_H
 #define ROUTE_PATH_PATTERN_H
@@ -25,6 +26,13 @@ struct str path_pattern_canonical(const struct path_pattern *p);
 /* Returns the source text, borrowed from p. */
 struct str path_pattern_text(const struct path_pattern *p);
 
+/* Returns true for "~REGEX". Its parts are its literal prefix, if any, one REGEX for the whole path,
+ * and a GROUP for each number and name of a capture group. */
+bool path_pattern_is_regex(const struct path_pattern *p);
+
+/* Returns true if p ends with a wildcard. */
+bool path_pattern_is_prefix(const struct path_pattern *p);
+
 /* Applies stripPath to a matched path and returns the rest, which begins with "/" or is empty (the
  * service URL's path is then used as is). wildcard is the captured value of "*".
  *
@@ -45,10 +53,12 @@ enum path_pattern_kind {
     PATH_PATTERN_PARAM,   /* one or more bytes other than "/" */
     PATH_PATTERN_REST,    /* the rest of the path, possibly empty; always last */
     PATH_PATTERN_SUBTREE, /* nothing, or "/" and the rest of the path; always last */
+    PATH_PATTERN_GROUP,   /* a capture group of "~REGEX"; it matches nothing itself */
 };
 
 struct path_pattern_part {
     enum path_pattern_kind kind;
+    uint32_t group; /* GROUP: its number */
     struct str text;
     struct str name; /* captures: "" for an anonymous parameter, "*" for REST and SUBTREE */
     struct regexp *regexp;

@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "route/path_pattern.h"
 #include "route/regexp.h"
+#include "route/route_choices.h"
 
 enum { BYTES = 256 };
 
@@ -33,6 +34,7 @@ static void leaf_destroy(struct path_tree_leaf *l)
     for (size_t i = 0; i < l->n; i++) {
         free(l->v[i].text);
         path_pattern_unref(l->v[i].pattern);
+        route_choices_destroy(l->v[i].choices);
     }
     free(l);
 }
@@ -260,22 +262,21 @@ static struct path_tree_target *leaf_find(struct path_tree_leaf *l, struct str m
     return NULL;
 }
 
-static void leaf_add(struct path_tree_leaf **leaf, struct path_pattern *p, struct str method,
-                     void *target)
+static struct path_tree_target *leaf_add(struct path_tree_leaf **leaf, struct str method)
 {
     size_t n = *leaf != NULL ? (*leaf)->n : 0;
     struct path_tree_leaf *l = mem_resize(*leaf, 1, sizeof(*l) + (n + 1) * sizeof(l->v[0]));
     char *text = mem_dup(method.p, method.len);
     l->v[n] = (struct path_tree_target){.method = path_tree_method((struct str){text, method.len}),
-                                        .pattern = path_pattern_ref(p),
-                                        .target = target,
                                         .text = text};
     l->n = n + 1;
     *leaf = l;
+    return &l->v[n];
 }
 
-bool path_tree_add(struct path_tree_node *root, struct path_pattern *p, struct str method,
-                   void *target)
+/* Creates nodes only if the pattern has no entry for the method yet. */
+static struct path_tree_target *ensure_target(struct path_tree_node *root,
+                                              const struct path_pattern *p, struct str method)
 {
     size_t count = 0;
     const struct path_pattern_part *parts = path_pattern_parts(p, &count);
@@ -288,12 +289,29 @@ bool path_tree_add(struct path_tree_node *root, struct path_pattern *p, struct s
         else if (parts[i].kind == PATH_PATTERN_PARAM)
             n = ensure_param(n);
     }
-    /* If the method already has a target, the loop above created no nodes. */
     struct path_tree_leaf **leaf = leaf_of(n, parts[count - 1].kind);
-    if (leaf_find(*leaf, method) != NULL)
+    struct path_tree_target *t = leaf_find(*leaf, method);
+    return t != NULL ? t : leaf_add(leaf, method);
+}
+
+bool path_tree_add(struct path_tree_node *root, struct path_pattern *p, struct str method,
+                   void *target)
+{
+    struct path_tree_target *t = ensure_target(root, p, method);
+    if (t->pattern != NULL)
         return false;
-    leaf_add(leaf, p, method, target);
+    t->pattern = path_pattern_ref(p);
+    t->target = target;
     return true;
+}
+
+bool path_tree_add_choice(struct path_tree_node *root, const struct route_choices_entry *entry,
+                          struct str method)
+{
+    struct path_tree_target *t = ensure_target(root, entry->pattern, method);
+    if (t->choices == NULL)
+        t->choices = route_choices_create();
+    return route_choices_add(t->choices, entry);
 }
 
 /* Appends to path the literal nodes that match text, starting below its last node. Returns false if
@@ -333,11 +351,23 @@ static bool trace(struct path_tree_node *root, const struct path_pattern *p,
     return true;
 }
 
-static void leaf_remove(struct path_tree_leaf **leaf, struct path_tree_target *t)
+static void leaf_remove(struct path_tree_leaf **leaf, struct path_tree_target *t,
+                        const void *target)
 {
     struct path_tree_leaf *l = *leaf;
+    if (t->pattern != NULL && t->target == target) {
+        path_pattern_unref(t->pattern);
+        t->pattern = NULL;
+    } else if (t->choices != NULL) {
+        route_choices_remove(t->choices, target);
+    }
+    if (t->choices != NULL && route_choices_empty(t->choices)) {
+        route_choices_destroy(t->choices);
+        t->choices = NULL;
+    }
+    if (t->pattern != NULL || t->choices != NULL)
+        return;
     free(t->text);
-    path_pattern_unref(t->pattern);
     *t = l->v[--l->n];
     if (l->n == 0) {
         leaf_destroy(l);
@@ -390,8 +420,8 @@ void path_tree_remove(struct path_tree_node *root, const struct path_pattern *p,
     if (trace(root, p, &path)) {
         struct path_tree_leaf **leaf = leaf_of(path.v[path.n - 1].node, parts[count - 1].kind);
         struct path_tree_target *t = leaf_find(*leaf, method);
-        if (t != NULL && t->target == target)
-            leaf_remove(leaf, t);
+        if (t != NULL)
+            leaf_remove(leaf, t, target);
         for (size_t i = path.n - 1; i > 0 && !has_leaf_or_capture(path.v[i].node); i--) {
             struct path_tree_node *n = path.v[i].node;
             if (n->child_count == 0)

@@ -13,7 +13,7 @@
  *
  * The tree is modified in place, and its shape does not depend on the order of the changes. Except
  * for the root, a literal node is never empty or unused, and it is merged with its only literal
- * child if it has nothing else. router.c reads the nodes; only path_tree.c writes them. */
+ * child if it has nothing else. Searches read the nodes; only path_tree.c writes them. */
 #ifndef ROUTE_PATH_TREE_H
 #define ROUTE_PATH_TREE_H
 
@@ -24,6 +24,8 @@
 
 struct path_pattern;
 struct regexp;
+struct route_choices;
+struct route_choices_entry;
 
 /* A method with its first bytes inline, so that short methods compare without following a
  * pointer. */
@@ -48,9 +50,11 @@ static inline bool path_tree_method_eq(const struct path_tree_method *a,
 
 struct path_tree_target {
     struct path_tree_method method;
-    struct path_pattern *pattern; /* holds a reference; supplies the capture names */
+    /* Holds a reference, and supplies the capture names. NULL: there are only choices. */
+    struct path_pattern *pattern;
     void *target;
-    char *text; /* owns the bytes of method.text */
+    struct route_choices *choices; /* they precede target; may be NULL */
+    char *text;                    /* owns the bytes of method.text */
 };
 
 /* The end of a pattern: one target per method. */
@@ -89,8 +93,15 @@ void path_tree_destroy(struct path_tree_node *root);
 /* See router_add() and router_remove(). */
 bool path_tree_add(struct path_tree_node *root, struct path_pattern *p, struct str method,
                    void *target) __attribute__((warn_unused_result));
+bool path_tree_add_choice(struct path_tree_node *root, const struct route_choices_entry *entry,
+                          struct str method) __attribute__((warn_unused_result));
 void path_tree_remove(struct path_tree_node *root, const struct path_pattern *p, struct str method,
                       const void *target);
+
+static inline bool path_tree_empty(const struct path_tree_node *root)
+{
+    return root->child_count == 0 && root->regex_count == 0;
+}
 
 /* Returns the literal child that begins with byte, or NULL. */
 static inline struct path_tree_node *path_tree_child(const struct path_tree_node *n, char byte)

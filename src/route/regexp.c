@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <pcre2.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 
@@ -19,7 +20,10 @@ enum {
     SUBJECT_MAX = 4 * 1024 * 1024,
     NESTING_LIMIT = 50, /* parentheses */
     ERROR_TEXT_SIZE = 160,
-    CALL_STEPS = 4, /* the cost of starting a match */
+    CALL_STEPS = 4,    /* the cost of starting a match */
+    FIRST_LIMIT = 128, /* of regexp_match_charged() */
+    LIMIT_FACTOR = 8,
+    BYTES_PER_STEP = 8,
 };
 
 struct regexp {
@@ -31,13 +35,20 @@ struct regexp {
     pcre2_match_context *context;
 };
 
+static bool is_whole(enum regexp_mode mode)
+{
+    return mode != REGEXP_SEARCH && mode != REGEXP_COUNTED;
+}
+
 /* Paths are bytes: forbids \C, and stops the source from enabling UTF or UCP mode. */
 static uint32_t compile_options(enum regexp_mode mode)
 {
     uint32_t common =
         PCRE2_NEVER_BACKSLASH_C | PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_DOLLAR_ENDONLY;
-    if (mode == REGEXP_WHOLE)
-        return common | PCRE2_ANCHORED | PCRE2_ENDANCHORED;
+    if (is_whole(mode)) {
+        return common | PCRE2_ANCHORED | PCRE2_ENDANCHORED |
+               (mode == REGEXP_WHOLE_NOCASE ? PCRE2_CASELESS : 0);
+    }
     return common | PCRE2_CASELESS | (mode == REGEXP_COUNTED ? PCRE2_AUTO_CALLOUT : 0);
 }
 
@@ -86,12 +97,12 @@ enum err_code regexp_create(struct str source, enum regexp_mode mode, struct reg
     r->refs = 1;
     r->counted = counted;
     r->code = code;
-    r->data = pcre2_match_data_create(1, NULL);
+    r->data = pcre2_match_data_create(mode == REGEXP_GROUPS ? regexp_group_count(r) + 1 : 1, NULL);
     r->context = pcre2_match_context_create(NULL);
     if (r->data == NULL || r->context == NULL)
         abort();
     /* A request tries few path expressions, so those are JIT-compiled on first use. */
-    if (mode != REGEXP_WHOLE)
+    if (!is_whole(mode))
         jit_once(r);
     *ret = r;
     return ERR_OK;
@@ -136,12 +147,16 @@ static int match_with_stack(const struct regexp *r, struct str subject)
     return n;
 }
 
-/* limit bounds PCRE2's own count of steps, which restarts at each start position. */
-static enum regexp_result match_limited(const struct regexp *r, struct str subject, uint32_t limit)
+static uint32_t counted_length(struct str subject)
 {
-    const uint32_t len = subject.len < SUBJECT_MAX ? (uint32_t)subject.len : SUBJECT_MAX;
-    const uint32_t heap = HEAP_LIMIT_KIB + len;
-    (void)pcre2_set_match_limit(r->context, limit + len * STEPS_PER_BYTE);
+    return subject.len < SUBJECT_MAX ? (uint32_t)subject.len : SUBJECT_MAX;
+}
+
+/* limit bounds PCRE2's own count of steps, which restarts at each start position. */
+static enum regexp_result match_in_steps(const struct regexp *r, struct str subject, uint32_t limit)
+{
+    const uint32_t heap = HEAP_LIMIT_KIB + counted_length(subject);
+    (void)pcre2_set_match_limit(r->context, limit);
     (void)pcre2_set_heap_limit(r->context, heap < HEAP_LIMIT_MAX_KIB ? heap : HEAP_LIMIT_MAX_KIB);
     int n = match(r, subject);
     if (n == PCRE2_ERROR_JIT_STACKLIMIT)
@@ -149,6 +164,11 @@ static enum regexp_result match_limited(const struct regexp *r, struct str subje
     if (n >= 0)
         return REGEXP_MATCH;
     return n == PCRE2_ERROR_NOMATCH ? REGEXP_NO_MATCH : REGEXP_LIMIT;
+}
+
+static enum regexp_result match_limited(const struct regexp *r, struct str subject, uint32_t limit)
+{
+    return match_in_steps(r, subject, limit + counted_length(subject) * STEPS_PER_BYTE);
 }
 
 enum regexp_result regexp_match(struct regexp *r, struct str subject)
@@ -180,4 +200,123 @@ enum regexp_result regexp_match_within(struct regexp *r, struct str subject, uin
     const enum regexp_result result = regexp_match(r, subject);
     (void)pcre2_set_callout(r->context, NULL, NULL);
     return result;
+}
+
+/* PCRE2 does not report the steps that it took, so the limit starts low and grows. */
+enum regexp_result regexp_match_charged(struct regexp *r, struct str subject, uint32_t *work)
+{
+    const uint32_t len = counted_length(subject);
+    const uint32_t highest = MATCH_LIMIT + len * STEPS_PER_BYTE;
+    jit_once(r);
+    for (uint32_t limit = FIRST_LIMIT;; limit *= LIMIT_FACTOR) {
+        limit = limit < highest ? limit : highest;
+        const uint32_t cost = limit + len / BYTES_PER_STEP;
+        if (cost > *work)
+            return REGEXP_LIMIT;
+        *work -= cost;
+        const enum regexp_result result = match_in_steps(r, subject, limit);
+        if (result != REGEXP_LIMIT || limit == highest)
+            return result;
+    }
+}
+
+/* --- groups --- */
+
+static uint32_t number_of(const struct regexp *r, uint32_t what)
+{
+    uint32_t n = 0;
+    (void)pcre2_pattern_info(r->code, what, &n);
+    return n;
+}
+
+uint32_t regexp_group_count(const struct regexp *r)
+{
+    return number_of(r, PCRE2_INFO_CAPTURECOUNT);
+}
+
+/* An entry of the name table has the group in two bytes, then the name. */
+struct str regexp_group_name(const struct regexp *r, uint32_t i, uint32_t *group)
+{
+    PCRE2_SPTR table = NULL;
+    if (i >= number_of(r, PCRE2_INFO_NAMECOUNT))
+        return (struct str){0};
+    (void)pcre2_pattern_info(r->code, PCRE2_INFO_NAMETABLE, (void *)&table);
+    PCRE2_SPTR entry = table + (size_t)i * number_of(r, PCRE2_INFO_NAMEENTRYSIZE);
+    *group = (uint32_t)entry[0] << 8 | entry[1];
+    return str_of((const char *)entry + 2);
+}
+
+struct str regexp_group(const struct regexp *r, struct str subject, uint32_t group)
+{
+    assert(group < pcre2_get_ovector_count(r->data));
+    const PCRE2_SIZE *at = pcre2_get_ovector_pointer(r->data) + 2 * (size_t)group;
+    return at[0] <= at[1] && at[1] <= subject.len ? str_slice(subject, at[0], at[1])
+                                                  : str_slice(subject, 0, 0);
+}
+
+/* --- literal prefix --- */
+
+/* Returns the offset of the "]" that ends the class at offset at. */
+static size_t end_of_class(struct str source, size_t at)
+{
+    at += str_starts(str_skip(source, at), STR("[^")) ? 2 : 1;
+    for (const size_t first = at; at < source.len && (source.p[at] != ']' || at == first); at++)
+        at += source.p[at] == '\\';
+    return at;
+}
+
+/* Returns true if parentheses and bars may be something else than groups and alternatives. */
+static bool has_irregular_syntax(struct str source)
+{
+    static const char *const marks[] = {"\\Q", "\\E", "\\c", "(?#", "(?C", "(*", "[:", "(?["};
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+        if (str_contains(source, str_of(marks[i])))
+            return true;
+    }
+    return str_contains(source, STR("#")) || str_contains(source, STR(" ")); /* with (?x) */
+}
+
+static bool may_have_top_alternatives(struct str source)
+{
+    size_t depth = 0;
+    if (!str_contains(source, STR("|")))
+        return false;
+    if (has_irregular_syntax(source))
+        return true;
+    for (size_t at = 0; at < source.len; at++) {
+        const char c = source.p[at];
+        if (c == '|' && depth == 0)
+            return true;
+        depth += c == '(';
+        depth -= c == ')' && depth > 0;
+        at = c == '[' ? end_of_class(source, at) : at + (c == '\\');
+    }
+    return false;
+}
+
+static bool is_alnum(char c)
+{
+    return (str_lower(c) >= 'a' && str_lower(c) <= 'z') || (c >= '0' && c <= '9');
+}
+
+/* A byte counts once the next item shows that no quantifier applies to it. */
+size_t regexp_literal_prefix(struct str source, char *out, size_t size)
+{
+    size_t len = 0;
+    size_t at = str_starts(source, STR("^")) ? 1 : 0;
+    if (may_have_top_alternatives(source))
+        return 0;
+    for (; at < source.len && len < size; at++) {
+        const char c = source.p[at];
+        if (c == '\\' && at + 1 < source.len && !is_alnum(source.p[at + 1]))
+            at++;
+        else if (!is_alnum(c) && (c == '\0' || strchr("/-_~,=:@%&;!", c) == NULL))
+            break;
+        out[len++] = source.p[at];
+    }
+    const struct str rest = str_skip(source, at);
+    const bool is_last_certain = rest.len == 0 || rest.p[0] == '.' || rest.p[0] == '$' ||
+                                 (rest.p[0] == '(' && !str_starts(rest, STR("(?#"))) ||
+                                 (rest.p[0] == '[' && !str_starts(rest, STR("[[:")));
+    return is_last_certain || len == 0 ? len : len - 1;
 }

@@ -9,9 +9,11 @@
 struct regexp;
 
 enum regexp_mode {
-    REGEXP_WHOLE,   /* must match the whole subject */
-    REGEXP_SEARCH,  /* unanchored and ASCII case-insensitive */
-    REGEXP_COUNTED, /* like REGEXP_SEARCH, with step counting for regexp_match_within() */
+    REGEXP_WHOLE,        /* must match the whole subject */
+    REGEXP_WHOLE_NOCASE, /* the same, ASCII case-insensitive */
+    REGEXP_GROUPS,       /* like REGEXP_WHOLE; regexp_group() returns its captures */
+    REGEXP_SEARCH,       /* unanchored and ASCII case-insensitive */
+    REGEXP_COUNTED,      /* like REGEXP_SEARCH, with step counting for regexp_match_within() */
 };
 
 /* Maximum source length. */
@@ -31,5 +33,24 @@ enum regexp_result regexp_match(struct regexp *r, struct str subject);
 /* Matches within *steps, and subtracts the steps used. A step is one item of the expression tried
  * at one position. */
 enum regexp_result regexp_match_within(struct regexp *r, struct str subject, uint32_t *steps);
+
+/* Matches within *work, and subtracts an upper bound of the work done. It is as fast as
+ * regexp_match() for ordinary expressions, and lets many of them share one limit. */
+enum regexp_result regexp_match_charged(struct regexp *r, struct str subject, uint32_t *work);
+
+/* Returns the number of capture groups. */
+uint32_t regexp_group_count(const struct regexp *r);
+
+/* Returns the name at index i and sets its group, or returns an empty string after the last name.
+ * The name is borrowed from r. */
+struct str regexp_group_name(const struct regexp *r, uint32_t i, uint32_t *group);
+
+/* Returns what a group (from 1) captured; empty if it took no part. Requires REGEXP_GROUPS, and that
+ * the last match of r was a successful one with this subject. */
+struct str regexp_group(const struct regexp *r, struct str subject, uint32_t group);
+
+/* Writes a text that every whole match of a valid source begins with, except for case in
+ * REGEXP_WHOLE_NOCASE. Returns its length, which may be 0 and is at most size. */
+size_t regexp_literal_prefix(struct str source, char *out, size_t size);
 
 #endif

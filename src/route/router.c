@@ -1,129 +1,198 @@
-/* Depth-first search of the path tree. A frame holds a node and the next branch to try: the
- * literal, the regular expressions, the parameter, the subtree, then the rest. A failed branch
- * backtracks to the previous frame. A frame without further branches is popped at once, so the
- * stack holds only real choices.
- *
- * A capture ends before a byte with which the pattern can continue, or at the end of the segment.
- * The shortest value is tried first. */
+/* Each entry of a route's hosts has a table. A lookup tries that of the exact host, those of the
+ * wildcards from the longest, then the table of the routes without hosts. */
 #include "route/router.h"
 
 #include <assert.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/container.h"
+#include "base/hmap.h"
 #include "base/mem.h"
+#include "codec/http/http_head.h"
+#include "route/host_pattern.h"
 #include "route/path_pattern.h"
-#include "route/path_tree.h"
-#include "route/regexp.h"
+#include "route/path_search.h"
+#include "route/route_choices.h"
+#include "route/route_input.h"
+#include "route/route_table.h"
 
-enum {
-    WORK_MAX = 10000, /* steps per search */
-    WORK_REGEX = 100, /* steps per regular expression match */
-    WORK_BYTES = 16,  /* scanned bytes per step */
-    STACK_MAX = 256,  /* depth of the backtracking stack */
-    METHODS_MAX = 64, /* listed by router_allow() */
+enum { METHODS_MAX = 64 }; /* listed by router_allow() */
+
+struct host {
+    struct hmap_node node;
+    struct route_table table;
+    char key[]; /* in lower case; ".example.com" for "*.example.com" */
 };
 
 struct router {
-    struct path_tree_node *root;
+    struct route_table any_host;
+    /* It has had only patterns without rules, so that a search of the tree is enough. */
+    bool is_simple;
+    bool strict_methods;
+    struct hmap hosts;
+    size_t wildcards; /* of those */
 };
 
 struct router *router_create(void)
 {
     struct router *r = mem_alloc(sizeof(*r));
-    r->root = path_tree_create();
+    route_table_init(&r->any_host);
+    r->is_simple = true;
     return r;
+}
+
+static void host_destroy(struct router *r, struct host *h)
+{
+    r->wildcards -= h->key[0] == '.';
+    hmap_remove(&r->hosts, &h->node);
+    route_table_finish(&h->table);
+    free(h);
 }
 
 void router_destroy(struct router *r)
 {
     if (r == NULL)
         return;
-    path_tree_destroy(r->root);
+    for (struct hmap_node *n = hmap_any(&r->hosts); n != NULL; n = hmap_any(&r->hosts))
+        host_destroy(r, container_of(n, struct host, node));
+    hmap_finish(&r->hosts);
+    route_table_finish(&r->any_host);
     free(r);
-}
-
-bool router_add(struct router *r, struct path_pattern *p, struct str method, void *target)
-{
-    assert(method.len > 0);
-    return path_tree_add(r->root, p, method, target);
-}
-
-void router_remove(struct router *r, struct path_pattern *p, struct str method, const void *target)
-{
-    path_tree_remove(r->root, p, method, target);
 }
 
 bool router_empty(const struct router *r)
 {
-    return r->root->child_count == 0;
+    return route_table_empty(&r->any_host) && r->hosts.count == 0;
 }
 
-enum stage { STAGE_END, STAGE_LITERAL, STAGE_REGEX, STAGE_PARAM, STAGE_SUBTREE, STAGE_REST };
+void router_set_strict_methods(struct router *r, bool is_strict)
+{
+    r->strict_methods = is_strict;
+    r->is_simple = r->is_simple && !is_strict;
+}
 
-struct frame {
-    const struct path_tree_node *node;
-    uint32_t pos;     /* path offset at which node was reached */
-    uint32_t regex;   /* STAGE_REGEX: index into regexes */
-    uint32_t end;     /* STAGE_REGEX and STAGE_PARAM: the last capture end tried; 0: none */
-    uint8_t captures; /* number of captures so far */
-    uint8_t stage;
+/* --- changes --- */
+
+/* Returns an empty string for a host that is too long. */
+static struct str lower_host(struct str host, char out[HOST_PATTERN_HOST_MAX])
+{
+    const size_t len = host.len < HOST_PATTERN_HOST_MAX ? host.len : 0;
+    for (size_t i = 0; i < len; i++)
+        out[i] = str_lower(host.p[i]);
+    return (struct str){out, len};
+}
+
+static struct host *host_find(const struct router *r, struct str key)
+{
+    struct hmap_node *n = hmap_get(&r->hosts, key);
+    return n != NULL ? container_of(n, struct host, node) : NULL;
+}
+
+static struct host *host_of_pattern(struct router *r, const char *pattern, bool creates)
+{
+    char lower[HOST_PATTERN_HOST_MAX];
+    const struct str key = lower_host(str_of(pattern + (pattern[0] == '*')), lower);
+    struct host *h = host_find(r, key);
+    if (h != NULL || !creates)
+        return h;
+    h = mem_alloc(sizeof(*h) + key.len + 1);
+    memcpy(h->key, key.p, key.len);
+    route_table_init(&h->table);
+    hmap_add(&r->hosts, &h->node, (struct str){h->key, key.len});
+    r->wildcards += h->key[0] == '.';
+    return h;
+}
+
+static bool is_repeated(const struct model_strings *hosts, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (str_eq_nocase(str_of(hosts->v[i]), str_of(hosts->v[at])))
+            return true;
+    }
+    return false;
+}
+
+bool router_add_rule(struct router *r, struct path_pattern *p, struct str method,
+                     const struct route_rule *rule, void *target)
+{
+    const struct route_choices_entry entry = {.pattern = p, .rule = rule, .target = target};
+    assert(method.len > 0);
+    r->is_simple = r->is_simple && rule == NULL && !path_pattern_is_regex(p);
+    if (rule == NULL || rule->model->match.hosts.n == 0)
+        return route_table_add(&r->any_host, &entry, method);
+    const struct model_strings *hosts = &rule->model->match.hosts;
+    for (size_t i = 0; i < hosts->n; i++) {
+        if (!route_table_add(&host_of_pattern(r, hosts->v[i], true)->table, &entry, method) &&
+            !is_repeated(hosts, i))
+            return false;
+    }
+    return true;
+}
+
+void router_remove_rule(struct router *r, struct path_pattern *p, struct str method,
+                        const struct route_rule *rule, const void *target)
+{
+    if (rule == NULL || rule->model->match.hosts.n == 0) {
+        route_table_remove(&r->any_host, p, method, target);
+        return;
+    }
+    for (size_t i = 0; i < rule->model->match.hosts.n; i++) {
+        struct host *h = host_of_pattern(r, rule->model->match.hosts.v[i], false);
+        if (h == NULL)
+            continue;
+        route_table_remove(&h->table, p, method, target);
+        if (route_table_empty(&h->table))
+            host_destroy(r, h);
+    }
+}
+
+bool router_add(struct router *r, struct path_pattern *p, struct str method, void *target)
+{
+    return router_add_rule(r, p, method, NULL, target);
+}
+
+void router_remove(struct router *r, struct path_pattern *p, struct str method, const void *target)
+{
+    router_remove_rule(r, p, method, NULL, target);
+}
+
+/* --- the tables of a request --- */
+
+struct tables {
+    const struct router *router;
+    struct str host;
+    size_t next; /* offset of the next key in host; past its end after the last table */
+    char lower[HOST_PATTERN_HOST_MAX];
 };
 
-struct span {
-    uint32_t from;
-    uint32_t to;
-};
+static void tables_init(struct tables *t, const struct router *r, const struct http_head *head)
+{
+    struct str host = head != NULL && r->hosts.count > 0 ? head->host : (struct str){0};
+    if (host.len > 1 && host.p[host.len - 1] == '.')
+        host.len--;
+    t->router = r;
+    t->host = lower_host(host, t->lower);
+    t->next = 0;
+}
+
+/* Returns NULL after the last. */
+static const struct route_table *tables_next(struct tables *t)
+{
+    while (t->next < t->host.len) {
+        const struct host *h = host_find(t->router, str_skip(t->host, t->next));
+        t->next = t->router->wildcards > 0 ? str_index(t->host, '.', t->next + 1) : t->host.len;
+        if (h != NULL)
+            return &h->table;
+    }
+    return t->next++ == t->host.len ? &t->router->any_host : NULL;
+}
+
+/* --- Allow --- */
 
 struct methods {
-    struct str v[METHODS_MAX];
+    bool is_strict;
     size_t n;
+    struct str v[METHODS_MAX];
 };
-
-struct search {
-    struct path_tree_method method;
-    struct str path;
-    struct methods *all; /* router_allow(): collect all methods instead of stopping */
-    const struct path_tree_target *hit;
-    uint32_t work;
-    uint32_t depth;
-    /* Cached segment: [segment_from, segment_end) has no "/" and ends at one or at the path's
-     * end. */
-    uint32_t segment_from;
-    uint32_t segment_end;
-    bool path_found;
-    uint8_t captures; /* number of captures of hit */
-    struct span span[PATH_PATTERN_CAPTURES_MAX];
-    struct frame stack[STACK_MAX];
-};
-
-static_assert((int)ROUTER_PARAMS_MAX == (int)PATH_PATTERN_CAPTURES_MAX,
-              "router_match must hold every capture");
-
-enum step_result { CONTINUE, HIT, OVER_LIMIT };
-
-/* Pushes next. Replaces the current frame unless keep is set, that is, unless it has more
- * branches. */
-static enum step_result push_frame(struct search *s, bool keep, struct frame next)
-{
-    if (!keep)
-        s->depth--;
-    else if (s->depth == STACK_MAX)
-        return OVER_LIMIT;
-    s->stack[s->depth++] = next;
-    return CONTINUE;
-}
-
-static struct frame frame_at(const struct search *s, const struct path_tree_node *n, uint32_t pos,
-                             uint8_t captures)
-{
-    bool end = pos == s->path.len;
-    return (struct frame){
-        .node = n, .pos = pos, .captures = captures, .stage = end ? STAGE_END : STAGE_LITERAL};
-}
 
 static void add_method(struct methods *all, struct str method)
 {
@@ -137,292 +206,39 @@ static void add_method(struct methods *all, struct str method)
     all->n++;
 }
 
-static void add_leaf_methods(struct methods *all, const struct path_tree_leaf *l)
+static void on_method(void *user, struct str method)
 {
     static const char *const any[] = {"DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"};
-    for (size_t i = 0; i < l->n; i++) {
-        struct str method = l->v[i].method.text;
-        if (str_eq(method, STR("*"))) {
-            for (size_t j = 0; j < ARRAY_LEN(any); j++)
-                add_method(all, str_of(any[j]));
-            continue;
-        }
-        add_method(all, method);
-        if (str_eq(method, STR("GET")))
-            add_method(all, STR("HEAD"));
+    struct methods *all = user;
+    if (str_eq(method, STR("*"))) {
+        for (size_t i = 0; i < ARRAY_LEN(any); i++)
+            add_method(all, str_of(any[i]));
+        return;
     }
+    add_method(all, method);
+    if (!all->is_strict && str_eq(method, STR("GET")))
+        add_method(all, STR("HEAD"));
 }
 
-/* Returns the target for a method. Falls back to GET for HEAD, then to "*". */
-static const struct path_tree_target *leaf_target(const struct path_tree_leaf *l,
-                                                  const struct path_tree_method *method)
+static void collect_methods(const struct router *r, const struct router_request *request,
+                            struct methods *all)
 {
-    bool head = str_eq(method->text, STR("HEAD"));
-    const struct path_tree_target *get = NULL;
-    const struct path_tree_target *any = NULL;
-    for (size_t i = 0; i < l->n; i++) {
-        const struct path_tree_target *t = &l->v[i];
-        if (path_tree_method_eq(&t->method, method))
-            return t;
-        if (head && str_eq(t->method.text, STR("GET")))
-            get = t;
-        else if (str_eq(t->method.text, STR("*")))
-            any = t;
-    }
-    return get != NULL ? get : any;
+    struct route_input in = {.request = request, .work = ROUTE_INPUT_WORK_MAX};
+    struct tables tables __attribute__((uninitialized));
+    all->is_strict = r->strict_methods;
+    all->n = 0;
+    tables_init(&tables, r, request->head);
+    for (const struct route_table *t = tables_next(&tables); t != NULL; t = tables_next(&tables))
+        route_table_each_method(t, &in, on_method, all);
 }
 
-static enum step_result try_leaf(struct search *s, const struct path_tree_leaf *l, uint8_t captures)
+void router_allow_request(const struct router *r, const struct router_request *request, char *out,
+                          size_t size)
 {
-    s->path_found = true;
-    if (s->all != NULL) {
-        add_leaf_methods(s->all, l);
-        return CONTINUE;
-    }
-    s->hit = leaf_target(l, &s->method);
-    s->captures = captures;
-    return s->hit != NULL ? HIT : CONTINUE;
-}
-
-static enum step_result try_end(struct search *s, struct frame *f)
-{
-    f->stage = STAGE_SUBTREE;
-    return f->node->end != NULL ? try_leaf(s, f->node->end, f->captures) : CONTINUE;
-}
-
-static bool has_choices(const struct path_tree_node *n)
-{
-    return n->regex_count > 0 || n->param != NULL || n->subtree != NULL || n->rest != NULL;
-}
-
-/* Returns the literal child of n that matches at pos, or NULL. pos must be inside the path. */
-static const struct path_tree_node *literal_child(const struct search *s,
-                                                  const struct path_tree_node *n, uint32_t pos)
-{
-    const struct path_tree_node *child = path_tree_child(n, s->path.p[pos]);
-    if (child == NULL || child->text_len > s->path.len - pos)
-        return NULL;
-    /* The first byte already matches, and is often the only one. */
-    const size_t more = child->text_len - 1U;
-    return more == 0 || memcmp(child->text + 1, s->path.p + pos + 1, more) == 0 ? child : NULL;
-}
-
-static enum step_result try_literal(struct search *s, struct frame *f)
-{
-    const struct path_tree_node *n = f->node;
-    f->stage = STAGE_REGEX;
-    const struct path_tree_node *child = literal_child(s, n, f->pos);
-    if (child == NULL)
-        return CONTINUE;
-    s->work += child->text_len / WORK_BYTES;
-    return push_frame(s, has_choices(n), frame_at(s, child, f->pos + child->text_len, f->captures));
-}
-
-static uint32_t segment_end(struct search *s, uint32_t pos)
-{
-    if (pos < s->segment_from || pos > s->segment_end) {
-        s->segment_from = pos;
-        s->segment_end = (uint32_t)str_index(s->path, '/', pos);
-        s->work += (s->segment_end - pos) / WORK_BYTES;
-    }
-    return s->segment_end;
-}
-
-/* Returns true if the capture of node n may end inside its segment. */
-static bool may_end_mid_segment(const struct path_tree_node *n)
-{
-    return n->child_count > 1 || (n->child_count == 1 && n->first[0] != '/');
-}
-
-/* Returns the first possible end, at or after from, for the capture of node n. */
-static uint32_t next_end(struct search *s, const struct path_tree_node *n, uint32_t from,
-                         uint32_t segment)
-{
-    if (!may_end_mid_segment(n))
-        return segment;
-    uint32_t end = from;
-    while (end < segment && path_tree_child(n, s->path.p[end]) == NULL)
-        end++;
-    s->work += (end - from) / WORK_BYTES;
-    return end;
-}
-
-static enum step_result capture(struct search *s, const struct frame *f,
-                                const struct path_tree_node *n, bool keep)
-{
-    s->span[f->captures] = (struct span){f->pos, f->end};
-    return push_frame(s, keep, frame_at(s, n, f->end, (uint8_t)(f->captures + 1)));
-}
-
-static enum step_result try_regex(struct search *s, struct frame *f)
-{
-    uint32_t segment = segment_end(s, f->pos);
-    if (f->regex == f->node->regex_count || segment == f->pos) {
-        f->stage = STAGE_PARAM;
-        f->end = 0;
-        return CONTINUE;
-    }
-    const struct path_tree_node *n = f->node->regexes[f->regex];
-    f->end = next_end(s, n, (f->end == 0 ? f->pos : f->end) + 1, segment);
-    uint32_t end = f->end;
-    struct frame saved = *f;
-    if (end == segment) {
-        f->regex++;
-        f->end = 0;
-    }
-    s->work += WORK_REGEX;
-    enum regexp_result match = regexp_match(n->regexp, str_slice(s->path, f->pos, end));
-    if (match == REGEXP_LIMIT)
-        return OVER_LIMIT;
-    return match == REGEXP_MATCH ? capture(s, &saved, n, true) : CONTINUE;
-}
-
-static enum step_result try_param(struct search *s, struct frame *f)
-{
-    const struct path_tree_node *n = f->node->param;
-    uint32_t segment = n != NULL ? segment_end(s, f->pos) : f->pos;
-    if (segment == f->pos) {
-        f->stage = STAGE_SUBTREE;
-        return CONTINUE;
-    }
-    f->end = next_end(s, n, (f->end == 0 ? f->pos : f->end) + 1, segment);
-    bool last = f->end == segment;
-    bool keep = !last || f->node->subtree != NULL || f->node->rest != NULL;
-    struct frame saved = *f;
-    if (last)
-        f->stage = STAGE_SUBTREE;
-    return capture(s, &saved, n, keep);
-}
-
-static enum step_result try_wildcard(struct search *s, const struct frame *f,
-                                     const struct path_tree_leaf *l, uint32_t from)
-{
-    s->span[f->captures] = (struct span){from, (uint32_t)s->path.len};
-    return try_leaf(s, l, (uint8_t)(f->captures + 1));
-}
-
-static enum step_result try_subtree(struct search *s, struct frame *f)
-{
-    const struct path_tree_leaf *l = f->node->subtree;
-    bool end = f->pos == s->path.len;
-    f->stage = STAGE_REST;
-    if (l == NULL || (!end && s->path.p[f->pos] != '/'))
-        return CONTINUE;
-    return try_wildcard(s, f, l, end ? f->pos : f->pos + 1);
-}
-
-static enum step_result try_rest(struct search *s, const struct frame *f)
-{
-    s->depth--;
-    return f->node->rest != NULL ? try_wildcard(s, f, f->node->rest, f->pos) : CONTINUE;
-}
-
-static enum step_result try_next(struct search *s, struct frame *f)
-{
-    switch ((enum stage)f->stage) {
-    case STAGE_END:
-        return try_end(s, f);
-    case STAGE_LITERAL:
-        return try_literal(s, f);
-    case STAGE_REGEX:
-        return try_regex(s, f);
-    case STAGE_PARAM:
-        return try_param(s, f);
-    case STAGE_SUBTREE:
-        return try_subtree(s, f);
-    case STAGE_REST:
-        break;
-    }
-    return try_rest(s, f);
-}
-
-/* Returns the first frame, after descending through nodes that have only literal children. */
-static struct frame first_frame(const struct search *s, const struct path_tree_node *n)
-{
-    uint32_t pos = 0;
-    while (pos < s->path.len && !has_choices(n)) {
-        const struct path_tree_node *child = literal_child(s, n, pos);
-        if (child == NULL)
-            break;
-        n = child;
-        pos += child->text_len;
-    }
-    return frame_at(s, n, pos, 0);
-}
-
-static enum router_result run(const struct router *r, struct search *s)
-{
-    s->stack[s->depth++] = first_frame(s, r->root);
-    while (s->depth > 0) {
-        if (++s->work > WORK_MAX)
-            return ROUTER_TOO_COMPLEX;
-        enum step_result v = try_next(s, &s->stack[s->depth - 1]);
-        if (v == HIT)
-            return ROUTER_FOUND;
-        if (v == OVER_LIMIT)
-            return ROUTER_TOO_COMPLEX;
-    }
-    return s->path_found ? ROUTER_NO_METHOD : ROUTER_NO_PATH;
-}
-
-/* Leaves the large arrays uninitialized: clearing them would cost more than the search. */
-static void search_init(struct search *s, struct str method, struct str path, struct methods *all)
-{
-    s->method = path_tree_method(method);
-    s->path = path;
-    s->all = all;
-    s->hit = NULL;
-    s->work = 0;
-    s->depth = 0;
-    s->segment_from = 1;
-    s->segment_end = 0;
-    s->path_found = false;
-    s->captures = 0;
-}
-
-/* Fills in the parameters, with the names from the matched pattern. */
-static void name_params(const struct search *s, struct router_match *ret)
-{
-    size_t count = 0;
-    const struct path_pattern_part *parts = path_pattern_parts(ret->pattern, &count);
-    size_t captured = 0;
-    ret->param_count = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (parts[i].kind == PATH_PATTERN_LITERAL)
-            continue;
-        assert(captured < s->captures);
-        struct span span = s->span[captured++];
-        if (parts[i].name.len > 0)
-            ret->params[ret->param_count++] =
-                (struct router_param){parts[i].name, str_slice(s->path, span.from, span.to)};
-    }
-}
-
-enum router_result router_find(const struct router *r, struct str method, struct str path,
-                               struct router_match *ret)
-{
-    struct search s __attribute__((uninitialized));
-    if (path.len > UINT32_MAX)
-        return ROUTER_TOO_COMPLEX;
-    search_init(&s, method, path, NULL);
-    enum router_result result = run(r, &s);
-    if (result == ROUTER_FOUND) {
-        ret->target = s.hit->target;
-        ret->pattern = s.hit->pattern;
-        name_params(&s, ret);
-    }
-    return result;
-}
-
-void router_allow(const struct router *r, struct str path, char *out, size_t size)
-{
-    assert(size > 0);
-    struct methods all = {.n = 0};
-    struct search s __attribute__((uninitialized));
-    search_init(&s, STR(""), path, &all);
-    if (path.len <= UINT32_MAX)
-        (void)run(r, &s);
+    struct methods all __attribute__((uninitialized));
     size_t len = 0;
+    assert(size > 0);
+    collect_methods(r, request, &all);
     for (size_t i = 0; i < all.n; i++) {
         size_t comma = i > 0 ? 2 : 0;
         size_t need = comma + all.v[i].len;
@@ -433,4 +249,50 @@ void router_allow(const struct router *r, struct str path, char *out, size_t siz
         len += need;
     }
     out[len] = '\0';
+}
+
+void router_allow(const struct router *r, struct str path, char *out, size_t size)
+{
+    router_allow_request(r, &(struct router_request){.path = path}, out, size);
+}
+
+/* --- lookups --- */
+
+static bool has_other_method(const struct router *r, const struct router_request *request)
+{
+    struct methods all __attribute__((uninitialized));
+    collect_methods(r, request, &all);
+    return all.n > 0;
+}
+
+/* Not inlined, so that simple routers do not pay for its frame. */
+static __attribute__((noinline)) enum router_result select_in_tables(
+    const struct router *r, const struct router_request *request, struct router_match *ret)
+{
+    struct route_input in = {.request = request, .work = ROUTE_INPUT_WORK_MAX};
+    struct tables tables __attribute__((uninitialized));
+    bool has_path = false;
+    tables_init(&tables, r, request->head);
+    for (const struct route_table *t = tables_next(&tables); t != NULL; t = tables_next(&tables)) {
+        const enum router_result result = route_table_select(t, &in, r->strict_methods, ret);
+        if (result == ROUTER_FOUND || result == ROUTER_TOO_COMPLEX)
+            return result;
+        has_path = has_path || result == ROUTER_NO_METHOD;
+    }
+    return has_path && !r->strict_methods && has_other_method(r, request) ? ROUTER_NO_METHOD
+                                                                          : ROUTER_NO_PATH;
+}
+
+enum router_result router_select(const struct router *r, const struct router_request *request,
+                                 struct router_match *ret)
+{
+    if (!r->is_simple)
+        return select_in_tables(r, request, ret);
+    return path_search_run(r->any_host.patterns, request->method, request->path, NULL, ret);
+}
+
+enum router_result router_find(const struct router *r, struct str method, struct str path,
+                               struct router_match *ret)
+{
+    return router_select(r, &(struct router_request){.method = method, .path = path}, ret);
 }

@@ -1,4 +1,5 @@
-/* Router: the routes of one namespace, as a tree of path patterns. One thread owns it and modifies
+/* Router: the routes of one namespace or listener, by host, path, method and conditions.
+ * One thread owns it and modifies
  * it in place between requests. The cost of adding or removing a route depends only on that route's
  * patterns. */
 #ifndef ROUTE_ROUTER_H
@@ -6,7 +7,9 @@
 
 #include "base/str.h"
 
+struct http_head;
 struct path_pattern;
+struct route_rule;
 struct router;
 
 struct router *router_create(void);
@@ -20,6 +23,18 @@ bool router_add(struct router *r, struct path_pattern *p, struct str method, voi
 
 /* Removes target. Has no effect if the pattern and method have another target or none. */
 void router_remove(struct router *r, struct path_pattern *p, struct str method, const void *target);
+
+/* The same for a route with a rule (route/route_rule.h), which is borrowed and may be NULL. Adding
+ * fails if another target has the same pattern, method, conditions and order for one of the hosts.
+ * The caller must then remove the target, which the other hosts may have. */
+bool router_add_rule(struct router *r, struct path_pattern *p, struct str method,
+                     const struct route_rule *rule, void *target)
+    __attribute__((warn_unused_result));
+void router_remove_rule(struct router *r, struct path_pattern *p, struct str method,
+                        const struct route_rule *rule, const void *target);
+
+/* With strict methods, GET does not serve HEAD, and NO_METHOD becomes NO_PATH. */
+void router_set_strict_methods(struct router *r, bool is_strict);
 
 enum { ROUTER_PARAMS_MAX = 32 };
 
@@ -37,15 +52,35 @@ struct router_match {
     uint32_t param_count;
 };
 
-/* Finds the target for a normalized path. At each position, the precedence is literal, {p:regex},
- * {p}, wildcard. The search backtracks if a branch fails, also if it lacks the method. HEAD falls
- * back to GET.
- * - NO_METHOD: only other methods have a target on that path; router_allow() lists them.
- * - TOO_COMPLEX: a regular expression or the backtracking reached its limit. */
+/* A preflight has neither the headers nor the cookies of the request that it announces. */
+enum router_assumption {
+    ROUTER_ASSUMES_NOTHING,
+    ROUTER_ASSUMES_LISTED, /* the headers that it lists have the required values */
+    ROUTER_ASSUMES_ALL,    /* so have all other headers, and the cookies */
+};
+
+struct router_request {
+    const struct http_head *head; /* has the host, headers and query; NULL: none of them */
+    struct str method;
+    struct str path; /* normalized */
+    enum router_assumption assumes;
+    /* Required with assumptions: returns whether a target may be selected because of them. */
+    bool (*accepts)(const struct router_request *request, void *target);
+};
+
+/* Finds the target for a request; docs/reference/route-matching.md has the precedence.
+ * - NO_METHOD: only other methods have a target for it; router_allow_request() lists them.
+ * - TOO_COMPLEX: a regular expression, the conditions or the backtracking reached a limit. */
+enum router_result router_select(const struct router *r, const struct router_request *request,
+                                 struct router_match *ret);
+
+/* Writes the Allow value for a request, sorted ("GET, HEAD, POST") and truncated to size. */
+void router_allow_request(const struct router *r, const struct router_request *request, char *out,
+                          size_t size);
+
+/* The same two for a request without a host, headers or query. */
 enum router_result router_find(const struct router *r, struct str method, struct str path,
                                struct router_match *ret);
-
-/* Writes the Allow value for path, sorted ("GET, HEAD, POST") and truncated to size. */
 void router_allow(const struct router *r, struct str path, char *out, size_t size);
 
 /* Returns true if the router has no routes. Only tests use it, to find leaked nodes. */

@@ -212,8 +212,9 @@ static struct catalog_route *match(const struct harness_route *r, const struct h
 {
     const struct router *router = catalog_router(r->catalog, (struct str){0});
     const struct str path = str_slice(head->target, 0, str_index(head->target, '?', 0));
+    const struct router_request request = {.head = head, .method = head->method, .path = path};
     struct router_match found;
-    if (router == NULL || router_find(router, head->method, path, &found) != ROUTER_FOUND)
+    if (router == NULL || router_select(router, &request, &found) != ROUTER_FOUND)
         return NULL;
     return found.target;
 }

@@ -42,6 +42,7 @@
 #include "change/validate/change_compile.h"
 #include "change/validate/change_effects.h"
 #include "change/validate/change_hosts.h"
+#include "change/validate/change_match.h"
 #include "change/validate/change_parts.h"
 #include "change/validate/change_policies.h"
 #include "change/validate/change_schema.h"
@@ -309,6 +310,8 @@ static void check_hosts(struct change *c)
         change_effects_check(&request);
     if (c->result.error.code == ERR_OK)
         change_backends_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_match_check_hosts(&request);
     if (c->result.error.code == ERR_OK)
         change_policies_check_new_targets(&request);
 }

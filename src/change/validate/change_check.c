@@ -11,10 +11,12 @@
 #include "base/mem.h"
 #include "change/validate/change_backends.h"
 #include "change/validate/change_chain.h"
+#include "change/validate/change_match.h"
 #include "change/validate/change_policies.h"
 #include "change/validate/change_versions.h"
 #include "model/backends.h"
 #include "model/policies.h"
+#include "model/route_match.h"
 #include "route/host_pattern.h"
 #include "route/path_pattern.h"
 
@@ -202,6 +204,7 @@ static void check_route_modules(struct check *c, const struct change_part *e)
 static void check_route(struct check *c, const struct change_part *e)
 {
     check_route_paths(c, e);
+    change_match_check(e, c->problems);
     change_backends_check_local(c->view, e, c->problems);
     check_route_modules(c, e);
 }
@@ -344,14 +347,14 @@ static const struct change_part *find(const struct check *c, enum change_command
     return e != NULL && e->command == command ? e : NULL;
 }
 
-/* Returns true if the routes share a method. "*" conflicts only with "*", because an explicit
+/* Returns true if the routes share a method, and nothing else tells them apart. "*" conflicts only with "*", because an explicit
  * method takes precedence. */
 static bool methods_overlap(const struct model_route *a, const struct model_route *b)
 {
     for (size_t i = 0; i < a->methods.n; i++) {
         for (size_t j = 0; j < b->methods.n; j++)
             if (strcmp(a->methods.v[i], b->methods.v[j]) == 0)
-                return true;
+                return route_match_conflict(a, b);
     }
     return false;
 }

@@ -5,6 +5,7 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "catalog/catalog.h"
+#include "catalog/catalog_preflight.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "codec/url.h"
@@ -78,10 +79,11 @@ enum proxy_action proxy_match_namespace(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
-static enum proxy_action reject_method(struct proxy_request *r)
+static enum proxy_action reject_method(struct proxy_request *r,
+                                       const struct router_request *request)
 {
     char allow[ALLOW_SIZE];
-    router_allow(r->ns->router, r->path, allow, sizeof(allow));
+    router_allow_request(r->ns->router, request, allow, sizeof(allow));
     struct str text = {0};
     bool copied = arena_copy(&r->down->arena, str_of(allow), &text);
     enum proxy_action action = proxy_error_reject(r, PROXY_CODE_METHOD_NOT_ALLOWED,
@@ -111,7 +113,7 @@ static struct str wildcard_of(const struct router_match *m)
     return (struct str){0};
 }
 
-static enum proxy_action bind_route(struct proxy_request *r, struct str method,
+static enum proxy_action bind_route(struct proxy_request *r, const struct router_request *request,
                                     const struct router_match *m)
 {
     r->route = catalog_route_ref(m->target);
@@ -137,29 +139,30 @@ static enum proxy_action bind_route(struct proxy_request *r, struct str method,
     r->stripped_prefix = str_slice(r->path, 0, r->path.len - r->upstream_path.len);
     if (!copy_params(r, m))
         return proxy_error_out_of_memory(r);
-    return r->route->model->raw_path ? proxy_raw_path_apply(r, method, m) : PROXY_NEXT;
+    return r->route->model->raw_path ? proxy_raw_path_apply(r, request, m) : PROXY_NEXT;
 }
 
 enum proxy_action proxy_match_route(struct proxy_request *r)
 {
     struct router_match m __attribute__((uninitialized));
-    struct str method = r->down->request->method;
-    if (method.len == sizeof("OPTIONS") - 1)
-        method = proxy_policy_method(r);
-    enum router_result result = router_find(r->ns->router, method, r->path, &m);
+    const struct http_head *head = r->down->request;
+    struct router_request request = {.head = head, .method = head->method, .path = r->path};
+    if (head->method.len == sizeof("OPTIONS") - 1)
+        catalog_preflight_resolve(r->proxy->policies, r->ns->router, &request);
+    enum router_result result = router_select(r->ns->router, &request, &m);
     enum proxy_action action = PROXY_NEXT;
     if (result != ROUTER_FOUND)
         r->policy = policy_ref(r->ns->policy);
     switch (result) {
     case ROUTER_FOUND:
-        action = bind_route(r, method, &m);
+        action = bind_route(r, &request, &m);
         break;
     case ROUTER_NO_PATH:
         action =
             proxy_error_reject(r, PROXY_CODE_NO_ROUTE, "no route matches this path", no_detail);
         break;
     case ROUTER_NO_METHOD:
-        action = reject_method(r);
+        action = reject_method(r, &request);
         break;
     case ROUTER_TOO_COMPLEX:
         action = proxy_error_reject(r, PROXY_CODE_PATH_MATCH_LIMIT,

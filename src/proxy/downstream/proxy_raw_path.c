@@ -40,11 +40,13 @@ static bool allows_dot_segments(const struct proxy_request *r, struct str raw, s
            !has_disputed_separator(literal) && !leaves_root(literal);
 }
 
-static bool matches_alike(const struct proxy_request *r, struct str method, struct str literal,
-                          const struct router_match *m)
+static bool matches_alike(const struct proxy_request *r, const struct router_request *request,
+                          struct str literal, const struct router_match *m)
 {
     struct router_match other __attribute__((uninitialized));
-    if (router_find(r->ns->router, method, literal, &other) != ROUTER_FOUND ||
+    struct router_request as_literal = *request;
+    as_literal.path = literal;
+    if (router_select(r->ns->router, &as_literal, &other) != ROUTER_FOUND ||
         other.target != m->target || other.pattern != m->pattern)
         return false;
     for (uint32_t i = 0; i < m->param_count; i++) {
@@ -55,8 +57,8 @@ static bool matches_alike(const struct proxy_request *r, struct str method, stru
     return true;
 }
 
-static bool stays_in_route(const struct proxy_request *r, struct str method, struct str raw,
-                           const struct router_match *m)
+static bool stays_in_route(const struct proxy_request *r, const struct router_request *request,
+                           struct str raw, const struct router_match *m)
 {
     const unsigned flags = URL_PATH_KEEP_DOTS | URL_PATH_BACKSLASH;
     struct str literal;
@@ -67,17 +69,18 @@ static bool stays_in_route(const struct proxy_request *r, struct str method, str
         return true;
     if (url_path_has_hidden_dot_segment(literal) && !allows_dot_segments(r, raw, literal))
         return false;
-    return matches_alike(r, method, literal, m);
+    return matches_alike(r, request, literal, m);
 }
 
-enum proxy_action proxy_raw_path_apply(struct proxy_request *r, struct str method,
+enum proxy_action proxy_raw_path_apply(struct proxy_request *r,
+                                       const struct router_request *request,
                                        const struct router_match *m)
 {
     struct str raw;
     struct str query;
     bool has_query = false;
     url_split_target(r->down->request->target, &raw, &query, &has_query);
-    if (!stays_in_route(r, method, raw, m)) {
+    if (!stays_in_route(r, request, raw, m)) {
         return proxy_error_reject(
             r, PROXY_CODE_INVALID_PATH,
             "invalid path: the upstream could read it as a path outside the route (rawPath)",

@@ -5,8 +5,9 @@
 
 #include "proxy/proxy_request.h"
 
-/* Sets r->upstream_path, or rejects the request. m is the match of method and r->path. */
-enum proxy_action proxy_raw_path_apply(struct proxy_request *r, struct str method,
+/* Sets r->upstream_path, or rejects the request. m is the match of request. */
+enum proxy_action proxy_raw_path_apply(struct proxy_request *r,
+                                       const struct router_request *request,
                                        const struct router_match *m);
 
 #endif

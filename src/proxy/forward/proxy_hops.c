@@ -45,8 +45,9 @@ static enum proxy_action respond(struct proxy_request *r, struct str allow, stru
 static enum proxy_action respond_options(struct proxy_request *r)
 {
     char allow[ALLOW_SIZE];
-    router_allow(catalog_router(r->proxy->catalog, r->down->request->host), r->path, allow,
-                 sizeof(allow));
+    const struct router_request request = {.head = r->down->request, .path = r->path};
+    router_allow_request(catalog_router(r->proxy->catalog, request.head->host), &request, allow,
+                         sizeof(allow));
     return respond(r, str_of(allow), no_detail, no_detail);
 }
 

@@ -1,0 +1,40 @@
+/* Route table: the routes of a router for one host pattern, or for any host. */
+#ifndef ROUTE_ROUTE_TABLE_H
+#define ROUTE_ROUTE_TABLE_H
+
+#include "route/router.h"
+
+struct path_tree_node;
+struct route_choices_entry;
+struct route_input;
+
+struct route_table {
+    struct path_tree_node *patterns;
+    struct path_tree_node *expressions; /* "~REGEX", below its literal prefix; NULL: none */
+};
+
+void route_table_init(struct route_table *t);
+void route_table_finish(struct route_table *t);
+bool route_table_empty(const struct route_table *t);
+
+/* See router_add_rule() and router_remove_rule(). entry->rule may be NULL. */
+bool route_table_add(struct route_table *t, const struct route_choices_entry *entry,
+                     struct str method) __attribute__((warn_unused_result));
+void route_table_remove(struct route_table *t, const struct path_pattern *p, struct str method,
+                        const void *target);
+
+/* Like router_select(), but NO_METHOD means only that a pattern or a prefix of an expression
+ * matches the path. With strict_methods, GET does not serve HEAD. */
+enum router_result route_table_select(const struct route_table *t, struct route_input *in,
+                                      bool strict_methods, struct router_match *ret);
+
+/* Calls fn for the method of each route that matches all but the request's method. */
+typedef void (*route_table_method_fn)(void *user, struct str method);
+void route_table_each_method(const struct route_table *t, struct route_input *in,
+                             route_table_method_fn fn, void *user);
+
+/* Returns a negative value if the expression of a precedes that of b. */
+int route_table_compare_expressions(const struct route_choices_entry *a,
+                                    const struct route_choices_entry *b);
+
+#endif
