@@ -14,6 +14,7 @@ struct loop;
 struct model_ref;
 struct model_strings;
 struct node_segment;
+struct policy_table;
 struct store;
 struct store_read;
 
@@ -117,6 +118,8 @@ struct admin_options {
     json_t *(*config_schema)(void); /* returns a new JSON Schema of the configuration */
     uint16_t proxy_port;            /* 0: none */
     uint16_t proxy_tls_port;
+    const struct policy_table *policies; /* for route explanations; borrowed */
+    unsigned path_flags;                 /* the proxy's url_path_flags */
     /* Returns a new object: the configuration for modules in the workbench. */
     json_t *(*module_config)(void *user);
     /* Returns the listeners that modules may not reach: a new array of "ADDRESS:PORT". */

@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "base/vec.h"
+#include "cli/client/command.h"
 #include "cli/resource/action_table.h"
 #include "cli/term/field_text.h"
 #include "cli/term/kind_names.h"
@@ -103,6 +104,11 @@ static void add_action(struct kind_usage *u, const struct action *a)
 {
     const size_t i = u->count++;
     assert(i < ACTIONS_MAX);
+    u->commands[i] = &u->actions[i];
+    if (a->command != NULL) {
+        u->actions[i] = *a->command->usage;
+        return;
+    }
     add_action_options(u, &u->options[i], a->flags);
     add_fields(u, &u->options[i], a->flags);
     u->actions[i] = (struct usage){
@@ -115,7 +121,6 @@ static void add_action(struct kind_usage *u, const struct action *a)
         .options = u->options[i].v,
         .option_count = u->options[i].n,
     };
-    u->commands[i] = &u->actions[i];
 }
 
 struct kind_usage *kind_usage_create(enum model_kind kind)

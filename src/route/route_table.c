@@ -120,8 +120,9 @@ static const struct path_tree_node *descend(const struct path_tree_node *n, stru
     return child;
 }
 
-int route_table_compare_expressions(const struct route_choices_entry *a,
-                                    const struct route_choices_entry *b)
+/* Returns a negative value if the expression of a precedes that of b. */
+static int compare_expressions(const struct route_choices_entry *a,
+                               const struct route_choices_entry *b)
 {
     const struct str x = path_pattern_text(a->pattern);
     const struct str y = path_pattern_text(b->pattern);
@@ -149,7 +150,7 @@ static bool try_expression(const struct search *s, const struct path_tree_node *
     const enum router_result picked = pick_in_leaf(s, n->end, &e);
     best->has_other_method = best->has_other_method || picked == ROUTER_NO_METHOD;
     if (picked == ROUTER_NO_METHOD || (picked == ROUTER_FOUND && best->regexp != NULL &&
-                                       route_table_compare_expressions(&e, &best->entry) > 0))
+                                       compare_expressions(&e, &best->entry) > 0))
         return true;
     const enum regexp_result result =
         regexp_match_charged(n->regexp, s->input->request->path, &s->input->work);

@@ -33,8 +33,4 @@ typedef void (*route_table_method_fn)(void *user, struct str method);
 void route_table_each_method(const struct route_table *t, struct route_input *in,
                              route_table_method_fn fn, void *user);
 
-/* Returns a negative value if the expression of a precedes that of b. */
-int route_table_compare_expressions(const struct route_choices_entry *a,
-                                    const struct route_choices_entry *b);
-
 #endif

@@ -70,6 +70,11 @@ void router_set_strict_methods(struct router *r, bool is_strict)
     r->is_simple = r->is_simple && !is_strict;
 }
 
+bool router_has_strict_methods(const struct router *r)
+{
+    return r->strict_methods;
+}
+
 /* --- changes --- */
 
 /* Returns an empty string for a host that is too long. */

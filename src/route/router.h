@@ -35,6 +35,7 @@ void router_remove_rule(struct router *r, struct path_pattern *p, struct str met
 
 /* With strict methods, GET does not serve HEAD, and NO_METHOD becomes NO_PATH. */
 void router_set_strict_methods(struct router *r, bool is_strict);
+bool router_has_strict_methods(const struct router *r);
 
 enum { ROUTER_PARAMS_MAX = 32 };
 

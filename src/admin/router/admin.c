@@ -19,6 +19,7 @@
 #include "admin/ops/admin_console.h"
 #include "admin/ops/admin_disabled_routes.h"
 #include "admin/ops/admin_encryption.h"
+#include "admin/ops/admin_explain.h"
 #include "admin/ops/admin_openapi.h"
 #include "admin/ops/admin_schedules.h"
 #include "admin/ops/admin_workbench.h"
@@ -104,6 +105,8 @@ static const struct fixed_path server_paths[] = {
       .changes_nothing = true}},
     {"/api/v1/openapi.json", {.get = admin_openapi_get, .checks_access = true}},
     {"/api/v1/schema/config.json", {.get = admin_openapi_config, .checks_access = true}},
+    {"/api/v1/route-explain",
+     {.post = admin_explain_post, .authorize = admin_authz_any_caller, .changes_nothing = true}},
     {"/api/v1/module-check",
      {.post = admin_workbench_check,
       .authorize = admin_authz_modules,

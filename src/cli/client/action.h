@@ -7,6 +7,8 @@
 #include "cli/term/exit_status.h"
 #include "model/model.h"
 
+struct command;
+
 /* Bits of action.flags. */
 enum {
     ACTION_NAME = 1,     /* takes a resource name */
@@ -35,6 +37,8 @@ struct action {
     unsigned flags;
     unsigned kinds; /* bit mask of the supported kinds; 0: all */
     enum exit_status (*run)(struct action_call *call);
+    /* Replaces run, for an action whose arguments are not fields; NULL: none. */
+    const struct command *command;
 };
 
 static inline bool action_is_for(const struct action *a, enum model_kind kind)

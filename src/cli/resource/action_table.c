@@ -2,9 +2,11 @@
 
 #include <string.h>
 
+#include "cli/client/command.h"
 #include "cli/resource/create_action.h"
 #include "cli/resource/delete_action.h"
 #include "cli/resource/edit_action.h"
+#include "cli/resource/explain_action.h"
 #include "cli/resource/get_action.h"
 #include "cli/resource/list_action.h"
 #include "cli/resource/patch_action.h"
@@ -15,8 +17,8 @@
 #include "cli/resource/schedule_action.h"
 
 const struct action *const action_table[] = {
-    &create_action,  &delete_action, &list_action, &get_action,      &patch_action, &edit_action,
-    &promote_action, &purge_action,  &run_action,  &schedule_action, NULL};
+    &create_action,  &delete_action, &list_action, &get_action,      &patch_action,   &edit_action,
+    &promote_action, &purge_action,  &run_action,  &schedule_action, &explain_action, NULL};
 
 const struct action *action_table_find(const char *name)
 {
@@ -51,6 +53,8 @@ enum exit_status action_table_run(const struct action *a, struct global_options 
                                   enum model_kind kind, const struct usage *usage, char **args)
 {
     struct resource_input in;
+    if (a->command != NULL)
+        return a->command->run(g, args);
     enum exit_status status = resource_input_read(&in, a, g, kind, usage, args);
     if (status == EXIT_STATUS_OK && !in.help_shown) {
         struct action_call call = {.globals = g,

@@ -5,10 +5,12 @@
 #include "admin/router/admin.h"
 #include "base/mem.h"
 #include "change/kv/apply_barrier.h"
+#include "codec/url.h"
 #include "common/http_setup.h"
 #include "common/script_setup.h"
 #include "config/address.h"
 #include "config/config_schema.h"
+#include "policies/policy_table.h"
 #include "process/launch.h"
 #include "process/scoreboard.h"
 #include "process/sockets.h"
@@ -119,6 +121,9 @@ static void open_admin_api(struct control *c)
         .config_schema = config_schema_for_server,
         .proxy_port = (uint16_t)c->launch->proxy_port,
         .proxy_tls_port = (uint16_t)c->launch->tls_port,
+        .policies = &policy_table,
+        .path_flags = (config->proxy.merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
+                      (config->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U),
         .module_config = module_config,
         .module_listeners = module_listeners,
         .node = c->node,

@@ -79,6 +79,7 @@ const EXPECTED = {
     'POST /api/v1/module/{namespace}/{name}/run': { needs: 'editor', body: { cron: 'never' }, status: 400 },
     'GET /api/v1/schedules': { needs: 'account' },
     'GET /api/v1/schedules/{namespace}/{name}': { needs: 'viewer' },
+    'POST /api/v1/route-explain': { needs: 'account', body: {}, status: 400 },
     'POST /api/v1/module-check': { needs: 'editor', query: IN_TEAM, body: {}, status: 400 },
     'POST /api/v1/module-run': { needs: 'editor', query: IN_TEAM, body: {}, status: 400 },
     'GET /api/v1/cluster/status': { needs: 'globalViewer' },

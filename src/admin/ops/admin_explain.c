@@ -1,0 +1,256 @@
+/* A temporary catalog gets the stored namespaces and domains, and the routes that have the path. It
+ * then selects with the code that the workers use. */
+#include "admin/ops/admin_explain.h"
+
+#include "admin/admin_authz.h"
+#include "admin/admin_response.h"
+#include "admin/ops/explain_input.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "catalog/catalog.h"
+#include "catalog/catalog_preflight.h"
+#include "catalog/catalog_route.h"
+#include "codec/json/json.h"
+#include "model/policies.h"
+#include "policy/policy_type.h"
+#include "route/route_explain.h"
+#include "store/store.h"
+
+enum { LISTED_MAX = 100, ALLOW_SIZE = 512, TIMEOUT_S = 10 };
+
+struct job {
+    struct admin_request *rq;
+    struct store_read *read;
+    const struct explain_input *input;
+    struct catalog *catalog;
+    uint64_t deadline_ns;
+    enum model_kind kind;               /* being loaded */
+    VEC_OF(const struct model_route *); /* those with the path; the catalog owns them */
+};
+
+static bool is_late(const struct job *j)
+{
+    return now_mono_ns() > j->deadline_ns;
+}
+
+/* --- loading --- */
+
+/* Keeps the sections that take part in routing. The others would only cost time. */
+static void reduce_policies(const struct policy_table *table, struct model_resource *r)
+{
+    json_t **policies = policies_of(r);
+    for (unsigned id = 0; policies != NULL && id < table->count; id++) {
+        if (table->types[id]->route_method == NULL)
+            (void)json_object_del(*policies, table->types[id]->section);
+    }
+}
+
+/* Returns NULL for a resource that workers do not serve either. */
+static struct model_resource *decode(const struct job *j, struct str value)
+{
+    struct err e = {0};
+    struct model_resource *r = model_decode_stored(j->kind, store_value_json(value), &e);
+    if (r != NULL)
+        reduce_policies(j->rq->admin->options.policies, r);
+    if (r != NULL && r->kind == MODEL_DOMAIN)
+        r->domain.cert[0] = r->domain.key[0] = r->domain.client_ca[0] = '\0';
+    return r;
+}
+
+static bool put_any(void *user, struct str key, struct str value)
+{
+    const struct job *j = user;
+    struct model_resource *r = decode(j, value);
+    (void)key;
+    if (r != NULL)
+        catalog_put(j->catalog, r);
+    return !is_late(j);
+}
+
+static bool put_first(void *user, struct str key, struct str value)
+{
+    (void)put_any(user, key, value);
+    return false;
+}
+
+static bool put_route(void *user, struct str key, struct str value)
+{
+    struct job *j = user;
+    struct model_resource *r = decode(j, value);
+    (void)key;
+    if (r != NULL && route_explain_has_path(&r->route, j->input->path)) {
+        vec_push(j, &r->route);
+        catalog_put(j->catalog, r);
+    } else {
+        model_destroy(r);
+    }
+    return !is_late(j);
+}
+
+/* ns may be empty: all namespaces. */
+static void load(struct job *j, enum model_kind kind, struct str ns, store_each_fn fn)
+{
+    struct buf prefix;
+    buf_init(&prefix, STORE_KEY_MAX);
+    j->kind = kind;
+    if (model_key(&prefix, &(struct model_ref){.kind = kind, .ns = ns})) {
+        const struct str key = buf_str(&prefix);
+        store_each(j->read, STORE_RESOURCES, ns.len > 0 ? key : str_slice(key, 0, key.len - 1),
+                   STR(""), fn, j);
+    }
+    buf_finish(&prefix);
+}
+
+/* --- the result --- */
+
+static bool may_read(const struct job *j, struct str ns)
+{
+    return roles_allow(j->rq->roles, &(struct model_ref){.kind = MODEL_ROUTE, .ns = ns},
+                       ROLES_READ);
+}
+
+/* Lists the routes that match too, then the others. */
+static void add_others(const struct job *j, const struct route_explain *x,
+                       const struct model_route *winner, json_t *out)
+{
+    json_t *lists[2] = {json_array(), json_array()};
+    size_t total = 0;
+    for (size_t i = 0; i < j->n; i++) {
+        bool matches = false;
+        if (j->v[i] == winner || !may_read(j, str_of(j->v[i]->ns)))
+            continue;
+        total++;
+        json_t *entry = is_late(j) ? NULL : route_explain_describe(x, j->v[i], &matches);
+        if (entry != NULL && json_array_size(lists[!matches]) < LISTED_MAX)
+            (void)json_array_append(lists[!matches], entry);
+        json_decref(entry);
+    }
+    for (size_t i = 0; i < json_array_size(lists[1]) && json_array_size(lists[0]) < LISTED_MAX; i++)
+        (void)json_array_append(lists[0], json_array_get(lists[1], i));
+    json_decref(lists[1]);
+    (void)json_object_set_new(out, "omitted",
+                              json_integer((json_int_t)(total - json_array_size(lists[0]))));
+    (void)json_object_set_new(out, "others", lists[0]);
+}
+
+static json_t *describe_winner(const struct route_explain *x, const struct model_route *winner,
+                               const struct router_match *m)
+{
+    bool matches = false;
+    json_t *route = route_explain_describe(x, winner, &matches);
+    json_t *params = json_object();
+    for (uint32_t i = 0; i < m->param_count; i++) {
+        (void)json_object_setn_new(params, m->params[i].name.p, m->params[i].name.len,
+                                   json_text_string(m->params[i].value));
+    }
+    (void)json_object_set_new(route, "params", params);
+    return route;
+}
+
+static json_t *create_result(const struct job *j, const char *result, struct str method)
+{
+    return json_pack("{s:s, s:o, s:o, s:o, s:n, s:b, s:n, s:[], s:i}", "result", result, "host",
+                     json_text_string(j->input->head.host), "method", json_text_string(method),
+                     "path", json_text_string(j->input->path), "namespace", "preflight", 0, "route",
+                     "others", "omitted", 0);
+}
+
+/* Returns NULL if the caller may not read the winner. */
+static json_t *explain(const struct job *j, const struct router *router, const char *ns)
+{
+    static const char *const results[] = {[ROUTER_FOUND] = "matched",
+                                          [ROUTER_NO_PATH] = "no_route",
+                                          [ROUTER_NO_METHOD] = "method_not_allowed",
+                                          [ROUTER_TOO_COMPLEX] = "path_match_limit"};
+    const struct http_head *head = &j->input->head;
+    struct router_request request = {.head = head, .method = head->method, .path = j->input->path};
+    struct router_match m __attribute__((uninitialized));
+    if (str_eq(head->method, STR("OPTIONS")))
+        catalog_preflight_resolve(j->rq->admin->options.policies, router, &request);
+    const enum router_result result = router_select(router, &request, &m);
+    const struct model_route *winner =
+        result == ROUTER_FOUND ? ((const struct catalog_route *)m.target)->model : NULL;
+    ns = winner != NULL ? winner->ns : ns;
+    if (!may_read(j, str_of(ns)))
+        return NULL;
+    struct route_explain *x =
+        route_explain_create(&request, winner, router_has_strict_methods(router));
+    json_t *out = create_result(j, results[result], request.method);
+    (void)json_object_set_new(out, "namespace", json_string(ns));
+    (void)json_object_set_new(out, "preflight",
+                              json_boolean(request.assumes != ROUTER_ASSUMES_NOTHING));
+    if (winner != NULL)
+        (void)json_object_set_new(out, "route", describe_winner(x, winner, &m));
+    if (result == ROUTER_NO_METHOD) {
+        char allow[ALLOW_SIZE];
+        router_allow_request(router, &request, allow, sizeof(allow));
+        (void)json_object_set_new(out, "allow", json_string(allow));
+    }
+    add_others(j, x, winner, out);
+    route_explain_destroy(x);
+    return out;
+}
+
+/* Returns NULL if the caller may not read the namespace. */
+static json_t *explain_host(struct job *j)
+{
+    const struct http_head *head = &j->input->head;
+    load(j, MODEL_NAMESPACE, STR(""), put_any);
+    load(j, MODEL_DOMAIN, STR(""), put_any);
+    load(j, MODEL_ROUTE, STR("default"), put_first); /* the fallback depends on having one */
+    struct catalog_namespace *ns = catalog_find_namespace(j->catalog, head->host);
+    if (ns == NULL) {
+        const bool is_undecided = catalog_hit_match_limit(j->catalog, head->host);
+        return create_result(j, is_undecided ? "host_match_limit" : "no_namespace", head->method);
+    }
+    const char *name = catalog_namespace_name(ns);
+    if (!may_read(j, str_of(name)))
+        return NULL;
+    load(j, MODEL_ROUTE, str_of(name), put_route);
+    return explain(j, ns->router, name);
+}
+
+static void run(struct admin_request *rq, const struct explain_input *input)
+{
+    const struct catalog_options options = {.default_namespace =
+                                                rq->admin->options.default_namespace,
+                                            .policies = rq->admin->options.policies};
+    struct job j = {.rq = rq,
+                    .read = admin_request_snapshot(rq),
+                    .input = input,
+                    .deadline_ns = now_mono_ns() + TIMEOUT_S * (uint64_t)NS_PER_S};
+    if (j.read == NULL)
+        return;
+    j.catalog = catalog_create(NULL, &options);
+    json_t *result = explain_host(&j);
+    store_read_end(j.read);
+    if (is_late(&j)) {
+        admin_response_error(rq, ADMIN_CODE_NODE_UNAVAILABLE,
+                             "the explanation needs more than %d s", TIMEOUT_S);
+    } else if (result == NULL) {
+        admin_response_error(rq, ADMIN_CODE_FORBIDDEN,
+                             "this URL belongs to a namespace in which you are not a viewer");
+    } else {
+        admin_response_data(rq, 200, json_incref(result));
+    }
+    json_decref(result);
+    catalog_destroy(j.catalog);
+    vec_finish(&j);
+}
+
+void admin_explain_post(struct admin_request *rq)
+{
+    struct model_problems problems = {0};
+    struct explain_input input;
+    json_t *body = admin_request_object(rq);
+    if (body == NULL)
+        return;
+    explain_input_read(&input, body, rq->admin->options.path_flags, &problems);
+    if (problems.n > 0)
+        admin_response_problems(rq, &problems);
+    else
+        run(rq, &input);
+    explain_input_finish(&input);
+    model_problems_finish(&problems);
+    json_decref(body);
+}

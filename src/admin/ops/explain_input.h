@@ -1,0 +1,21 @@
+/* Explanation input: turns the body of a route explanation into a request head. */
+#ifndef ADMIN_OPS_EXPLAIN_INPUT_H
+#define ADMIN_OPS_EXPLAIN_INPUT_H
+
+#include "codec/http/http_head.h"
+#include "model/model.h"
+
+struct explain_input {
+    struct http_head head; /* as the HTTP layer would deliver it */
+    uint16_t port;
+    struct str path; /* normalized */
+    struct arena memory;
+};
+
+/* Adds problems unless body is valid. The result borrows from body, and must be finished in any
+ * case. path_flags are those of url_path_normalize(). */
+void explain_input_read(struct explain_input *in, json_t *body, unsigned path_flags,
+                        struct model_problems *problems);
+void explain_input_finish(struct explain_input *in);
+
+#endif

@@ -1,0 +1,212 @@
+#include "cli/resource/explain_action.h"
+
+#include "base/container.h"
+#include "cli/client/api_call.h"
+#include "cli/client/command.h"
+#include "cli/client/print.h"
+#include "cli/term/diag.h"
+#include "cli/term/table.h"
+#include "cli/term/terminal.h"
+#include "codec/http/http_head.h"
+#include "codec/json/json.h"
+
+#define SUMMARY "show which route would serve a URL, and why the others would not"
+
+enum { METHOD, HEADER, COOKIE };
+enum { TEXT_MAX = 1024 * 1024 };
+
+static const struct usage_option OPTIONS[] = {
+    [METHOD] = {"--method", "-X", "METHOD", "method of the request (default: GET)"},
+    [HEADER] = {"--header", "-H", "HEADER", "request header, as \"Name: value\"; repeatable"},
+    [COOKIE] = {"--cookie", "-b", "COOKIES", "cookies, as \"name=value; name=value\""},
+};
+
+static const struct usage USAGE = {
+    .program = "dgate-cli route explain",
+    .synopsis = "URL [OPTION]...",
+    .summary = SUMMARY,
+    .text = "The server runs its router on the stored routes, and sends no request. The URL's host "
+            "selects the namespace; a path alone means http://localhost.",
+    .options = OPTIONS,
+    .option_count = ARRAY_LEN(OPTIONS),
+    .status = "0 a route matches, 1 none does",
+};
+
+static void add_header(json_t *body, struct str name, struct str value)
+{
+    json_t *headers = json_object_get(body, "headers");
+    if (json_object_getn(headers, name.p, name.len) == NULL)
+        (void)json_object_setn_new(headers, name.p, name.len, json_array());
+    (void)json_array_append_new(json_object_getn(headers, name.p, name.len),
+                                json_text_string(str_trim(value)));
+}
+
+static enum exit_status read_option(json_t *body, int option, struct str value)
+{
+    const size_t colon = str_index(value, ':', 0);
+    if (option == METHOD) {
+        (void)json_object_set_new(body, "method", json_text_string(value));
+    } else if (option == COOKIE) {
+        add_header(body, STR("Cookie"), value);
+    } else if (colon < value.len && http_head_is_token(str_slice(value, 0, colon))) {
+        add_header(body, str_slice(value, 0, colon), str_skip(value, colon + 1));
+    } else {
+        return diag_usage("--header: expected \"Name: value\"");
+    }
+    return EXIT_STATUS_OK;
+}
+
+/* Like curl, it accepts a URL without a scheme. */
+static json_t *complete_url(const char *text)
+{
+    const size_t scheme = strcspn(text, ":/?");
+    const char *before = text[0] == '/' ? "http://localhost" : "http://";
+    struct buf b;
+    buf_init(&b, TEXT_MAX);
+    const bool ok =
+        buf_addf(&b, "%s%s", str_starts(str_of(text + scheme), STR("://")) ? "" : before, text);
+    json_t *url = json_text_string(ok ? buf_str(&b) : STR(""));
+    buf_finish(&b);
+    return url;
+}
+
+/* --- output --- */
+
+static struct str member(const json_t *object, const char *key)
+{
+    return json_text_str(json_object_get(object, key));
+}
+
+static bool add_outcome(struct buf *b, const json_t *data)
+{
+    static const char *const outcomes[][2] = {
+        {"no_route", "404: no route matches"},
+        {"method_not_allowed", "405: only other methods have a route: "},
+        {"no_namespace", "404: no namespace serves this host"},
+        {"path_match_limit", "500: route matching exceeds its work limit"},
+        {"host_match_limit", "503: host matching exceeds its work limit"},
+    };
+    const json_t *route = json_object_get(data, "route");
+    const char *name = NULL;
+    json_t *value = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(outcomes); i++) {
+        if (str_eq(member(data, "result"), str_of(outcomes[i][0])))
+            return buf_addf(b, "%s%.*s", outcomes[i][1], STR_ARG(member(data, "allow")));
+    }
+    bool ok = buf_addf(b, "route %.*s/%.*s", STR_ARG(member(route, "namespace")),
+                       STR_ARG(member(route, "name")));
+    json_object_foreach(json_object_get(route, "params"), name, value) ok =
+        ok && buf_addf(b, "\n  {%s} = %.*s", name, STR_ARG(json_text_str(value)));
+    return ok;
+}
+
+static void add_row(struct table *t, const json_t *route, const char *verdict)
+{
+    table_add(t, member(route, "name"));
+    table_add(t, member(route, "pattern"));
+    table_add(t, str_of(verdict));
+    table_add(t, member(route, "detail"));
+}
+
+static void print_routes(const json_t *data)
+{
+    static const char *const headings[] = {"route", "pattern", "result", "why"};
+    const json_t *winner = json_object_get(data, "route");
+    const json_t *others = json_object_get(data, "others");
+    const json_int_t omitted = json_integer_value(json_object_get(data, "omitted"));
+    if (!json_is_object(winner) && json_array_size(others) == 0)
+        return;
+    struct table *t = table_create(ARRAY_LEN(headings));
+    for (size_t i = 0; i < ARRAY_LEN(headings); i++)
+        table_add(t, str_of(headings[i]));
+    if (json_is_object(winner))
+        add_row(t, winner, "wins");
+    for (size_t i = 0; i < json_array_size(others); i++) {
+        const json_t *route = json_array_get(others, i);
+        add_row(t, route,
+                str_starts(member(route, "reason"), STR("outranked")) ? "loses" : "no match");
+    }
+    (void)putchar('\n');
+    table_print(t, SIZE_MAX);
+    table_destroy(t);
+    if (omitted > 0)
+        (void)printf("%lld more routes have this path\n", (long long)omitted);
+}
+
+static void print_explanation(enum global_options_format format, const json_t *data)
+{
+    struct buf b;
+    if (format == GLOBAL_OPTIONS_NAME) {
+        print_lines(member(json_object_get(data, "route"), "name"));
+        return;
+    }
+    if (print_shows_all_fields(format)) {
+        print_value(format, data);
+        return;
+    }
+    buf_init(&b, TEXT_MAX);
+    const bool is_preflight = json_is_true(json_object_get(data, "preflight"));
+    if (buf_addf(&b, "%s%.*s %.*s%.*s -> ", is_preflight ? "preflight for " : "",
+                 STR_ARG(member(data, "method")), STR_ARG(member(data, "host")),
+                 STR_ARG(member(data, "path"))) &&
+        add_outcome(&b, data))
+        print_lines(buf_str(&b));
+    buf_finish(&b);
+    print_routes(data);
+}
+
+static enum exit_status explain(struct global_options *g, const json_t *body)
+{
+    const struct client_request post = {
+        .method = "POST", .path = "/api/v1/route-explain", .body = body};
+    struct client_response response = {0};
+    struct target t = {0};
+    enum exit_status status = target_resolve(g, &t);
+    if (status == EXIT_STATUS_OK) {
+        struct client *c = client_create(&t, g->verbose);
+        status = api_call_send(c, &post, &response);
+        client_destroy(c);
+    }
+    if (status == EXIT_STATUS_OK) {
+        const json_t *data = json_object_get(response.json, "data");
+        print_explanation(g->format, data);
+        if (!json_is_object(json_object_get(data, "route")))
+            status = EXIT_STATUS_FAILED;
+        client_response_finish(&response);
+    }
+    target_finish(&t);
+    return status;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    struct arguments a;
+    int option = ARGUMENTS_END;
+    enum exit_status status = EXIT_STATUS_OK;
+    json_t *body = json_pack("{s:{}}", "headers");
+    arguments_init(&a, &USAGE, args);
+    a.common = &global_options_usage;
+    while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)
+        status = read_option(body, option, str_of(a.value));
+    if (status == EXIT_STATUS_OK && !global_options_print_info(option, &USAGE)) {
+        status = option == ARGUMENTS_END ? command_check_operands(&a, 1) : EXIT_STATUS_USAGE;
+        if (status == EXIT_STATUS_OK && a.operands.n == 0) {
+            status = diag_usage("missing URL; usage: %s %s", USAGE.program, USAGE.synopsis);
+        } else if (status == EXIT_STATUS_OK) {
+            (void)json_object_set_new(body, "url", complete_url(a.operands.v[0]));
+            status = explain(g, body);
+        }
+    }
+    json_decref(body);
+    arguments_finish(&a);
+    return status;
+}
+
+static const struct command command = {.usage = &USAGE, .run = run};
+
+const struct action explain_action = {
+    .name = "explain",
+    .summary = SUMMARY,
+    .kinds = 1U << MODEL_ROUTE,
+    .command = &command,
+};
