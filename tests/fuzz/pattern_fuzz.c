@@ -42,11 +42,21 @@ static void check_match(const struct router_match *m, struct str path)
         assert(value.p >= path.p && value.p + value.len <= path.p + path.len);
         if (str_eq(m->params[i].name, STR("*")))
             wildcard = value;
-        else
+        else if (!path_pattern_is_regex(m->pattern))
             assert(value.len > 0 && str_index(value, '/', 0) == value.len);
     }
     struct str rest = path_pattern_strip(m->pattern, path, wildcard);
     assert(str_ends(path, rest) && (rest.len == 0 || rest.p[0] == '/'));
+}
+
+/* The router finds an expression by its literal prefix, so every match must begin with that. */
+static void check_prefix(const struct path_pattern *p, struct str path)
+{
+    size_t n = 0;
+    const struct path_pattern_part *parts = path_pattern_parts(p, &n);
+    if (path_pattern_is_regex(p) && parts[0].kind == PATH_PATTERN_LITERAL &&
+        regexp_match(parts[1].regexp, path) == REGEXP_MATCH)
+        assert(str_starts(path, parts[0].text));
 }
 
 static void look_up(const struct routes *rs, struct str raw)
@@ -59,6 +69,8 @@ static void look_up(const struct routes *rs, struct str raw)
         if (router_find(rs->router, STR("GET"), path, &m) == ROUTER_FOUND)
             check_match(&m, path);
         assert(router_find(rs->router, STR("PUT"), path, &m) != ROUTER_FOUND);
+        for (size_t i = 0; i < rs->count; i++)
+            check_prefix(rs->patterns[i], path);
         char allow[64];
         router_allow(rs->router, path, allow, sizeof(allow));
     }
