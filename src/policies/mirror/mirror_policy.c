@@ -162,14 +162,13 @@ static struct str body_of(const struct proxy_upload *u)
 }
 
 /* Builds the copy: the upstream request, with the mirror service's URL and name. */
-static bool build_head(struct proxy_request *r, const struct catalog_service *s,
-                       const struct upstream_url *url, struct http_head *head)
+static bool build_head(const struct proxy_request *r, const struct catalog_service *s,
+                       const struct upstream_url *url, struct arena *a, struct http_head *head)
 {
     const struct http_head *received = r->down->request;
     const struct upstream_query query = {r->query, r->has_query && !s->model->disable_query_params};
     const struct str body = body_of(&r->upload);
     const struct http_head original = {.method = r->method, .headers = r->headers};
-    struct arena *a = &r->down->arena;
     if (!http_head_copy(a, &original, head) ||
         !upstream_url_target(a, url, r->upstream_path, query, &head->target))
         return false;
@@ -233,14 +232,19 @@ static bool has_complete_body(const struct proxy_request *r)
            body_of(u).len <= r->proxy->options.replay_max;
 }
 
+/* The head has an arena of its own, so that many mirrors cannot exhaust the request's. */
 static bool send_copy(struct proxy_request *r, const struct target *t)
 {
     struct http_head head;
     struct catalog_service *s =
         catalog_backends_resolve(r->proxy->catalog, r->route->model->ns, t->service).service;
     const struct upstream_url *url = s != NULL ? proxy_balancer_pick_detached(r, s) : NULL;
-    return url != NULL && has_complete_body(r) && build_head(r, s, url, &head) &&
-           open_copy(r, s, url, &head);
+    struct arena memory;
+    arena_init(&memory, r->down->arena.limit);
+    const bool is_sent = url != NULL && has_complete_body(r) &&
+                         build_head(r, s, url, &memory, &head) && open_copy(r, s, url, &head);
+    arena_finish(&memory);
+    return is_sent;
 }
 
 /* Sends the copies once the whole request is there, unless its body exceeds the retry buffer. The

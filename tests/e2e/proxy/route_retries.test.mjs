@@ -1,5 +1,6 @@
 // Timeouts and retries of a route, retries by status, and the retry budget.
 import assert from 'node:assert/strict';
+import http2 from 'node:http2';
 import test from 'node:test';
 import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { freePort, until, withGateway, withUpstream } from '../lib/gateway.mjs';
@@ -52,6 +53,24 @@ test('retryOn retries idempotent requests, and returns the last response', () =>
     const { attempts } = await call('503');
     assert.equal(attempts.length, 4); // limits.retries_max
     assert.ok(attempts[3].time - attempts[0].time >= 100);
+}));
+
+test('overlapping retries on one HTTP/2 connection keep their own responses', () => withScript(async ({ gateway, service, route }) => {
+    const seen = new Set();
+    const server = http2.createServer((req, res) => {
+        res.writeHead(seen.has(req.url) ? 200 : 503).end(seen.has(req.url) ? req.url : 'x'.repeat(100000));
+        seen.add(req.url);
+    });
+    server.on('session', (session) => session.unref());
+    await new Promise((done) => server.listen(0, '127.0.0.1', done));
+    try {
+        await service({ urls: [`h2c://127.0.0.1:${server.address().port}`] });
+        await route({ retryOn: [503] });
+        const paths = Array.from({ length: 30 }, (_, i) => `/${i}`);
+        assert.deepEqual(await Promise.all(paths.map(async (path) => (await gateway.proxy(path)).text)), paths);
+    } finally {
+        server.close();
+    }
 }));
 
 test('with failFast, the client gets the response that ejected the last endpoint', () => withScript(async ({ service, route, call }) => {
