@@ -253,7 +253,7 @@ function resultText(kind: Kind, ctx: Context, value: unknown): string | undefine
     if (value === SERVICE_CHOOSES) return undefined;
     const url = value === null || value === undefined ? "" : String(value);
     if (url === "") throw new GatewayError("fetchUpstream returned an invalid URL");
-    return url.includes("://") ? url : `http://${url}`;
+    return url.includes("://") || url.startsWith("unix:/") ? url : `http://${url}`;
 }
 
 // Lets promises settle; returns what the call has come to by then.

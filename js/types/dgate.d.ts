@@ -365,6 +365,8 @@ interface DGateService {
     readonly hideDGateHeaders: boolean;
     /** True if the query string is not sent to upstreams. */
     readonly disableQueryParams: boolean;
+    /** The version of the PROXY protocol header that upstream connections begin with. */
+    readonly proxyProtocol: "off" | "v1" | "v2";
     /** True if neither upstreams nor clients get a Via header. */
     readonly hideVia: boolean;
     /** True if clients get the upstream's X-Request-Id instead of the gateway's. */

@@ -24,7 +24,7 @@ static void add_url(struct catalog_service *s, const struct node_segment *node, 
 {
     const struct model_service *model = s->model;
     struct err e;
-    if (upstream_url_parse(&s->arena, text, &s->urls[s->url_count], &e) != ERR_OK) {
+    if (upstream_url_parse_endpoint(&s->arena, text, &s->urls[s->url_count], &e) != ERR_OK) {
         log_error("proxy", "service %s/%s: ignoring invalid URL %s: %s", model->ns, model->name,
                   text.p, e.msg);
         return;

@@ -4,6 +4,7 @@
 #define CHANGE_CHANGE_REQUEST_H
 
 #include "base/err.h"
+#include "codec/socket_path.h"
 #include "engine/engine.h"
 #include "model/model.h"
 #include "store/store.h"
@@ -127,10 +128,11 @@ struct change_options {
     uint32_t conflict_retries;
     uint32_t pending_max; /* maximum of pending changes; further ones fail with UNAVAILABLE */
     /* Size limits in bytes; exceeding one is INVALID. */
-    size_t source_max;    /* a module's source, at most MODEL_SOURCE_MAX */
-    size_t compiled_max;  /* its compiled form, as JSON */
-    size_t document_max;  /* a document's data, as JSON */
-    size_t schema_max;    /* a collection's schema, as JSON */
+    size_t source_max;                     /* a module's source, at most MODEL_SOURCE_MAX */
+    size_t compiled_max;                   /* its compiled form, as JSON */
+    size_t document_max;                   /* a document's data, as JSON */
+    size_t schema_max;                     /* a collection's schema, as JSON */
+    struct socket_path_rules unix_sockets; /* those that services may name; borrowed */
     const char *compiler; /* the "compiler" value in results of host.compile; never freed */
 };
 

@@ -1,6 +1,7 @@
 #include "codec/proxy_protocol.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { V1_MAX = 107, V2_FIXED = 16, V2_VERSION = 2 };
@@ -10,6 +11,8 @@ enum family { FAMILY_TCP4 = 0x11, FAMILY_TCP6 = 0x21, FAMILY_LAST = 3, TRANSPORT
 
 static const struct str v1_signature = {"PROXY ", 6};
 static const struct str v2_signature = {"\r\n\r\n\0\r\nQUIT\n", 12};
+
+static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff}; /* precedes an IPv4 address */
 
 static enum proxy_protocol_result fail(const char **error, const char *why)
 {
@@ -65,12 +68,10 @@ static enum proxy_protocol_result read_v1_line(struct str line, struct proxy_pro
     if (!v4 && !str_eq(protocol, STR("TCP6")))
         return fail(error, "version 1: protocol must be TCP4, TCP6 or UNKNOWN");
     const int family = v4 ? AF_INET : AF_INET6;
-    struct ip_address destination;
-    uint16_t port = 0;
     if (!read_address(next_word(&rest), family, &ret->source) ||
-        !read_address(next_word(&rest), family, &destination))
+        !read_address(next_word(&rest), family, &ret->destination))
         return fail(error, "version 1: invalid address");
-    if (!read_port(next_word(&rest), &ret->port) || !read_port(rest, &port))
+    if (!read_port(next_word(&rest), &ret->port) || !read_port(rest, &ret->destination_port))
         return fail(error, "version 1: invalid port");
     ret->has_source = true;
     return PROXY_PROTOCOL_DONE;
@@ -105,7 +106,6 @@ static enum proxy_protocol_result read_v2_addresses(const unsigned char *block, 
                                                     unsigned family, struct proxy_protocol *ret,
                                                     const char **error)
 {
-    static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
     if (family >> 4 > FAMILY_LAST || (family & 0xfu) > TRANSPORT_LAST)
         return fail(error, "version 2: unknown family or transport");
     /* UDP, Unix sockets and UNSPEC carry no usable client address: treat them as LOCAL. */
@@ -117,6 +117,9 @@ static enum proxy_protocol_result read_v2_addresses(const unsigned char *block, 
     memcpy(ret->source.bytes, mapped, sizeof(mapped));
     memcpy(ret->source.bytes + sizeof(ret->source.bytes) - size, block, size);
     ret->port = read_u16(block + 2 * size);
+    ret->destination = ret->source;
+    memcpy(ret->destination.bytes + sizeof(ret->destination.bytes) - size, block + size, size);
+    ret->destination_port = read_u16(block + 2 * size + 2);
     ret->has_source = true;
     return PROXY_PROTOCOL_DONE;
 }
@@ -152,4 +155,56 @@ enum proxy_protocol_result proxy_protocol_read(struct str in, struct proxy_proto
     if (matches_prefix(in, v2_signature))
         return read_v2(in, ret, used, error);
     return fail(error, "the connection does not begin with a PROXY header");
+}
+
+/* Writing */
+
+/* Returns the bytes of each address on the wire. */
+static size_t address_size(const struct proxy_protocol *p)
+{
+    const bool v4 = memcmp(p->source.bytes, mapped, sizeof(mapped)) == 0 &&
+                    memcmp(p->destination.bytes, mapped, sizeof(mapped)) == 0;
+    return sizeof(p->source.bytes) - (v4 ? sizeof(mapped) : 0);
+}
+
+static const uint8_t *last_bytes(const struct ip_address *a, size_t size)
+{
+    return a->bytes + sizeof(a->bytes) - size;
+}
+
+static size_t write_v1(const struct proxy_protocol *p, char *to)
+{
+    char source[INET6_ADDRSTRLEN] = "";
+    char destination[INET6_ADDRSTRLEN] = "";
+    if (!p->has_source)
+        return (size_t)snprintf(to, PROXY_PROTOCOL_WRITE_SIZE, "PROXY UNKNOWN\r\n");
+    const size_t size = address_size(p);
+    const int family = size == 4 ? AF_INET : AF_INET6;
+    (void)inet_ntop(family, last_bytes(&p->source, size), source, sizeof(source));
+    (void)inet_ntop(family, last_bytes(&p->destination, size), destination, sizeof(destination));
+    return (size_t)snprintf(to, PROXY_PROTOCOL_WRITE_SIZE, "PROXY TCP%c %s %s %u %u\r\n",
+                            size == 4 ? '4' : '6', source, destination, (unsigned)p->port,
+                            (unsigned)p->destination_port);
+}
+
+static size_t write_v2(const struct proxy_protocol *p, char *to)
+{
+    const size_t size = address_size(p);
+    const uint16_t ports[2] = {htons(p->port), htons(p->destination_port)};
+    const size_t len = p->has_source ? 2 * size + sizeof(ports) : 0;
+    const uint8_t family = size == 4 ? FAMILY_TCP4 : FAMILY_TCP6;
+    const uint8_t head[4] = {V2_VERSION << 4 | (p->has_source ? COMMAND_PROXY : COMMAND_LOCAL),
+                             p->has_source ? family : 0, 0, (uint8_t)len};
+    memcpy(to, v2_signature.p, v2_signature.len);
+    memcpy(to + v2_signature.len, head, sizeof(head));
+    memcpy(to + V2_FIXED, last_bytes(&p->source, size), size);
+    memcpy(to + V2_FIXED + size, last_bytes(&p->destination, size), size);
+    memcpy(to + V2_FIXED + 2 * size, ports, sizeof(ports));
+    return V2_FIXED + len;
+}
+
+struct str proxy_protocol_write(const struct proxy_protocol *p, unsigned version,
+                                char ret[PROXY_PROTOCOL_WRITE_SIZE])
+{
+    return (struct str){ret, version == V2_VERSION ? write_v2(p, ret) : write_v1(p, ret)};
 }

@@ -1,4 +1,4 @@
-/* PROXY protocol parser, versions 1 and 2 (haproxy.org, "The PROXY protocol", sections 2.1 and
+/* PROXY protocol parser and writer, versions 1 and 2 (haproxy.org, "The PROXY protocol", sections 2.1 and
  * 2.2). A load balancer sends this header at the start of a connection to pass on the client
  * address. Does no I/O. */
 #ifndef CODEC_PROXY_PROTOCOL_H
@@ -15,6 +15,8 @@ struct proxy_protocol {
     bool has_source;
     struct ip_address source;
     uint16_t port;
+    struct ip_address destination;
+    uint16_t destination_port;
 };
 
 enum proxy_protocol_result { PROXY_PROTOCOL_MORE, PROXY_PROTOCOL_DONE, PROXY_PROTOCOL_ERROR };
@@ -26,5 +28,11 @@ enum proxy_protocol_result { PROXY_PROTOCOL_MORE, PROXY_PROTOCOL_DONE, PROXY_PRO
 enum proxy_protocol_result proxy_protocol_read(struct str in, struct proxy_protocol *ret,
                                                size_t *used, const char **error)
     __attribute__((warn_unused_result));
+
+/* Writes the header of that version to ret, and returns it. Without a source it is UNKNOWN or
+ * LOCAL. If only one address is IPv4, it is written as an IPv4-mapped IPv6 address. */
+enum { PROXY_PROTOCOL_WRITE_SIZE = 128 };
+struct str proxy_protocol_write(const struct proxy_protocol *p, unsigned version,
+                                char ret[PROXY_PROTOCOL_WRITE_SIZE]);
 
 #endif

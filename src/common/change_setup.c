@@ -15,6 +15,7 @@ struct change_options change_setup_options(const struct config *c)
         .compiled_max = (size_t)l->module_compiled_max,
         .document_max = (size_t)l->document_max,
         .schema_max = (size_t)l->schema_max,
+        .unix_sockets = config_unix_sockets(c),
         .compiler = compiler_version(),
     };
 }

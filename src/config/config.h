@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "base/log.h"
 #include "base/vec.h"
+#include "codec/socket_path.h"
 #include "model/model.h"
 #include "model/rate.h"
 
@@ -127,6 +128,7 @@ struct config_limits {
     int64_t history_bytes;
     int64_t store_map_mb;
     int64_t retries_max;
+    int64_t shutdown_delay_ms; /* not ready, but still accepting */
     int64_t shutdown_grace_ms;
     int64_t replace_grace_ms;   /* drain timeout of a worker replaced by a reload or upgrade */
     int64_t confirm_timeout_ms; /* a worker that has not confirmed a change is skipped */
@@ -252,6 +254,7 @@ struct config {
         char *init_set; /* the set that owns init_resources; "": none */
         bool strict_mode;
         bool disable_private_ips;
+        struct model_strings unix_sockets; /* rules of codec/socket_path.h */
     } proxy;
 
     struct {
@@ -322,6 +325,12 @@ void config_set_certificate(struct config_tls *t, const char *cert, const char *
 
 /* Returns the listen addresses of admin.health_port. */
 const struct model_strings *config_health_hosts(const struct config *c);
+
+/* Returns the rules of proxy.unix_sockets, which borrow from c. */
+static inline struct socket_path_rules config_unix_sockets(const struct config *c)
+{
+    return (struct socket_path_rules){c->proxy.unix_sockets.v, c->proxy.unix_sockets.n};
+}
 
 /* Serialize the configuration as one JSON object for another process, and parse it back. */
 json_t *config_to_json(const struct config *c) __attribute__((warn_unused_result));

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "codec/socket_path.h"
 #include "config/address.h"
 #include "config/config.h"
 #include "config/text_checks.h"
@@ -170,6 +171,10 @@ const struct keys_key keys_all[] = {
     KEY("proxy.console_log_level", KEYS_WORD, proxy.console_log_level,
         .default_int = KEYS_AS_LOG_LEVEL, .words = log_levels,
         .doc = "minimum log level of console output from modules"),
+    KEY("proxy.unix_sockets", KEYS_STRINGS, proxy.unix_sockets, .max = PATH_BYTES,
+        .check = socket_path_check_rule,
+        .doc = "Unix sockets that services may connect to, each as NAMESPACE:PATH; the namespace "
+               "and the last segment of the path may be *"),
     KEY("proxy.module_env", KEYS_STRINGS, proxy.module_env, .max = MODEL_NAME_MAX,
         .check = text_checks_variable,
         .doc = "environment variables that modules see in process.env"),
@@ -605,6 +610,8 @@ const struct keys_key keys_all[] = {
     NUMBER(store_map_mb, 16384, 16, MIB, "maximum size of the store, in MiB"),
     NUMBER(retries_max, 3, 0, 100,
            "maximum retries per request, regardless of the service's retries"),
+    TIME(shutdown_delay_ms, 0, 0, HOUR,
+         "how long a stopping server reports not ready but still accepts connections"),
     TIME(shutdown_grace_ms, 10 * SECOND, 0, HOUR,
          "graceful shutdown timeout for requests in flight"),
     KEY("limits.replace_grace_ms", KEYS_MS, limits.replace_grace_ms,

@@ -18,6 +18,7 @@ void client_pins_init(struct client_pins *pins)
 {
     ilist_init(&pins->all);
     pins->authenticated = false;
+    pins->prefaces = (struct client_preface_list){0};
 }
 
 static void evict_oldest(struct client_pins *pins)
@@ -32,6 +33,7 @@ void client_pins_close(struct client_pins *pins)
 {
     while (!ilist_empty(&pins->all))
         evict_oldest(pins);
+    client_preface_close_all(&pins->prefaces);
 }
 
 struct str client_pins_url(const struct client_pins *pins, struct str label)

@@ -9,6 +9,7 @@
 
 #include "base/ilist.h"
 #include "codec/http/http_head.h"
+#include "http/client_preface.h"
 
 struct h1_client;
 
@@ -17,6 +18,7 @@ struct client_pins {
     struct ilist all; /* least recently used first */
     /* It has had a persistent pin: a request without credentials may get a private response. */
     bool authenticated;
+    struct client_preface_list prefaces; /* reserve connections too, with any HTTP version */
 };
 
 /* Selects the pin that a request uses, or creates if it has NTLM or Negotiate credentials. */

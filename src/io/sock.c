@@ -77,7 +77,8 @@ bool sock_connect(struct sock *s, struct loop *l, const struct sockaddr *address
     s->fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (s->fd < 0)
         return false;
-    sock_tune(s->fd);
+    if (address->sa_family != AF_UNIX)
+        sock_tune(s->fd);
     if (connect(s->fd, address, len) != 0 && errno != EINPROGRESS) {
         const int error = errno;
         (void)close(s->fd);

@@ -30,7 +30,8 @@ enum err_code checks_upstream_url(struct str text, struct err *e)
         return err_set(e, ERR_INVALID, "is not an absolute URL: %s", why.msg);
     if (!str_eq_nocase(url.scheme, STR("http")) && !str_eq_nocase(url.scheme, STR("ws")) &&
         !url_is_secure(url.scheme) && !url_is_h2c(url.scheme))
-        return err_set(e, ERR_INVALID, "the scheme must be http, https, ws, wss or h2c");
+        return err_set(e, ERR_INVALID,
+                       "the scheme must be http, https, ws, wss, h2c, tcp, tls or unix");
     if (url.host.len == 0)
         return err_set(e, ERR_INVALID, "the host is missing");
     return ERR_OK;

@@ -12,6 +12,7 @@
 #include "model/rate.h"
 #include "model/route_match.h"
 #include "model/service_sharing.h"
+#include "model/service_url.h"
 
 #define AT(member) .offset = offsetof(struct model_resource, member)
 
@@ -70,6 +71,8 @@ static const struct fields_choice grpc_web_modes[] = {
     {"pass", MODEL_GRPC_WEB_PASS},
     {NULL, 0},
 };
+
+static const struct fields_choice proxy_protocols[] = {{"off", 0}, {"v1", 1}, {"v2", 2}, {NULL, 0}};
 
 static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 0}};
 
@@ -268,9 +271,9 @@ static const struct fields_field service_fields[] = {
      .flags = FIELDS_REQUIRED,
      AT(service.urls),
      .max = TEXT_MAX,
-     .check = checks_upstream_url,
-     .doc = "upstream URLs (http, https, h2c, ws or wss); a URL's path is prepended to the "
-            "request path; a URL listed twice gets twice the traffic"},
+     .check = service_url_check,
+     .doc = "upstream URLs (http, https, h2c, ws, wss, tcp, tls or unix); a URL's path is "
+            "prepended to the request path; a URL listed twice gets twice the traffic"},
     NS_FIELD(service.ns),
     {.name = "balance",
      .type = FIELDS_ENUM,
@@ -408,6 +411,16 @@ static const struct fields_field service_fields[] = {
                .doc = "offer HTTP/2 to HTTPS upstreams for all requests, not only for gRPC"),
     BOOL_FIELD("http2Only", "http2_only", service.http2_only, .since = 3,
                .doc = "always use HTTP/2 to the upstream, also without TLS (h2c)"),
+    {.name = "proxyProtocol",
+     .alias = "proxy_protocol",
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(service.proxy_protocol),
+     .choices = proxy_protocols,
+     .since = 7,
+     .doc = "begin each upstream connection with a PROXY protocol header that names the client; "
+            "omitted: unchanged"},
     BOOL_FIELD("hideDGateHeaders", "hide_dgate_headers", service.hide_dgate_headers,
                .doc = "do not send X-DGate-* and Via headers to the upstream"),
     BOOL_FIELD("disableQueryParams", "disable_query_params", service.disable_query_params,

@@ -159,6 +159,8 @@ struct model_service {
     bool tls_server_name_from_host;
     bool http2; /* offer HTTP/2 to TLS upstreams */
     bool http2_only;
+    int64_t proxy_protocol; /* version; 0: none */
+    bool health_connect;    /* the active health check only connects */
     bool hide_dgate_headers;
     bool disable_query_params;
     bool hide_via;

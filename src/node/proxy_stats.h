@@ -90,6 +90,14 @@
       "HTTP/2 connections closed by flood protection.")                                            \
     X(GRPC_OK, "dgate_grpc_calls_total", "result", "ok", "Completed gRPC calls; ok: status 0.")    \
     X(GRPC_FAILED, "dgate_grpc_calls_total", "result", "failed", NULL)                             \
+    X(TCP_RELAYED, "dgate_tcp_connections_total", "result", "relayed",                             \
+      "Connections on tcp and tls listeners, by result; rejected: by a guard or limit, or "        \
+      "without a route; failed: no upstream accepted it.")                                         \
+    X(TCP_REJECTED, "dgate_tcp_connections_total", "result", "rejected", NULL)                     \
+    X(TCP_FAILED, "dgate_tcp_connections_total", "result", "failed", NULL)                         \
+    X(TCP_RECEIVED, "dgate_tcp_bytes_total", "direction", "received",                              \
+      "Bytes that TCP routes received from clients and sent to them.")                             \
+    X(TCP_SENT, "dgate_tcp_bytes_total", "direction", "sent", NULL)                                \
     X(WEBSOCKETS, "dgate_websockets_total", NULL, "", "Opened WebSockets.")
 
 enum proxy_counter {

@@ -4,6 +4,7 @@
 #include "codec/url.h"
 #include "http/tls/tls_client_config.h"
 #include "model/model.h"
+#include "model/service_url.h"
 #include "upstream/upstream_url.h"
 
 struct tls_client_config *upstream_transport_tls_config(const struct model_service *s)
@@ -36,11 +37,19 @@ static struct str dns_name_of(struct str authority)
     return ok ? host : (struct str){0};
 }
 
+static struct str socket_of(const struct upstream_url *url)
+{
+    struct service_url_socket socket = {0};
+    (void)service_url_split_socket(url->text, &socket);
+    return socket.path;
+}
+
 void upstream_transport_set(struct http_client_request *r, const struct upstream_url *url,
                             const struct model_service *s, struct tls_client_config *tls_config)
 {
     r->tenant = str_of(s->ns);
-    r->host = url->host;
+    r->host = url->is_socket ? socket_of(url) : url->host;
+    r->proxy_protocol = (uint8_t)s->proxy_protocol;
     r->port = url->port;
     r->protocol = url->http2 || s->http2_only ? HTTP_CLIENT_HTTP2
                   : s->http2                  ? HTTP_CLIENT_EITHER

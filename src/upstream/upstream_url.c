@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "codec/url.h"
+#include "model/service_url.h"
 
 /* Returns true if s has only characters that may appear unencoded in a query. */
 static bool is_valid_query(struct str s)
@@ -39,6 +40,8 @@ static struct str authority_of(struct str text, const struct url *url)
 enum err_code upstream_url_parse(struct arena *a, struct str text, struct upstream_url *ret,
                                  struct err *e)
 {
+    if (str_starts_nocase(text, STR("unix:/")))
+        return err_set(e, ERR_INVALID, "only a service can name a Unix socket");
     if (!str_contains(text, STR("://")) && !arena_printf(a, &text, "http://%.*s", STR_ARG(text)))
         return err_set(e, ERR_TOO_LARGE, "URL is too long");
     struct url url;
@@ -58,6 +61,43 @@ enum err_code upstream_url_parse(struct arena *a, struct str text, struct upstre
     u.query = url.query;
     u.has_query = url.has_query;
     *ret = u;
+    return ERR_OK;
+}
+
+/* Requests to a Unix socket have the authority "localhost". */
+static enum err_code parse_socket(struct arena *a, struct str text,
+                                  const struct service_url_socket *socket, struct upstream_url *ret,
+                                  struct err *e)
+{
+    enum { HTTP_PORT = 80 };
+    struct upstream_url u = {.text = text,
+                             .host = STR("localhost"),
+                             .port = HTTP_PORT,
+                             .authority = STR("localhost"),
+                             .is_socket = true};
+    if (socket->base.len > 0 && url_path_normalize(socket->base, false, a, &u.path) != URL_PATH_OK)
+        return err_set(e, ERR_INVALID, "invalid path");
+    *ret = u;
+    return ERR_OK;
+}
+
+enum err_code upstream_url_parse_endpoint(struct arena *a, struct str text,
+                                          struct upstream_url *ret, struct err *e)
+{
+    struct service_url_socket socket;
+    struct url url;
+    if (service_url_split_socket(text, &socket))
+        return parse_socket(a, text, &socket, ret, e);
+    if (!service_url_is_tcp(text))
+        return upstream_url_parse(a, text, ret, e);
+    const enum err_code rc = url_parse(text, &url, e);
+    if (rc != ERR_OK)
+        return rc;
+    *ret = (struct upstream_url){.text = text,
+                                 .secure = str_eq_nocase(url.scheme, STR("tls")),
+                                 .host = url.host,
+                                 .port = url.port,
+                                 .authority = authority_of(text, &url)};
     return ERR_OK;
 }
 

@@ -11,6 +11,7 @@ struct upstream_url {
     struct str text; /* includes the scheme */
     bool secure;     /* https, wss */
     bool http2;      /* h2c */
+    bool is_socket;  /* unix: text names the socket, and host is "localhost" */
     struct str host; /* without brackets */
     uint16_t port;
     struct str authority; /* host[:port] as written */
@@ -22,6 +23,12 @@ struct upstream_url {
 /* Parses text, which is borrowed. The scheme defaults to http. */
 enum err_code upstream_url_parse(struct arena *a, struct str text, struct upstream_url *ret,
                                  struct err *e) __attribute__((warn_unused_result));
+
+/* Like upstream_url_parse(), for a URL of a service: it may also have a scheme of
+ * model/service_url.h. */
+enum err_code upstream_url_parse_endpoint(struct arena *a, struct str text,
+                                          struct upstream_url *ret, struct err *e)
+    __attribute__((warn_unused_result));
 
 /* The query of a request. */
 struct upstream_query {

@@ -1,5 +1,6 @@
 /* Fuzzes PROXY protocol headers. The parser must not read past its input. A valid header must parse
- * the same without trailing data, and each of its prefixes must yield MORE. */
+ * the same without trailing data, and each of its prefixes must yield MORE. It must survive
+ * being written and parsed again. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,5 +44,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(p.has_source == again.has_source && p.port == again.port);
     for (size_t n = 0; n < used; n++)
         assert(read_copy(data, n, &again, &used_again) == PROXY_PROTOCOL_MORE);
+    for (unsigned version = 1; version <= 2; version++) {
+        char space[PROXY_PROTOCOL_WRITE_SIZE];
+        const struct str header = proxy_protocol_write(&p, version, space);
+        assert(read_copy((const uint8_t *)header.p, header.len, &again, &used_again) ==
+               PROXY_PROTOCOL_DONE);
+        assert(used_again == header.len && p.has_source == again.has_source);
+        assert(memcmp(&p.source, &again.source, sizeof(p.source)) == 0 && p.port == again.port);
+        assert(memcmp(&p.destination, &again.destination, sizeof(p.destination)) == 0);
+        assert(p.destination_port == again.destination_port);
+    }
     return 0;
 }

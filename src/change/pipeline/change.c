@@ -47,6 +47,7 @@
 #include "change/validate/change_policies.h"
 #include "change/validate/change_schema.h"
 #include "change/validate/change_set.h"
+#include "change/validate/change_sockets.h"
 #include "change/validate/validation_cache.h"
 #include "io/loop.h"
 #include "model/roles.h"
@@ -330,6 +331,7 @@ static void check(struct change *c)
         return;
     model_problems_finish(&c->result.warnings);
     change_check_run(c->view, s->facts, c->parts.v, c->parts.n, &c->result);
+    change_sockets_check(s->options.unix_sockets, c->parts.v, c->parts.n, &c->result);
     if (c->set[0] != '\0' && !c->adopt)
         change_set_check(c->parts.v, c->parts.n, str_of(c->set), &c->result.problems);
     if (c->result.problems.n == 0 && e->code == ERR_OK)

@@ -23,15 +23,31 @@ struct client {
 
 static_assert(offsetof(struct client, client) == 0, "get_stats() relies on it");
 
-static struct exchange *open_exchange(struct http_client *client,
-                                      const struct http_client_request *r)
+static struct exchange *open_in_pool(const struct client *c, const struct http_client_request *r)
 {
-    struct client *c = container_of(client, struct client, client);
     if (r->protocol == HTTP_CLIENT_HTTP2)
         return h2_pool_open(c->h2, r);
     if (r->protocol == HTTP_CLIENT_HTTP1 || r->security == HTTP_CLIENT_PLAIN)
         return h1_pool_open(c->h1, r);
     return alpn_pool_open(c->alpn, r);
+}
+
+/* Not inlined, so that other requests do not pay for the copy. */
+__attribute__((noinline)) static struct exchange *open_with_preface(
+    const struct client *c, const struct http_client_request *r)
+{
+    struct http_client_request copy = *r;
+    copy.preface = client_preface_acquire(r->proxy_protocol, r->origin);
+    struct exchange *x = open_in_pool(c, &copy);
+    client_preface_unref(copy.preface);
+    return x;
+}
+
+static struct exchange *open_exchange(struct http_client *client,
+                                      const struct http_client_request *r)
+{
+    const struct client *c = container_of(client, struct client, client);
+    return r->proxy_protocol != 0 ? open_with_preface(c, r) : open_in_pool(c, r);
 }
 
 static void get_stats(const struct http_client *client, struct http_client_stats *ret)
@@ -63,6 +79,7 @@ struct http_client *http_client_create(struct loop *loop, const struct http_clie
     struct client *c = mem_alloc(sizeof(*c));
     assert(options->connections_max > 0 && options->resolver != NULL);
     c->client.impl = &impl;
+    c->client.shared = &c->shared;
     c->options = *options;
     c->shared = (struct client_shared){
         .loop = loop, .options = &c->options, .buffers = &c->buffers, .stats = &c->stats};

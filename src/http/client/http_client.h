@@ -5,6 +5,7 @@
 
 #include "http/client_base/http_client_types.h"
 
+struct client_shared;
 struct http_client;
 struct loop;
 
@@ -17,6 +18,7 @@ struct http_client_impl {
 
 struct http_client {
     const struct http_client_impl *impl;
+    struct client_shared *shared; /* for raw_connect.h; NULL: it has no sockets of its own */
 };
 
 /* Never returns NULL. Requests share connections if they have the same tenant, host, port,

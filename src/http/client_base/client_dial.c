@@ -9,6 +9,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "codec/ip_address.h"
+#include "http/client_base/client_unix.h"
 #include "http/client_base/http_client_types.h"
 #include "http/protected_listener.h"
 #include "io/timeout.h"
@@ -17,6 +18,9 @@ static_assert(sizeof((struct exchange_peer){0}.address) >= INET6_ADDRSTRLEN, "fo
 
 /* Maximum delay before the next address is tried in parallel (RFC 8305 section 8). */
 enum { ATTEMPT_DELAY_MS = 250, NAME_MAX_BYTES = 256 };
+
+/* The kernel does not queue a connect to a Unix socket whose backlog is full. */
+enum { BACKLOG_RETRY_MS = 5 };
 
 /* An attempt that runs in parallel to the one on the wire's socket. */
 struct racer {
@@ -40,7 +44,7 @@ struct client_dial {
     bool in_handshake;
     enum exchange_reset_code code; /* of the last attempt that failed */
     struct client_dial_end end;
-    char detail[RESOLVER_TEXT_SIZE + 160];
+    char detail[SOCKET_PATH_MAX + 160];
 };
 
 static void try_next(struct client_dial *d);
@@ -91,6 +95,10 @@ static enum exchange_reset_code code_of(int error, const union resolver_address 
 static void record_failure(struct client_dial *d, uint32_t i, const char *reason)
 {
     char address[RESOLVER_TEXT_SIZE];
+    if (socket_path_is_host(d->target.host)) {
+        (void)snprintf(d->detail, sizeof(d->detail), "%.*s: %s", STR_ARG(d->target.host), reason);
+        return;
+    }
     resolver_address_text(&d->answer.v[i], address);
     (void)snprintf(d->detail, sizeof(d->detail), "%s: %s", address, reason);
 }
@@ -133,16 +141,33 @@ static void begin_tls(struct client_dial *d)
 
 /* Addresses. */
 
+/* The send buffer of a new socket always has room for the preface. */
+static bool send_preface(struct client_dial *d)
+{
+    struct http_wire *w = d->owner.wire;
+    if (d->target.preface.len == 0)
+        return true;
+    http_wire_send(w, d->target.preface, (struct str){0});
+    http_wire_flush(w);
+    return http_wire_pending(w) == 0;
+}
+
 static void connected(struct client_dial *d, uint32_t i)
 {
     d->end.address = d->answer.v[i];
-    resolver_address_host(&d->end.address, d->end.peer.address);
-    d->end.peer.port = d->target.port;
+    if (!socket_path_is_host(d->target.host)) {
+        resolver_address_host(&d->end.address, d->end.peer.address);
+        d->end.peer.port = d->target.port;
+    }
     end_race(d);
-    if (d->target.tls != NULL)
+    if (!send_preface(d)) {
+        record_failure(d, i, "cannot send the PROXY header");
+        fail(d, EXCHANGE_CONNECT, d->detail);
+    } else if (d->target.tls != NULL) {
         begin_tls(d);
-    else
+    } else {
         finish(d);
+    }
 }
 
 /* Checks the result of the attempt that s makes with address i. */
@@ -289,16 +314,46 @@ static void on_resolved(struct resolver_query *q, const struct resolver_answer *
     begin_attempts(d);
 }
 
+/* A Unix socket is the only address of its host. */
+static void attempt_unix(struct client_dial *d)
+{
+    const struct client_unix_target target = {d->owner.options->unix_sockets, d->target.tenant,
+                                              d->target.host};
+    d->answer.v[0].any.sa_family = AF_UNIX;
+    const enum client_unix_result result =
+        client_unix_connect(&d->owner.wire->sock, d->owner.loop, &target, d->owner.on_ready);
+    const int error = errno;
+    if (result == CLIENT_UNIX_STARTED) {
+        d->open++;
+    } else if (result == CLIENT_UNIX_DENIED) {
+        record_failure(d, 0, "not allowed for this namespace (proxy.unix_sockets)");
+        fail(d, EXCHANGE_CONNECT, d->detail);
+    } else if (error == EAGAIN) {
+        timeout_set(&d->timer, BACKLOG_RETRY_MS);
+    } else {
+        record_failure(d, 0, strerrordesc_np(error));
+        fail(d, code_of(error, &d->answer.v[0]), d->detail);
+    }
+}
+
 static void on_timer(struct timeout *t)
 {
-    try_next(container_of(t, struct client_dial, timer));
+    struct client_dial *d = container_of(t, struct client_dial, timer);
+    if (socket_path_is_host(d->target.host))
+        attempt_unix(d);
+    else
+        try_next(d);
 }
 
 /* Cached addresses are also tried on a later turn, so that a failure is never reported from within
  * client_dial_start(). */
 static void on_start(struct loop_task *t)
 {
-    begin_attempts(container_of(t, struct client_dial, task));
+    struct client_dial *d = container_of(t, struct client_dial, task);
+    if (socket_path_is_host(d->target.host))
+        attempt_unix(d);
+    else
+        begin_attempts(d);
 }
 
 struct client_dial *client_dial_start(const struct client_dial_owner *owner,
@@ -320,7 +375,7 @@ struct client_dial *client_dial_start(const struct client_dial_owner *owner,
     d->task.run = on_start;
     d->query.done = on_resolved;
     d->query.tenant = target->tenant;
-    if (resolver_lookup(resolver, target->host, &d->answer))
+    if (socket_path_is_host(target->host) || resolver_lookup(resolver, target->host, &d->answer))
         loop_schedule(owner->loop, &d->task);
     else
         resolver_resolve(resolver, &d->query, target->host);

@@ -1,5 +1,6 @@
 /* Upstream dialer: resolves the host name, races its addresses (Happy Eyeballs, RFC 8305) and
- * performs the TLS handshake. The connection ends up in the caller's wire. */
+ * performs the TLS handshake. The host may also be a Unix socket. The connection ends up in the
+ * caller's wire. */
 #ifndef HTTP_CLIENT_BASE_CLIENT_DIAL_H
 #define HTTP_CLIENT_BASE_CLIENT_DIAL_H
 
@@ -11,8 +12,9 @@ struct client_dial;
 struct http_client_options;
 
 struct client_dial_target {
-    struct str host; /* must outlive the dial */
-    struct str tenant;
+    struct str host;    /* must outlive the dial */
+    struct str tenant;  /* likewise */
+    struct str preface; /* sent first, before TLS; must outlive the dial; may be empty */
     uint16_t port;
     struct tls_context *tls; /* NULL: none; borrowed */
     struct tls_peer peer;    /* with tls; a NULL name means host */

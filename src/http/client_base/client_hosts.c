@@ -11,7 +11,8 @@
 enum {
     NAME_MAX_BYTES = 297,
     HEAD_BYTES = 6, /* key bytes before the name */
-    KEY_BYTES = HEAD_BYTES + NAME_MAX_BYTES + 2 * UINT8_MAX + 1 + TLS_CLIENT_CONFIG_ID_SIZE,
+    KEY_BYTES = HEAD_BYTES + NAME_MAX_BYTES + 2 * UINT8_MAX + 1 + TLS_CLIENT_CONFIG_ID_SIZE +
+                sizeof(uintptr_t),
     SESSION_MS = 60000,
     RETAINED_MAX = 1000,
     REFRESH_MS = 1000,
@@ -37,6 +38,8 @@ static void host_free(struct client_host *h)
     client_addresses_finish(&h->addresses);
     tls_session_release(&h->session);
     tls_client_config_release(h->tls_config);
+    ilist_remove(&h->preface_user.node);
+    client_preface_unref(h->preface);
     hmap_remove(&h->all->table, &h->node);
     free(h);
 }
@@ -63,6 +66,16 @@ static void evict_expired(struct client_hosts *hosts)
     }
 }
 
+static void on_preface_closed(struct client_preface_user *u)
+{
+    struct client_host *h = container_of(u, struct client_host, preface_user);
+    h->connections++; /* keeps h alive when its last connection closes */
+    if (h->all->close_idle != NULL)
+        h->all->close_idle(h);
+    if (--h->connections == 0 && ilist_empty(&h->queue))
+        host_free(h);
+}
+
 static struct client_host *create(struct client_hosts *hosts, struct str key,
                                   const struct http_client_request *r)
 {
@@ -76,7 +89,11 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
     h->tenant = (struct str){h->name.p + h->name.len, r->tenant.len};
     h->server_name = (struct str){h->tenant.p + h->tenant.len, r->server_name.len};
     client_addresses_init(&h->addresses);
-    h->refresh_ms = resolver_is_static(h->name) ? UINT64_MAX : 0;
+    h->refresh_ms = socket_path_is_host(h->name) || resolver_is_static(h->name) ? UINT64_MAX : 0;
+    h->preface = client_preface_ref(r->preface);
+    h->preface_user.on_closed = on_preface_closed;
+    if (h->preface != NULL)
+        ilist_push(&h->preface->users, &h->preface_user.node);
     ilist_init(&h->queue);
     ilist_init(&h->pinned);
     hmap_add(&hosts->table, &h->node, (struct str){h->key, key.len});
@@ -96,12 +113,14 @@ static char *put(char *to, const void *bytes, size_t n)
     return to + n;
 }
 
-/* Port, security and the part lengths come first, so that keys are unambiguous. Name, tenant and
- * TLS settings follow. */
+/* Port, security and the part lengths come first, so that keys are unambiguous. Name, tenant, TLS
+ * settings and the address of the preface follow. */
 static struct str write_key(const struct http_client_request *r, char *key)
 {
+    const uintptr_t preface = (uintptr_t)r->preface;
+    const uint8_t extras = (uint8_t)((r->tls_config != NULL) | (preface != 0) << 1);
     const uint8_t head[HEAD_BYTES] = {(uint8_t)(r->port >> 8), (uint8_t)r->port,
-                                      (uint8_t)r->security,    r->tls_config != NULL,
+                                      (uint8_t)r->security,    extras,
                                       (uint8_t)r->tenant.len,  (uint8_t)r->server_name.len};
     char *end = put(key, head, sizeof(head));
     end = put(end, r->host.p, r->host.len);
@@ -111,6 +130,8 @@ static struct str write_key(const struct http_client_request *r, char *key)
     *end++ = '\0';
     if (r->tls_config != NULL)
         end = put(end, tls_client_config_id(r->tls_config), TLS_CLIENT_CONFIG_ID_SIZE);
+    if (preface != 0)
+        end = put(end, &preface, sizeof(preface));
     return (struct str){key, (size_t)(end - key)};
 }
 
@@ -149,6 +170,7 @@ void client_hosts_fill_request(const struct client_host *h, struct http_client_r
     r->port = h->port;
     r->security = h->security;
     r->tls_config = h->tls_config;
+    r->preface = h->preface;
 }
 
 struct ssl_session_st *client_hosts_session(const struct client_hosts *hosts,
@@ -175,6 +197,10 @@ struct client_host *client_hosts_adopt(struct client_hosts *hosts,
 
 void client_hosts_release(struct client_host *h)
 {
+    if (client_hosts_is_orphan(h)) {
+        host_free(h);
+        return;
+    }
     h->retained_until_ms =
         h->closes_early_until_ms > h->alpn_until_ms ? h->closes_early_until_ms : h->alpn_until_ms;
     const uint64_t session_until_ms = client_hosts_now(h) + SESSION_MS;
@@ -263,6 +289,7 @@ struct client_dial_target client_hosts_begin_dial(struct client_host *h,
     return (struct client_dial_target){
         .host = h->name,
         .tenant = h->tenant,
+        .preface = h->preface != NULL ? h->preface->bytes : (struct str){0},
         .port = h->port,
         .tls = secure ? shared->tls : NULL,
         .peer = {.name = name[0] != '\0' ? name : NULL,

@@ -1,5 +1,5 @@
-/* Host table of a connection pool: one entry per tenant, name, port and TLS settings. An entry
- * holds the host's addresses and wait queue, and is retained for a while after its last
+/* Host table of a connection pool: one entry per tenant, name, port, TLS settings and preface. An
+ * entry holds the host's addresses and wait queue, and is retained for a while after its last
  * connection. */
 #ifndef HTTP_CLIENT_BASE_CLIENT_HOSTS_H
 #define HTTP_CLIENT_BASE_CLIENT_HOSTS_H
@@ -10,6 +10,7 @@
 #include "http/client_base/client_dial.h"
 #include "http/client_base/h2_header_size.h"
 #include "http/client_base/http_client_types.h"
+#include "http/client_preface.h"
 #include "io/loop.h"
 
 /* State shared by the pools of one client. */
@@ -21,12 +22,16 @@ struct client_shared {
     struct http_client_stats *stats;
 };
 
+struct client_host;
+
 struct client_hosts {
     struct client_shared *shared;
     void *pool; /* the owning pool */
     struct hmap table;
     struct ilist retained; /* hosts without connections, retained for their cached state */
     size_t retained_count;
+    /* Closes the connections of h that wait for a request. Set by the pool; may be NULL. */
+    void (*close_idle)(struct client_host *h);
 };
 
 /* The pool reads all members, and writes connections and the members after it. */
@@ -42,7 +47,9 @@ struct client_host {
     struct ssl_session_st *session;       /* TLS session for the next connection to resume */
     struct str name;
     struct str tenant;
-    struct str server_name; /* followed by a NUL, unless it is empty */
+    struct str server_name;         /* followed by a NUL, unless it is empty */
+    struct client_preface *preface; /* NULL: none */
+    struct client_preface_user preface_user;
     struct client_addresses addresses;
     struct ilist queue;
     uint32_t queued;
@@ -84,6 +91,12 @@ struct ssl_session_st *client_hosts_session(const struct client_hosts *hosts,
 static inline uint64_t client_hosts_now(const struct client_host *h)
 {
     return loop_now_ms(h->all->shared->loop);
+}
+
+/* Returns true if no request will come for h, because the client of its preface has gone. */
+static inline bool client_hosts_is_orphan(const struct client_host *h)
+{
+    return h->preface != NULL && h->preface->is_closed && ilist_empty(&h->queue);
 }
 
 /* Returns true if h is below its connection limit. */

@@ -4,9 +4,12 @@
 #define HTTP_CLIENT_BASE_HTTP_CLIENT_TYPES_H
 
 #include "codec/http/http1.h"
+#include "codec/socket_path.h"
 #include "http/exchange.h"
 
 struct client_pins_request;
+struct client_preface;
+struct client_preface_origin;
 struct protected_listener;
 struct resolver;
 struct tls_client_config;
@@ -19,8 +22,10 @@ enum http_client_security { HTTP_CLIENT_PLAIN, HTTP_CLIENT_VERIFIED, HTTP_CLIENT
 enum http_client_protocol { HTTP_CLIENT_HTTP1, HTTP_CLIENT_HTTP2, HTTP_CLIENT_EITHER };
 
 struct http_client_request {
-    struct str host; /* name or address, without brackets */
+    struct str host; /* name, address without brackets, or the path of a Unix socket */
     uint16_t port;
+    /* PROXY protocol version; 0: none. Each client connection then has its own connections. */
+    uint8_t proxy_protocol;
     /* The namespace that the request is made for; empty: none. Tenants share no connection, queue
      * or TLS session, and each has its own limits. */
     struct str tenant;
@@ -40,6 +45,11 @@ struct http_client_request {
     /* A request with NTLM or Negotiate credentials gets a connection that no other client uses
      * afterwards. This selects its pin (HTTP_CLIENT_HTTP1 only). NULL: the connection is closed. */
     const struct client_pins_request *pin;
+    union {
+        /* With proxy_protocol: the client that the header names. NULL: the gateway itself. */
+        const struct client_preface_origin *origin;
+        struct client_preface *preface; /* replaces it within the pools; NULL: no header */
+    };
     const struct exchange_events *events;
     void *user;
 };
@@ -67,6 +77,7 @@ struct http_client_options {
     uint64_t outdated_ms; /* stop using an address once DNS has omitted it this long; 0: a minute */
     bool deny_private;    /* deny addresses that match ip_address_is_private() */
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */
+    struct socket_path_rules unix_sockets;           /* those that each tenant may connect to */
     struct resolver *resolver;                       /* borrowed; must outlive the client */
 };
 

@@ -149,7 +149,8 @@ static void on_free(struct h1_client *c)
     struct http_client_stats *stats = p->shared->stats;
     stats->active--;
     struct client_address *e = *h1_client_address_entry(c);
-    const bool ends = next_is_fresh(h) || client_hosts_is_outdated(h, e);
+    const bool ends = next_is_fresh(h) || client_hosts_is_outdated(h, e) ||
+                      (client_hosts_is_orphan(h) && h1_client_was_used(c));
     struct h1_call *call = ends ? NULL : next_queued(h);
     if (call != NULL) {
         attach(pool_of(h), c, call, h1_client_was_used(c));
@@ -285,6 +286,13 @@ static void refresh_addresses(struct client_host *h)
     h->connections--;
 }
 
+static void close_idle(struct client_host *h)
+{
+    const struct client_address *e = NULL;
+    while ((e = client_addresses_idle(&h->addresses)) != NULL)
+        h1_client_close(h1_client_of(e->idle.head.next));
+}
+
 /* Dials a new connection, to e if possible. If the call requires a new connection, it replaces the
  * least recently used idle one, so that the total does not grow. */
 static void dial_new(struct client_host *h, struct h1_call *call, struct client_address *e)
@@ -412,6 +420,7 @@ struct h1_pool *h1_pool_create(struct client_shared *shared)
                                        .pool = shared->buffers,
                                        .on_abandoned = on_abandoned};
     client_hosts_init(&p->hosts, shared, p);
+    p->hosts.close_idle = close_idle;
     ilist_init(&p->connections.all);
     ilist_init(&p->connections.idle);
     ilist_init(&p->calls.all);

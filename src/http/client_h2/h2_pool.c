@@ -179,7 +179,7 @@ static void on_capacity(struct h2_client *c)
         ilist_remove(&c->node);
         if (was_new && !c->is_new) /* already full: the other calls need another connection */
             serve_queue(h);
-    } else if (client_hosts_is_outdated(h, e)) {
+    } else if (client_hosts_is_outdated(h, e) || (client_hosts_is_orphan(h) && c->was_used)) {
         h2_client_drain(c);
     } else {
         if (!ilist_linked(&c->node))
@@ -286,6 +286,13 @@ static void refresh_addresses(struct client_host *h)
         return;
     while ((old = client_hosts_outdated(h)) != NULL)
         h2_client_drain(client_of(old->idle.head.next));
+}
+
+static void close_idle(struct client_host *h)
+{
+    const struct client_address *e = NULL;
+    while ((e = client_addresses_idle(&h->addresses)) != NULL)
+        h2_client_drain(client_of(e->idle.head.next));
 }
 
 /* An upload that the upstream does not read can use up the send window of its whole connection. */
@@ -445,6 +452,8 @@ struct h2_pool *h2_pool_create(struct client_shared *shared)
     };
     client_hosts_init(&p->hosts, shared, p);
     client_hosts_init(&p->exclusive, shared, p);
+    p->hosts.close_idle = close_idle;
+    p->exclusive.close_idle = close_idle;
     ilist_init(&p->connections.all);
     ilist_init(&p->connections.idle);
     ilist_init(&p->calls.all);

@@ -168,6 +168,7 @@ static void use_proxy_source(struct http_conn *c, const struct proxy_protocol *p
     static_assert(sizeof(c->peer.address) >= IP_ADDRESS_TEXT_SIZE, "for any address");
     (void)ip_address_text(&p->source, c->peer.address);
     c->peer.port = p->port;
+    client_preface_set_destination(&c->pins.prefaces, p);
     c->peer_known = true;
 }
 
@@ -462,6 +463,7 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
     shared->stats->connections++;
     c->secure = mode->secure;
     client_pins_init(&c->pins);
+    c->pins.prefaces.sock = &c->wire.sock;
     h1_server_begin(c);
     if (!sock_open(&c->wire.sock, shared->loop, fd, on_ready)) {
         http_conn_close(c, false);

@@ -9,6 +9,7 @@
 #include "model/module_source.h"
 #include "model/policies.h"
 #include "model/route_match.h"
+#include "model/service_url.h"
 
 static json_t *encode_ints(const struct model_ints *list)
 {
@@ -154,9 +155,11 @@ static int format_of_urls(const struct model_resource *r)
     for (size_t i = 0; r->kind == MODEL_SERVICE && i < r->service.urls.n; i++) {
         const struct str url = str_of(r->service.urls.v[i]);
         const struct str scheme = str_slice(url, 0, str_index(url, ':', 0));
+        if (service_url_is_transport(url))
+            return 7;
         if (url_is_h2c(scheme))
-            return 3;
-        if (url_is_secure(scheme))
+            format = 3;
+        if (url_is_secure(scheme) && format < 2)
             format = 2;
     }
     return format;

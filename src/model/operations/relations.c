@@ -199,7 +199,8 @@ static void check_http2(struct rules *r, const struct model_service *s)
         return;
     for (size_t i = 0; i < s->urls.n; i++)
         secure = secure || str_starts(str_of(s->urls.v[i]), STR("https:")) ||
-                 str_starts(str_of(s->urls.v[i]), STR("wss:"));
+                 str_starts(str_of(s->urls.v[i]), STR("wss:")) ||
+                 str_starts(str_of(s->urls.v[i]), STR("tls:"));
     if (s->http2_only)
         report(r, "http2", "has no effect with http2Only");
     else if (!secure)

@@ -191,7 +191,7 @@ static enum proxy_action pass_to_modules(struct proxy_request *r, struct str bod
     struct err e;
     if (!http_head_copy(memory, &head, &r->response.head) ||
         !arena_copy(memory, k->upstream, &url) || !arena_copy(memory, k->target, &a->target) ||
-        upstream_url_parse(memory, url, &a->module_url, &e) != ERR_OK)
+        upstream_url_parse_endpoint(memory, url, &a->module_url, &e) != ERR_OK)
         return proxy_error_out_of_memory(r);
     buf_finish(&r->response.buffer);
     buf_init(&r->response.buffer, body.len);

@@ -16,6 +16,7 @@
 #include "policies/policy_table.h"
 #include "policy/policy.h"
 #include "proxy/forward/proxy_balancer.h"
+#include "proxy/forward/proxy_origin.h"
 #include "proxy/proxy_policy.h"
 #include "upstream/upstream_transport.h"
 #include "upstream/upstream_url.h"
@@ -219,6 +220,9 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
     timeout_set(&c->timer, timeout_ms);
     ilist_push(&worker_of(p)->copies, &c->node);
     upstream_transport_set(&request, url, s->model, s->tls_config);
+    struct client_preface_origin origin __attribute__((uninitialized));
+    if (request.proxy_protocol != 0)
+        request.origin = proxy_origin_of(r, &origin);
     c->up = http_client_open(p->client, &request);
     pump(c);
     return true;

@@ -13,6 +13,7 @@
 #include "proxy/forward/proxy_balancer.h"
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_headers.h"
+#include "proxy/forward/proxy_origin.h"
 #include "proxy/forward/proxy_pin.h"
 #include "proxy/forward/proxy_retry.h"
 #include "proxy/forward/proxy_upload.h"
@@ -198,6 +199,9 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
     upstream_transport_set(&request, a->url, r->service_model,
                            a->url == &a->module_url ? proxy_backend_tls_config(r)
                                                     : r->service->tls_config);
+    struct client_preface_origin origin __attribute__((uninitialized));
+    if (request.proxy_protocol != 0)
+        request.origin = proxy_origin_of(r, &origin);
     if ((r->grpc.kind != GRPC_NONE || r->proxy->options.upstream_http2) &&
         request.protocol == HTTP_CLIENT_HTTP1)
         request.protocol = HTTP_CLIENT_EITHER;

@@ -487,6 +487,7 @@ static void open_job_client(struct control *c)
     struct http_client_options client = http_setup_client(limits, c->resolver);
     client.keepalive_ms = 0;
     client.deny_private = c->launch->config->proxy.disable_private_ips;
+    client.unix_sockets = config_unix_sockets(c->launch->config);
     c->client = http_client_create(c->loop, &client);
 }
 

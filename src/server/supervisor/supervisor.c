@@ -117,7 +117,12 @@ static void stop(struct supervisor *sv)
     notify_control_of_stop(sv);
     reconfigure_stop(&sv->reconfigure);
     sockets_stop_listening(&sv->sockets);
-    timeout_set(&sv->grace, (uint64_t)sv->launch.config->limits.shutdown_grace_ms);
+    const struct config_limits *limits = &sv->launch.config->limits;
+    if (limits->shutdown_delay_ms > 0 && sv->announced) {
+        log_info("server", "not ready; accepting connections for another %" PRId64 " ms",
+                 limits->shutdown_delay_ms);
+    }
+    timeout_set(&sv->grace, (uint64_t)(limits->shutdown_delay_ms + limits->shutdown_grace_ms));
     signal_all(sv, LAUNCH_WORKER, SIGTERM);
     stop_next(sv);
 }

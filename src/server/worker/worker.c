@@ -4,7 +4,8 @@
  * from that socket too.
  *
  * SIGTERM: accept the connections in the backlog, close the sockets, and exit after the last
- * exchange.
+ * exchange. With limits.shutdown_delay_ms, first go on accepting for that long while each response
+ * closes its connection.
  *
  * LAUNCH_SIGNAL_RETIRE: a new process already accepts from this socket. Each response closes its
  * connection. Idle connections are closed only after RETIRE_IDLE_MS, because a client that sends
@@ -235,11 +236,32 @@ static void on_loaded(void *user)
     timeout_set(&w->heartbeat, HEARTBEAT_MS);
 }
 
+/* Idle connections get the same time as in a reload. */
+static void on_shutdown_delay(struct timeout *t)
+{
+    struct worker *w = container_of(t, struct worker, shutdown_delay);
+    const bool was_stopping = w->stopping;
+    stop(w);
+    close_sockets(w);
+    if (was_stopping)
+        return;
+    http_server_retire(w->http, on_drained, w);
+    timeout_set(&w->drain, RETIRE_IDLE_MS);
+}
+
 static void on_term(void *user, int signum)
 {
     (void)signum;
     struct worker *w = user;
+    const uint64_t delay_ms = (uint64_t)w->launch->config->limits.shutdown_delay_ms;
+    if (w->shutting_down)
+        return;
     w->shutting_down = true;
+    if (delay_ms > 0 && w->serving && !w->stopping) {
+        http_server_retire(w->http, NULL, NULL);
+        timeout_set(&w->shutdown_delay, delay_ms);
+        return;
+    }
     stop(w);
     if (w->listeners[0] != NULL)
         close_sockets(w);
@@ -264,6 +286,7 @@ static void open_http(struct worker *w)
     w->resolver = http_setup_resolver(w->loop, w->launch->config);
     struct http_client_options client = http_setup_client(l, w->resolver);
     client.deny_private = w->launch->config->proxy.disable_private_ips;
+    client.unix_sockets = config_unix_sockets(w->launch->config);
     listener_guard_init(&w->guard, w->launch);
     client.deny_listeners = w->guard.for_services;
     w->client = http_client_create(w->loop, &client);
@@ -332,6 +355,7 @@ static void finish(struct worker *w)
     timeout_finish(&w->heartbeat);
     timeout_finish(&w->recycle_timer);
     timeout_finish(&w->drain);
+    timeout_finish(&w->shutdown_delay);
     signals_stop(w->term);
     signals_stop(w->retire);
     signals_stop(w->reopen);
@@ -387,6 +411,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     timeout_init(&w.heartbeat, w.loop, on_heartbeat);
     timeout_init(&w.recycle_timer, w.loop, on_recycle_timeout);
     timeout_init(&w.drain, w.loop, on_drain);
+    timeout_init(&w.shutdown_delay, w.loop, on_shutdown_delay);
     w.term = signals_watch(w.loop, SIGTERM, on_term, &w);
     w.retire = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
     w.reopen = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);

@@ -45,6 +45,7 @@ struct worker {
     struct timeout heartbeat;
     struct timeout recycle_timer;
     struct timeout drain;
+    struct timeout shutdown_delay;
     struct signals *term;
     struct signals *retire;
     struct signals *reopen;

@@ -306,7 +306,7 @@ static void target_start(struct target *t)
             set_probe(t, NODE_HEALTH_UNKNOWN);
         return;
     }
-    if (upstream_url_parse(&t->service->arena, str_of(t->url), &t->parts, &e) != ERR_OK)
+    if (upstream_url_parse_endpoint(&t->service->arena, str_of(t->url), &t->parts, &e) != ERR_OK)
         return;
     uint64_t ms = model_ns_to_ms(s->health_interval_ns);
     t->state = WAITING;

@@ -816,7 +816,7 @@ static void test_invalid_resources(void **state)
         {"{routes: [{name: r, pathz: []}]}", "routes[0].pathz: unknown field; did you mean paths?"},
         {"{routes: [{name: r, pathz: []}]}", "routes[0].paths: is required"},
         {"{services: [{name: s, urls: [\"ftp://a\"]}]}",
-         "services[0].urls[0]: the scheme must be http, https, ws, wss or h2c"},
+         "services[0].urls[0]: the scheme must be http, https, ws, wss, h2c, tcp, tls or unix"},
         {"{services: [{name: s, urls: [\"http://a\"]},\n {name: s, urls: [\"http://b\"]}]}",
          "c.yaml:3: proxy.init_resources.services[1]: service default/s is already defined at "},
         {"{modules: [{name: m}]}", "modules[0].payload: is required"},

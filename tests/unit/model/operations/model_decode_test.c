@@ -322,7 +322,7 @@ static void invalid_input(void **state)
         {MODEL_SERVICE, "{\"name\":\"s\"}", "urls: is required"},
         {MODEL_SERVICE, "{\"name\":\"\"}", "name: is required"},
         {MODEL_SERVICE, "{\"urls\":[\"h2c://h\",\"ftp://h\"]}",
-         "urls[1]: the scheme must be http, https, ws, wss or h2c"},
+         "urls[1]: the scheme must be http, https, ws, wss, h2c, tcp, tls or unix"},
         {MODEL_SERVICE, "{\"urls\":[\"h:1\",\"//h\",\"/p\",\"http://\",\"\"]}",
          "urls[0]: is not an absolute URL|urls[1]: is not an absolute URL|urls[2]: is not|urls[3]: "
          "is not|urls[4]: is not"},
