@@ -86,6 +86,9 @@ static void match_parts(size_t pattern, size_t part, struct str path, size_t pos
     struct str rest = str_skip(path, pos);
     size_t segment = str_index(path, '/', pos);
     switch (now->kind) {
+    case PATH_PATTERN_GROUP: /* only in "~" patterns */
+        fail();
+        return;
     case PATH_PATTERN_LITERAL:
         if (!str_starts(rest, now->text))
             return;
