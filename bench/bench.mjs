@@ -15,6 +15,7 @@ import * as cluster from './scenarios/cluster.mjs';
 import * as browser from './scenarios/console.mjs';
 import * as crossings from './scenarios/crossings.mjs';
 import * as dev from './scenarios/dev.mjs';
+import * as listeners from './scenarios/listeners.mjs';
 import * as memory from './scenarios/memory.mjs';
 import * as modules from './scenarios/modules.mjs';
 import * as namespaces from './scenarios/namespaces.mjs';
@@ -24,7 +25,7 @@ import * as proxy from './scenarios/proxy.mjs';
 import * as size from './scenarios/size.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, size, tls, changes, modules, programs, dev, namespaces, memory, crossings, cluster, browser];
+const groups = [proxy, policies, size, tls, changes, listeners, modules, programs, dev, namespaces, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

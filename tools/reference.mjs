@@ -18,7 +18,7 @@ const METRIC_GROUPS = {
     resources: /^dgate_(service|route)_|^dgate_module_(duration|errors|processor)_/,
     caches: /^dgate_(http_)?cache_/,
     modules: /^dgate_(module|routes)_/,
-    connections: /^dgate_(connections|tls|client|grpc|websockets|http2)_/,
+    connections: /^dgate_(connections|listener|tls|client|grpc|websockets|http2)_/,
     cluster: /^dgate_cluster_/,
     requests: /request|response|duration|error|retries|limit/,
     server: /^/,

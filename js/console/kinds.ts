@@ -16,6 +16,7 @@ export const kinds: Kind[] = [
     { name: 'service', plural: 'Services', title: 'service', description: 'Services are groups of upstream servers that routes proxy to.', primaryFields: ['name', 'urls', 'healthPath'] },
     { name: 'module', plural: 'Modules', title: 'module', description: 'Modules are JavaScript or TypeScript code that handles or modifies requests and responses.', primaryFields: ['name', 'moduleType'] },
     { name: 'domain', plural: 'Domains', title: 'domain', description: 'Domains map host names to namespaces.', primaryFields: ['name', 'patterns', 'priority', 'acme'] },
+    { name: 'listener', plural: 'Listeners', title: 'listener', description: 'Listeners open more ports for HTTP, HTTPS, TLS or TCP routes.', primaryFields: ['name', 'port', 'protocol', 'hosts', 'namespaces'], global: true },
     { name: 'collection', plural: 'Documents', title: 'collection', description: 'Collections store JSON documents that modules read and write.', primaryFields: ['name', 'visibility', 'schema'] },
     { name: 'secret', plural: 'Secrets', title: 'secret', description: 'Secrets are write-only values that modules and policies use.', primaryFields: ['name', 'data'] },
     { name: 'namespace', plural: 'Namespaces', title: 'namespace', description: 'Namespaces group resources and have their own roles and policies.', primaryFields: ['name', 'policies'], global: true },

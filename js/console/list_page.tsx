@@ -9,6 +9,7 @@ import { keyOf, reload, resources, pollStats, type Stats } from './lists.js';
 import { ErrorBox } from './components.js';
 import { Table, type Column } from './table.js';
 import { ago, count, ms } from './format.js';
+import { ListenerState, pollListeners } from './listener_state.js';
 import { faultOf, pollFaults, type Fault } from './faults.js';
 
 /** The namespace that lists show; '*' selects all. */
@@ -37,6 +38,11 @@ const columnsOf: Record<string, Column<Fields>[]> = {
     service: [textColumn('urls', 'URLs', 1)],
     module: [textColumn('moduleType', 'Language', 1)],
     domain: [textColumn('patterns', 'Hosts'), { id: 'priority', label: 'Priority', number: true, minor: 1, sortKey: r => Number(r.priority), cell: r => String(r.priority ?? 0) }],
+    listener: [
+        { id: 'port', label: 'Port', sortKey: r => Number(r.port), cell: r => <span class="mono">{String(r.port)}/{joined(r.protocol)}</span> },
+        textColumn('hosts', 'Hosts', 1), textColumn('namespaces', 'Namespaces', 2),
+        { id: 'state', label: 'State', cell: r => <ListenerState name={nameOf(r)} /> },
+    ],
     collection: [textColumn('visibility', 'Visibility'), { id: 'schema', label: 'Schema', minor: 1, cell: r => (r.schema ? 'yes' : 'none') }],
     secret: [{ id: 'updatedAt', label: 'Updated', sortKey: r => joined(r.updatedAt), cell: r => ago(joined(r.updatedAt)) }],
     namespace: [textColumn('tags', 'Tags', 1)],
@@ -102,6 +108,7 @@ export function ListPage({ kind }: { kind: Kind }) {
     }, [kind]);
     useEffect(() => (hasStats ? pollStats(kind.name, stats[kind.name]) : undefined), [kind]);
     useEffect(() => (hasStats ? pollFaults() : undefined), [hasStats]);
+    useEffect(() => (kind.name === 'listener' ? pollListeners() : undefined), [kind]);
     const rows = useMemo(() => {
         const words = text.toLowerCase().split(/\s+/).filter(Boolean);
         if (words.length === 0) return list.items;

@@ -70,7 +70,7 @@ function Navigation({ here }: { here: string }) {
                 {Object.entries(otherPages).filter(([name]) => name !== 'cluster' || cluster.value).map(([name, o]) => link(name, o.title))}
             </ul>
             <ul>
-                {kinds.slice(MAIN_KINDS).filter(k => hasRole('admin') || (k.name !== 'user' && k.name !== 'token')).map(k => link(k.name, k.plural))}
+                {kinds.slice(MAIN_KINDS).filter(k => hasRole('admin') || (k.name === 'listener' ? hasRole('viewer') : k.name !== 'user' && k.name !== 'token')).map(k => link(k.name, k.plural))}
             </ul>
             {me.value?.authenticated && (
                 <div class="account"><span title={me.value.author}>{me.value.author}</span> <button type="button" class="plain" onClick={() => { clearLists(); void logOut(); }}>Log out</button></div>

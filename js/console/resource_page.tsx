@@ -14,14 +14,14 @@ import { withoutEmpty, REDACTED, mergePatch, schemaOf, type Schema } from './sch
 export type Failure = { error: unknown } | undefined;
 
 /** The resource kind that a field refers to, by field name. */
-const REFERENCES: Record<string, string> = { service: 'service', modules: 'module', namespace: 'namespace', credentials: 'collection', secret: 'secret' };
+const REFERENCES: Record<string, string> = { service: 'service', modules: 'module', namespace: 'namespace', namespaces: 'namespace', listeners: 'listener', credentials: 'collection', secret: 'secret' };
 
 export function suggesterFor(namespace: string) {
     return (path: string): string[] => {
         const field = path.split('.').at(-1)!.replace(/\[\d+\]$/, '');
         if (field === 'methods' && path === 'methods') return ['*', 'GET', 'POST', 'PUT', 'PATCH', 'DELETE'];
         const kind = REFERENCES[field];
-        if (kind === undefined) return [];
+        if (kind === undefined || (kind === 'listener' && !hasRole('viewer'))) return [];
         return resources(kind, kind === 'namespace' ? '*' : namespace).value.items.slice(0, 500).map(nameOf);
     };
 }
@@ -76,6 +76,7 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         // The server keeps the existing policies if the field is omitted.
         if (!isNew && 'policies' in (schema?.properties ?? {}) && fields.policies === undefined) fields.policies = {};
         if (!isNew && kind.name === 'namespace') fields.allowedHosts ??= []; // likewise
+        if (!isNew && kind.name === 'route') fields.listeners ??= [];
         const schemaFields = (all: Fields) => Object.fromEntries(Object.entries(all).filter(([name]) => schema?.properties?.[name] !== undefined));
         if (!isNew && kind.name === 'service') Object.assign(fields, { retryBudget: 0, retryBudgetMin: 10, ...fields }); // likewise
         // Use PATCH to keep a redacted secret: the patch omits it.

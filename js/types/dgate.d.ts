@@ -258,6 +258,8 @@ interface DGateRoute {
     readonly when?: Readonly<Partial<Record<"headers" | "query" | "cookies", Readonly<Record<string, DGateCondition>>>>>;
     /** Breaks ties between equally specific routes; "": none. */
     readonly order: string;
+    /** The listeners that serve the route; empty: the ports of the configuration. */
+    readonly listeners: readonly string[];
     /** True if upstreams get the client's Host header. */
     readonly preserveHost: boolean;
     /** True if the pattern's literal prefix is stripped from the path before proxying. */

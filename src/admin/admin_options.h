@@ -124,6 +124,8 @@ struct admin_options {
     json_t *(*module_config)(void *user);
     /* Returns the listeners that modules may not reach: a new array of "ADDRESS:PORT". */
     json_t *(*module_listeners)(void *user);
+    /* Returns a new array with the state of each listener on this node. May be NULL. */
+    json_t *(*listener_status)(void *user);
     struct node_segment *node; /* shared memory with upstream health; borrowed */
     struct journal *journal;   /* module logs; borrowed */
     uint32_t event_streams;    /* maximum open event streams */

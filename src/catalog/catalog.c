@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalog/catalog_canary.h"
+#include "catalog/catalog_listeners.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "catalog/catalog_slot.h"
@@ -46,6 +47,8 @@ struct catalog {
     struct ns_entry *fallback; /* "default", or NULL */
     struct host_table *hosts;
     size_t mtls_domains; /* domains that use mTLS */
+    size_t mtls_listeners;
+    struct catalog_listeners *listeners;
     size_t counts[MODEL_KIND_COUNT];
 };
 
@@ -55,6 +58,7 @@ struct catalog *catalog_create(struct script_vm *vm, const struct catalog_option
     c->vm = vm;
     c->options = *options;
     c->hosts = host_table_create();
+    c->listeners = catalog_listeners_create(c);
     return c;
 }
 
@@ -65,6 +69,7 @@ void catalog_destroy(struct catalog *c)
     catalog_clear(c);
     hmap_finish(&c->namespaces);
     host_table_destroy(c->hosts);
+    catalog_listeners_destroy(c->listeners);
     free(c);
 }
 
@@ -81,6 +86,7 @@ static struct ns_entry *entry_get(struct catalog *c, struct str name)
         return s;
     s = mem_alloc(sizeof(*s));
     s->name = mem_dup(name.p, name.len);
+    s->view.original = &s->view;
     s->view.router = router_create();
     if (c->options.node != NULL)
         s->view.series.key = node_segment_series_key(c->options.node, NODE_SERIES_NAMESPACE, 0,
@@ -193,6 +199,8 @@ static void drop_route(struct catalog *c, struct ns_entry *s, struct catalog_rou
     hmap_remove(&s->routes, &r->node);
     if (ilist_linked(&r->waiting))
         ilist_remove(&r->waiting);
+    else if (r->model->listeners.n > 0)
+        catalog_listeners_detach(c->listeners, r);
     else
         catalog_route_unregister(r, s->view.router);
     catalog_route_detach(r, &s->services, &s->modules);
@@ -214,7 +222,9 @@ static void put_route(struct catalog *c, struct ns_entry *s, struct model_resour
     hmap_add(&s->routes, &r->node, name);
     catalog_reserved_add(&s->view.reserved, c->options.policies, r->model->policies);
     c->counts[MODEL_ROUTE]++;
-    if (!catalog_route_register(r, s->view.router)) {
+    if (r->model->listeners.n > 0) {
+        catalog_listeners_attach(c->listeners, r);
+    } else if (!catalog_route_register(r, s->view.router)) {
         log_warn("proxy", "route %s/%s is not served: another route has one of its paths", s->name,
                  r->model->name);
         ilist_push(&s->waiting, &r->waiting);
@@ -301,6 +311,12 @@ static void declare(struct catalog *c, struct ns_entry *s, struct model_resource
     s->declared = r;
 }
 
+static void count_listeners(struct catalog *c)
+{
+    c->counts[MODEL_LISTENER] = catalog_listeners_count(c->listeners);
+    c->mtls_listeners = catalog_listeners_mtls_count(c->listeners);
+}
+
 void catalog_put(struct catalog *c, struct model_resource *r)
 {
     struct model_ref ref = model_ref_of(r);
@@ -320,6 +336,10 @@ void catalog_put(struct catalog *c, struct model_resource *r)
     case MODEL_MODULE:
         set_module(c, entry_get(c, ref.ns), ref.name, r);
         return;
+    case MODEL_LISTENER:
+        catalog_listeners_put(c->listeners, r);
+        count_listeners(c);
+        return;
     case MODEL_COLLECTION:
     case MODEL_DOCUMENT:
     case MODEL_SECRET:
@@ -334,6 +354,10 @@ void catalog_put(struct catalog *c, struct model_resource *r)
 void catalog_remove(struct catalog *c, const struct model_ref *ref)
 {
     struct ns_entry *s = entry_find(c, ref->kind == MODEL_NAMESPACE ? ref->name : ref->ns);
+    if (ref->kind == MODEL_LISTENER) {
+        catalog_listeners_remove(c->listeners, ref->name);
+        count_listeners(c);
+    }
     if (s == NULL)
         return;
     switch (ref->kind) {
@@ -352,6 +376,7 @@ void catalog_remove(struct catalog *c, const struct model_ref *ref)
     case MODEL_MODULE:
         set_module(c, s, ref->name, NULL);
         break;
+    case MODEL_LISTENER:
     case MODEL_COLLECTION:
     case MODEL_DOCUMENT:
     case MODEL_SECRET:
@@ -383,6 +408,8 @@ void catalog_clear(struct catalog *c)
     struct hmap_node *n = NULL;
     while ((n = hmap_any(&c->namespaces)) != NULL)
         entry_clear(c, container_of(n, struct ns_entry, node));
+    catalog_listeners_clear(c->listeners);
+    count_listeners(c);
 }
 
 static void unlink_routes(const struct ns_entry *s)
@@ -449,7 +476,26 @@ struct catalog_namespace *catalog_find_namespace(const struct catalog *c, struct
 
 const char *catalog_namespace_name(struct catalog_namespace *view)
 {
-    return container_of(view, struct ns_entry, view)->name;
+    return container_of(view->original, struct ns_entry, view)->name;
+}
+
+struct catalog_namespace *catalog_get_namespace(const struct catalog *c, struct str name)
+{
+    struct ns_entry *s = entry_find(c, name);
+    return s != NULL ? &s->view : NULL;
+}
+
+bool catalog_find_owner(const struct catalog *c, struct str host, struct catalog_namespace **owner)
+{
+    const struct host_table_result found = host_table_find(c->hosts, host);
+    const bool is_claimed = found.match != NULL && !host_pattern_is_catch_all(found.match->pattern);
+    *owner = is_claimed ? catalog_get_namespace(c, found.match->rank.ns) : NULL;
+    return found.undecided == NULL;
+}
+
+struct catalog_listeners *catalog_listeners_of(const struct catalog *c)
+{
+    return c->listeners;
 }
 
 bool catalog_hit_match_limit(const struct catalog *c, struct str host)
@@ -460,7 +506,7 @@ bool catalog_hit_match_limit(const struct catalog *c, struct str host)
 struct policy *catalog_find_policy(struct catalog_namespace *view, catalog_policy_fn matches,
                                    void *user)
 {
-    const struct ns_entry *s = container_of(view, struct ns_entry, view);
+    const struct ns_entry *s = container_of(view->original, struct ns_entry, view);
     if (view->policy != NULL && matches(user, view->policy))
         return view->policy;
     hmap_for_each (n, &s->routes) {
@@ -504,7 +550,7 @@ struct catalog_service *catalog_find_service(const struct catalog *c, struct str
 
 bool catalog_uses_mtls(const struct catalog *c)
 {
-    return c->mtls_domains > 0;
+    return c->mtls_domains + c->mtls_listeners > 0;
 }
 
 struct script_vm *catalog_vm(const struct catalog *c)

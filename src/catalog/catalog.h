@@ -1,5 +1,5 @@
-/* Catalog: a worker's in-memory copy of the namespaces, domains, services, routes and modules,
- * updated one resource at a time.
+/* Catalog: a worker's in-memory copy of the namespaces, domains, listeners, services, routes and
+ * modules, updated one resource at a time.
  *
  * Updates happen between request events. A matched request holds references to its route, service
  * and program only, and finishes with the versions that it started with. Resources may arrive in
@@ -14,6 +14,7 @@
 
 struct catalog;
 struct catalog_service;
+struct catalog_listeners;
 struct node_segment;
 struct policy;
 struct certificate;
@@ -64,6 +65,7 @@ const struct router *catalog_router(const struct catalog *c, struct str host);
 /* The part of a namespace that requests use. catalog_find_namespace() selects it like
  * catalog_router(). */
 struct catalog_namespace {
+    struct catalog_namespace *original; /* itself, unless this is a copy with a listener's router */
     struct router *router;
     struct node_series_handle series; /* per-namespace statistics */
     struct policy *policy;            /* for requests that match no route; may be NULL */
@@ -71,6 +73,17 @@ struct catalog_namespace {
 };
 struct catalog_namespace *catalog_find_namespace(const struct catalog *c, struct str host);
 const char *catalog_namespace_name(struct catalog_namespace *view);
+
+/* Returns a namespace by name, or NULL. */
+struct catalog_namespace *catalog_get_namespace(const struct catalog *c, struct str name);
+
+/* Sets *owner to the namespace whose domain claims host, or NULL; the pattern "*" claims none.
+ * Returns false if the work limit leaves that undecided. */
+bool catalog_find_owner(const struct catalog *c, struct str host, struct catalog_namespace **owner)
+    __attribute__((warn_unused_result));
+
+/* Returns the listeners (catalog/catalog_listeners.h). */
+struct catalog_listeners *catalog_listeners_of(const struct catalog *c);
 
 /* Returns true if host has no namespace because matching it exceeded the work limit. */
 bool catalog_hit_match_limit(const struct catalog *c, struct str host);
@@ -94,7 +107,7 @@ struct tls_client_ca *catalog_client_ca(const struct catalog *c, struct str host
 struct catalog_service *catalog_find_service(const struct catalog *c, struct str ns,
                                              struct str name);
 
-/* Returns true if any domain uses mTLS. */
+/* Returns true if any domain or listener uses mTLS. */
 bool catalog_uses_mtls(const struct catalog *c);
 
 /* Return the values passed to catalog_create(). */

@@ -123,7 +123,14 @@ struct change_host {
                         void *done_user);
 };
 
+/* The ports of this node, for listeners. */
+struct change_ports {
+    const struct model_strings *allowed; /* proxy.listener_ports; borrowed; NULL: none */
+    int64_t own[6];                      /* those that the configuration binds; 0: none */
+};
+
 struct change_options {
+    struct change_ports ports;
     bool default_namespace; /* "default" exists implicitly (disable_default_namespace is unset) */
     uint32_t conflict_retries;
     uint32_t pending_max; /* maximum of pending changes; further ones fail with UNAVAILABLE */

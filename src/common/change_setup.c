@@ -8,6 +8,11 @@ struct change_options change_setup_options(const struct config *c)
 {
     const struct config_limits *l = &c->limits;
     return (struct change_options){
+        .ports = {.allowed = &c->proxy.listener_ports,
+                  .own = {c->proxy.port, c->proxy.tls.enabled ? c->proxy.tls.port : 0,
+                          c->admin.enabled ? c->admin.port : 0,
+                          c->admin.tls.enabled ? c->admin.tls.port : 0, c->admin.health_port,
+                          c->test_server.enabled ? c->test_server.port : 0}},
         .default_namespace = !c->disable_default_namespace,
         .conflict_retries = CONFLICT_RETRIES,
         .pending_max = (uint32_t)l->changes_pending,

@@ -246,7 +246,8 @@ struct config {
         struct model_strings allowed_domains;
         struct model_strings module_env; /* environment variables visible to modules */
         struct model_strings redirect_https;
-        char *health_path; /* "": none */
+        struct model_strings listener_ports; /* validated: "8443" or "9000-9099" */
+        char *health_path;                   /* "": none */
         struct config_tls tls;
         bool enable_http2;
         bool enable_h2c;

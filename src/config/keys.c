@@ -9,6 +9,7 @@
 #include "config/text_checks.h"
 #include "encryption/keyring.h"
 #include "model/checks.h"
+#include "model/model_listener.h"
 #include "model/module_source.h"
 #include "model/rate.h"
 
@@ -196,6 +197,9 @@ const struct keys_key keys_all[] = {
     KEY("proxy.redirect_https", KEYS_STRINGS, proxy.redirect_https, .max = PATTERN_BYTES,
         .check = text_checks_host_pattern, .guards = true,
         .doc = "host patterns for which HTTP requests are redirected to HTTPS (307)"),
+    KEY("proxy.listener_ports", KEYS_STRINGS, proxy.listener_ports, .max = PATTERN_BYTES,
+        .check = model_listener_check_range,
+        .doc = "ports that listeners may bind, such as \"8443\" or \"9000-9099\"; empty: none"),
     KEY("proxy.strict_mode", KEYS_BOOL, proxy.strict_mode, .guards = true,
         .doc = "close the connection instead of responding 404 if no namespace serves the "
                "host"),

@@ -31,7 +31,7 @@ static const struct {
 } list_kinds[] = {
     {"namespaces", MODEL_NAMESPACE},   {"services", MODEL_SERVICE},   {"routes", MODEL_ROUTE},
     {"modules", MODEL_MODULE},         {"domains", MODEL_DOMAIN},     {"secrets", MODEL_SECRET},
-    {"collections", MODEL_COLLECTION}, {"documents", MODEL_DOCUMENT},
+    {"collections", MODEL_COLLECTION}, {"documents", MODEL_DOCUMENT}, {"listeners", MODEL_LISTENER},
 };
 
 /* An entry that was already seen, to detect duplicates. */
@@ -133,6 +133,9 @@ static const struct source {
     {MODEL_DOMAIN, {"certFile", "cert_file"}, "cert", {"cert"}},
     {MODEL_DOMAIN, {"keyFile", "key_file"}, "key", {"key"}},
     {MODEL_DOMAIN, {"clientCaFile", "client_ca_file"}, "clientCa", {"clientCa", "client_ca"}},
+    {MODEL_LISTENER, {"certFile", "cert_file"}, "cert", {"cert"}},
+    {MODEL_LISTENER, {"keyFile", "key_file"}, "key", {"key"}},
+    {MODEL_LISTENER, {"clientCaFile", "client_ca_file"}, "clientCa", {"clientCa", "client_ca"}},
     {MODEL_SERVICE, {"tlsCaFile", "tls_ca_file"}, "tlsCa", {"tlsCa", "tls_ca"}},
     {MODEL_SERVICE, {"tlsCertFile", "tls_cert_file"}, "tlsCert", {"tlsCert", "tls_cert"}},
     {MODEL_SERVICE, {"tlsKeyFile", "tls_key_file"}, "tlsKey", {"tlsKey", "tls_key"}},

@@ -133,8 +133,10 @@ struct exchange {
     struct str certificate;
     /* Server side: upstream connections pinned to the client connection; NULL without one. */
     struct client_pins *pins;
-    bool secure;    /* over TLS */
-    bool lacks_sni; /* server side, over TLS: the client sent no server name */
+    const char *server_name; /* server side: the client's SNI, valid until on_done; NULL: none */
+    uint16_t listener_port;  /* server side: see http_server_accept_on(); 0: none */
+    bool secure;             /* over TLS */
+    bool lacks_sni;          /* server side, over TLS: the client sent no server name */
     /* Client side: other requests delayed this one, so a timeout is not the peer's fault. */
     bool delayed;
     /* Server side, HTTP/2: idle timeout for the request body, which replaces the server's timeout

@@ -239,6 +239,7 @@ static bool accept_one(struct listener *l)
     const int error = errno;
     switch (error) {
     case EAGAIN:
+    case EINVAL: /* another process has shut the socket down */
         return false;
     case EMFILE:
     case ENFILE: {

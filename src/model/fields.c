@@ -8,6 +8,7 @@
 #include "model/backends.h"
 #include "model/checks.h"
 #include "model/expiry.h"
+#include "model/model_listener.h"
 #include "model/policies_checks.h"
 #include "model/rate.h"
 #include "model/route_match.h"
@@ -73,6 +74,19 @@ static const struct fields_choice grpc_web_modes[] = {
 };
 
 static const struct fields_choice proxy_protocols[] = {{"off", 0}, {"v1", 1}, {"v2", 2}, {NULL, 0}};
+static const struct fields_choice listener_protocols[] = {
+    {"http", MODEL_LISTENER_HTTP},
+    {"https", MODEL_LISTENER_HTTPS},
+    {"tls", MODEL_LISTENER_TLS},
+    {"tcp", MODEL_LISTENER_TCP},
+    {NULL, 0},
+};
+
+static const struct fields_choice tls_modes[] = {
+    {"passthrough", MODEL_LISTENER_PASSTHROUGH},
+    {"terminate", MODEL_LISTENER_TERMINATE},
+    {NULL, 0},
+};
 
 static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 0}};
 
@@ -521,6 +535,16 @@ static const struct fields_field route_fields[] = {
      .check = route_match_check_order,
      .since = 7,
      .doc = "among equally specific routes, the one whose text sorts first wins; kept if omitted"},
+    {.name = "listeners",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_KEEP_IF_OMITTED,
+     AT(route.listeners),
+     .max = MODEL_NAME_MAX,
+     .check = checks_name,
+     .since = 7,
+     .doc = "listeners that serve the route; omitted: unchanged; empty: proxy.port and "
+            "proxy.tls.port"},
     BOOL_FIELD("preserveHost", "preserve_host", route.preserve_host,
                .doc = "forward the client's Host header to the upstream"),
     BOOL_FIELD("stripPath", "strip_path", route.strip_path,
@@ -828,6 +852,102 @@ static const struct fields_field secret_fields[] = {
     TAGS_FIELD(secret.tags),
 };
 
+static const struct fields_field listener_fields[] = {
+    NAME_FIELD(listener.name, "listener"),
+    {.name = "port",
+     .type = FIELDS_INT,
+     .flags = FIELDS_REQUIRED,
+     AT(listener.port),
+     .min = 1,
+     .max = UINT16_MAX,
+     .since = 7,
+     .doc = "TCP port on the addresses of proxy.host, within proxy.listener_ports"},
+    {.name = "protocol",
+     .type = FIELDS_ENUM,
+     AT(listener.protocol),
+     .choices = listener_protocols,
+     .since = 7,
+     .doc = "what clients send: HTTP, HTTPS, TLS that is routed by SNI, or plain TCP"},
+    {.name = "hosts",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE,
+     AT(listener.hosts),
+     .max = HOST_MAX,
+     .check = model_listener_check_host,
+     .since = 7,
+     .doc = "host names or *.suffix; on a shared port the most specific one wins; empty: any "
+            "host"},
+    {.name = "namespaces",
+     .type = FIELDS_STRINGS,
+     .flags = FIELDS_REQUIRED | FIELDS_UNIQUE,
+     AT(listener.namespaces),
+     .max = MODEL_NAME_MAX,
+     .exclusive = "*",
+     .check = checks_name,
+     .since = 7,
+     .doc = "namespaces whose routes may attach and share its hosts, or \"*\" alone: every "
+            "namespace, each for the hosts of its own domains"},
+    {.name = "publicPort",
+     .alias = "public_port",
+     .type = FIELDS_INT,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(listener.public_port),
+     .max = UINT16_MAX,
+     .since = 7,
+     .doc = "port that clients connect to, for redirects and X-Forwarded-Port; 0: same as port"},
+    {.name = "tlsMode",
+     .alias = "tls_mode",
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(listener.tls_mode),
+     .choices = tls_modes,
+     .since = 7,
+     .doc = "with protocol tls: pass the TLS connection through, or decrypt it"},
+    {.name = "cert",
+     .type = FIELDS_STRING,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_PEM,
+     AT(listener.cert),
+     .max = SECRET_MAX,
+     .since = 7,
+     .doc = "PEM certificate chain, leaf first; for other names, those of domains are used"},
+    {.name = "key",
+     .type = FIELDS_STRING,
+     .output = FIELDS_REDACTED,
+     .flags = FIELDS_OMIT_UNSET,
+     AT(listener.key),
+     .max = SECRET_MAX,
+     .certificate = "cert",
+     .since = 7,
+     .doc = "PEM private key of cert"},
+    CONFIG_FILE_FIELD("certFile", "cert_file", pem_file),
+    CONFIG_FILE_FIELD("keyFile", "key_file", pem_file),
+    {.name = "clientCa",
+     .alias = "client_ca",
+     .type = FIELDS_STRING,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_PEM,
+     AT(listener.client_ca),
+     .max = SECRET_MAX,
+     .since = 7,
+     .doc = "PEM CA bundle that verifies client certificates (mTLS); CRLs in it are enforced"},
+    {.name = "clientCert",
+     .alias = "client_cert",
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(listener.client_cert),
+     .choices = client_certs,
+     .since = 7,
+     .doc = "whether a client certificate is required; an optional one is still verified"},
+    CONFIG_FILE_FIELD("clientCaFile", "client_ca_file", pem_file),
+    BOOL_FIELD("strictMethods", "strict_methods", listener.strict_methods,
+               .output = FIELDS_OMIT_EMPTY, .since = 7,
+               .doc = "respond 404 instead of 405 to other methods, and do not use GET routes "
+                      "for HEAD"),
+    TAGS_FIELD(listener.tags),
+};
+
 #define ROLES_FIELD(member)                                                                        \
     {                                                                                              \
         .name = "roles", .type = FIELDS_ROLES, .flags = FIELDS_REQUIRED, AT(member),               \
@@ -896,6 +1016,7 @@ static const struct fields_table tables[MODEL_ALL_COUNT] = {
     TABLE(MODEL_MODULE, module_fields),       TABLE(MODEL_COLLECTION, collection_fields),
     TABLE(MODEL_DOCUMENT, document_fields),   TABLE(MODEL_SECRET, secret_fields),
     TABLE(MODEL_USER, user_fields),           TABLE(MODEL_TOKEN, token_fields),
+    TABLE(MODEL_LISTENER, listener_fields),
 };
 
 struct fields_table fields_of(enum model_kind kind)

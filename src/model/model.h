@@ -1,4 +1,4 @@
-/* Resource model: the eight resource kinds, and accounts. One field table per kind (model/fields.h)
+/* Resource model: the nine resource kinds, and accounts. One field table per kind (model/fields.h)
  * drives decoding from JSON and YAML, defaults, validation, encoding, CLI help and the OpenAPI
  * document.
  *
@@ -42,7 +42,8 @@ enum {
     X(MODULE, "module")                                                                            \
     X(COLLECTION, "collection")                                                                    \
     X(DOCUMENT, "document")                                                                        \
-    X(SECRET, "secret")
+    X(SECRET, "secret")                                                                            \
+    X(LISTENER, "listener")
 
 /* Accounts of the admin API. They are not gateway configuration, so files, sets, exports, rollbacks
  * and modules exclude them. */
@@ -104,6 +105,32 @@ static inline int64_t model_domain_tier(const struct model_domain *d, size_t i)
 {
     return i < d->pattern_tiers.n ? d->pattern_tiers.v[i] : 0;
 }
+
+enum model_listener_protocol {
+    MODEL_LISTENER_HTTP,
+    MODEL_LISTENER_HTTPS,
+    MODEL_LISTENER_TLS,
+    MODEL_LISTENER_TCP,
+};
+
+enum model_listener_tls_mode { MODEL_LISTENER_PASSTHROUGH, MODEL_LISTENER_TERMINATE };
+
+/* model/model_listener.h has its functions. */
+struct model_listener {
+    char *name;
+    int64_t port;
+    int64_t public_port;             /* 0: same as port */
+    int64_t protocol;                /* enum model_listener_protocol */
+    int64_t tls_mode;                /* enum model_listener_tls_mode */
+    struct model_strings hosts;      /* exact or "*.suffix", in lower case; empty: any host */
+    struct model_strings namespaces; /* names, or exactly "*" */
+    char *cert;                      /* PEM text or "", like the next two */
+    char *key;
+    char *client_ca;
+    int64_t client_cert; /* enum model_client_cert */
+    bool strict_methods;
+    struct model_strings tags;
+};
 
 enum model_balance {
 #define BALANCER(symbol, name, uses_hash_key) MODEL_BALANCE_##symbol,
@@ -199,6 +226,7 @@ struct model_route {
     struct model_strings paths;
     struct model_strings methods; /* upper-case names, or exactly "*" */
     struct model_route_match match;
+    struct model_strings listeners; /* names; empty: proxy.port and proxy.tls.port */
     bool preserve_host;
     bool strip_path;
     bool raw_path;
@@ -328,6 +356,7 @@ struct model_resource {
         struct model_collection collection;
         struct model_document document;
         struct model_secret secret;
+        struct model_listener listener;
         struct model_user user;
         struct model_token token;
     };
@@ -369,7 +398,8 @@ const char *model_problems_code_name(enum model_problem_code code);
 
 void model_problems_finish(struct model_problems *ps);
 
-/* Identifies a resource. ns is empty for namespaces and accounts; name is the ID for documents. */
+/* Identifies a resource. ns is empty for namespaces, listeners and accounts; name is the ID for
+ * documents. */
 struct model_ref {
     enum model_kind kind;
     struct str ns;
@@ -392,7 +422,7 @@ static inline bool model_kind_is_account(enum model_kind kind)
 /* Returns true if resources of the kind belong to a namespace. */
 static inline bool model_kind_has_namespace(enum model_kind kind)
 {
-    return kind != MODEL_NAMESPACE && !model_kind_is_account(kind);
+    return kind != MODEL_NAMESPACE && kind != MODEL_LISTENER && !model_kind_is_account(kind);
 }
 
 /* The origin of an input, which determines the fields that it may have. */

@@ -156,7 +156,7 @@ enum roles_role roles_needed(const struct model_ref *ref, enum roles_access use,
     const struct str ns = ref->kind == MODEL_NAMESPACE ? ref->name : ref->ns;
     const bool account = model_kind_is_account(ref->kind);
     *everywhere = account || ns.len == 0;
-    if (account || (ref->kind == MODEL_NAMESPACE && use == ROLES_WRITE))
+    if (account || (!model_kind_has_namespace(ref->kind) && use == ROLES_WRITE))
         return ROLES_ADMIN;
     return use == ROLES_WRITE || ref->kind == MODEL_SECRET ? ROLES_EDITOR : ROLES_VIEWER;
 }
@@ -209,7 +209,7 @@ enum err_code roles_check(const json_t *roles, const struct model_ref *ref, enum
     const char *verb = use == ROLES_WRITE ? "change" : "read";
     if (roles_allow(roles, ref, use))
         return ERR_OK;
-    if (everywhere && !model_kind_is_account(ref->kind)) {
+    if (everywhere && !model_kind_is_account(ref->kind) && ref->kind != MODEL_LISTENER) {
         (void)snprintf(what, sizeof(what), "%s %ss", verb, model_kind_name(ref->kind));
         return deny_everywhere(roles, needed, what, ", or name a namespace of yours", e);
     }

@@ -2,8 +2,8 @@
  * namespaces that are not listed.
  *
  * Viewers read everything but secrets. Editors also write. Admins of a namespace also change the
- * namespace itself. An admin of "*" may do everything, including managing users, tokens and the
- * server. */
+ * namespace itself. An admin of "*" may do everything, including managing users, tokens,
+ * listeners and the server. */
 #ifndef MODEL_ROLES_H
 #define MODEL_ROLES_H
 

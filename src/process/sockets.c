@@ -171,12 +171,46 @@ enum err_code sockets_bind(struct sockets *s, struct launch *l, struct err *e)
     return code;
 }
 
+enum err_code sockets_bind_port(const struct config *c, uint16_t port, int fds[CONFIG_HOSTS_MAX],
+                                struct err *e)
+{
+    const struct model_strings *hosts = &c->proxy.hosts;
+    for (size_t h = 0; h < hosts->n; h++) {
+        const struct listener_address address = {
+            .host = str_of(hosts->v[h]), .only_v6 = has_v4(hosts), .port = port};
+        const enum err_code code = listener_bind(&address, &fds[h], e);
+        if (code == ERR_OK)
+            continue;
+        while (h-- > 0) {
+            (void)close(fds[h]);
+            fds[h] = -1;
+        }
+        return code;
+    }
+    return ERR_OK;
+}
+
+uint16_t sockets_port(int fd)
+{
+    int64_t port = 0;
+    return fd >= 0 && bound_port(fd, &port, NULL) ? (uint16_t)port : 0;
+}
+
 /* Numbers of the control-only socket groups in the control process, after the fixed descriptors. */
 enum {
     CONTROL_ADMIN_MORE = LAUNCH_FD_PROXY,
     CONTROL_HEALTH = CONTROL_ADMIN_MORE + SOCKETS_HEALTH - SOCKETS_ADMIN_MORE,
     CONTROL_ADMIN_TLS = CONTROL_HEALTH + CONFIG_HOSTS_MAX,
+    CONTROL_CHANNEL = CONTROL_ADMIN_TLS + CONFIG_HOSTS_MAX,
 };
+
+/* A worker has its port channel under a number that only the control process uses otherwise. */
+enum { WORKER_CHANNEL = LAUNCH_FD_CONTROL };
+
+int sockets_of_channel(enum launch_role role)
+{
+    return role == LAUNCH_WORKER ? WORKER_CHANNEL : CONTROL_CHANNEL;
+}
 
 /* Copies descriptors up to the first unset one. */
 static size_t copy_fds(int *to, const int *from, size_t max)
@@ -196,9 +230,10 @@ size_t sockets_for(const struct sockets *s, enum launch_role role, int *fds)
                (SOCKETS_READY - SOCKETS_ADMIN_MORE) * sizeof(fds[0]));
         memcpy(fds + CONTROL_ADMIN_TLS, s->fds + SOCKETS_ADMIN_TLS,
                CONFIG_HOSTS_MAX * sizeof(fds[0]));
-        return CONTROL_ADMIN_TLS + CONFIG_HOSTS_MAX;
+        fds[CONTROL_CHANNEL] = s->fds[SOCKETS_CONTROL_CHANNEL + 1];
+        return CONTROL_CHANNEL + 1;
     }
-    fds[LAUNCH_FD_CONTROL] = -1;
+    fds[WORKER_CHANNEL] = s->fds[SOCKETS_WORKER_CHANNEL + 1];
     fds[LAUNCH_FD_LOCK] = -1;
     fds[LAUNCH_FD_ADMIN] = -1;
     fds[LAUNCH_FD_TEST] = -1;

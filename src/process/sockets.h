@@ -5,6 +5,7 @@
 
 #include <stddef.h>
 
+#include "model/model_listener.h"
 #include "process/launch.h"
 
 /* Layout after the fixed descriptors: the workers' sockets for the first proxy.host address, then
@@ -16,7 +17,11 @@ enum {
     SOCKETS_READY = SOCKETS_HEALTH + CONFIG_HOSTS_MAX, /* server/supervisor/readiness.h */
     SOCKETS_TLS, /* per worker, laid out like those of proxy.port */
     SOCKETS_ADMIN_TLS = SOCKETS_TLS + LAUNCH_WORKERS_MAX * CONFIG_HOSTS_MAX,
-    SOCKETS_MAX = SOCKETS_ADMIN_TLS + CONFIG_HOSTS_MAX,
+    /* Both ends of the two port channels (process/port_channel.h). The supervisor's is first. */
+    SOCKETS_CONTROL_CHANNEL = SOCKETS_ADMIN_TLS + CONFIG_HOSTS_MAX,
+    SOCKETS_WORKER_CHANNEL = SOCKETS_CONTROL_CHANNEL + 2,
+    SOCKETS_PORTS = SOCKETS_WORKER_CHANNEL + 2, /* of listeners: CONFIG_HOSTS_MAX for each port */
+    SOCKETS_MAX = SOCKETS_PORTS + MODEL_LISTENER_PORTS_MAX * CONFIG_HOSTS_MAX,
 };
 
 struct sockets {
@@ -43,6 +48,16 @@ size_t sockets_of_tls(const struct launch *l, uint32_t worker, int fds[CONFIG_HO
 size_t sockets_of_admin(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
 size_t sockets_of_admin_tls(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
 size_t sockets_of_health(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
+
+/* In a child: returns its end of the port channel. */
+int sockets_of_channel(enum launch_role role);
+
+/* Binds a listener's port on every address of proxy.host, or on none. Fills fds from the start. */
+enum err_code sockets_bind_port(const struct config *c, uint16_t port, int fds[CONFIG_HOSTS_MAX],
+                                struct err *e) __attribute__((warn_unused_result));
+
+/* Returns the port that fd is bound to, or 0. */
+uint16_t sockets_port(int fd);
 
 /* Formats "127.0.0.1:80, [::1]:80", with prefix before each address. The caller frees the
  * result. */

@@ -7,6 +7,7 @@
 #include "codec/url.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
+#include "proxy/proxy_listener.h"
 
 /* One policy of a route. */
 struct entry {
@@ -201,7 +202,7 @@ void proxy_policy_find(struct proxy_request *r)
     bool has_query = false;
     if (r->policy != NULL || r->route != NULL || !needs_error_headers(r))
         return;
-    struct catalog_namespace *ns = catalog_find_namespace(r->proxy->catalog, head->host);
+    struct catalog_namespace *ns = proxy_listener_namespace(r);
     if (ns == NULL)
         return;
     url_split_target(head->target, &raw, &query, &has_query);

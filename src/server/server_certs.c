@@ -5,12 +5,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalog/catalog.h"
+#include "catalog/catalog_listeners.h"
 #include "codec/json/json.h"
 #include "codec/x509/certificate.h"
 #include "http/tls/tls.h"
 
 struct server_certs {
-    struct tls_context *context;
+    const struct launch *launch;
+    struct tls_context *context;              /* NULL until needed */
     const struct catalog *catalog;            /* NULL: none yet */
     server_certs_challenge_fn find_challenge; /* NULL: ACME challenges are not served */
     void *challenge_user;
@@ -37,6 +39,31 @@ static struct tls_client_ca *trust(void *user, struct str name)
 {
     const struct server_certs *i = user;
     return i->catalog != NULL ? catalog_client_ca(i->catalog, name) : NULL;
+}
+
+/* A listener's own certificate comes first, unless only another one is valid for the name. */
+static struct certificate *choose_for_port(void *user, uint16_t port, struct str name)
+{
+    const struct server_certs *i = user;
+    const struct catalog_listener *l =
+        catalog_listeners_find(catalog_listeners_of(i->catalog), port, name);
+    if (l == NULL)
+        return NULL;
+    struct certificate *own = catalog_listeners_certificate(l);
+    if (own == NULL)
+        return choose(user, name);
+    char *host = mem_dup(name.p, name.len);
+    struct certificate *other =
+        name.len > 0 && !certificate_matches_host(own, host) ? choose(user, name) : NULL;
+    const bool is_better = other != NULL && certificate_matches_host(other, host);
+    free(host);
+    return is_better ? other : own;
+}
+
+static struct tls_client_ca *trust_for_port(void *user, uint16_t port, struct str name)
+{
+    const struct server_certs *i = user;
+    return catalog_listeners_client_ca(catalog_listeners_of(i->catalog), port, name);
 }
 
 static struct certificate *acme_certificate(void *user, struct str name)
@@ -67,20 +94,23 @@ void server_certs_set_default(struct server_certs *i, struct str cert, struct st
     i->fallback = read;
 }
 
+static struct server_certs *create(const struct launch *l, const struct config_tls *tls)
+{
+    struct server_certs *i = mem_calloc(1, sizeof(*i));
+    i->launch = l;
+    if (tls->enabled)
+        server_certs_set_default(i, str_of(tls->cert), str_of(tls->key));
+    return i;
+}
+
 struct server_certs *server_certs_create(const struct launch *l, const struct config_tls *tls)
 {
-    if (!tls->enabled)
-        return NULL;
-    struct server_certs *i = mem_calloc(1, sizeof(*i));
-    server_certs_set_default(i, str_of(tls->cert), str_of(tls->key));
-    const struct tls_server_options options = {.select_certificate = choose,
-                                               .acme_certificate = acme_certificate,
-                                               .client_ca = trust,
-                                               .user = i,
-                                               .ticket_secret = str_of(l->token),
-                                               .http2 = l->config->proxy.enable_http2};
-    i->context = tls_context_for_server(&options);
-    return i;
+    return tls->enabled ? create(l, tls) : NULL;
+}
+
+struct server_certs *server_certs_create_for_proxy(const struct launch *l)
+{
+    return create(l, &l->config->proxy.tls);
 }
 
 void server_certs_destroy(struct server_certs *i)
@@ -102,7 +132,18 @@ void server_certs_follow(struct server_certs *i, const struct catalog *catalog,
     i->challenge_user = user;
 }
 
-struct tls_context *server_certs_context(const struct server_certs *i)
+struct tls_context *server_certs_context(struct server_certs *i)
 {
-    return i != NULL ? i->context : NULL;
+    if (i == NULL || i->context != NULL)
+        return i != NULL ? i->context : NULL;
+    const struct tls_server_options options = {.select_certificate = choose,
+                                               .acme_certificate = acme_certificate,
+                                               .client_ca = trust,
+                                               .port_certificate = choose_for_port,
+                                               .port_client_ca = trust_for_port,
+                                               .user = i,
+                                               .ticket_secret = str_of(i->launch->token),
+                                               .http2 = i->launch->config->proxy.enable_http2};
+    i->context = tls_context_for_server(&options);
+    return i->context;
 }

@@ -12,6 +12,8 @@ struct tls_context;
 
 /* tls is proxy.tls or admin.tls of l. Returns NULL if it is disabled. */
 struct server_certs *server_certs_create(const struct launch *l, const struct config_tls *tls);
+/* For proxy.tls and the listeners. Never returns NULL. */
+struct server_certs *server_certs_create_for_proxy(const struct launch *l);
 void server_certs_destroy(struct server_certs *i); /* i may be NULL */
 
 /* Replaces the default certificate (PEM; empty: none) for new connections. i may be NULL. */
@@ -25,7 +27,7 @@ typedef json_t *(*server_certs_challenge_fn)(void *user, struct str name);
 void server_certs_follow(struct server_certs *i, const struct catalog *catalog,
                          server_certs_challenge_fn find_challenge, void *user);
 
-/* Returns the context for http_server_options.tls, or NULL if i is NULL. */
-struct tls_context *server_certs_context(const struct server_certs *i);
+/* Returns the context for http_server_options.tls, or NULL if i is NULL. The first call creates it. */
+struct tls_context *server_certs_context(struct server_certs *i);
 
 #endif

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { withServers } from '../../tests/e2e/lib/cluster.mjs';
-import { BIN, until } from '../../tests/e2e/lib/gateway.mjs';
+import { BIN, freePort, until } from '../../tests/e2e/lib/gateway.mjs';
 
 // Labels with a fixed set of values, which the reference lists.
 const ENUMERATED = ['result', 'limit', 'protocol', 'error_value'];
@@ -49,13 +49,16 @@ function parseMetrics(text) {
 }
 
 // Some metrics exist only once there is something to report. So this node is in a cluster, has a
-// certificate, proxies a request through a module, and has the circuit breaker disable a route.
+// certificate and a listener, proxies a request through a module, and has the circuit breaker
+// disable a route.
 async function runNode(servers) {
+    const port = await freePort();
     const node = await servers.node('a', undefined, {
-        proxy: { tls: { port: 0, auto_generate: true } },
+        proxy: { tls: { port: 0, auto_generate: true }, listener_ports: [String(port)] },
         test_server: { port: 0 },
         limits: { module_stops_max: 1 },
     });
+    await node.put('listener', { name: 'more', port, namespaces: ['default'] });
     await node.put('service', { name: 'echo', urls: [`http://127.0.0.1:${node.testPort}`] });
     await node.module('pass', 'export const requestModifier = () => {};');
     await node.module('spin', 'export const requestModifier = () => { for (;;); };');

@@ -8,9 +8,11 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "catalog/catalog.h"
+#include "catalog/catalog_listeners.h"
 #include "catalog/catalog_preflight.h"
 #include "catalog/catalog_route.h"
 #include "codec/json/json.h"
+#include "model/model_listener.h"
 #include "model/policies.h"
 #include "policy/policy_type.h"
 #include "route/route_explain.h"
@@ -23,6 +25,7 @@ struct job {
     struct store_read *read;
     const struct explain_input *input;
     struct catalog *catalog;
+    const char *listener; /* of the URL's port and host; NULL: none */
     uint64_t deadline_ns;
     enum model_kind kind;               /* being loaded */
     VEC_OF(const struct model_route *); /* those with the path; the catalog owns them */
@@ -78,7 +81,10 @@ static bool put_route(void *user, struct str key, struct str value)
     struct job *j = user;
     struct model_resource *r = decode(j, value);
     (void)key;
-    if (r != NULL && route_explain_has_path(&r->route, j->input->path)) {
+    const bool is_served =
+        r != NULL && (j->listener != NULL ? model_listener_has_route(j->listener, &r->route)
+                                          : r->route.listeners.n == 0);
+    if (is_served && route_explain_has_path(&r->route, j->input->path)) {
         vec_push(j, &r->route);
         catalog_put(j->catalog, r);
     } else {
@@ -191,6 +197,30 @@ static json_t *explain(const struct job *j, const struct router *router, const c
     return out;
 }
 
+/* Returns NULL if the caller may not read the namespace of the result. */
+static json_t *explain_listener(struct job *j)
+{
+    const struct http_head *head = &j->input->head;
+    const struct catalog_listeners *all = catalog_listeners_of(j->catalog);
+    const struct catalog_listener *l = catalog_listeners_find(all, j->input->port, head->host);
+    struct catalog_namespace *ns =
+        l != NULL ? catalog_listeners_namespace(l, head->host, j->input->path) : NULL;
+    if (ns == NULL)
+        return create_result(j, "no_namespace", head->method);
+    const struct model_listener *model = catalog_listeners_model(l);
+    const char *name = catalog_namespace_name(ns);
+    bool is_readable = false;
+    j->listener = model->name;
+    const bool is_open = model_listener_is_open(model);
+    for (size_t i = 0; i < model->namespaces.n; i++)
+        is_readable |= may_read(j, str_of(is_open ? name : model->namespaces.v[i]));
+    if (!is_readable)
+        return NULL;
+    for (size_t i = 0; i < model->namespaces.n; i++)
+        load(j, MODEL_ROUTE, str_of(is_open ? name : model->namespaces.v[i]), put_route);
+    return explain(j, catalog_listeners_router(all, j->input->port, head->host), name);
+}
+
 /* Returns NULL if the caller may not read the namespace. */
 static json_t *explain_host(struct job *j)
 {
@@ -198,6 +228,9 @@ static json_t *explain_host(struct job *j)
     load(j, MODEL_NAMESPACE, STR(""), put_any);
     load(j, MODEL_DOMAIN, STR(""), put_any);
     load(j, MODEL_ROUTE, STR("default"), put_first); /* the fallback depends on having one */
+    load(j, MODEL_LISTENER, STR(""), put_any);
+    if (catalog_listeners_has_port(catalog_listeners_of(j->catalog), j->input->port))
+        return explain_listener(j);
     struct catalog_namespace *ns = catalog_find_namespace(j->catalog, head->host);
     if (ns == NULL) {
         const bool is_undecided = catalog_hit_match_limit(j->catalog, head->host);

@@ -142,7 +142,7 @@ static void report_unknown_key(const char *path, const char *name, struct model_
     static const char *const known[] = {"set",         "plan",      "prune",     "allowEmpty",
                                         "takeOver",    "adopt",     "resources", "namespaces",
                                         "domains",     "services",  "routes",    "modules",
-                                        "collections", "documents", "secrets"};
+                                        "collections", "documents", "secrets",   "listeners"};
     const struct str shown = utf8_cut(str_of(name), SHOWN_MAX);
     struct suggestion n;
     suggestion_init(&n, str_of(name));

@@ -36,6 +36,7 @@
 #include "admin/status/admin_events.h"
 #include "admin/status/admin_health.h"
 #include "admin/status/admin_info.h"
+#include "admin/status/admin_listeners.h"
 #include "admin/status/admin_logs.h"
 #include "admin/status/admin_stats.h"
 #include "admin/status/admin_stats_history.h"
@@ -132,6 +133,7 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/credential",
      {.post = admin_credential_create, .authorize = admin_authz_any_editor, .idempotent = true}},
     {"/api/v1/backup", {.get = admin_backup_create, .checks_access = true}},
+    {"/api/v1/listener-status", {.get = admin_listeners_status}},
     {"/api/v1/encryption", {.get = admin_encryption_get}},
     {"/api/v1/cluster/status", {.get = admin_cluster_status}},
     {"/api/v1/cluster/join",

@@ -42,6 +42,7 @@
 #include "change/validate/change_compile.h"
 #include "change/validate/change_effects.h"
 #include "change/validate/change_hosts.h"
+#include "change/validate/change_listeners.h"
 #include "change/validate/change_match.h"
 #include "change/validate/change_parts.h"
 #include "change/validate/change_policies.h"
@@ -315,6 +316,8 @@ static void check_hosts(struct change *c)
         change_match_check_hosts(&request);
     if (c->result.error.code == ERR_OK)
         change_policies_check_new_targets(&request);
+    if (c->result.error.code == ERR_OK)
+        change_listeners_check(&request, &c->sink->options.ports, c->sink->facts);
 }
 
 /* Validates the request. The result is an error, problems, or a plan. */

@@ -28,6 +28,8 @@ static struct str scope_of(const struct change_part *e)
 {
     if (e->ref.kind == MODEL_DOCUMENT || model_kind_is_account(e->ref.kind))
         return e->key;
+    if (e->ref.kind == MODEL_LISTENER)
+        return STR("\0listeners");
     return e->ref.kind == MODEL_NAMESPACE ? e->ref.name : e->ref.ns;
 }
 

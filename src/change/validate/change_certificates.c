@@ -103,13 +103,15 @@ static const char *ca_of(const struct model_resource *r)
 {
     if (r == NULL)
         return "";
+    if (r->kind == MODEL_LISTENER)
+        return r->listener.client_ca;
     return r->kind == MODEL_DOMAIN ? r->domain.client_ca : r->service.tls_ca;
 }
 
 static void check_crls(const struct change_hosts_request *r, const struct change_part *part)
 {
     struct certificate_crl_report report;
-    const char *field = part->ref.kind == MODEL_DOMAIN ? "clientCa" : "tlsCa";
+    const char *field = part->ref.kind == MODEL_SERVICE ? "tlsCa" : "clientCa";
     certificate_crl_check(str_of(ca_of(part->resource)), now_wall_ms(), &report);
     if (report.problem[0] == '\0')
         return;
@@ -132,7 +134,8 @@ void change_certificates_check(const struct change_hosts_request *r)
             set_restricted(r, part);
             check_names(r, part);
         }
-        if (is_domain || change_part_is(part, CHANGE_PUT, MODEL_SERVICE))
+        if (is_domain || change_part_is(part, CHANGE_PUT, MODEL_SERVICE) ||
+            change_part_is(part, CHANGE_PUT, MODEL_LISTENER))
             check_crls(r, part);
     }
 }

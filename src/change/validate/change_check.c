@@ -15,6 +15,7 @@
 #include "change/validate/change_policies.h"
 #include "change/validate/change_versions.h"
 #include "model/backends.h"
+#include "model/model_listener.h"
 #include "model/policies.h"
 #include "model/route_match.h"
 #include "route/host_pattern.h"
@@ -330,7 +331,7 @@ static void check_delete(struct check *c, const struct change_part *e, struct us
     if (e->ref.kind == MODEL_NAMESPACE) {
         for (int kind = 0; kind < MODEL_KIND_COUNT; kind++) {
             scope.kind = (enum model_kind)kind;
-            if (scope.kind != MODEL_NAMESPACE)
+            if (model_kind_has_namespace(scope.kind))
                 change_view_each(c->view, &scope, count_remaining, u);
         }
         check_remaining(c, e, u);
@@ -354,7 +355,7 @@ static bool methods_overlap(const struct model_route *a, const struct model_rout
     for (size_t i = 0; i < a->methods.n; i++) {
         for (size_t j = 0; j < b->methods.n; j++)
             if (strcmp(a->methods.v[i], b->methods.v[j]) == 0)
-                return route_match_conflict(a, b);
+                return route_match_conflict(a, b) && model_listener_routes_meet(a, b);
     }
     return false;
 }

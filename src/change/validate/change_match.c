@@ -94,7 +94,8 @@ static void check_host(struct survey *s, const struct change_part *part, size_t 
 static bool needs_check(const struct change_hosts_request *r, const struct change_part *part)
 {
     return change_part_is(part, CHANGE_PUT, MODEL_ROUTE) &&
-           part->resource->route.match.hosts.n > 0 && change_hosts_is_written(r, part);
+           part->resource->route.listeners.n == 0 && part->resource->route.match.hosts.n > 0 &&
+           change_hosts_is_written(r, part);
 }
 
 /* The index has only the stored domains, so a request that changes domains is not checked. */

@@ -11,12 +11,14 @@
 static unsigned rank(const struct change_part *e)
 {
     static const unsigned PUT_RANKS[MODEL_ALL_COUNT] = {
-        [MODEL_NAMESPACE] = 4, [MODEL_COLLECTION] = 5, [MODEL_SERVICE] = 6,   [MODEL_MODULE] = 7,
-        [MODEL_ROUTE] = 8,     [MODEL_DOMAIN] = 9,     [MODEL_DOCUMENT] = 10, [MODEL_SECRET] = 11,
+        [MODEL_NAMESPACE] = 4, [MODEL_COLLECTION] = 5, [MODEL_SERVICE] = 6,
+        [MODEL_MODULE] = 7,    [MODEL_ROUTE] = 8,      [MODEL_DOMAIN] = 9,
+        [MODEL_DOCUMENT] = 10, [MODEL_SECRET] = 11,    [MODEL_LISTENER] = 5,
     };
     static const unsigned DELETE_RANKS[MODEL_ALL_COUNT] = {
-        [MODEL_ROUTE] = 0,    [MODEL_DOMAIN] = 1,  [MODEL_DOCUMENT] = 2,    [MODEL_SECRET] = 3,
-        [MODEL_SERVICE] = 12, [MODEL_MODULE] = 13, [MODEL_COLLECTION] = 14, [MODEL_NAMESPACE] = 15,
+        [MODEL_ROUTE] = 0,       [MODEL_DOMAIN] = 1,     [MODEL_DOCUMENT] = 2,
+        [MODEL_SECRET] = 3,      [MODEL_SERVICE] = 12,   [MODEL_MODULE] = 13,
+        [MODEL_COLLECTION] = 14, [MODEL_NAMESPACE] = 15, [MODEL_LISTENER] = 14,
     };
     return e->command == CHANGE_PUT ? PUT_RANKS[e->ref.kind] : DELETE_RANKS[e->ref.kind];
 }

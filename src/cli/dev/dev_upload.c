@@ -31,9 +31,9 @@ struct dev_upload {
 };
 
 /* Referenced kinds come first. */
-static const enum model_kind ORDER[] = {MODEL_NAMESPACE, MODEL_SECRET,  MODEL_COLLECTION,
-                                        MODEL_SERVICE,   MODEL_MODULE,  MODEL_ROUTE,
-                                        MODEL_DOMAIN,    MODEL_DOCUMENT};
+static const enum model_kind ORDER[] = {MODEL_NAMESPACE, MODEL_SECRET, MODEL_COLLECTION,
+                                        MODEL_SERVICE,   MODEL_MODULE, MODEL_LISTENER,
+                                        MODEL_ROUTE,     MODEL_DOMAIN, MODEL_DOCUMENT};
 
 struct dev_upload *dev_upload_create(struct client *c, const char *ns)
 {
@@ -216,7 +216,7 @@ static enum exit_status send_list(struct upload_pass *pass, enum model_kind kind
         json_t *entry = json_copy(given);
         pass->source =
             kind == MODEL_MODULE ? json_string_value(json_array_get(f->sources, i)) : NULL;
-        if (kind != MODEL_NAMESPACE && json_object_get(entry, "namespace") == NULL &&
+        if (model_kind_has_namespace(kind) && json_object_get(entry, "namespace") == NULL &&
             pass->u->ns != NULL)
             (void)json_object_set_new(entry, "namespace", json_string(pass->u->ns));
         if (status == EXIT_STATUS_OK)

@@ -15,10 +15,12 @@
 #include "cli/resource/resource_input.h"
 #include "cli/resource/run_action.h"
 #include "cli/resource/schedule_action.h"
+#include "cli/resource/status_action.h"
 
 const struct action *const action_table[] = {
-    &create_action,  &delete_action, &list_action, &get_action,      &patch_action,   &edit_action,
-    &promote_action, &purge_action,  &run_action,  &schedule_action, &explain_action, NULL};
+    &create_action,  &delete_action,  &list_action,  &get_action, &patch_action,
+    &edit_action,    &promote_action, &purge_action, &run_action, &schedule_action,
+    &explain_action, &status_action,  NULL};
 
 const struct action *action_table_find(const char *name)
 {

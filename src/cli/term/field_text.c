@@ -87,7 +87,8 @@ static bool add_default(struct buf *b, const struct fields_field *f)
         return buf_addf(b, "; default %s", fields_choice_text(f, f->default_int));
     if (f->type == FIELDS_DURATION)
         return buf_add(b, STR("; default ")) && field_text_duration(b, f->default_int);
-    return f->type != FIELDS_INT || buf_addf(b, "; default %lld", (long long)f->default_int);
+    return f->type != FIELDS_INT || (f->flags & FIELDS_REQUIRED) != 0 ||
+           buf_addf(b, "; default %lld", (long long)f->default_int);
 }
 
 bool field_text_describe(struct buf *b, const struct fields_field *f)

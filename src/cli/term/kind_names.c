@@ -12,6 +12,7 @@ static const struct {
     [MODEL_COLLECTION] = {"col", "manage document collections and their optional JSON Schemas"},
     [MODEL_DOCUMENT] = {"doc", "manage documents, the data that modules read and write"},
     [MODEL_SECRET] = {"sec", "manage secrets for modules, write-only in the API"},
+    [MODEL_LISTENER] = {"lis", "manage listeners, the ports that are opened at run time"},
     [MODEL_USER] = {"usr", "manage admin API users"},
     [MODEL_TOKEN] = {"tok", "manage admin API tokens"},
 };

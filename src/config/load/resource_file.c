@@ -189,9 +189,11 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     json_t *documents = add_placeholders(json_object_get(lists, "documents"));
     json_t *of_domains = take_certificates(MODEL_DOMAIN, json_object_get(lists, "domains"));
     json_t *of_services = take_certificates(MODEL_SERVICE, json_object_get(lists, "services"));
+    json_t *of_listeners = take_certificates(MODEL_LISTENER, json_object_get(lists, "listeners"));
     ret->lists = resources_load(lists, dir, "default", r);
     restore_certificates(MODEL_DOMAIN, json_object_get(ret->lists, "domains"), of_domains);
     restore_certificates(MODEL_SERVICE, json_object_get(ret->lists, "services"), of_services);
+    restore_certificates(MODEL_LISTENER, json_object_get(ret->lists, "listeners"), of_listeners);
     remove_placeholders(json_object_get(ret->lists, "secrets"), secrets);
     remove_placeholders(json_object_get(ret->lists, "documents"), documents);
     r->lines = NULL;

@@ -102,7 +102,7 @@ static enum http_conn_turn step_head(struct h1_server *h)
     struct http_conn *c = h->conn;
     if (c->wire.in.len == 0) {
         const enum http_conn_turn turn = http_conn_read_or_close(c);
-        if (turn == HTTP_CONN_PARKED && c->shared->draining && c->step == HTTP_CONN_SERVE &&
+        if (turn == HTTP_CONN_PARKED && http_conn_is_draining(c) && c->step == HTTP_CONN_SERVE &&
             !c->wire.sock.readable && !expects_request(c))
             return close_now(h, false);
         return turn;
@@ -130,8 +130,8 @@ static void begin_head(struct h1_server *h)
     h->step = H1_SERVER_HEAD;
     h->head_began = false;
     http_conn_set_wait(h->conn, HTTP_CONN_WAIT_REQUEST,
-                       h->conn->shared->draining ? HTTP_CONN_DRAIN_GRACE_MS
-                                                 : options_of(h)->idle_timeout_ms);
+                       http_conn_is_draining(h->conn) ? HTTP_CONN_DRAIN_GRACE_MS
+                                                      : options_of(h)->idle_timeout_ms);
 }
 
 /* EXCHANGE */

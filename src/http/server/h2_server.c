@@ -147,7 +147,7 @@ static enum http_conn_turn run(struct http_conn *c)
         return abort_session(h, EXCHANGE_PEER_CLOSED);
     if (session->state == H2_SESSION_CLOSED)
         return abort_session(h, EXCHANGE_PROTOCOL);
-    if (c->shared->draining || (c->shared->retired && session->count > 0))
+    if (http_conn_is_draining(c) || (c->shared->retired && session->count > 0))
         h2_session_start_shutdown(session);
     if (session->count > 0) /* before they run: they may finish at once */
         update_timer(h);

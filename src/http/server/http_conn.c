@@ -127,7 +127,9 @@ void http_conn_set_client_info(struct http_conn *c, struct exchange *x)
 {
     const bool has_client_ca = c->secure && c->wire.tls->client_ca != NULL;
     x->pins = &c->pins;
-    x->lacks_sni = c->secure && tls_server_name(c->wire.tls) == NULL;
+    x->listener_port = c->port;
+    x->server_name = c->secure ? tls_server_name(c->wire.tls) : NULL;
+    x->lacks_sni = c->secure && x->server_name == NULL;
     x->client_ca = has_client_ca ? c->wire.tls->client_ca : NULL;
     x->certificate = has_client_ca ? tls_client_certificate(c->wire.tls) : (struct str){0};
 }
@@ -178,8 +180,10 @@ static void begin(struct http_conn *c)
     http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST, options_of(c)->header_timeout_ms);
     const bool allows_h2c = options_of(c)->allow_h2c;
     c->step = c->secure ? HTTP_CONN_HANDSHAKE : allows_h2c ? HTTP_CONN_DETECT : HTTP_CONN_SERVE;
-    if (c->secure)
-        http_wire_accept(&c->wire, options_of(c)->tls);
+    if (c->secure) {
+        http_wire_accept(&c->wire, c->tls);
+        c->wire.tls->port = c->port;
+    }
 }
 
 bool http_conn_awaits_first_request(const struct http_conn *c)
@@ -233,7 +237,7 @@ static enum http_conn_turn step_detect(struct http_conn *c)
     const bool is_http2 = h2_receive_is_preface(in);
     if (in.len == 0 || (is_http2 && in.len < H2_RECEIVE_PREFACE.len)) {
         const enum http_conn_turn turn = http_conn_read_or_close(c);
-        if (turn == HTTP_CONN_PARKED && c->shared->draining && c->step == HTTP_CONN_DETECT &&
+        if (turn == HTTP_CONN_PARKED && http_conn_is_draining(c) && c->step == HTTP_CONN_DETECT &&
             !c->wire.sock.readable)
             http_conn_close(c, false);
         return turn;
@@ -266,7 +270,7 @@ static enum http_conn_turn step_preface(struct http_conn *c)
         break;
     }
     const enum http_conn_turn turn = http_conn_read_or_close(c);
-    if (turn == HTTP_CONN_PARKED && c->shared->draining && c->step == HTTP_CONN_PREFACE &&
+    if (turn == HTTP_CONN_PARKED && http_conn_is_draining(c) && c->step == HTTP_CONN_PREFACE &&
         !c->wire.sock.readable)
         http_conn_close(c, false);
     return turn;
@@ -425,7 +429,7 @@ static void on_timer(struct timeout *t)
     struct http_conn *c = container_of(t, struct http_conn, timer);
     const enum http_conn_wait wait = c->wait;
     c->wait = HTTP_CONN_WAIT_NOTHING;
-    if (c->step == HTTP_CONN_HANDSHAKE && !c->shared->draining)
+    if (c->step == HTTP_CONN_HANDSHAKE && !http_conn_is_draining(c))
         report_failed_handshake(c, TLS_FAILURES_TIMEOUT);
     if (c->step != HTTP_CONN_SERVE || !c->protocol->on_timeout(c, wait))
         http_conn_close(c, false);
@@ -461,7 +465,9 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
                    2 * (size_t)BUF_POOL_BLOCK + shared->options->limits.head_max);
     ilist_push(&shared->connections, &c->node);
     shared->stats->connections++;
-    c->secure = mode->secure;
+    c->secure = mode->tls != NULL;
+    c->tls = mode->tls;
+    c->port = mode->port;
     client_pins_init(&c->pins);
     c->pins.prefaces.sock = &c->wire.sock;
     h1_server_begin(c);
@@ -491,7 +497,8 @@ struct http_conn *http_conn_of(struct ilist_node *node)
 
 void http_conn_drain(struct http_conn *c)
 {
-    assert(c->shared->draining);
+    c->draining = true;
+    c->h1.s.last = &c->draining;
     if (c->step == HTTP_CONN_HANDSHAKE)
         http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST, HTTP_CONN_DRAIN_GRACE_MS);
     else if (c->step == HTTP_CONN_SERVE)

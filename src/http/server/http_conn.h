@@ -102,20 +102,29 @@ struct http_conn {
     bool served;        /* a complete request was received before */
     bool peer_known;
     bool running;
-    bool in_task;     /* running as the end-of-turn task */
-    bool half_closed; /* the client closed its write side */
-    bool admitted;    /* the gate admitted it; ticket must be returned */
-    bool limited;     /* the gate rejected it */
-    bool secure;      /* uses TLS */
+    bool in_task;            /* running as the end-of-turn task */
+    bool half_closed;        /* the client closed its write side */
+    bool admitted;           /* the gate admitted it; ticket must be returned */
+    bool limited;            /* the gate rejected it */
+    bool secure;             /* uses TLS */
+    bool draining;           /* http_conn_drain() was called */
+    uint16_t port;           /* see http_server_accept_on(); 0: none */
+    struct tls_context *tls; /* NULL: plaintext */
     struct client_pins pins;
     struct h1_server h1;
     struct h2_server *h2; /* NULL: not HTTP/2 */
 };
 
 struct http_conn_mode {
-    bool reject; /* respond with 503; a TLS connection is just closed */
-    bool secure; /* uses TLS */
+    bool reject;             /* respond with 503; a TLS connection is just closed */
+    struct tls_context *tls; /* NULL: plaintext */
+    uint16_t port;
 };
+
+static inline bool http_conn_is_draining(const struct http_conn *c)
+{
+    return c->draining || c->shared->draining;
+}
 
 /* Takes ownership of fd. If peer is NULL, the address is read from the socket. */
 void http_conn_open(struct http_server_shared *shared, int fd, const struct sockaddr *peer,
@@ -124,8 +133,7 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
 /* Returns the connection of a node in shared->connections. */
 struct http_conn *http_conn_of(struct ilist_node *node);
 
-/* Closes an idle connection on a later turn, and an active one after its response. shared->draining
- * must be set. */
+/* Closes an idle connection on a later turn, and an active one after its response. */
 void http_conn_drain(struct http_conn *c);
 
 /* Closes and frees the connection now. Its exchanges get on_reset (SHUTDOWN) and on_done

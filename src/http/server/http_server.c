@@ -74,7 +74,7 @@ static void evict_one(struct http_server *s)
 }
 
 static void accept_connection(struct http_server *s, int fd, const struct sockaddr *peer,
-                              bool secure)
+                              struct http_conn_mode mode)
 {
     s->stats.accepted++;
     if (s->stats.connections >= s->options.connections_max && s->options.may_evict != NULL)
@@ -86,19 +86,33 @@ static void accept_connection(struct http_server *s, int fd, const struct sockad
         (void)close(fd);
         return;
     }
-    http_conn_open(&s->shared, fd, peer,
-                   &(struct http_conn_mode){.reject = reject, .secure = secure});
+    mode.reject = reject;
+    http_conn_open(&s->shared, fd, peer, &mode);
 }
 
 void http_server_accept(struct http_server *s, int fd, const struct sockaddr *peer)
 {
-    accept_connection(s, fd, peer, false);
+    accept_connection(s, fd, peer, (struct http_conn_mode){0});
 }
 
 void http_server_accept_tls(struct http_server *s, int fd, const struct sockaddr *peer)
 {
     assert(s->options.tls != NULL);
-    accept_connection(s, fd, peer, true);
+    accept_connection(s, fd, peer, (struct http_conn_mode){.tls = s->options.tls});
+}
+
+void http_server_accept_on(struct http_server *s, int fd, const struct sockaddr *peer,
+                           uint16_t port, struct tls_context *tls)
+{
+    accept_connection(s, fd, peer, (struct http_conn_mode){.tls = tls, .port = port});
+}
+
+void http_server_drain_port(struct http_server *s, uint16_t port)
+{
+    ilist_for_each (n, &s->shared.connections) {
+        if (http_conn_of(n)->port == port)
+            http_conn_drain(http_conn_of(n));
+    }
 }
 
 void http_server_retire(struct http_server *s, void (*done)(void *user), void *user)

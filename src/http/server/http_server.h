@@ -84,6 +84,14 @@ void http_server_accept(struct http_server *s, int fd, const struct sockaddr *pe
 /* Like http_server_accept(), with TLS. A PROXY header, if required, precedes the handshake. */
 void http_server_accept_tls(struct http_server *s, int fd, const struct sockaddr *peer);
 
+/* Accepts a connection of a listener resource. Its exchanges and its TLS handshake carry port. tls
+ * is borrowed; NULL: plain HTTP. */
+void http_server_accept_on(struct http_server *s, int fd, const struct sockaddr *peer,
+                           uint16_t port, struct tls_context *tls);
+
+/* Drains the present connections of that port, as http_server_drain() drains all. */
+void http_server_drain_port(struct http_server *s, uint16_t port);
+
 /* Closes idle connections at once, and the others after their current response ("Connection:
  * close"). done, which may be NULL, is called from the loop when no connection is left. */
 void http_server_drain(struct http_server *s, void (*done)(void *user), void *user);

@@ -33,7 +33,8 @@ struct tls {
     struct ssl_session_st **session; /* client side */
     const char *protocol;            /* client side: the required ALPN protocol; NULL: any */
     bool verify;
-    char *error; /* an error that OpenSSL does not know about; NULL: none */
+    uint16_t port; /* server side: the listener's port, set before the handshake; 0: none */
+    char *error;   /* an error that OpenSSL does not know about; NULL: none */
 };
 
 struct tls_server_options {
@@ -45,6 +46,9 @@ struct tls_server_options {
     struct certificate *(*acme_certificate)(void *user, struct str name);
     /* Returns the CA (borrowed) that verifies clients of that name, or NULL for no mTLS. */
     struct tls_client_ca *(*client_ca)(void *user, struct str name);
+    /* These two replace select_certificate and client_ca for a connection that has a port. */
+    struct certificate *(*port_certificate)(void *user, uint16_t port, struct str name);
+    struct tls_client_ca *(*port_client_ca)(void *user, uint16_t port, struct str name);
     void *user;
     /* Processes with the same secret resume each other's sessions (RFC 8446 section 2.2).
      * Copied. */

@@ -52,7 +52,9 @@ static int on_hello(SSL *s, int *alert, void *user)
     t->is_acme = is_acme_challenge(s);
     if (t->is_acme || t->client_ca != NULL || o->client_ca == NULL)
         return SSL_CLIENT_HELLO_SUCCESS;
-    struct tls_client_ca *client_ca = o->client_ca(o->user, sni_name(s, name));
+    struct tls_client_ca *client_ca = t->port != 0
+                                          ? o->port_client_ca(o->user, t->port, sni_name(s, name))
+                                          : o->client_ca(o->user, sni_name(s, name));
     if (client_ca == NULL)
         return SSL_CLIENT_HELLO_SUCCESS;
     t->client_ca = tls_client_ca_ref(client_ca);
@@ -79,6 +81,8 @@ static int on_certificate(SSL *s, void *user)
     if (n == sizeof(space))
         return 0;
     const struct str name = normalize_name(sni, n, space);
+    if (!t->is_acme && t->port != 0)
+        return use_certificate(s, o->port_certificate(o->user, t->port, name));
     if (!t->is_acme)
         return use_certificate(s, o->select_certificate(o->user, name));
     struct certificate *challenge =

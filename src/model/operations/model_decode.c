@@ -506,6 +506,8 @@ static bool is_missing(struct decoding *d, const struct fields_field *f)
         return ((struct model_strings *)slot_of(d, f))->n == 0;
     if (f->type == FIELDS_JSON || f->type == FIELDS_ROLES)
         return *(json_t **)slot_of(d, f) == NULL;
+    if (f->type == FIELDS_INT)
+        return *(int64_t *)slot_of(d, f) == 0;
     return **(char **)slot_of(d, f) == '\0';
 }
 

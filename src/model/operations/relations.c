@@ -8,6 +8,7 @@
 #include "codec/x509/certificate.h"
 #include "model/backends.h"
 #include "model/fields.h"
+#include "model/model_listener.h"
 #include "model/rate.h"
 
 enum { PATH_SIZE = 4096, TEXT_SIZE = 256, ACME_NAMES_MAX = 100, SCHEDULES_MAX = 16 };
@@ -226,6 +227,27 @@ static void check_acme(struct rules *r, const struct model_domain *d)
     }
 }
 
+static void check_listener(struct rules *r, const struct model_listener *l)
+{
+    static const char needs_tls[] = "needs protocol https, or tls with tlsMode terminate";
+    if (l->tls_mode != MODEL_LISTENER_PASSTHROUGH && l->protocol != MODEL_LISTENER_TLS)
+        report(r, "tlsMode", "needs protocol tls");
+    if (l->cert[0] != '\0' && !model_listener_terminates(l))
+        report(r, "cert", "%s", needs_tls);
+    if (l->client_ca[0] != '\0' && !model_listener_terminates(l))
+        report(r, "clientCa", "%s", needs_tls);
+    if (l->client_ca[0] == '\0' && l->client_cert != MODEL_CLIENT_CERT_REQUIRED)
+        report(r, "clientCert", "has no effect without clientCa");
+    if (l->strict_methods && !model_listener_is_http(l))
+        report(r, "strictMethods", "needs protocol http or https");
+    if (l->public_port != 0 && !model_listener_is_http(l))
+        report(r, "publicPort", "needs protocol http or https");
+    if (l->protocol == MODEL_LISTENER_TCP && l->hosts.n > 0)
+        report(r, "hosts", "needs protocol http, https or tls: a TCP connection names no host");
+    if (l->protocol == MODEL_LISTENER_TCP && model_listener_is_open(l))
+        report(r, "namespaces", "must be names with protocol tcp: no host selects a namespace");
+}
+
 bool relations_check(const struct model_resource *r, const char *base,
                      struct model_problems *problems)
 {
@@ -243,6 +265,8 @@ bool relations_check(const struct model_resource *r, const char *base,
     } else if (r->kind == MODEL_MODULE) {
         check_canary(&rules, &r->module);
         check_schedules(&rules, &r->module);
+    } else if (r->kind == MODEL_LISTENER) {
+        check_listener(&rules, &r->listener);
     } else if (r->kind == MODEL_DOMAIN) {
         check_acme(&rules, &r->domain);
         if (r->domain.client_ca[0] == '\0' && r->domain.client_cert != MODEL_CLIENT_CERT_REQUIRED)
@@ -260,5 +284,7 @@ bool relations_check_certificates(const struct model_resource *r, const char *ba
         check_ca_bundle(&rules, "tlsCa", r->service.tls_ca);
     else if (r->kind == MODEL_DOMAIN)
         check_ca_bundle(&rules, "clientCa", r->domain.client_ca);
+    else if (r->kind == MODEL_LISTENER)
+        check_ca_bundle(&rules, "clientCa", r->listener.client_ca);
     return !rules.broken;
 }

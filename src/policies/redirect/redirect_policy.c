@@ -13,6 +13,7 @@
 #include "proxy/downstream/proxy_response.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
 #include "proxy/proxy_prefix.h"
 
@@ -77,6 +78,9 @@ static struct origin request_origin(const struct proxy_request *r)
     struct str host = {0};
     if (url_split_authority(authority, &host, &o.port))
         o.host = str_slice(authority, 0, host.len + (str_starts(authority, STR("[")) ? 2 : 0));
+    const uint16_t public_port = proxy_listener_public_port(r);
+    if (public_port != 0)
+        o.port = public_port;
     if (o.port == 0)
         o.port = default_port(o.secure);
     return o;

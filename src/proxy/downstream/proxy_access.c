@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "catalog/catalog_listeners.h"
 #include "codec/ip_address.h"
 #include "model/model.h"
 #include "proxy/client_ip.h"
@@ -90,12 +91,24 @@ static struct str authority_host(struct str authority)
     return str_slice(authority, 0, str_index(authority, ':', from));
 }
 
+/* A request on a listener goes to an HTTPS listener, if one serves its host. */
+static uint16_t https_port(const struct proxy_request *r)
+{
+    uint16_t port = 0;
+    if (r->down->listener_port != 0) {
+        port = catalog_listeners_https_port(catalog_listeners_of(r->proxy->catalog),
+                                            str_of(catalog_namespace_name(r->ns)),
+                                            r->down->request->host);
+    }
+    return port != 0 ? port : r->proxy->access.https_port;
+}
+
 static enum proxy_action redirect(struct proxy_request *r)
 {
     const struct http_head *head = r->down->request;
     const struct str host = authority_host(head->authority);
     const struct str target = proxy_hops_is_asterisk_form(r) ? STR("") : head->target;
-    const uint16_t number = r->proxy->access.https_port;
+    const uint16_t number = https_port(r);
     char port[sizeof(":65535")] = "";
     if (number != 0 && number != HTTPS_PORT)
         (void)snprintf(port, sizeof(port), ":%u", number);

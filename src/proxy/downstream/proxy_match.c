@@ -10,6 +10,7 @@
 #include "catalog/catalog_service.h"
 #include "codec/url.h"
 #include "policy/policy.h"
+#include "proxy/downstream/listener_match.h"
 #include "proxy/downstream/proxy_raw_path.h"
 #include "proxy/forward/proxy_hops.h"
 #include "proxy/observe/proxy_series.h"
@@ -62,8 +63,14 @@ static struct catalog_namespace *find_timed(struct proxy_request *r)
 enum proxy_action proxy_match_namespace(struct proxy_request *r)
 {
     const bool is_timed = r->proxy->stats.counts[PROXY_COUNTER_REQUESTS] % SAMPLE_INTERVAL == 1;
-    r->ns = is_timed ? find_timed(r)
-                     : catalog_find_namespace(r->proxy->catalog, r->down->request->host);
+    if (r->down->listener_port != 0) {
+        const enum proxy_action action = listener_match_namespace(r);
+        if (action != PROXY_NEXT)
+            return action;
+    } else {
+        r->ns = is_timed ? find_timed(r)
+                         : catalog_find_namespace(r->proxy->catalog, r->down->request->host);
+    }
     if (r->ns == NULL && catalog_hit_match_limit(r->proxy->catalog, r->down->request->host))
         return proxy_error_reject(r, PROXY_CODE_HOST_MATCH_LIMIT,
                                   "host matching exceeded its work limit", no_detail);
@@ -72,8 +79,8 @@ enum proxy_action proxy_match_namespace(struct proxy_request *r)
     if (r->ns == NULL)
         return proxy_error_reject(r, PROXY_CODE_NO_NAMESPACE, "no namespace serves this host",
                                   no_detail);
-    if ((uintptr_t)r->ns != r->proxy->last_namespace) {
-        r->proxy->last_namespace = (uintptr_t)r->ns;
+    if ((uintptr_t)r->ns->original != r->proxy->last_namespace) {
+        r->proxy->last_namespace = (uintptr_t)r->ns->original;
         script_vm_note_contention(catalog_vm(r->proxy->catalog));
     }
     return PROXY_NEXT;

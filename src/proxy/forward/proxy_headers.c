@@ -10,6 +10,7 @@
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
 
 /* Request headers that are not forwarded (as in DGate 1; RFC 9110 section 11.7.2). */
@@ -164,6 +165,8 @@ enum proxy_action proxy_headers_prepare(struct proxy_request *r)
         (r->namespace_policies != 0 && !proxy_policy_strip_headers(r, list)))
         return proxy_error_out_of_memory(r);
     list->v[list->n++] = request_id(r);
+    if (r->down->listener_port != 0 && sends_forwarded && !proxy_listener_add_port(r, list))
+        return proxy_error_out_of_memory(r);
     return PROXY_NEXT;
 }
 

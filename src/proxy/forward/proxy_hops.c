@@ -4,6 +4,7 @@
 #include "catalog/catalog_route.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 #include "route/router.h"
 
 enum { ALLOW_SIZE = 512, HEADERS_MAX = 24, TRACE_MAX = 256 * 1024 };
@@ -44,10 +45,11 @@ static enum proxy_action respond(struct proxy_request *r, struct str allow, stru
 
 static enum proxy_action respond_options(struct proxy_request *r)
 {
-    char allow[ALLOW_SIZE];
+    char allow[ALLOW_SIZE] = "";
     const struct router_request request = {.head = r->down->request, .path = r->path};
-    router_allow_request(catalog_router(r->proxy->catalog, request.head->host), &request, allow,
-                         sizeof(allow));
+    const struct catalog_namespace *ns = proxy_listener_namespace(r);
+    if (ns != NULL)
+        router_allow_request(ns->router, &request, allow, sizeof(allow));
     return respond(r, str_of(allow), no_detail, no_detail);
 }
 

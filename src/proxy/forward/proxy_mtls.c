@@ -1,9 +1,9 @@
 #include "proxy/forward/proxy_mtls.h"
 
-#include "catalog/catalog.h"
 #include "codec/base64.h"
 #include "http/tls/tls_client_ca.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 
 enum { HEADER_MAX = 64 * 1024 };
 
@@ -14,13 +14,12 @@ static const struct str no_detail;
 static bool cannot_be_asked(const struct proxy_request *r, const struct tls_client_ca *client_ca)
 {
     return !r->down->secure ||
-           (r->down->lacks_sni && catalog_client_ca(r->proxy->catalog, STR("")) != client_ca);
+           (r->down->lacks_sni && proxy_listener_client_ca(r, STR("")) != client_ca);
 }
 
 enum proxy_action proxy_mtls_check(struct proxy_request *r)
 {
-    const struct tls_client_ca *client_ca =
-        catalog_client_ca(r->proxy->catalog, r->down->request->host);
+    const struct tls_client_ca *client_ca = proxy_listener_client_ca(r, r->down->request->host);
     if (client_ca == NULL)
         return PROXY_NEXT;
     r->client_cert_verified = client_ca == r->down->client_ca;

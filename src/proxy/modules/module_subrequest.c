@@ -15,6 +15,7 @@
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/modules/module_credential.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 
 static const struct str no_detail;
 
@@ -36,6 +37,7 @@ struct parent {
     struct exchange_peer peer;
     struct tls_client_ca *client_ca; /* a reference; may be NULL */
     struct str certificate;
+    uint16_t listener_port;
     bool secure;
     bool lacks_sni;
 };
@@ -114,6 +116,7 @@ static bool serve(void *user, struct exchange *x)
         return false;
     x->request = s->head;
     x->peer = p->peer;
+    x->listener_port = p->listener_port;
     x->secure = p->secure;
     x->lacks_sni = p->lacks_sni;
     x->client_ca = p->client_ca;
@@ -171,10 +174,11 @@ static bool copy_request(struct parent *p, const struct proxy_request *r)
     const struct exchange *x = r->down;
     const struct str authority = x->request->authority;
     p->peer = x->peer;
+    p->listener_port = x->listener_port;
     p->secure = x->secure;
     p->lacks_sni = x->lacks_sni;
     /* If the domain's CA has changed since the handshake, the subrequest is misdirected. */
-    struct tls_client_ca *ca = catalog_client_ca(r->proxy->catalog, x->request->host);
+    struct tls_client_ca *ca = proxy_listener_client_ca(r, x->request->host);
     if (ca != NULL && ca == x->client_ca)
         p->client_ca = tls_client_ca_ref(ca);
     return http_head_copy(&p->arena, x->request, &p->head) &&

@@ -21,6 +21,7 @@
 #include "server/control/control_listeners.h"
 #include "server/control/job_runner.h"
 #include "server/control/jobs.h"
+#include "server/jobs/listener_ports.h"
 #include "server/jobs/schedule_state.h"
 #include "server/jobs/scheduler.h"
 #include "server/listener_guard.h"
@@ -88,6 +89,12 @@ static void run_module(void *user, const struct model_ref *module, const char *c
     scheduler_run(job_runner_find(c->jobs, &scheduler_job), module, cron, done, done_user);
 }
 
+static json_t *listener_status(void *user)
+{
+    const struct control *c = user;
+    return listener_ports_status(job_runner_find(c->jobs, &listener_ports_job));
+}
+
 static void open_admin_api(struct control *c)
 {
     const struct config *config = c->launch->config;
@@ -126,6 +133,7 @@ static void open_admin_api(struct control *c)
                       (config->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U),
         .module_config = module_config,
         .module_listeners = module_listeners,
+        .listener_status = listener_status,
         .node = c->node,
         .journal = c->journal,
         .event_streams = (uint32_t)config->limits.event_streams,

@@ -14,9 +14,11 @@ static const struct {
     const char *list;
     enum model_kind kind;
 } LISTS[] = {
-    {"namespaces", MODEL_NAMESPACE}, {"collections", MODEL_COLLECTION}, {"services", MODEL_SERVICE},
-    {"modules", MODEL_MODULE},       {"routes", MODEL_ROUTE},           {"domains", MODEL_DOMAIN},
+    {"namespaces", MODEL_NAMESPACE}, {"collections", MODEL_COLLECTION},
+    {"services", MODEL_SERVICE},     {"modules", MODEL_MODULE},
+    {"routes", MODEL_ROUTE},         {"domains", MODEL_DOMAIN},
     {"documents", MODEL_DOCUMENT},   {"secrets", MODEL_SECRET},
+    {"listeners", MODEL_LISTENER},
 };
 
 /* META key that marks the first start as done. It cannot collide with a resource kind. */

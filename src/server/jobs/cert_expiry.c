@@ -1,6 +1,6 @@
-/* Any change to a domain or service triggers a full scan, in batches so that the control process
- * stays responsive. With thousands of resources a scan takes a while, so the next one waits for a
- * multiple of its duration. */
+/* Any change to a domain, service or listener triggers a full scan, in batches so that the control
+ * process stays responsive. With thousands of resources a scan takes a while, so the next one waits
+ * for a multiple of its duration. */
 #include "server/jobs/cert_expiry.h"
 
 #include <stdio.h>
@@ -36,7 +36,8 @@ enum {
 };
 
 /* Store key prefixes of the resource kinds that can have certificates; domains first. */
-static const struct str kinds[] = {{"domain", sizeof("domain")}, {"service", sizeof("service")}};
+static const struct str kinds[] = {
+    {"domain", sizeof("domain")}, {"service", sizeof("service")}, {"listener", sizeof("listener")}};
 
 struct expiry {
     char *name; /* "proxy.tls", "domain default/shop", "service default/stock" */
@@ -279,7 +280,8 @@ void cert_expiry_applied(struct cert_expiry *x, const struct engine_applied *app
         const bool is_candidate = k->table == STORE_RESOURCES ||
                                   (k->table == STORE_ENTRIES &&
                                    system_entries_key_is(k->key, SYSTEM_ENTRIES_CERTIFICATE, &key));
-        affected = is_candidate && (str_starts(key, kinds[0]) || str_starts(key, kinds[1]));
+        for (size_t n = 0; n < ARRAY_LEN(kinds) && is_candidate; n++)
+            affected = affected || str_starts(key, kinds[n]);
     }
     if (!affected || x->rescan)
         return;

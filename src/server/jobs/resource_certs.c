@@ -156,10 +156,10 @@ static void watch_entry(struct resource_certs *all, const json_t *source)
     json_t *entry = json_array_get(json_object_get(all->env.config->init_resources, list), index);
     const char *ns = json_string_value(json_object_get(entry, "namespace"));
     char label[MODEL_LABEL_SIZE];
-    if (entry == NULL)
+    enum model_kind kind = MODEL_DOMAIN;
+    if (entry == NULL || !model_kind_parse((struct str){list, strlen(list) - 1}, &kind))
         return;
-    const struct model_ref ref = {.kind =
-                                      strcmp(list, "domains") == 0 ? MODEL_DOMAIN : MODEL_SERVICE,
+    const struct model_ref ref = {.kind = kind,
                                   .ns = str_of(ns != NULL ? ns : "default"),
                                   .name = json_text_str(json_object_get(entry, "name"))};
     model_ref_label(&ref, label);

@@ -37,6 +37,7 @@
 #include "server/supervisor/config_reload.h"
 #include "server/supervisor/cpu_count.h"
 #include "server/supervisor/handover.h"
+#include "server/supervisor/port_broker.h"
 #include "server/supervisor/readiness.h"
 #include "server/supervisor/reconfigure.h"
 #include "server/supervisor/self_signed.h"
@@ -50,6 +51,7 @@ struct supervisor {
     struct launch launch; /* owns its config */
     struct storage_dir storage;
     struct sockets sockets;
+    struct port_broker *ports; /* NULL while stopping */
     struct scoreboard *scoreboard;
     struct node_segment *node;
     struct process_slot_shared shared;
@@ -116,6 +118,8 @@ static void stop(struct supervisor *sv)
     systemd_notify_stopping("finishing what is in flight");
     notify_control_of_stop(sv);
     reconfigure_stop(&sv->reconfigure);
+    port_broker_destroy(sv->ports);
+    sv->ports = NULL;
     sockets_stop_listening(&sv->sockets);
     const struct config_limits *limits = &sv->launch.config->limits;
     if (limits->shutdown_delay_ms > 0 && sv->announced) {
@@ -338,6 +342,12 @@ static bool create_scoreboard(struct supervisor *sv, struct err *e)
     return true;
 }
 
+static bool open_ports(struct supervisor *sv, struct err *e)
+{
+    sv->ports = port_broker_create(sv->loop, &sv->sockets, &sv->launch, e);
+    return sv->ports != NULL;
+}
+
 static bool prepare(struct supervisor *sv, struct err *e)
 {
     struct launch *l = &sv->launch;
@@ -363,7 +373,7 @@ static bool prepare(struct supervisor *sv, struct err *e)
     /* only the control process inherits it */
     (void)fcntl(sv->storage.lock_fd, F_SETFD, FD_CLOEXEC);
     generate_token(l->token);
-    return create_scoreboard(sv, e) && create_node_segment(sv, e) &&
+    return create_scoreboard(sv, e) && create_node_segment(sv, e) && open_ports(sv, e) &&
            launch_write(l, &sv->sockets.fds[LAUNCH_FD_SETTINGS], e) == ERR_OK;
 }
 
@@ -430,7 +440,7 @@ static bool take_over_from(struct supervisor *sv, struct handover *h, struct err
     if (ok) {
         free(sv->launch.store_dir);
         sv->launch.store_dir = sv->storage.path;
-        ok = inherit_shared_memory(sv, &foreign_scoreboard, e);
+        ok = inherit_shared_memory(sv, &foreign_scoreboard, e) && open_ports(sv, e);
     }
     if (ok) {
         config_reload_fit_fd_limit(sv->launch.config, sv->launch.workers, sv->launch.config);
@@ -469,6 +479,7 @@ static void finish(struct supervisor *sv)
     for (size_t i = 0; i < sv->slot_count; i++)
         process_slot_finish(&sv->process_slots[i]);
     free(sv->process_slots);
+    port_broker_destroy(sv->ports);
     readiness_destroy(sv->ready);
     reconfigure_finish(&sv->reconfigure);
     timeout_finish(&sv->watch);

@@ -108,7 +108,7 @@ static void put_value(struct replica *r, const struct model_ref *ref, struct str
 static bool affects_catalog(enum model_kind kind)
 {
     return kind == MODEL_NAMESPACE || kind == MODEL_DOMAIN || kind == MODEL_SERVICE ||
-           kind == MODEL_ROUTE || kind == MODEL_MODULE;
+           kind == MODEL_ROUTE || kind == MODEL_MODULE || kind == MODEL_LISTENER;
 }
 
 static bool load_one(void *user, struct str key, struct str value)

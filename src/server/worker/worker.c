@@ -46,6 +46,7 @@
 #include "server/worker/scheduled_runs.h"
 #include "server/worker/worker_counters.h"
 #include "server/worker/worker_internal.h"
+#include "server/worker/worker_ports.h"
 #include "server/worker/worker_proxy.h"
 #include "server/worker/worker_scripts.h"
 #include "telemetry/otlp_batch.h"
@@ -113,6 +114,7 @@ static void stop(struct worker *w)
     w->stopping = true;
     for (uint32_t i = 0; i < w->launch->workers; i++)
         listeners_stop(w->listeners[i]);
+    worker_ports_stop(w->ports);
     atomic_store(&w->page->serves, 0); /* once this is visible, nothing more is accepted */
     timeout_set(&w->drain, DRAIN_AFTER_MS);
 }
@@ -146,6 +148,7 @@ static void close_sockets(struct worker *w)
         listeners_destroy(w->listeners[i]);
         w->listeners[i] = NULL;
     }
+    worker_ports_close(w->ports, w->serving && !w->retired);
 }
 
 /* Exits because a new VM did not release the memory. Siblings accept this worker's connections
@@ -191,6 +194,24 @@ static void on_tls_socket(void *user, int fd, const struct sockaddr *peer)
 {
     struct worker *w = user;
     http_server_accept_tls(w->http, fd, peer);
+}
+
+static void on_port_socket(void *user, int fd, const struct sockaddr *peer, uint16_t port,
+                           enum model_listener_protocol protocol)
+{
+    struct worker *w = user;
+    if (protocol == MODEL_LISTENER_HTTP)
+        http_server_accept_on(w->http, fd, peer, port, NULL);
+    else if (protocol == MODEL_LISTENER_HTTPS)
+        http_server_accept_on(w->http, fd, peer, port, server_certs_context(w->certs));
+    else
+        (void)close(fd);
+}
+
+static void on_port_removed(void *user, uint16_t port)
+{
+    struct worker *w = user;
+    http_server_drain_port(w->http, port);
 }
 
 static void on_request(void *user, struct exchange *x)
@@ -280,8 +301,8 @@ static void open_http(struct worker *w)
     };
     if (w->gate.connections_max > 0)
         server.gate = conn_limit_for_server(&w->gate);
-    w->certs = server_certs_create(w->launch, &w->launch->config->proxy.tls);
-    server.tls = server_certs_context(w->certs);
+    w->certs = server_certs_create_for_proxy(w->launch);
+    server.tls = w->launch->config->proxy.tls.enabled ? server_certs_context(w->certs) : NULL;
     w->http = http_server_create(w->loop, &server, on_any_request, w);
     w->resolver = http_setup_resolver(w->loop, w->launch->config);
     struct http_client_options client = http_setup_client(l, w->resolver);
@@ -329,6 +350,12 @@ static void open_replica(struct worker *w)
         const size_t secure = sockets_of_tls(w->launch, i, fds);
         listeners_add(w->listeners[i], fds, secure, on_tls_socket, w);
     }
+    w->ports =
+        worker_ports_create(w->loop, &(struct worker_ports_options){.catalog = w->catalog,
+                                                                    .burst = burst,
+                                                                    .on_accept = on_port_socket,
+                                                                    .on_removed = on_port_removed,
+                                                                    .user = w});
     struct replica_options options = {
         .launch = w->launch,
         .slot = w->slot,
@@ -352,6 +379,7 @@ static void finish(struct worker *w)
     atomic_store(&w->page->heartbeat_ns, 0);
     for (uint32_t i = 0; i < w->launch->workers; i++)
         listeners_destroy(w->listeners[i]);
+    worker_ports_destroy(w->ports);
     timeout_finish(&w->heartbeat);
     timeout_finish(&w->recycle_timer);
     timeout_finish(&w->drain);

@@ -36,12 +36,13 @@ struct worker {
     struct listener_guard guard;       /* listeners that modules may not reach */
     struct http_client *module_client; /* enforces guard */
     struct http_server *http;
-    struct server_certs *certs; /* NULL: no TLS */
+    struct server_certs *certs;
     struct proxy *proxy;
     struct cluster_rates *rates;    /* NULL: standalone */
     struct line_writer *access_log; /* NULL: off */
     struct otlp_batch *traces;      /* NULL: off */
     struct listeners *listeners[LAUNCH_WORKERS_MAX];
+    struct worker_ports *ports; /* of the listener resources */
     struct timeout heartbeat;
     struct timeout recycle_timer;
     struct timeout drain;

@@ -21,7 +21,7 @@ const FOLDERS = ['docs/guides/traffic', 'docs/guides/security'];
 const SKIPPED = ['index.md', 'sandbox.md', 'admin-api-and-rbac.md', 'multi-tenancy.md'];
 SKIPPED.push('identity-providers.md'); // policies/provider_recipes.test.mjs runs it
 const PORTS = ['80', '443', '8080', '8443', '8888', '9001', '9080'];
-const PORT_PATTERN = new RegExp(`(?<=:|:-|port: |listen\\()(${PORTS.join('|')})\\b`, 'g');
+const PORT_PATTERN = new RegExp(`(?<=:|:-|port: |- "|listen\\()(${PORTS.join('|')})\\b`, 'g');
 
 // Local replacements for the external services that guides name. Each returns { urls, env }.
 const STAND_INS = {

@@ -1,6 +1,7 @@
 // Every operation of the OpenAPI document, with every role.
 import assert from 'node:assert/strict';
 import test, { after, before } from 'node:test';
+import { freePort } from '../lib/gateway.mjs';
 import { statusOf, Teams } from '../lib/teams.mjs';
 
 // Requests are about the namespace "team". rank is the role there, everywhere the role in all.
@@ -32,6 +33,7 @@ const FIELDS = {
     collection: {},
     document: { data: {} },
     secret: { data: 'x' },
+    listener: { port: await freePort(), hosts: ['x.example'], namespaces: ['team'] },
     user: { password: '$2y$05$abcdefghijklmnopqrstuu7nFISH/8YdwlXD3lw69A4iBUf6fvWAW', roles: 'team:viewer' },
     token: { roles: 'team:viewer' },
 };
@@ -77,6 +79,7 @@ const EXPECTED = {
     'DELETE /api/v1/cache/{namespace}/{name}': { needs: 'editor' },
     'POST /api/v1/module/{namespace}/{name}/promote': { needs: 'editor', status: 409 },
     'POST /api/v1/module/{namespace}/{name}/run': { needs: 'editor', body: { cron: 'never' }, status: 400 },
+    'GET /api/v1/listener-status': { needs: 'globalViewer' },
     'GET /api/v1/schedules': { needs: 'account' },
     'GET /api/v1/schedules/{namespace}/{name}': { needs: 'viewer' },
     'POST /api/v1/route-explain': { needs: 'account', body: {}, status: 400 },
@@ -108,12 +111,13 @@ for (const kind of ['domain', 'service', 'route', 'module', 'collection']) expec
 expectKind('secret', '{namespace}/{name}', { read: 'editor', write: 'editor' });
 expectKind('document', '{namespace}/{collection}/{id}', { read: 'viewer', write: 'editor', query: `${IN_TEAM}&collection=notes` });
 expectKind('namespace', '{name}', { list: 'account', read: 'viewer', write: 'admin', query: '', deleted: 409 });
+expectKind('listener', '{name}', { read: 'globalViewer', write: 'globalAdmin', query: '' });
 for (const kind of ['user', 'token']) expectKind(kind, '{name}', { read: 'globalAdmin', write: 'globalAdmin', query: '' });
 
 let teams;
 let operations;
 before(async () => {
-    teams = await Teams.start(Object.fromEntries(CALLERS.filter((c) => c.roles).map((c) => [c.name, c.roles])));
+    teams = await Teams.start(Object.fromEntries(CALLERS.filter((c) => c.roles).map((c) => [c.name, c.roles])), { proxy: { listener_ports: [String(FIELDS.listener.port)] } });
     await teams.ok('root', 'PUT', 'namespace/other', {});
     const { paths } = await teams.ok('root', 'GET', 'openapi.json');
     operations = Object.entries(paths).flatMap(([template, item]) =>
@@ -133,9 +137,9 @@ async function fillTeam() {
     await teams.ok('root', 'PUT', 'collection/team/notes', {});
     await teams.ok('root', 'PUT', 'collection/team/keys', { visibility: 'private' });
     for (const name of ['x', 'hidden']) {
-        const own = { domain: { patterns: [`${name}.example`] }, route: { paths: [`/${name}`] } };
+        const own = { domain: { patterns: [`${name}.example`] }, route: { paths: [`/${name}`] }, listener: { hosts: [`${name}.example`] } };
         for (const [kind, fields] of Object.entries(FIELDS).filter(([kind]) => kind !== 'namespace')) {
-            const prefix = { user: '', token: '', document: 'team/notes/' }[kind] ?? 'team/';
+            const prefix = { user: '', token: '', listener: '', document: 'team/notes/' }[kind] ?? 'team/';
             await teams.ok('root', 'PUT', `${kind}/${prefix}${name}`, { ...fields, ...own[kind] });
         }
     }

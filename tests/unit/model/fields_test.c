@@ -50,6 +50,7 @@ static const char *const FIRST_RELEASE[] = {
     [MODEL_COLLECTION] = " name namespace schema visibility type tags ",
     [MODEL_DOCUMENT] = " id createdAt updatedAt namespace collection data ",
     [MODEL_SECRET] = " name namespace data createdAt updatedAt tags ",
+    [MODEL_LISTENER] = " name tags ", /* its port, which is required, has a format */
 };
 
 /* An older release responds 404 for a resource with an unknown field. A new field therefore

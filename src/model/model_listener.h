@@ -1,0 +1,57 @@
+/* Listener model: the rules that validation, the workers and the control process share. */
+#ifndef MODEL_MODEL_LISTENER_H
+#define MODEL_MODEL_LISTENER_H
+
+#include "model/model.h"
+
+enum { MODEL_LISTENER_MAX = 1024, MODEL_LISTENER_PORTS_MAX = 256 }; /* per server */
+
+/* Validates an element of hosts. */
+enum err_code model_listener_check_host(struct str text, struct err *e);
+
+/* Validates an element of proxy.listener_ports: "8443" or "9000-9099". */
+enum err_code model_listener_check_range(struct str text, struct err *e);
+
+/* Returns true if one of the ranges, which may be NULL, has the port. */
+bool model_listener_in_ranges(const struct model_strings *ranges, int64_t port);
+
+/* Returns "http", "https", "tls" or "tcp". */
+const char *model_listener_protocol_name(int64_t protocol);
+
+static inline bool model_listener_is_http(const struct model_listener *l)
+{
+    return l->protocol == MODEL_LISTENER_HTTP || l->protocol == MODEL_LISTENER_HTTPS;
+}
+
+/* Returns true if the gateway performs the TLS handshake. */
+static inline bool model_listener_terminates(const struct model_listener *l)
+{
+    return l->protocol == MODEL_LISTENER_HTTPS ||
+           (l->protocol == MODEL_LISTENER_TLS && l->tls_mode == MODEL_LISTENER_TERMINATE);
+}
+
+static inline uint16_t model_listener_public_port(const struct model_listener *l)
+{
+    return (uint16_t)(l->public_port != 0 ? l->public_port : l->port);
+}
+
+/* Returns true if namespaces is "*". Namespaces then share no host. */
+bool model_listener_is_open(const struct model_listener *l);
+
+/* Returns true if the routes of ns may attach. */
+bool model_listener_admits(const struct model_listener *l, struct str ns);
+
+/* Returns true if the route names the listener. */
+bool model_listener_has_route(const char *listener, const struct model_route *route);
+
+/* Returns true if both routes are served on one listener, or both without one. */
+bool model_listener_routes_meet(const struct model_route *a, const struct model_route *b);
+
+/* Returns true if some host matches both lists of exact names and "*.suffix". An empty list matches
+ * any host. */
+bool model_listener_hosts_overlap(const struct model_strings *a, const struct model_strings *b);
+
+/* Returns true if host matches such a list. */
+bool model_listener_hosts_match(const struct model_strings *hosts, struct str host);
+
+#endif

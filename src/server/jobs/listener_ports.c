@@ -1,0 +1,303 @@
+/* After each change of a listener, the job sends the supervisor all ports that must be open. It
+ * waits for the reply within the same turn, so the port accepts connections before the admin API
+ * responds. If the supervisor is slower than that, the reply is read when it arrives. */
+#include "server/jobs/listener_ports.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/container.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "codec/json/json.h"
+#include "codec/prometheus.h"
+#include "engine/engine.h"
+#include "engine/job.h"
+#include "io/poller.h"
+#include "io/timeout.h"
+#include "process/port_channel.h"
+#include "process/sockets.h"
+#include "store/store.h"
+
+#define PREFIX STR("listener\0")
+
+enum { WAIT_MS = 2000, RETRY_MS = 1000, LABELS_MAX = 1024 };
+
+enum state { PENDING, LISTENING, FAILED };
+
+struct port {
+    uint16_t number;
+    enum state state;
+    bool is_requested; /* it is in the last request */
+    struct port_channel_result result;
+};
+
+struct entry {
+    char *name;
+    int64_t protocol;
+    size_t port; /* index in ports */
+};
+
+struct table {
+    VEC_OF(struct entry);
+    struct {
+        VEC_OF(struct port);
+    } ports;
+};
+
+struct listener_ports {
+    struct loop *loop;
+    struct store *store;
+    const struct config *config;
+    struct table table;
+    bool is_stale;         /* the store could not be read */
+    struct poller *poller; /* NULL: no reply is awaited */
+    int reply;
+    struct timeout retry;
+    uint64_t failures;
+    struct port_channel_result results[MODEL_LISTENER_PORTS_MAX]; /* of the last reply */
+};
+
+static void table_finish(struct table *t)
+{
+    for (size_t i = 0; i < t->n; i++)
+        free(t->v[i].name);
+    vec_finish(&t->ports);
+    vec_finish(t);
+}
+
+/* Returns t->ports.n if the port is absent. */
+static size_t position(const struct table *t, int64_t number)
+{
+    size_t i = 0;
+    while (i < t->ports.n && t->ports.v[i].number != number)
+        i++;
+    return i;
+}
+
+static bool add_stored(void *user, struct str key, struct str value)
+{
+    struct table *t = user;
+    struct err e = {0};
+    (void)key;
+    struct model_resource *r = model_decode_stored(MODEL_LISTENER, store_value_json(value), &e);
+    if (r == NULL)
+        return true; /* the workers log it */
+    const struct model_listener *l = &r->listener;
+    const size_t at = position(t, l->port);
+    if (at == t->ports.n)
+        vec_push(&t->ports, ((struct port){.number = (uint16_t)l->port}));
+    vec_push(t, ((struct entry){mem_strdup(l->name), l->protocol, at}));
+    model_destroy(r);
+    return true;
+}
+
+/* Ports that stay keep their state. */
+static bool load(struct listener_ports *p)
+{
+    struct store_read *read = NULL;
+    struct table fresh = {0};
+    struct err e = {0};
+    if (store_read_begin(p->store, &read, &e) != ERR_OK) {
+        log_warn("server", "cannot read the listeners: %s", e.msg);
+        return false;
+    }
+    store_each(read, STORE_RESOURCES, PREFIX, STR(""), add_stored, &fresh);
+    store_read_end(read);
+    for (size_t i = 0; i < p->table.ports.n; i++) {
+        const struct port *old = &p->table.ports.v[i];
+        const size_t at = position(&fresh, old->number);
+        if (at < fresh.ports.n)
+            fresh.ports.v[at] = *old;
+        else if (old->state == LISTENING)
+            log_info("server", "closing port %u: it has no listener", old->number);
+    }
+    table_finish(&p->table);
+    p->table = fresh;
+    return true;
+}
+
+/* Logs only changes. error is "" if the port is open. */
+static void set_state(struct listener_ports *p, size_t at, const char *error)
+{
+    struct port *port = &p->table.ports.v[at];
+    const enum state state = error[0] == '\0' ? LISTENING : FAILED;
+    p->failures += state == FAILED;
+    if (state == port->state && strcmp(error, port->result.error) == 0)
+        return;
+    port->state = state;
+    (void)snprintf(port->result.error, sizeof(port->result.error), "%s", error);
+    for (size_t i = 0; i < p->table.n; i++) {
+        const char *name = p->table.v[i].name;
+        if (p->table.v[i].port == at && state == LISTENING)
+            log_info("server", "listener %s: listening on port %u", name, port->number);
+        else if (p->table.v[i].port == at)
+            log_error("server", "listener %s: cannot bind port %u: %s", name, port->number, error);
+    }
+}
+
+static void forget_reply(struct listener_ports *p)
+{
+    if (p->poller == NULL)
+        return;
+    poller_destroy(p->poller);
+    p->poller = NULL;
+    (void)close(p->reply);
+}
+
+static void on_reply(void *user, int events)
+{
+    struct listener_ports *p = user;
+    struct port_channel_fds none;
+    (void)events;
+    const ssize_t len = port_channel_receive(p->reply, p->results, sizeof(p->results), &none);
+    if (len < 0 && errno == EAGAIN)
+        return;
+    forget_reply(p);
+    const size_t count = len > 0 ? (size_t)len / sizeof(p->results[0]) : 0;
+    for (size_t i = 0, k = 0; i < p->table.ports.n; i++) {
+        const struct port *port = &p->table.ports.v[i];
+        if (!port->is_requested)
+            continue;
+        if (k < count)
+            set_state(p, i, p->results[k].error);
+        if (k++ >= count || port->state != LISTENING)
+            timeout_set(&p->retry, RETRY_MS);
+    }
+}
+
+/* A newer request replaces one that has no reply yet. The supervisor handles them in order. */
+static void request(struct listener_ports *p)
+{
+    uint16_t numbers[MODEL_LISTENER_PORTS_MAX] = {0};
+    size_t n = 0;
+    forget_reply(p);
+    timeout_clear(&p->retry);
+    p->is_stale = p->is_stale && !load(p);
+    for (size_t i = 0; i < p->table.ports.n; i++) {
+        struct port *port = &p->table.ports.v[i];
+        const bool is_allowed =
+            model_listener_in_ranges(&p->config->proxy.listener_ports, port->number);
+        port->is_requested = is_allowed && n < ARRAY_LEN(numbers);
+        if (port->is_requested)
+            numbers[n++] = port->number;
+        else
+            set_state(p, i, is_allowed ? "too many ports" : "it is not in proxy.listener_ports");
+    }
+    p->reply =
+        p->is_stale ? -1 : port_channel_request(sockets_of_channel(LAUNCH_CONTROL), numbers, n);
+    if (p->reply < 0) {
+        timeout_set(&p->retry, RETRY_MS);
+        return;
+    }
+    p->poller = poller_create(p->loop, p->reply, on_reply, p);
+    poller_watch(p->poller, POLLER_READ);
+}
+
+static void on_retry(struct timeout *t)
+{
+    request(container_of(t, struct listener_ports, retry));
+}
+
+static void update(struct listener_ports *p)
+{
+    const bool had_listeners = p->table.n > 0;
+    p->is_stale = true;
+    request(p);
+    if (p->poller != NULL && (had_listeners || p->table.n > 0) &&
+        poll(&(struct pollfd){.fd = p->reply, .events = POLLIN}, 1, WAIT_MS) > 0)
+        on_reply(p, POLLER_READ);
+}
+
+json_t *listener_ports_status(const struct listener_ports *p)
+{
+    static const char *const states[] = {
+        [PENDING] = "pending", [LISTENING] = "listening", [FAILED] = "failed"};
+    json_t *rows = json_array();
+    for (size_t i = 0; p != NULL && i < p->table.n; i++) {
+        const struct entry *l = &p->table.v[i];
+        const struct port *port = &p->table.ports.v[l->port];
+        (void)json_array_append_new(
+            rows, json_pack("{s:o, s:i, s:s, s:s, s:o}", "name", json_text_string(str_of(l->name)),
+                            "port", (int)port->number, "protocol",
+                            model_listener_protocol_name(l->protocol), "state", states[port->state],
+                            "error", json_text_string(str_of(port->result.error))));
+    }
+    return rows;
+}
+
+/* The job (engine/job.h). */
+
+static void *create_job(const struct job_env *env)
+{
+    struct listener_ports *p = mem_calloc(1, sizeof(*p));
+    p->loop = env->loop;
+    p->store = env->store;
+    p->config = env->config;
+    timeout_init(&p->retry, env->loop, on_retry);
+    update(p);
+    return p;
+}
+
+static void on_applied(void *job, const struct engine_applied *applied)
+{
+    bool affected = applied->reset;
+    for (size_t i = 0; i < applied->key_count && !affected; i++) {
+        const struct engine_key *k = &applied->keys[i];
+        affected = k->table == STORE_RESOURCES && str_starts(k->key, PREFIX);
+    }
+    if (affected)
+        update(job);
+}
+
+static bool write_up(struct buf *out, const struct entry *l, const struct port *port)
+{
+    char number[sizeof("65535")];
+    struct buf labels;
+    (void)snprintf(number, sizeof(number), "%u", port->number);
+    buf_init(&labels, LABELS_MAX);
+    const bool ok =
+        prometheus_add_label(&labels, "listener", str_of(l->name)) &&
+        prometheus_add_label(&labels, "port", str_of(number)) &&
+        prometheus_number(out, "dgate_listener_up", "", buf_str(&labels), port->state == LISTENING);
+    buf_finish(&labels);
+    return ok;
+}
+
+static bool write_metrics(const void *job, struct buf *out)
+{
+    static const char failures[] = "dgate_listener_bind_failures_total";
+    const struct listener_ports *p = job;
+    if (p->table.n == 0)
+        return true;
+    bool ok = prometheus_family(out, "dgate_listener_up", PROMETHEUS_GAUGE,
+                                "1 if the listener's port is bound on this node, otherwise 0.");
+    for (size_t i = 0; i < p->table.n && ok; i++)
+        ok = write_up(out, &p->table.v[i], &p->table.ports.v[p->table.v[i].port]);
+    return ok &&
+           prometheus_family(out, failures, PROMETHEUS_COUNTER,
+                             "Failed attempts to bind the port of a listener.") &&
+           prometheus_sample(out, failures, NULL, p->failures);
+}
+
+static void destroy_job(void *job)
+{
+    struct listener_ports *p = job;
+    forget_reply(p);
+    timeout_finish(&p->retry);
+    table_finish(&p->table);
+    free(p);
+}
+
+/* It starts late, so that a configuration that control rejects closes no port. */
+const struct job_type listener_ports_job = {
+    .name = "listener_ports",
+    .start_when = JOB_START_READY,
+    .create = create_job,
+    .applied = on_applied,
+    .write_metrics = write_metrics,
+    .destroy = destroy_job,
+};

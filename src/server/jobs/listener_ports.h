@@ -1,0 +1,14 @@
+/* Listener ports job: has the supervisor bind the ports of the stored listeners, retries those that
+ * fail, and reports their state on this node. */
+#ifndef SERVER_JOBS_LISTENER_PORTS_H
+#define SERVER_JOBS_LISTENER_PORTS_H
+
+#include <jansson.h>
+
+struct listener_ports;
+
+/* Returns a new array of {"name", "port", "protocol", "state", "error"}, sorted by name. p is NULL
+ * until the job runs. */
+json_t *listener_ports_status(const struct listener_ports *p);
+
+#endif
