@@ -34,8 +34,8 @@ export function shapeOf(s: Schema): Shape {
     if (s.enum) return 'choice';
     if (s.anyOf) return s.anyOf[0].type === 'object' ? 'group' : 'duration';
     if (s.properties) return 'group';
-    if (s.type === 'object' && typeof s.additionalProperties === 'object') return 'map';
     if (s.type === 'array') return s.items?.properties ? 'entries' : 'list';
+    if (s.type === 'object' && typeof s.additionalProperties === 'object') return s.additionalProperties.properties ? 'json' : 'map';
     if (s.type === 'boolean') return 'flag';
     if (s.type === 'integer' || s.type === 'number') return 'number';
     if (s.type === 'string') return (s.maxLength ?? 0) >= 16384 ? 'long' : 'text';

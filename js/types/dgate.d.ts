@@ -296,6 +296,13 @@ interface DGateRoute {
     readonly maxConcurrent: number;
     /** The key of these limits: "client" (or ""), "route", "caller" or "header:NAME". */
     readonly limitBy: string;
+    /** Further rate limits, such as "1000/1h". */
+    readonly rateWindows: readonly string[];
+    /** The prefix length by which limits count IPv6 clients; 0: the server's. */
+    readonly limitIpv6Prefix: number;
+    /** The names of the namespace's rate limits that also apply. */
+    readonly sharedLimits: readonly string[];
+    readonly rateHeaders: "off" | "standard" | "legacy" | "both" | "kong";
     /** The maximum request body size in bytes; 0: the service's limit. */
     readonly maxRequestBody: number;
     readonly tags: readonly string[];

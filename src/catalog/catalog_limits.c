@@ -1,65 +1,172 @@
+/* A scope joins names with NULs, which is unambiguous because names are not empty and have no
+ * control characters:
+ *
+ *   rateLimit, maxConcurrent   NAMESPACE \0 ROUTE
+ *   rateWindows                NAMESPACE \0 ROUTE \0 PERIOD
+ *   a named limit              NAMESPACE \0 \0 NAME \0 PERIOD
+ *
+ * Nodes of different releases must agree on scopes. */
 #include "catalog/catalog_limits.h"
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/buf.h"
+#include "base/container.h"
 #include "base/mem.h"
-#include "model/model.h"
-#include "model/rate.h"
+#include "base/time_units.h"
+#include "model/rate_limits.h"
 
-/* Joins the names with a NUL, which is unambiguous because names have no control characters. */
-static void make_scope(struct catalog_limits *l, const char *ns, const char *name)
+enum { TEXT_MAX = 4 * MODEL_NAME_MAX };
+
+static struct str __attribute__((format(printf, 1, 2))) format(const char *fmt, ...)
 {
-    size_t a = strlen(ns) + 1;
-    size_t b = strlen(name);
-    l->text = mem_alloc(a + b);
-    memcpy(l->text, ns, a);
-    memcpy(l->text + a, name, b);
-    l->scope = (struct str){l->text, a + b};
+    struct buf b;
+    struct str text = {0};
+    va_list args;
+    buf_init(&b, TEXT_MAX);
+    va_start(args, fmt);
+    const bool fits = buf_vaddf(&b, fmt, args);
+    va_end(args);
+    assert(fits);
+    text.p = buf_take(&b, &text.len);
+    return text;
 }
 
-static void set_rate(struct catalog_limits *l, const struct model_route *route,
-                     const struct rate *rate)
+/* The key borrows from by. */
+static struct catalog_limits_key key_of(struct str by, int64_t ipv6_prefix)
 {
-    l->rate = (struct node_rate_limit){rate_interval_ns(rate), rate_burst(rate)};
-    l->block = route->rate_scope == RATE_CLUSTER ? rate_block(rate, route->rate_block) : 0;
+    const struct str prefix = STR(MODEL_LIMIT_BY_HEADER);
+    struct catalog_limits_key key = {.ipv6_prefix = (unsigned)ipv6_prefix};
+    if (str_starts(by, prefix)) {
+        key.by = CATALOG_LIMITS_HEADER;
+        key.header = str_skip(by, prefix.len);
+    } else if (str_eq(by, STR("route"))) {
+        key.by = CATALOG_LIMITS_ROUTE;
+    } else if (str_eq(by, STR(MODEL_LIMIT_BY_CALLER))) {
+        key.by = CATALOG_LIMITS_CALLER;
+    }
+    return key;
+}
+
+static struct catalog_limits_quota quota_of(const struct rate *rate, int64_t scope, int64_t block)
+{
+    return (struct catalog_limits_quota){
+        .rate = {rate_interval_ns(rate), rate_burst(rate)},
+        .block = scope == RATE_CLUSTER ? rate_block(rate, block) : 0,
+        .requests = (uint32_t)rate->requests,
+        .period_s = (uint32_t)((rate->period_ns + NS_PER_S - 1) / NS_PER_S),
+    };
+}
+
+/* Appends the period in its largest whole unit: "route-1m". */
+static struct str name_of(const char *prefix, uint32_t period_s)
+{
+    static const uint32_t seconds[] = {S_PER_DAY, S_PER_HOUR, S_PER_MINUTE, 1};
+    size_t unit = 0;
+    while (unit + 1 < ARRAY_LEN(seconds) && period_s % seconds[unit] != 0)
+        unit++;
+    return format("%s-%u%c", prefix, period_s / seconds[unit], "dhms"[unit]);
+}
+
+static void add_own_windows(struct catalog_limits *l, const struct model_route *route)
+{
+    struct rate rate = {route->rate_limit, route->rate_period_ns, route->rate_burst};
+    if (route->rate_limit > 0) {
+        const struct catalog_limits_window w = {
+            .key = l->key,
+            .quota = quota_of(&rate, route->rate_scope, route->rate_block),
+            .scope = {mem_dup(l->scope.p, l->scope.len), l->scope.len},
+            .name = format("route"),
+            .is_rate_limit = true,
+        };
+        vec_push(&l->windows, w);
+    }
+    for (size_t i = 0; i < route->rates.windows.n; i++) {
+        const enum err_code rc =
+            rate_limits_parse_window(str_of(route->rates.windows.v[i]), &rate, NULL);
+        assert(rc == ERR_OK); /* decoding checked it */
+        struct catalog_limits_window w = {
+            .key = l->key, .quota = quota_of(&rate, route->rate_scope, route->rate_block)};
+        w.scope = format("%s%c%s%c%u", route->ns, 0, route->name, 0, w.quota.period_s);
+        w.name = name_of("route", w.quota.period_s);
+        vec_push(&l->windows, w);
+    }
 }
 
 struct catalog_limits *catalog_limits_create(const struct model_route *route)
 {
-    if (route->rate_limit == 0 && route->max_concurrent == 0)
+    const struct model_route_rates *rates = &route->rates;
+    if (route->rate_limit == 0 && route->max_concurrent == 0 && rates->windows.n == 0 &&
+        rates->shared.n == 0)
         return NULL;
     struct catalog_limits *l = mem_alloc(sizeof(*l));
-    struct str by = str_of(route->limit_by);
-    struct str prefix = STR(MODEL_LIMIT_BY_HEADER);
-    struct rate rate = {route->rate_limit, route->rate_period_ns, route->rate_burst};
-    if (route->rate_limit > 0)
-        set_rate(l, route, &rate);
+    l->key = key_of(str_of(route->limit_by), rates->ipv6_prefix);
+    l->scope = format("%s%c%s", route->ns, 0, route->name);
     l->concurrent_max = (uint32_t)route->max_concurrent;
-    if (str_starts(by, prefix)) {
-        l->by = CATALOG_LIMITS_HEADER;
-        l->header = str_skip(by, prefix.len);
-    } else if (str_eq(by, STR("route"))) {
-        l->by = CATALOG_LIMITS_ROUTE;
-    } else if (str_eq(by, STR(MODEL_LIMIT_BY_CALLER))) {
-        l->by = CATALOG_LIMITS_CALLER;
-    }
-    make_scope(l, route->ns, route->name);
+    l->headers = (unsigned)rates->headers;
+    add_own_windows(l, route);
+    catalog_limits_set_namespace(l, route, NULL);
     return l;
 }
 
-struct catalog_limits catalog_limits_with_rate(const struct catalog_limits *l,
-                                               const struct model_route *route, int64_t requests)
+/* A shared window owns the header name of its key. */
+static void drop_last_window(struct catalog_limits *l)
 {
-    struct catalog_limits other = *l;
-    set_rate(&other, route, &(struct rate){requests, route->rate_period_ns, 0});
-    return other;
+    const struct catalog_limits_window *w = &l->windows.v[--l->windows.n];
+    str_free(w->scope);
+    str_free(w->name);
+    if (w->is_shared)
+        str_free(w->key.header);
+}
+
+static void add_shared_windows(struct catalog_limits *l, const char *ns, const char *name,
+                               const struct rate_limits_named *limit)
+{
+    for (size_t i = 0; i < limit->window_count; i++) {
+        struct catalog_limits_window w = {
+            .key = key_of(limit->limit_by, limit->ipv6_prefix),
+            .quota = quota_of(&limit->windows[i], limit->scope, limit->block),
+            .is_shared = true,
+        };
+        w.key.header.p = mem_dup(w.key.header.p, w.key.header.len);
+        w.scope = format("%s%c%c%s%c%u", ns, 0, 0, name, 0, w.quota.period_s);
+        w.name = name_of(name, w.quota.period_s);
+        vec_push(&l->windows, w);
+    }
+}
+
+void catalog_limits_set_namespace(struct catalog_limits *l, const struct model_route *route,
+                                  const struct model_namespace *ns)
+{
+    if (l == NULL)
+        return;
+    while (l->windows.n > 0 && l->windows.v[l->windows.n - 1].is_shared)
+        drop_last_window(l);
+    l->unknown = NULL;
+    for (size_t i = 0; i < route->rates.shared.n; i++) {
+        const char *name = route->rates.shared.v[i];
+        struct rate_limits_named limit;
+        if (rate_limits_find(ns, name, &limit))
+            add_shared_windows(l, route->ns, name, &limit);
+        else
+            l->unknown = name;
+    }
+}
+
+struct catalog_limits_quota catalog_limits_quota_with(const struct model_route *route,
+                                                      int64_t requests)
+{
+    const struct rate rate = {requests, route->rate_period_ns, 0};
+    return quota_of(&rate, route->rate_scope, route->rate_block);
 }
 
 void catalog_limits_destroy(struct catalog_limits *l)
 {
     if (l == NULL)
         return;
-    free(l->text);
+    while (l->windows.n > 0)
+        drop_last_window(l);
+    vec_finish(&l->windows);
+    str_free(l->scope);
     free(l);
 }

@@ -1,10 +1,13 @@
-/* Route limits: the compiled rate and concurrency limits of a route. */
+/* Route limits: the compiled rate and concurrency limits of a route, including the named limits of
+ * its namespace that it uses. */
 #ifndef CATALOG_CATALOG_LIMITS_H
 #define CATALOG_CATALOG_LIMITS_H
 
 #include "base/str.h"
+#include "base/vec.h"
 #include "node/node_rate.h"
 
+struct model_namespace;
 struct model_route;
 
 /* The key by which requests are counted (limitBy). */
@@ -15,22 +18,51 @@ enum catalog_limits_by {
     CATALOG_LIMITS_CALLER, /* falls back to the client address if unauthenticated */
 };
 
-struct catalog_limits {
-    struct node_rate_limit rate; /* period_ns is 0: no rate limit */
-    uint32_t block;              /* lease size of a cluster-wide rate limit; otherwise 0 */
-    uint32_t concurrent_max;     /* 0: no limit */
+struct catalog_limits_key {
     enum catalog_limits_by by;
-    struct str header; /* name for CATALOG_LIMITS_HEADER; borrowed from the route */
-    struct str scope;  /* the route's part of each key; points into text */
-    char *text;
+    struct str header;    /* name for CATALOG_LIMITS_HEADER */
+    unsigned ipv6_prefix; /* 0: the server's */
+};
+
+/* The size of a token bucket. */
+struct catalog_limits_quota {
+    struct node_rate_limit rate;
+    uint32_t block; /* lease size of a cluster-wide rate limit; otherwise 0 */
+    uint32_t requests;
+    uint32_t period_s; /* rounded up */
+};
+
+struct catalog_limits_window {
+    struct catalog_limits_key key;
+    struct catalog_limits_quota quota;
+    struct str scope; /* the window's part of each key; owned */
+    struct str name;  /* for the RateLimit header; owned */
+    bool is_shared;
+    bool is_rate_limit; /* from the field rateLimit, which a credential may override */
+};
+
+struct catalog_limits {
+    struct catalog_limits_key key; /* of the route's own limits */
+    struct str scope;              /* the route's part of each key; owned */
+    uint32_t concurrent_max;       /* 0: no limit */
+    unsigned headers;              /* enum rate_limits_headers */
+    struct {
+        VEC_OF(struct catalog_limits_window);
+    } windows;           /* the route's own come first */
+    const char *unknown; /* a name in sharedLimits that the namespace lacks; NULL: none */
 };
 
 /* Returns NULL if the route has no limits. The route must outlive the result. */
 struct catalog_limits *catalog_limits_create(const struct model_route *route);
 
-/* Returns a copy of l that allows `requests` per period of the route. The copy borrows from l. */
-struct catalog_limits catalog_limits_with_rate(const struct catalog_limits *l,
-                                               const struct model_route *route, int64_t requests);
+/* Resolves the route's sharedLimits, and replaces their windows. l and ns may be NULL. Nothing
+ * points into ns afterwards. */
+void catalog_limits_set_namespace(struct catalog_limits *l, const struct model_route *route,
+                                  const struct model_namespace *ns);
+
+/* Returns the quota of the route's rateLimit with another number of requests. */
+struct catalog_limits_quota catalog_limits_quota_with(const struct model_route *route,
+                                                      int64_t requests);
 void catalog_limits_destroy(struct catalog_limits *l);
 
 #endif

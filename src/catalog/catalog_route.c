@@ -197,6 +197,7 @@ void catalog_route_set_namespace(struct catalog_route *r, const struct model_nam
         catalog_route_unlink(r);
     policy_unref(r->policy);
     r->policy = NULL;
+    catalog_limits_set_namespace(r->limits, r->model, ns);
     r->ns = ns;
     r->has_policy = true;
     r->is_policy_compiled = false;

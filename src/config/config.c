@@ -71,6 +71,7 @@ void config_destroy(struct config *c)
     config_set_certificate(&c->proxy.tls, NULL, NULL);
     config_set_certificate(&c->admin.tls, NULL, NULL);
     json_decref(c->certificate_files);
+    json_decref(c->static_scopes);
     free(c->file);
     free(c);
 }
@@ -111,9 +112,10 @@ static void read_certificate(struct config_tls *t, const json_t *json)
 json_t *config_to_json(const struct config *c)
 {
     json_t *file = c->file == NULL ? json_null() : json_text_string(str_of(c->file));
-    return json_pack("{s:o, s:o, s:o, s:o, s:O*}", "file", file, "keys", reader_write(c),
+    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*}", "file", file, "keys", reader_write(c),
                      "certificate", write_certificate(&c->proxy.tls), "admin_certificate",
-                     write_certificate(&c->admin.tls), "certificate_files", c->certificate_files);
+                     write_certificate(&c->admin.tls), "certificate_files", c->certificate_files,
+                     "static_scopes", c->static_scopes);
 }
 
 enum err_code config_from_json(const json_t *json, struct config **ret, struct err *e)
@@ -129,6 +131,7 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     read_certificate(&c->proxy.tls, json_object_get(json, "certificate"));
     read_certificate(&c->admin.tls, json_object_get(json, "admin_certificate"));
     c->certificate_files = json_incref(json_object_get(json, "certificate_files"));
+    c->static_scopes = json_incref(json_object_get(json, "static_scopes"));
     enum err_code rc = report_summary(&r, e);
     report_finish(&r);
     if (rc == ERR_OK)

@@ -135,9 +135,10 @@ struct config_limits {
     int64_t hang_cpu_ms;        /* CPU time without a heartbeat before a worker is killed */
     int64_t schema_max;
     int64_t validate_timeout_ms;
-    int64_t cache_bytes;      /* per node */
-    int64_t http_cache_bytes; /* per node */
-    int64_t cache_value_max;  /* per value, as JSON */
+    int64_t cache_bytes;        /* per node */
+    int64_t http_cache_bytes;   /* per node */
+    int64_t static_cache_bytes; /* per worker */
+    int64_t cache_value_max;    /* per value, as JSON */
     int64_t storage_value_max;
     int64_t storage_entries; /* per namespace */
     int64_t storage_bytes;   /* keys and values, per namespace */
@@ -241,12 +242,14 @@ struct config {
         } rate_limit;
         int64_t max_connections_per_client; /* 0: no limit */
         int64_t max_requests_per_client;    /* concurrent; 0: no limit */
+        int64_t limit_ipv6_prefix;
         int64_t x_forwarded_for_depth;
         struct model_strings allow_list; /* validated IP addresses and CIDR ranges */
         struct model_strings allowed_domains;
         struct model_strings module_env; /* environment variables visible to modules */
         struct model_strings redirect_https;
         struct model_strings listener_ports; /* validated: "8443" or "9000-9099" */
+        struct model_strings static_dirs;    /* see model/directories.h */
         char *health_path;                   /* "": none */
         struct config_tls tls;
         bool enable_http2;
@@ -297,6 +300,7 @@ struct config {
     /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
      * PATH, ...}}, ...]. May be NULL. */
     json_t *certificate_files;
+    json_t *static_scopes; /* see config/static_dirs.h; may be NULL */
 };
 
 struct config_warning {

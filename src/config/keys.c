@@ -9,6 +9,7 @@
 #include "config/text_checks.h"
 #include "encryption/keyring.h"
 #include "model/checks.h"
+#include "model/directories.h"
 #include "model/model_listener.h"
 #include "model/module_source.h"
 #include "model/rate.h"
@@ -215,6 +216,10 @@ const struct keys_key keys_all[] = {
         .doc = "merge consecutive slashes in the request path"),
     KEY("proxy.allow_encoded_backslash", KEYS_BOOL, proxy.allow_encoded_backslash,
         .doc = "pass %5C in request paths on like %2F, instead of responding 400"),
+    KEY("proxy.static_dirs", KEYS_STRINGS, proxy.static_dirs, .max = PATH_BYTES,
+        .check = directories_check_entry,
+        .doc = "directories that the static policy may serve, as NAMESPACE:/path; the namespace * "
+               "stands for all"),
     MAP("proxy.rate_limit", "rate limit per client address; excess requests get 429"),
     KEY("proxy.rate_limit.requests", KEYS_INT, proxy.rate_limit.requests, .max = RATE_REQUESTS_MAX,
         .guards = true, .doc = "requests per period; 0: no limit"),
@@ -228,6 +233,10 @@ const struct keys_key keys_all[] = {
         .guards = true, .doc = "maximum open connections per client address; 0: no limit"),
     KEY("proxy.max_requests_per_client", KEYS_INT, proxy.max_requests_per_client, .max = MIB,
         .guards = true, .doc = "maximum concurrent requests per client address; 0: no limit"),
+    KEY("proxy.limit_ipv6_prefix", KEYS_INT, proxy.limit_ipv6_prefix, .default_int = 128, .min = 1,
+        .max = 128, .guards = true,
+        .doc = "prefix length by which rate, concurrency and connection limits count IPv6 "
+               "clients, such as 64"),
     {.path = "proxy.init_resources",
      .type = KEYS_RESOURCES,
      .offset = offsetof(struct config, init_resources),
@@ -637,6 +646,8 @@ const struct keys_key keys_all[] = {
     NUMBER(http_cache_bytes, 64 * MIB, 8 * MIB, (int64_t)16 * 1024 * MIB,
            "size of the HTTP cache (`policies.cache`), shared by all workers; one "
            "response may use 1/64 of it"),
+    NUMBER(static_cache_bytes, 16 * MIB, 0, 1024 * MIB,
+           "memory per worker for recently served static files of up to 128 KiB"),
     NUMBER(cache_value_max, 64 * KIB, 1, 16 * MIB, "maximum size of a module cache value, as JSON"),
     NUMBER(storage_value_max, 128 * KIB, 1, 512 * KIB,
            "maximum size of a value in the replicated store, as JSON"),

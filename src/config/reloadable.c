@@ -127,7 +127,8 @@ bool reloadable_equal(const struct config *a, const struct config *b)
     json_t *y = reader_write(b);
     bool equal = json_equal(x, y) != 0 && same_certificate(&a->proxy.tls, &b->proxy.tls) &&
                  same_certificate(&a->admin.tls, &b->admin.tls) &&
-                 same_files(a->certificate_files, b->certificate_files);
+                 same_files(a->certificate_files, b->certificate_files) &&
+                 same_files(a->static_scopes, b->static_scopes);
     json_decref(x);
     json_decref(y);
     return equal;

@@ -11,6 +11,7 @@
 #include "model/model_listener.h"
 #include "model/policies_checks.h"
 #include "model/rate.h"
+#include "model/rate_limits.h"
 #include "model/route_match.h"
 #include "model/service_sharing.h"
 #include "model/service_url.h"
@@ -204,6 +205,16 @@ static const struct fields_field namespace_fields[] = {
      .since = 5,
      .doc = "host patterns that its domains must stay within; only global admins change it; "
             "omitted: unchanged; empty: any host"},
+    {.name = "rateLimits",
+     .alias = "rate_limits",
+     .type = FIELDS_JSON,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(namespace.rate_limits),
+     .shape = &rate_limits_shape,
+     .since = 7,
+     .doc = "rate limits that routes share through sharedLimits, by name; each has windows, and "
+            "optionally limitBy, rateScope, rateBlock and limitIpv6Prefix; omitted: unchanged"},
     TAGS_FIELD(namespace.tags),
 };
 
@@ -634,6 +645,17 @@ static const struct fields_field route_fields[] = {
      AT(route.rate_burst),
      .max = RATE_REQUESTS_MAX,
      .doc = "burst size; 0: same as rateLimit"},
+    {.name = "rateWindows",
+     .alias = "rate_windows",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(route.rates.windows),
+     .max = RATE_LIMITS_TEXT_MAX,
+     .check = rate_limits_check_window,
+     .since = 7,
+     .doc = "rate limits that all apply, such as 10/1s or \"1000/1h burst 50\"; at most 8; "
+            "omitted: unchanged"},
     {.name = "rateScope",
      .alias = "rate_scope",
      .since = 4,
@@ -641,7 +663,7 @@ static const struct fields_field route_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(route.rate_scope),
      .choices = rate_scopes,
-     .doc = "apply rateLimit per node or across the cluster"},
+     .doc = "apply rateLimit and rateWindows per node or across the cluster"},
     {.name = "rateBlock",
      .alias = "rate_block",
      .since = 4,
@@ -667,6 +689,35 @@ static const struct fields_field route_fields[] = {
      .check = checks_limit_by,
      .doc = "key of the rate and concurrency limits: client (default), route, caller or "
             "header:NAME"},
+    {.name = "limitIpv6Prefix",
+     .alias = "limit_ipv6_prefix",
+     .type = FIELDS_INT,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_KEEP_IF_OMITTED,
+     AT(route.rates.ipv6_prefix),
+     .max = RATE_LIMITS_IPV6_BITS,
+     .since = 7,
+     .doc = "prefix length by which these limits count IPv6 clients, such as 64; 0: "
+            "proxy.limit_ipv6_prefix; omitted: unchanged"},
+    {.name = "sharedLimits",
+     .alias = "shared_limits",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_KEEP_IF_OMITTED,
+     AT(route.rates.shared),
+     .max = MODEL_NAME_MAX,
+     .check = rate_limits_check_name,
+     .since = 7,
+     .doc = "names in the namespace's rateLimits that also apply; at most 8; omitted: unchanged"},
+    {.name = "rateHeaders",
+     .alias = "rate_headers",
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.rates.headers),
+     .choices = rate_limits_header_choices,
+     .since = 7,
+     .doc = "response headers with the remaining quota; standard: RateLimit and RateLimit-Policy; "
+            "legacy: X-RateLimit-*; kong: those of Kong"},
     BODY_MAX_FIELD(route.max_request_body,
                    "maximum request body size in bytes (413 if larger); 0: the service's limit"),
     POLICIES_FIELD(route.policies,

@@ -79,6 +79,7 @@ struct model_namespace {
     json_t *policies;      /* see model/policies.h; NULL: omitted in the input */
     json_t *policy_module; /* see policies_field.is_compiled; may be NULL; not part of the API */
     struct model_strings allowed_hosts; /* host patterns; empty: any host */
+    json_t *rate_limits;                /* by name (model/rate_limits.h); NULL: none */
     struct model_strings tags;
 };
 
@@ -220,6 +221,14 @@ struct model_forwarding {
     struct model_ints retry_on; /* statuses */
 };
 
+/* Rate limits besides rateLimit (model/rate_limits.h). */
+struct model_route_rates {
+    struct model_strings windows;
+    struct model_strings shared; /* names in the namespace's rate_limits */
+    int64_t headers;             /* enum rate_limits_headers */
+    int64_t ipv6_prefix;         /* 0: the server's */
+};
+
 struct model_route {
     char *name;
     char *ns;
@@ -243,7 +252,8 @@ struct model_route {
     int64_t rate_block;     /* 0: computed by rate_block() */
     int64_t max_concurrent; /* 0: no limit */
     char *limit_by;         /* limit key: "client" or "", "route", "caller", "header:NAME" */
-    json_t *policies;       /* as in a namespace */
+    struct model_route_rates rates;
+    json_t *policies; /* as in a namespace */
     json_t *policy_module;
     struct model_strings tags;
 };

@@ -39,6 +39,7 @@ struct policies_field {
     /* STRING: names a resource of this kind in the same namespace, or a shared service */
     bool is_reference;
     bool is_for_backends; /* top-level SECTION: a backend may have it (model/backends.h) */
+    bool is_directory;    /* STRING: a path that the server must allow (model/directories.h) */
     enum model_kind kind;
     /* Checks the resource that the field refers to; may be NULL. */
     enum err_code (*check_target)(const struct model_resource *target, struct err *e);

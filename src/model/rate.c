@@ -7,14 +7,14 @@
 
 uint64_t rate_interval_ns(const struct rate *r)
 {
-    assert(r->requests > 0 && r->requests <= RATE_REQUESTS_MAX && r->period_ns >= r->requests);
+    assert(r->requests > 0 && r->requests <= RATE_WINDOW_MAX && r->period_ns >= r->requests);
     return (uint64_t)r->period_ns / (uint64_t)r->requests;
 }
 
 uint32_t rate_burst(const struct rate *r)
 {
     int64_t burst = r->burst > 0 ? r->burst : r->requests;
-    assert(burst <= RATE_REQUESTS_MAX);
+    assert(burst <= RATE_WINDOW_MAX);
     return (uint32_t)burst;
 }
 

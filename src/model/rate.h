@@ -6,13 +6,16 @@
 
 #include "base/err.h"
 
-enum { RATE_REQUESTS_MAX = 1000 * 1000 };
+enum {
+    RATE_REQUESTS_MAX = 1000 * 1000,
+    RATE_WINDOW_MAX = 1000 * RATE_REQUESTS_MAX, /* for the long periods of model/rate_limits.h */
+};
 
 /* Scope of the counter. */
 enum rate_scope { RATE_NODE, RATE_CLUSTER };
 
 struct rate {
-    int64_t requests; /* per period, 1 to RATE_REQUESTS_MAX; 0: no limit */
+    int64_t requests; /* per period, 1 to RATE_WINDOW_MAX; 0: no limit */
     int64_t period_ns;
     int64_t burst; /* 0: same as requests */
 };

@@ -79,6 +79,21 @@ uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rat
     }
 }
 
+struct node_rate_level node_rate_peek(struct node_rate *r, uint64_t key,
+                                      const struct node_rate_limit *limit, uint64_t now_ns)
+{
+    struct node_rate_bucket *b = find(&r->buckets[node_slots_first(key, r->mask)], key);
+    const uint64_t full_at_ns =
+        b != NULL ? atomic_load_explicit(&b->full_at_ns, memory_order_relaxed) : 0;
+    const uint64_t capacity_ns = limit->period_ns * limit->burst;
+    struct node_rate_level level = {.refill_ns = full_at_ns > now_ns ? full_at_ns - now_ns : 0};
+    if (level.refill_ns + limit->period_ns > capacity_ns)
+        level.wait_ns = level.refill_ns + limit->period_ns - capacity_ns;
+    else
+        level.tokens = (uint32_t)((capacity_ns - level.refill_ns) / limit->period_ns);
+    return level;
+}
+
 void node_rate_charge(struct node_rate *r, uint64_t key, uint64_t cost_ns, uint64_t max_debt_ns,
                       uint64_t now_ns)
 {

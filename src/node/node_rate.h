@@ -33,6 +33,16 @@ struct node_rate_limit {
 uint64_t node_rate_take(struct node_rate *r, uint64_t key, const struct node_rate_limit *limit,
                         uint64_t now_ns);
 
+struct node_rate_level {
+    uint32_t tokens;
+    uint64_t wait_ns;   /* until a token is available */
+    uint64_t refill_ns; /* until the bucket is full */
+};
+
+/* Returns the state of a bucket, without creating it or taking a token. */
+struct node_rate_level node_rate_peek(struct node_rate *r, uint64_t key,
+                                      const struct node_rate_limit *limit, uint64_t now_ns);
+
 /* Takes cost_ns worth of tokens, even if the bucket goes into debt. The time to a full refill is
  * capped at max_debt_ns. */
 void node_rate_charge(struct node_rate *r, uint64_t key, uint64_t cost_ns, uint64_t max_debt_ns,

@@ -40,11 +40,17 @@
       "too large, or no endpoint was usable.")                                                     \
     X(MIRRORED_FAILED, "dgate_mirrored_requests_total", "result", "failed", NULL)                  \
     X(MIRRORED_DROPPED, "dgate_mirrored_requests_total", "result", "dropped", NULL)                \
+    X(STATIC_MEMORY, "dgate_static_requests_total", "result", "memory",                            \
+      "Requests for static files, by where the file came from or why none did.")                   \
+    X(STATIC_DISK, "dgate_static_requests_total", "result", "disk", NULL)                          \
+    X(STATIC_NOT_FOUND, "dgate_static_requests_total", "result", "not_found", NULL)                \
+    X(STATIC_FAILED, "dgate_static_requests_total", "result", "failed", NULL)                      \
     X(LIMITED_CLIENT_RATE, "dgate_limit_hits_total", "limit", "client_rate",                       \
       "Requests and connections rejected with 429, by limit.")                                     \
     X(LIMITED_CLIENT_REQUESTS, "dgate_limit_hits_total", "limit", "client_requests", NULL)         \
     X(LIMITED_CLIENT_CONNECTIONS, "dgate_limit_hits_total", "limit", "client_connections", NULL)   \
     X(LIMITED_ROUTE_RATE, "dgate_limit_hits_total", "limit", "route_rate", NULL)                   \
+    X(LIMITED_SHARED_RATE, "dgate_limit_hits_total", "limit", "shared_rate", NULL)                 \
     X(LIMITED_ROUTE_REQUESTS, "dgate_limit_hits_total", "limit", "route_requests", NULL)           \
     X(MODULE_LIMIT_CPU, "dgate_module_limit_hits_total", "limit", "cpu",                           \
       "Module limit violations; log: dropped log lines; queue: shed requests.")                    \

@@ -40,6 +40,8 @@ enum policy_hook {
     /* Puts the caller's identity into r->headers, before modules run. Must not suspend, and must be
      * idempotent: the cache runs it again to detect which headers were changed afterwards. */
     POLICY_AUTH_HEADERS,
+    /* The hook may respond in place of the service or requestHandler, after the request modules. */
+    POLICY_CONTENT,
     /* Changes the path, query or host of the upstream request, after modules ran. */
     POLICY_REWRITE,
     /* Changes r->headers, after modules ran. The changes become part of a cache key. */

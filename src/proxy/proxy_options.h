@@ -9,6 +9,7 @@
 #include "proxy/proxy_spans.h"
 #include "script/script.h"
 
+struct config;
 struct fetch_options;
 struct http_client;
 struct line_writer;
@@ -61,6 +62,7 @@ struct proxy_options {
     uint32_t client_block;              /* lease size if client_rate is cluster-wide; otherwise 0 */
     struct cluster_rates *cluster_rates; /* borrowed; NULL: no cluster */
     uint32_t client_requests_max;        /* concurrent requests; 0: no limit */
+    unsigned limit_ipv6_prefix;          /* also the default of routes; 0: the whole address */
     /* The client for upstreams that fetchUpstream chooses on one of the next three ports. Borrowed;
      * NULL: use the normal client. */
     struct http_client *module_client;
@@ -90,6 +92,9 @@ struct proxy_options {
     /* Reads a session by the hash of its secret, or returns false if it does not exist. It gets
      * store_user. */
     bool (*read_session)(void *user, struct str id, struct buf *out);
+    /* For policies: the server's configuration and the store's directory. NULL: not in a server. */
+    const struct config *config;
+    const char *store_dir;
     const struct fetch_options *fetch; /* for requests to identity providers; NULL: they fail */
     /* For tools: receives the reason why a request or a module's response stream failed. Returns
      * true to suppress the log line. May be NULL. */

@@ -70,6 +70,7 @@ struct module_subrequest;
       proxy_request_has_function(r, SCRIPT_REQUEST_MODIFIER))                                      \
     X(REQUEST_MODIFIED, proxy_modules_request_modified,                                            \
       proxy_request_has_function(r, SCRIPT_REQUEST_MODIFIER))                                      \
+    X(CONTENT, proxy_policy_step, policy_has(r->policy, POLICY_CONTENT))                           \
     X(REQUEST_HANDLER, proxy_modules_handle, r->service == NULL)                                   \
     X(REQUEST_HANDLED, proxy_modules_handled, r->service == NULL) /* then MODULE_RESPONSE */       \
                                                                                                    \
@@ -230,10 +231,11 @@ struct proxy_failure {
     bool skip_error_handler; /* respond without calling errorHandler */
 };
 
-/* The node_counts slots that the request holds for concurrency limits, or NODE_COUNTS_NONE. */
-struct proxy_limit_slots {
-    uint32_t client;
-    uint32_t route;
+/* The state of a request that has limits (proxy_limits.c). */
+struct proxy_limit_state {
+    uint32_t client_slot; /* in node_counts, for a concurrency limit; or NODE_COUNTS_NONE */
+    uint32_t route_slot;
+    struct http_headers headers; /* for the response: RateLimit and the like */
 };
 
 /* Timings for the access log and statistics. */
@@ -263,8 +265,8 @@ struct proxy_request {
     enum proxy_step step;
     bool running; /* proxy_steps_run() is on the stack */
     bool timer_fired;
-    bool released; /* all resources outside the arena are released */
-    struct proxy_limit_slots limit_slots;
+    bool released;                    /* all resources outside the arena are released */
+    struct proxy_limit_state *limits; /* in the arena; NULL: none */
     uint64_t began_ms;
     struct proxy_timer *timer;
     struct proxy_timer *deadline; /* for totalTimeout or grpc-timeout; NULL: no deadline */

@@ -17,6 +17,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "config/static_dirs.h"
 
 /* Debian 12's headers end at ABI 2. */
 enum { ABI_TRUNCATE = 3, ABI_NET = 4, ABI_SCOPE = 6 };
@@ -192,6 +193,8 @@ bool file_rules_apply(const struct config *c, const struct sandbox_profile *p)
     allow_profile(&r, p);
     for (size_t i = 0; i < c->sandbox.read_paths.n; i++)
         allow(&r, c->sandbox.read_paths.v[i], READ);
+    for (size_t i = 0; p->static_dirs && i < c->proxy.static_dirs.n; i++)
+        allow(&r, static_dirs_scope(c, i), LANDLOCK_ACCESS_FS_READ_FILE);
     const bool ok = syscall(SYS_landlock_restrict_self, r.fd, 0) == 0;
     const int error = errno;
     (void)close(r.fd);

@@ -16,6 +16,7 @@ struct sandbox_profile {
     const char *store_dir; /* an existing store to read; may be NULL */
     const char *read_dir;  /* may be NULL */
     const char *log_file;  /* may be NULL or "" */
+    bool static_dirs;      /* reads the directories of proxy.static_dirs */
     const pid_t *children; /* processes that it may kill */
     size_t child_count;
 };

@@ -42,6 +42,7 @@ bool child_sandbox_enter(const struct launch *l, enum launch_role role)
         if (!await_store(l->store_dir))
             return false;
         profile.network = true;
+        profile.static_dirs = true;
         profile.store_dir = l->store_dir;
         if (c->proxy.access_log != CONFIG_ACCESS_LOG_OFF)
             profile.log_file = c->proxy.access_log_file;

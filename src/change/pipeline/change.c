@@ -40,8 +40,10 @@
 #include "change/validate/change_check.h"
 #include "change/validate/change_claims.h"
 #include "change/validate/change_compile.h"
+#include "change/validate/change_directories.h"
 #include "change/validate/change_effects.h"
 #include "change/validate/change_hosts.h"
+#include "change/validate/change_limits.h"
 #include "change/validate/change_listeners.h"
 #include "change/validate/change_match.h"
 #include "change/validate/change_parts.h"
@@ -303,6 +305,8 @@ static void check_hosts(struct change *c)
         .has_older_nodes = status.oldest_format != 0 && status.oldest_format < CHANGE_HOSTS_FORMAT,
         .result = &c->result,
     };
+    change_limits_check(&request);
+    change_directories_check(&request, c->sink->options.directories);
     change_allowed_hosts_check(&request);
     if (c->result.error.code == ERR_OK)
         change_hosts_check(&request);

@@ -17,6 +17,7 @@
 #include "config/reader.h"
 #include "config/report.h"
 #include "config/resources.h"
+#include "config/static_dirs.h"
 
 enum { TEXT_MAX = 16 * 1024 * 1024 };
 
@@ -50,6 +51,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     tls_files_read(c, r);
     etcd_login_check(&c->cluster, r);
     encryption_keys_read(tree, c, r);
+    static_dirs_resolve(c, r);
     return c;
 }
 

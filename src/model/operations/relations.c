@@ -10,6 +10,7 @@
 #include "model/fields.h"
 #include "model/model_listener.h"
 #include "model/rate.h"
+#include "model/rate_limits.h"
 
 enum { PATH_SIZE = 4096, TEXT_SIZE = 256, ACME_NAMES_MAX = 100, SCHEDULES_MAX = 16 };
 
@@ -82,17 +83,18 @@ static void check_limits(struct rules *r, const struct model_route *route)
 {
     struct err e = {0};
     struct rate rate = {route->rate_limit, route->rate_period_ns, route->rate_burst};
-    bool limited = route->rate_limit > 0 || route->max_concurrent > 0;
+    const bool has_rate = route->rate_limit > 0 || route->rates.windows.n > 0;
+    const bool limited = has_rate || route->max_concurrent > 0;
     if (route->rate_limit == 0 && route->rate_burst > 0)
         report(r, "rateBurst", "has no effect without rateLimit");
     if (route->rate_limit == 0 && route->rate_period_ns != MODEL_RATE_PERIOD_NS)
         report(r, "ratePeriod", "has no effect without rateLimit");
-    if (route->rate_limit == 0 && route->rate_scope != RATE_NODE)
-        report(r, "rateScope", "has no effect without rateLimit");
+    if (!has_rate && route->rate_scope != RATE_NODE)
+        report(r, "rateScope", "has no effect without rateLimit or rateWindows");
     if (route->rate_scope == RATE_NODE && route->rate_block > 0)
         report(r, "rateBlock", "has no effect without rateScope cluster");
     if (!limited && route->limit_by[0] != '\0')
-        report(r, "limitBy", "has no effect without rateLimit or maxConcurrent");
+        report(r, "limitBy", "has no effect without rateLimit, rateWindows or maxConcurrent");
     if (rate_check(&rate, &e) != ERR_OK)
         report(r, "rateBurst", "%s", e.msg);
 }
@@ -261,6 +263,7 @@ bool relations_check(const struct model_resource *r, const char *base,
             report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
     } else if (r->kind == MODEL_ROUTE) {
         check_limits(&rules, &r->route);
+        rules.broken = !rate_limits_check_route(r, base, problems) || rules.broken;
         check_raw_path(&rules, &r->route);
     } else if (r->kind == MODEL_MODULE) {
         check_canary(&rules, &r->module);

@@ -99,29 +99,52 @@ static struct node_rate_limit block_of(const struct cluster_rates *s,
     return (struct node_rate_limit){share < slowest ? share : slowest, subject->block};
 }
 
-uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_subject *subject,
+struct cluster_rates_bucket cluster_rates_locate(const struct cluster_rates *s,
+                                                 const struct cluster_rates_subject *subject)
+{
+    const uint64_t name = name_of(subject);
+    return (struct cluster_rates_bucket){
+        .name = name,
+        .key = hash_owner_set(key_of(s->in.node, KEY_BUCKET, name), subject->ns),
+        .rate = subject->rate,
+        .block_key = hash_owner_set(key_of(s->in.node, KEY_BLOCK, name), subject->ns),
+        .block = block_of(s, subject),
+    };
+}
+
+uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_bucket *b,
                             uint64_t now_ns)
 {
     struct node_rate *rates = node_segment_rate(s->in.node);
-    const struct node_rate_limit block = block_of(s, subject);
-    const uint64_t name = name_of(subject);
-    const uint64_t bucket = hash_owner_set(key_of(s->in.node, KEY_BUCKET, name), subject->ns);
-    const uint64_t block_key = hash_owner_set(key_of(s->in.node, KEY_BLOCK, name), subject->ns);
-    const uint64_t wait_ns = node_rate_take(rates, bucket, &subject->rate, now_ns);
+    const uint64_t wait_ns = node_rate_take(rates, b->key, &b->rate, now_ns);
     if (wait_ns > 0)
         return wait_ns;
-    if (node_rate_take(rates, block_key, &block, now_ns) > 0) {
-        node_rate_refund(rates, bucket, &subject->rate);
+    if (node_rate_take(rates, b->block_key, &b->block, now_ns) > 0) {
+        node_rate_refund(rates, b->key, &b->rate);
         return (uint64_t)REPORT_INTERVAL_MS * NS_PER_MS;
     }
-    struct spent *entry = spent_of(s, name);
+    struct spent *entry = spent_of(s, b->name);
     if (entry != NULL) {
-        entry->cost_ns += subject->rate.period_ns;
-        entry->block_ns += block.period_ns;
-        entry->most_ns =
-            subject->rate.period_ns * subject->rate.burst + block.period_ns * block.burst;
+        entry->cost_ns += b->rate.period_ns;
+        entry->block_ns += b->block.period_ns;
+        entry->most_ns = b->rate.period_ns * b->rate.burst + b->block.period_ns * b->block.burst;
     }
     return 0;
+}
+
+void cluster_rates_refund(struct cluster_rates *s, const struct cluster_rates_bucket *b)
+{
+    struct node_rate *rates = node_segment_rate(s->in.node);
+    struct hmap_node *n = hmap_get(&s->waiting, bytes_of(&b->name));
+    node_rate_refund(rates, b->key, &b->rate);
+    if (n == NULL)
+        return; /* the block returns with the report */
+    struct spent *entry = container_of(n, struct spent, node);
+    if (entry->cost_ns < b->rate.period_ns || entry->block_ns < b->block.period_ns)
+        return;
+    entry->cost_ns -= b->rate.period_ns;
+    entry->block_ns -= b->block.period_ns;
+    node_rate_refund(rates, b->block_key, &b->block);
 }
 
 static void on_timer(struct timeout *t)

@@ -33,9 +33,24 @@ struct cluster_rates_subject {
     struct str ns;  /* empty for a server-wide limit */
 };
 
+/* A subject's bucket and block in the node's table. */
+struct cluster_rates_bucket {
+    uint64_t name; /* the same on all nodes */
+    uint64_t key;
+    struct node_rate_limit rate;
+    uint64_t block_key;
+    struct node_rate_limit block;
+};
+
+struct cluster_rates_bucket cluster_rates_locate(const struct cluster_rates *s,
+                                                 const struct cluster_rates_subject *subject);
+
 /* Takes a token, like node_rate_take(). */
-uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_subject *subject,
+uint64_t cluster_rates_take(struct cluster_rates *s, const struct cluster_rates_bucket *b,
                             uint64_t now_ns);
+
+/* Returns a token that was taken. If it was already reported, the other nodes keep counting it. */
+void cluster_rates_refund(struct cluster_rates *s, const struct cluster_rates_bucket *b);
 
 /* Completes a report. nodes is the number of live nodes, or 0 if the report was lost. */
 void cluster_rates_reported(struct cluster_rates *s, uint32_t nodes);

@@ -15,7 +15,7 @@ void proxy_limits_release(struct proxy_request *r);
 /* Step CLIENT_LIMITS: applies the server-wide per-client limits, before routing. */
 enum proxy_action proxy_limits_client(struct proxy_request *r);
 
-/* Step ROUTE_LIMITS: applies the route's limits, unless they are per caller and the route
+/* Step ROUTE_LIMITS: applies the route's limits, except those per caller if the route
  * authenticates. */
 enum proxy_action proxy_limits_route(struct proxy_request *r);
 

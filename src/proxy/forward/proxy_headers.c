@@ -313,6 +313,16 @@ static bool has(const struct http_headers *list, const struct http_header *f)
     return false;
 }
 
+/* Replaces the headers of the same names. */
+static bool set_all(struct http_headers *list, struct arena *a, const struct http_headers *more)
+{
+    for (uint32_t i = 0; i < more->n; i++) {
+        if (!http_head_set(list, a, more->v[i].name, more->v[i].value))
+            return false;
+    }
+    return true;
+}
+
 static bool copy_response(const struct proxy_request *r, const struct http_headers *from,
                           struct http_headers *ret)
 {
@@ -338,6 +348,7 @@ static bool copy_response(const struct proxy_request *r, const struct http_heade
     if (!has_id)
         ret->v[ret->n++] = request_id(r);
     return (!globals || add_all(ret, &r->down->arena, &p->global_headers)) &&
+           (r->limits == NULL || set_all(ret, &r->down->arena, &r->limits->headers)) &&
            (r->policy == NULL || proxy_policy_response_headers(r, ret));
 }
 

@@ -1,5 +1,6 @@
 #include "server/worker/conn_limit.h"
 
+#include "codec/ip_prefix.h"
 #include "node/node_counts.h"
 #include "node/node_segment.h"
 
@@ -10,7 +11,9 @@ static bool enter(void *user, const char *address, uint32_t *ticket)
 {
     const struct conn_limit *g = user;
     struct node_counts *counts = node_segment_counts(g->node);
-    uint64_t key = node_segment_key(g->node, KEY_CONNECTIONS, str_of(address), (struct str){0});
+    char space[IP_ADDRESS_TEXT_SIZE];
+    const struct str client = ip_prefix_of(str_of(address), g->ipv6_prefix, space);
+    uint64_t key = node_segment_key(g->node, KEY_CONNECTIONS, client, (struct str){0});
     uint32_t sum = 0;
     uint32_t slot = node_counts_increment(counts, g->worker, key, &sum);
     if (sum > g->connections_max) {

@@ -11,6 +11,7 @@ struct conn_limit {
     struct node_segment *node; /* borrowed */
     uint32_t worker;           /* this worker's column in the shared counts */
     uint32_t connections_max;  /* > 0 */
+    unsigned ipv6_prefix;      /* 0: the whole address */
 };
 
 /* Returns the admission hooks for an HTTP server. g must outlive that server. */

@@ -298,6 +298,7 @@ static void open_http(struct worker *w)
         .node = w->node,
         .worker = w->slot,
         .connections_max = (uint32_t)w->launch->config->proxy.max_connections_per_client,
+        .ipv6_prefix = (unsigned)w->launch->config->proxy.limit_ipv6_prefix,
     };
     if (w->gate.connections_max > 0)
         server.gate = conn_limit_for_server(&w->gate);

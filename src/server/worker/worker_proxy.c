@@ -82,6 +82,7 @@ static void open_limits(struct worker *w, struct proxy_options *options)
         .loop = w->loop, .node = w->node, .report = report_rates, .user = w};
     w->rates = c->cluster.enabled ? cluster_rates_create(&rates) : NULL;
     options->cluster_rates = w->rates;
+    options->limit_ipv6_prefix = (unsigned)c->proxy.limit_ipv6_prefix;
     options->client_requests_max = (uint32_t)c->proxy.max_requests_per_client;
     if (rate.requests == 0)
         return;
@@ -116,6 +117,8 @@ void worker_proxy_open(struct worker *w)
     options.call_control = call_control;
     options.call_control_user = w;
     options.read_session = read_session;
+    options.config = c;
+    options.store_dir = w->launch->store_dir;
     options.fetch = &w->fetch;
     options.module_client = w->module_client;
     options.admin_port = w->guard.admin.port;

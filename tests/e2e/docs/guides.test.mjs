@@ -15,6 +15,7 @@ import { TestCa } from '../lib/certificates.mjs';
 import { BIN, freePort, Gateway, until } from '../lib/gateway.mjs';
 import { mockProvider } from '../lib/mock_provider.mjs';
 import { Pebble } from '../lib/pebble.mjs';
+import { Site } from '../lib/static_site.mjs';
 
 const FOLDERS = ['docs/guides/traffic', 'docs/guides/security'];
 // The sandbox guide has no steps to follow; reference.test.mjs runs the last two.
@@ -28,6 +29,11 @@ const STAND_INS = {
     async 'oidc.md'(t) {
         const provider = await mockProvider(t);
         return { urls: { 'https://id.example/realms/home': provider.url } };
+    },
+    async 'static-files.md'(t) {
+        const site = new Site();
+        t.after(() => site.remove());
+        return { urls: { '/srv/shop': site.dir } };
     },
     async 'automatic-tls.md'(t, ports) {
         const ca = new TestCa();

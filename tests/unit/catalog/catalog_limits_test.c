@@ -42,12 +42,13 @@ static void test_limit_by(void **state)
                                       .max_concurrent = 7,
                                       .limit_by = rows[i].by};
         struct catalog_limits *l = catalog_limits_create(&r);
-        assert_int_equal(l->by, rows[i].expected);
-        assert_str(l->header, rows[i].header);
-        assert_int_equal(l->rate.period_ns, 250000000);
-        assert_int_equal(l->rate.burst, 4);
+        assert_int_equal(l->key.by, rows[i].expected);
+        assert_str(l->key.header, rows[i].header);
+        assert_int_equal(l->windows.v[0].quota.rate.period_ns, 250000000);
+        assert_int_equal(l->windows.v[0].quota.rate.burst, 4);
         assert_int_equal(l->concurrent_max, 7);
         assert_true(str_eq(l->scope, STR("n\0r")));
+        assert_true(str_eq(l->windows.v[0].scope, l->scope));
         catalog_limits_destroy(l);
     }
 }
@@ -59,7 +60,7 @@ static void test_concurrency_only(void **state)
     const struct model_route r = {
         .ns = ns, .name = name, .rate_period_ns = SECOND, .max_concurrent = 1, .limit_by = by};
     struct catalog_limits *l = catalog_limits_create(&r);
-    assert_int_equal(l->rate.period_ns, 0);
+    assert_int_equal(l->windows.n, 0);
     assert_int_equal(l->concurrent_max, 1);
     catalog_limits_destroy(l);
 }

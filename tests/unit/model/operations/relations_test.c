@@ -57,7 +57,7 @@ static void test_limits_of_routes(void **state)
         {",\"ratePeriod\":\"5s\",\"maxConcurrent\":1",
          "routes[0].ratePeriod: has no effect without rateLimit"},
         {",\"limitBy\":\"route\"",
-         "routes[0].limitBy: has no effect without rateLimit or maxConcurrent"},
+         "routes[0].limitBy: has no effect without rateLimit, rateWindows or maxConcurrent"},
         {",\"rateLimit\":1,\"ratePeriod\":\"24h\",\"rateBurst\":60000",
          "routes[0].rateBurst: must be at most 53375 with so few requests per period"},
         {",\"rateLimit\":1000001", "routes[0].rateLimit: must be 0 to 1000000"},

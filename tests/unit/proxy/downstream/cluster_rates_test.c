@@ -43,8 +43,9 @@ static unsigned take_all(size_t at)
 {
     const struct cluster_rates_subject subject = {
         STR("route"), STR("ada"), {SECOND, BURST}, BLOCK, STR("shop")};
+    const struct cluster_rates_bucket bucket = cluster_rates_locate(nodes[at].rates, &subject);
     unsigned n = 0;
-    while (cluster_rates_take(nodes[at].rates, &subject, now) == 0)
+    while (cluster_rates_take(nodes[at].rates, &bucket, now) == 0)
         n++;
     return n;
 }
@@ -115,9 +116,28 @@ static void test_old_reports_are_ignored(void **state)
     assert_int_equal(take_all(1), BLOCK);
 }
 
+static void test_refund_reaches_no_other_node(void **state)
+{
+    (void)state;
+    const struct cluster_rates_subject subject = {
+        STR("route"), STR("ada"), {SECOND, BURST}, BLOCK, STR("shop")};
+    const struct cluster_rates_bucket bucket = cluster_rates_locate(nodes[0].rates, &subject);
+    for (int i = 0; i < 2 * BURST; i++) {
+        assert_int_equal(cluster_rates_take(nodes[0].rates, &bucket, now), 0);
+        cluster_rates_refund(nodes[0].rates, &bucket);
+    }
+    assert_int_equal(take_all(0), BLOCK);
+    deliver_report(0, 0);
+    const struct cluster_rates_bucket there = cluster_rates_locate(nodes[1].rates, &subject);
+    assert_int_equal(
+        node_rate_peek(node_segment_rate(nodes[1].segment), there.key, &there.rate, now).tokens,
+        BURST - BLOCK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_refund_reaches_no_other_node, setup, teardown),
         cmocka_unit_test_setup_teardown(test_overspending_is_repaid, setup, teardown),
         cmocka_unit_test_setup_teardown(test_partitioned_node_keeps_its_share, setup, teardown),
         cmocka_unit_test_setup_teardown(test_old_reports_are_ignored, setup, teardown),

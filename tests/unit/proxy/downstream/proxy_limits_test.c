@@ -415,6 +415,26 @@ static void test_duration_histogram(void **state)
     teardown(&f);
 }
 
+/* Validation prevents this, but a worker may get a route before its namespace. */
+static void test_unknown_shared_limit_closes_route(void **state)
+{
+    (void)state;
+    struct fixture f;
+    setup(&f, NULL);
+    fixture_put(&f, MODEL_ROUTE,
+                "{'name':'r','paths':['/r'],'methods':['GET'],'service':'s','sharedLimits':['a']}");
+    fixture_put(&f, MODEL_NAMESPACE, "{'name':'other','rateLimits':{'a':{'windows':['9/1h']}}}");
+    fixture_put(&f, MODEL_DOMAIN, "{'name':'d','namespace':'other','patterns':['other.test']}");
+    assert_error(request_with(&f, NULL, "10.0.0.1"), 503, "rate_limit_not_found");
+    fixture_put(&f, MODEL_NAMESPACE,
+                "{'name':'default','rateLimits':{'a':{'windows':['1/1h'],'limitBy':'header:X'}}}");
+    serve(&f, request_with(&f, NULL, "10.0.0.1"));
+    assert_rejected(request_with(&f, NULL, "10.0.0.2"), true, "3600");
+    fixture_put(&f, MODEL_NAMESPACE, "{'name':'default'}");
+    assert_error(request_with(&f, NULL, "10.0.0.1"), 503, "rate_limit_not_found");
+    teardown(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -435,6 +455,7 @@ int main(void)
         cmocka_unit_test(test_release_without_service),
         cmocka_unit_test(test_a_tunnel_counts_until_its_end),
         cmocka_unit_test(test_no_limits_need_no_node),
+        cmocka_unit_test(test_unknown_shared_limit_closes_route),
         cmocka_unit_test(test_duration_histogram),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,28 @@
+/* Static file cache: the small files that a worker has read recently. Evicts the least recently
+ * used. */
+#ifndef POLICIES_STATIC_STATIC_CACHE_H
+#define POLICIES_STATIC_STATIC_CACHE_H
+
+#include "base/hmap.h"
+#include "base/ilist.h"
+#include "policies/static/static_file.h"
+
+/* The members are private. */
+struct static_cache {
+    struct hmap entries;
+    struct ilist by_use; /* least recent first */
+    size_t bytes;
+    size_t max_bytes;
+};
+
+void static_cache_init(struct static_cache *c, size_t max_bytes);
+void static_cache_finish(struct static_cache *c);
+
+/* Returns a new reference to the file under key, or NULL if there is none or it has expired. */
+struct static_file *static_cache_get(struct static_cache *c, struct str key, uint64_t now_ms);
+
+/* Adds a reference to f, which must be in memory, unless the key has an entry that expires later. */
+void static_cache_put(struct static_cache *c, struct str key, struct static_file *f,
+                      uint64_t expires_ms);
+
+#endif

@@ -1,0 +1,98 @@
+#include "policies/static/static_config.h"
+
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/mem.h"
+#include "codec/http/accept_encoding.h"
+#include "codec/json/json.h"
+#include "config/static_dirs.h"
+#include "model/directories.h"
+#include "model/policies_fields.h"
+
+static const struct static_file_encoding known_encodings[STATIC_FILE_ENCODINGS_MAX] = {
+    {"br", ".br"},
+    {"zstd", ".zst"},
+    {"gzip", ".gz"},
+};
+
+static void read_encodings(struct static_file_encodings *out, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list) && i < ARRAY_LEN(out->v); i++) {
+        for (size_t k = 0; k < ARRAY_LEN(known_encodings); k++) {
+            if (str_eq(json_text_str(json_array_get(list, i)), str_of(known_encodings[k].name)))
+                out->v[i] = &known_encodings[k];
+        }
+    }
+}
+
+struct static_config *static_config_create(const json_t *section, struct str ns)
+{
+    static uint64_t last_id;
+    struct static_config *c = mem_alloc(sizeof(*c));
+    const struct str root = policies_fields_string(section, "static.root");
+    const struct str fallback = policies_fields_string(section, "static.fallback");
+    c->id = ++last_id;
+    c->ns = mem_dup(ns.p, ns.len);
+    c->root = str_slice(root, 0, root.len - (size_t)str_ends(root, STR("/")));
+    c->fallback = str_skip(fallback, fallback.len > 0 ? 1 : 0);
+    c->fallback_status = (uint16_t)policies_fields_int(section, "static.fallbackStatus");
+    read_encodings(&c->encodings, json_object_get(section, "precompressed"));
+    c->types = json_object_get(section, "types");
+    c->index = policies_fields_list(section, "static.index");
+    for (size_t i = 0; i < json_array_size(c->index) && i < ARRAY_LEN(c->site.index); i++)
+        c->site.index[c->site.index_count++] = json_string_value(json_array_get(c->index, i));
+    c->cache_control = policies_fields_string(section, "static.cacheControl");
+    c->html_cache_control = policies_fields_string(section, "static.htmlCacheControl");
+    c->revalidate_ms = model_ns_to_ms(policies_fields_duration_ns(section, "static.revalidate"));
+    return c;
+}
+
+void static_config_destroy(struct static_config *c)
+{
+    free(c->site.dir);
+    free(c->site.root);
+    json_decref(c->index);
+    free(c->ns);
+    free(c);
+}
+
+void static_config_bind(struct static_config *c, const struct config *server,
+                        struct static_private *private)
+{
+    c->is_bound = true;
+    if (server == NULL)
+        return;
+    const struct model_strings *entries = &server->proxy.static_dirs;
+    c->dir_index = directories_find(entries, str_of(c->ns), c->root);
+    if (c->dir_index == entries->n)
+        return;
+    const struct str dir = directories_path(entries->v[c->dir_index]);
+    struct str rest = {0};
+    (void)directories_contains(dir, c->root, &rest);
+    c->site.scope = static_dirs_scope(server, c->dir_index);
+    c->site.dir = mem_dup(dir.p, dir.len);
+    c->site.root = mem_dup(rest.p, rest.len);
+    c->site.private = private;
+}
+
+struct static_file_encodings static_config_negotiate(const struct static_config *c,
+                                                     const struct http_headers *request)
+{
+    struct static_file_encodings accepted = {0};
+    int qualities[STATIC_FILE_ENCODINGS_MAX] = {0};
+    size_t n = 0;
+    for (size_t i = 0; i < ARRAY_LEN(c->encodings.v) && c->encodings.v[i] != NULL; i++) {
+        const int quality = accept_encoding_quality(request, str_of(c->encodings.v[i]->name));
+        if (quality <= 0)
+            continue;
+        size_t at = n++;
+        for (; at > 0 && qualities[at - 1] < quality; at--) {
+            qualities[at] = qualities[at - 1];
+            accepted.v[at] = accepted.v[at - 1];
+        }
+        qualities[at] = quality;
+        accepted.v[at] = c->encodings.v[i];
+    }
+    return accepted;
+}

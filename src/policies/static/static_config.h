@@ -1,0 +1,43 @@
+/* Static policy configuration: the compiled section. */
+#ifndef POLICIES_STATIC_STATIC_CONFIG_H
+#define POLICIES_STATIC_STATIC_CONFIG_H
+
+#include "codec/http/http_head.h"
+#include "policies/static/static_file.h"
+
+struct config;
+
+/* The strings point into the section, unless noted. */
+struct static_config {
+    uint64_t id; /* unique in this process; part of the cache keys */
+    char *ns;    /* owned */
+    struct str root;
+    struct str fallback; /* relative to the root; empty: none */
+    uint16_t fallback_status;
+    struct static_file_encodings encodings;
+    json_t *types; /* may be NULL */
+    json_t *index; /* owned; site.index points into it */
+    struct str cache_control;
+    struct str html_cache_control;
+    uint64_t revalidate_ms;
+
+    /* Set by static_config_bind(): */
+    bool is_bound;
+    size_t dir_index; /* in proxy.static_dirs, if site.dir is not NULL */
+    struct static_file_site site;
+};
+
+struct static_config *static_config_create(const json_t *section, struct str ns);
+void static_config_destroy(struct static_config *c);
+
+/* Finds the allowed directory of the root. Leaves site.dir NULL if there is none, and site.scope if
+ * it did not exist. server may be NULL. It and private must outlive the use of the site. */
+void static_config_bind(struct static_config *c, const struct config *server,
+                        struct static_private *private);
+
+/* Returns the precompressed encodings that the request accepts, by its preference and then by the
+ * configured order. */
+struct static_file_encodings static_config_negotiate(const struct static_config *c,
+                                                     const struct http_headers *request);
+
+#endif

@@ -1,0 +1,323 @@
+#include "policies/static/static_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "model/directories.h"
+
+enum {
+    DIRECTORY_FLAGS = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
+    FILE_FLAGS = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
+    /* Nix and reproducible container images give every file such a time. */
+    PLACEHOLDER_TIME_MAX = 1,
+};
+
+/* An open file or directory. The functions that produce one return 0 or an errno value, where EXDEV
+ * stands for a path that leads outside. */
+struct node {
+    int fd;
+    struct stat st;
+    char path[PATH_MAX]; /* absolute, without symlinks */
+};
+
+static bool join(char out[PATH_MAX], const char *dir, const char *name, const char *suffix)
+{
+    const bool needs_slash = dir[0] != '\0' && name[0] != '\0' && !str_ends(str_of(dir), STR("/"));
+    const int n = snprintf(out, PATH_MAX, "%s%s%s%s", dir, needs_slash ? "/" : "", name, suffix);
+    return n >= 0 && n < PATH_MAX;
+}
+
+/* Completes the opening of n->fd. Closes it after an error. */
+static int admit(const struct static_file_site *site, struct node *n)
+{
+    if (n->fd < 0)
+        return errno;
+    int error = fstat(n->fd, &n->st) != 0 ? errno : 0;
+    if (error == 0 && ((!S_ISREG(n->st.st_mode) && !S_ISDIR(n->st.st_mode)) ||
+                       static_private_has(site->private, &n->st)))
+        error = ENOENT;
+    if (error != 0)
+        (void)close(n->fd);
+    return error;
+}
+
+/* Looks before it opens, because opening a device may have effects. ELOOP: name is a symlink. */
+static int open_segment(const struct static_file_site *site, int dir, const char *name,
+                        struct node *ret)
+{
+    if (fstatat(dir, name, &ret->st, AT_SYMLINK_NOFOLLOW) != 0)
+        return errno;
+    if (S_ISLNK(ret->st.st_mode))
+        return ELOOP;
+    if (!S_ISREG(ret->st.st_mode) && !S_ISDIR(ret->st.st_mode))
+        return ENOENT;
+    ret->fd = openat(dir, name, S_ISDIR(ret->st.st_mode) ? DIRECTORY_FLAGS : FILE_FLAGS);
+    return admit(site, ret);
+}
+
+/* Opens a relative path without following symlinks. */
+static int walk(const struct static_file_site *site, const struct node *base, struct str rest,
+                struct node *ret)
+{
+    int dir = base->fd;
+    do {
+        char name[NAME_MAX + 1] = ".";
+        const size_t end = str_index(rest, '/', 0);
+        if (end > 0 && end <= NAME_MAX) {
+            memcpy(name, rest.p, end);
+            name[end] = '\0';
+        }
+        const int error = end > NAME_MAX ? ENAMETOOLONG : open_segment(site, dir, name, ret);
+        if (dir != base->fd)
+            (void)close(dir);
+        if (error != 0)
+            return error;
+        dir = ret->fd;
+        rest = str_skip(rest, end < rest.len ? end + 1 : end);
+    } while (rest.len > 0);
+    return 0;
+}
+
+/* Kubernetes mounts a volume as symlinks into a directory whose name starts with "..". */
+static bool is_hidden_target(struct str path)
+{
+    if (str_starts(path, STR("..")))
+        path = str_skip(path, str_index(path, '/', 0));
+    return directories_is_hidden(path);
+}
+
+/* Opens a path in base, following symlinks that stay in it. */
+static int open_beneath(const struct static_file_site *site, const struct node *base,
+                        const char *name, bool may_be_hidden, struct node *ret)
+{
+    char given[PATH_MAX];
+    struct str rest;
+    if (!join(ret->path, base->path, name, ""))
+        return ENAMETOOLONG;
+    const int error = walk(site, base, str_of(name), ret);
+    if (error != ELOOP)
+        return error;
+    memcpy(given, ret->path, strlen(ret->path) + 1);
+    if (realpath(given, ret->path) == NULL)
+        return errno;
+    if (!directories_contains(str_of(base->path), str_of(ret->path), &rest))
+        return EXDEV;
+    return !may_be_hidden && is_hidden_target(rest) ? ENOENT : walk(site, base, rest, ret);
+}
+
+static int open_allowed_directory(const struct static_file_site *site, struct node *ret)
+{
+    if (strcmp(site->dir, site->scope) == 0)
+        (void)join(ret->path, site->dir, "", "");
+    else if (realpath(site->dir, ret->path) == NULL)
+        return errno;
+    if (!directories_contains(str_of(site->scope), str_of(ret->path), NULL))
+        return EXDEV;
+    ret->fd = open(ret->path, DIRECTORY_FLAGS);
+    return admit(site, ret);
+}
+
+/* The root may be a symlink into a hidden directory, as git-sync makes it. */
+static int open_root(const struct static_file_site *site, struct node *ret)
+{
+    struct node dir;
+    if (site->root[0] == '\0')
+        return open_allowed_directory(site, ret);
+    int error = open_allowed_directory(site, &dir);
+    if (error != 0)
+        return error;
+    error = open_beneath(site, &dir, site->root, true, ret);
+    (void)close(dir.fd);
+    if (error != 0 || S_ISDIR(ret->st.st_mode))
+        return error;
+    (void)close(ret->fd);
+    return ENOTDIR;
+}
+
+/* The state of one lookup. */
+struct search {
+    const struct static_file_site *site;
+    struct node root;
+    struct node found;
+    char name[PATH_MAX]; /* of found, as requested, with the index file */
+    const char *index;
+    const struct static_file_encoding *encoding;
+};
+
+static bool is_missing(int error)
+{
+    return error == ENOENT || error == ENOTDIR || error == ELOOP || error == EXDEV ||
+           error == ENAMETOOLONG;
+}
+
+static int open_regular(const struct search *s, const char *name, struct node *ret)
+{
+    const int error = open_beneath(s->site, &s->root, name, false, ret);
+    if (error != 0 || S_ISREG(ret->st.st_mode))
+        return error;
+    (void)close(ret->fd);
+    return EISDIR;
+}
+
+static int find_index(struct search *s, const char *dir)
+{
+    for (size_t i = 0; i < s->site->index_count; i++) {
+        s->index = s->site->index[i];
+        const int error =
+            join(s->name, dir, s->index, "") ? open_regular(s, s->name, &s->found) : ENAMETOOLONG;
+        if (!is_missing(error) && error != EISDIR)
+            return error;
+    }
+    return ENOENT;
+}
+
+static int find_file(struct search *s, const char *name)
+{
+    if (name[0] == '\0' || str_ends(str_of(name), STR("/")))
+        return find_index(s, name);
+    if (!join(s->name, "", name, ""))
+        return ENAMETOOLONG;
+    const int error = open_regular(s, name, &s->found);
+    return error == EISDIR ? find_index(s, name) : error;
+}
+
+/* Replaces the found file with its best precompressed variant, if there is one. */
+static void prefer_variant(struct search *s, const struct static_file_encodings *encodings)
+{
+    for (size_t i = 0; i < STATIC_FILE_ENCODINGS_MAX && encodings->v[i] != NULL; i++) {
+        char name[PATH_MAX];
+        struct node variant;
+        if (!join(name, "", s->name, encodings->v[i]->suffix) ||
+            open_regular(s, name, &variant) != 0)
+            continue;
+        (void)close(s->found.fd);
+        s->found.fd = variant.fd;
+        s->found.st = variant.st;
+        s->encoding = encodings->v[i];
+        return;
+    }
+}
+
+/* A hash of the content is the same on every node and after every deploy. A large file is not read
+ * for that. */
+static void set_etag(struct static_file *f, const struct stat *st)
+{
+    static const struct hash_key fixed_key = {.k0 = 1};
+    const bool has_time = st->st_mtim.tv_sec > PLACEHOLDER_TIME_MAX;
+    const uint64_t stamp[] = {
+        (uint64_t)(has_time ? st->st_mtim.tv_sec : st->st_ctim.tv_sec),
+        (uint64_t)(has_time ? st->st_mtim.tv_nsec : st->st_ctim.tv_nsec),
+        has_time ? 0 : (uint64_t)st->st_ino,
+    };
+    const struct str bytes = f->fd < 0 ? (struct str){f->data, (size_t)f->size}
+                                       : (struct str){(const char *)stamp, sizeof(stamp)};
+    (void)snprintf(f->etag, sizeof(f->etag), "\"%016" PRIx64 "-%" PRIx64 "%s\"",
+                   hash_keyed(&fixed_key, bytes), f->size,
+                   f->encoding != NULL ? f->encoding->suffix : "");
+}
+
+/* The time must not be in the future (RFC 9110 section 8.8.2.1). */
+static void set_last_modified(struct static_file *f, const struct stat *st)
+{
+    const time_t now = time(NULL);
+    const time_t at = st->st_mtim.tv_sec < now ? st->st_mtim.tv_sec : now;
+    struct tm tm;
+    f->modified_s = at;
+    if (at > PLACEHOLDER_TIME_MAX && gmtime_r(&at, &tm) != NULL)
+        (void)strftime(f->last_modified, sizeof(f->last_modified), "%a, %d %b %Y %H:%M:%S GMT",
+                       &tm);
+}
+
+/* Stops at the end of the file. Returns the number of bytes, or -1 with errno set. */
+static ssize_t read_at_most(int fd, uint64_t offset, char *out, size_t n)
+{
+    size_t done = 0;
+    while (done < n) {
+        const ssize_t got = pread(fd, out + done, n - done, (off_t)(offset + done));
+        if (got == 0)
+            break;
+        if (got < 0 && errno != EINTR)
+            return -1;
+        done += got > 0 ? (size_t)got : 0;
+    }
+    return (ssize_t)done;
+}
+
+int static_file_read(int fd, uint64_t offset, char *out, size_t n)
+{
+    const ssize_t got = read_at_most(fd, offset, out, n);
+    if (got < 0)
+        return errno;
+    return (size_t)got < n ? ENODATA : 0;
+}
+
+/* Takes the descriptor of s->found. */
+static int load(const struct search *s, struct static_file **ret)
+{
+    const struct stat *st = &s->found.st;
+    const bool is_small = st->st_size <= STATIC_FILE_MEMORY_MAX;
+    struct static_file *f = mem_alloc(sizeof(*f) + (is_small ? (size_t)st->st_size : 0));
+    f->refs = 1;
+    f->fd = s->found.fd;
+    f->size = (uint64_t)st->st_size;
+    f->index = s->index;
+    f->encoding = s->encoding;
+    if (is_small) {
+        const ssize_t got = read_at_most(f->fd, 0, f->data, (size_t)f->size);
+        if (got < 0) {
+            const int error = errno;
+            static_file_unref(f);
+            return error;
+        }
+        (void)close(f->fd);
+        f->fd = -1;
+        f->size = (uint64_t)got;
+    }
+    set_etag(f, st);
+    set_last_modified(f, st);
+    *ret = f;
+    return 0;
+}
+
+struct static_file_result static_file_open(const struct static_file_site *site, const char *name,
+                                           const struct static_file_encodings *encodings)
+{
+    struct static_file_result result = {0};
+    struct search *s = mem_alloc(sizeof(*s));
+    s->site = site;
+    result.error = open_root(site, &s->root);
+    if (result.error != 0) {
+        result.status = result.error == EXDEV ? STATIC_FILE_ROOT_OUTSIDE : STATIC_FILE_NO_ROOT;
+        free(s);
+        return result;
+    }
+    result.error = find_file(s, name);
+    if (result.error == 0) {
+        prefer_variant(s, encodings);
+        result.error = load(s, &result.file);
+    }
+    (void)close(s->root.fd);
+    free(s);
+    if (is_missing(result.error))
+        result.status = STATIC_FILE_MISSING;
+    else if (result.error != 0)
+        result.status = result.error == EACCES ? STATIC_FILE_FORBIDDEN : STATIC_FILE_FAILED;
+    return result;
+}
+
+void static_file_unref(struct static_file *f)
+{
+    if (f == NULL || --f->refs > 0)
+        return;
+    if (f->fd >= 0)
+        (void)close(f->fd);
+    free(f);
+}

@@ -1,0 +1,75 @@
+/* Static file lookup: opens a file beneath a root. These functions block, so they run on threads.
+ *
+ * No open() follows a symlink below the allowed directory. A path with symlinks is resolved,
+ * checked, and then opened segment by segment, so a concurrent change cannot lead outside. */
+#ifndef POLICIES_STATIC_STATIC_FILE_H
+#define POLICIES_STATIC_STATIC_FILE_H
+
+#include "policies/static/static_private.h"
+
+enum {
+    STATIC_FILE_MEMORY_MAX = 128 * 1024, /* larger files are streamed */
+    STATIC_FILE_INDEX_MAX = 8,
+    STATIC_FILE_ENCODINGS_MAX = 3,
+};
+
+struct static_file_encoding {
+    const char *name;
+    const char *suffix;
+};
+
+/* Where the files of a route are. */
+struct static_file_site {
+    const char *scope; /* of dir: see config/static_dirs.h */
+    char *dir;         /* the allowed directory, as configured */
+    char *root;        /* relative to dir; may be "" */
+    const char *index[STATIC_FILE_INDEX_MAX];
+    size_t index_count;
+    struct static_private *private;
+};
+
+/* The encodings to try, best first. Unused elements are NULL. */
+struct static_file_encodings {
+    const struct static_file_encoding *v[STATIC_FILE_ENCODINGS_MAX];
+};
+
+struct static_file {
+    uint32_t refs;
+    int fd; /* -1: the content is in data */
+    uint64_t size;
+    int64_t modified_s; /* Unix time */
+    const char *index;  /* the name in site.index if a directory was requested; else NULL */
+    const struct static_file_encoding *encoding; /* NULL: the file itself */
+    struct str type;                             /* left for the caller to set */
+    char etag[80];
+    char last_modified[32]; /* "": the file system has no meaningful time */
+    char data[];
+};
+
+enum static_file_status {
+    STATIC_FILE_FOUND,
+    STATIC_FILE_MISSING, /* or not a regular file, or one that is never served */
+    STATIC_FILE_FORBIDDEN,
+    STATIC_FILE_NO_ROOT,
+    STATIC_FILE_ROOT_OUTSIDE, /* a symlink leads the root out of the allowed directory */
+    STATIC_FILE_FAILED,
+};
+
+struct static_file_result {
+    enum static_file_status status;
+    int error;                /* errno, for NO_ROOT and FAILED */
+    struct static_file *file; /* a reference, for FOUND */
+};
+
+/* name is relative to the root, and has no empty or hidden segments. It may be empty or end with a
+ * slash, and then must be a directory. */
+struct static_file_result static_file_open(const struct static_file_site *site, const char *name,
+                                           const struct static_file_encodings *encodings);
+
+/* Reads exactly n bytes. Returns 0 or an errno value; ENODATA if the file became shorter. */
+int static_file_read(int fd, uint64_t offset, char *out, size_t n);
+
+/* The last reference closes the file, which may block. f may be NULL. */
+void static_file_unref(struct static_file *f);
+
+#endif

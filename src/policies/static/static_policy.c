@@ -1,0 +1,331 @@
+/* Static policy: serves files (docs/internals/decisions/0061-static-files.md).
+ *
+ * A request looks for its file, and then for the fallback: first in the cache, then on a thread.
+ * If it finds neither, the route's service or requestHandler gets it. */
+#include <errno.h>
+#include <inttypes.h>
+
+#include "catalog/catalog.h"
+#include "policies/policy_table.h"
+#include "policies/static/static_path.h"
+#include "policies/static/static_response.h"
+#include "policies/static/static_types.h"
+#include "policies/static/static_worker.h"
+#include "proxy/proxy_error.h"
+#include "proxy/proxy_policy.h"
+
+struct static_request {
+    struct static_response response; /* its file is NULL during the search */
+    struct static_file *cached;      /* a reference; NULL: the job has the file */
+    struct str name;                 /* that is being looked for */
+    struct str key;                  /* of name, in the cache */
+    struct static_file_encodings encodings;
+    uint64_t asked_ms; /* when the job was started */
+    bool is_renamed;   /* a policy or module changed the last segment of the path */
+};
+
+static const struct str no_detail;
+
+static void *create(const json_t *section, const struct policy_scope *scope)
+{
+    return static_config_create(section, scope->ns_name);
+}
+
+static void destroy(void *config)
+{
+    static_config_destroy(config);
+}
+
+static void finish(struct proxy_request *r, void *state)
+{
+    struct static_request *s = state;
+    (void)r;
+    static_file_unref(s->cached);
+    static_job_release(s->response.job);
+}
+
+static bool has_other_handler(const struct proxy_request *r)
+{
+    return r->service != NULL || proxy_request_has_function(r, SCRIPT_REQUEST_HANDLER);
+}
+
+/* The log gets the directory and the reason; the client does not. */
+static enum proxy_action fail(struct proxy_request *r, const struct static_config *c,
+                              const char *why)
+{
+    struct str detail = {0};
+    proxy_request_count(r, PROXY_COUNTER_STATIC_FAILED);
+    if (!arena_printf(&r->down->arena, &detail, "cannot serve files from %.*s: %s",
+                      STR_ARG(c->root), why))
+        return proxy_error_out_of_memory(r);
+    return proxy_error_reject(r, PROXY_CODE_FILES_UNAVAILABLE, "files are unavailable", detail);
+}
+
+/* --- a file was found --- */
+
+/* Returns true if the path leads to the request's route. */
+static bool has_same_route(const struct proxy_request *r, struct str path)
+{
+    const struct http_head *head = r->down->request;
+    const struct router *router = catalog_router(r->proxy->catalog, head->host);
+    const struct router_request request = {.head = head, .method = head->method, .path = path};
+    struct router_match m;
+    return router != NULL && router_select(router, &request, &m) == ROUTER_FOUND &&
+           m.target == r->route;
+}
+
+/* Redirects to the URL that the file should have. Another route may guard "/@admin/" from a request
+ * for "/%40admin/", and the relative links of an index need a trailing slash. */
+static enum proxy_action check_url(struct proxy_request *r, const struct static_request *s)
+{
+    struct str plain;
+    if (s->response.is_fallback)
+        return PROXY_NEXT;
+    if (!static_path_plain_form(r->path, &r->down->arena, &plain))
+        return proxy_error_out_of_memory(r);
+    if (plain.len != r->path.len && !has_same_route(r, plain))
+        return static_response_redirect(r, plain, "");
+    if (s->response.file->index != NULL && !s->is_renamed && !str_ends(r->path, STR("/")))
+        return static_response_redirect(r, r->path, "/");
+    return PROXY_NEXT;
+}
+
+static enum proxy_action serve(struct proxy_request *r, struct static_request *s,
+                               const struct static_file *f)
+{
+    s->response.file = f;
+    enum proxy_action action = check_url(r, s);
+    if (action == PROXY_NEXT)
+        action = static_response_begin(r, &s->response);
+    return action == PROXY_NEXT ? static_response_send(r, &s->response) : action;
+}
+
+/* --- the search --- */
+
+static bool make_key(struct static_request *s, struct arena *a)
+{
+    const uint64_t id = s->response.config->id;
+    const size_t prefix = sizeof(id) + sizeof(s->encodings);
+    char *key = arena_alloc_uninit(a, prefix + s->name.len);
+    char *at = key;
+    if (key == NULL)
+        return false;
+    (void)str_copy_to(&at, (struct str){(const char *)&id, sizeof(id)});
+    (void)str_copy_to(&at, (struct str){(const char *)&s->encodings, sizeof(s->encodings)});
+    (void)str_copy_to(&at, s->name);
+    s->key = (struct str){key, prefix + s->name.len};
+    return true;
+}
+
+static enum proxy_action look_up(struct proxy_request *r, struct static_request *s)
+{
+    const struct static_config *c = s->response.config;
+    if (!make_key(s, &r->down->arena))
+        return proxy_error_out_of_memory(r);
+    s->asked_ms = loop_now_ms(r->proxy->loop);
+    s->cached = static_cache_get(&static_worker_of(r->proxy)->cache, s->key, s->asked_ms);
+    if (s->cached != NULL) {
+        proxy_request_count(r, PROXY_COUNTER_STATIC_MEMORY);
+        return serve(r, s, s->cached);
+    }
+    if (s->response.job == NULL) {
+        struct thread_queue *queue = static_worker_queue(r->proxy, c->dir_index);
+        if (queue == NULL)
+            return fail(r, c, strerrordesc_np(errno));
+        s->response.job = static_job_create(r, queue, &c->site);
+    }
+    static_job_open(s->response.job, s->name, &s->encodings);
+    static_response_await_disk(r);
+    return PROXY_SUSPEND;
+}
+
+static enum proxy_action give_up(struct proxy_request *r)
+{
+    proxy_request_count(r, PROXY_COUNTER_STATIC_NOT_FOUND);
+    if (has_other_handler(r))
+        return PROXY_NEXT;
+    return proxy_error_reject(r, PROXY_CODE_FILE_NOT_FOUND, "file not found", no_detail);
+}
+
+/* A missing script or image must not get the page of a single-page application with status 200. A
+ * browser that navigates to such a path asks for HTML. */
+static bool wants_fallback(const struct proxy_request *r, struct static_request *s)
+{
+    const struct static_config *c = s->response.config;
+    if (c->fallback.len == 0 || s->response.is_fallback)
+        return false;
+    const struct str type = static_types_find(c->types, s->name);
+    if (c->fallback_status != 200 || type.len == 0 || static_types_is_html(type))
+        return true;
+    const struct http_header *accept =
+        http_head_find_name(&r->down->request->headers, STR("Accept"));
+    s->response.varies_by_accept = true;
+    return accept != NULL && str_contains(accept->value, STR("text/html"));
+}
+
+static enum proxy_action on_missing(struct proxy_request *r, struct static_request *s)
+{
+    if (!wants_fallback(r, s))
+        return give_up(r);
+    s->response.is_fallback = true;
+    s->name = s->response.config->fallback;
+    return look_up(r, s);
+}
+
+static enum proxy_action on_found(struct proxy_request *r, struct static_request *s,
+                                  struct static_file *f)
+{
+    const struct static_config *c = s->response.config;
+    f->type = static_types_find(c->types, f->index != NULL ? str_of(f->index) : s->name);
+    if (f->type.len == 0)
+        f->type = STR("application/octet-stream");
+    /* The entry borrows from c, but no request finds it after c is gone. */
+    if (f->fd < 0 && c->revalidate_ms > 0) {
+        static_cache_put(&static_worker_of(r->proxy)->cache, s->key, f,
+                         s->asked_ms + c->revalidate_ms);
+    }
+    proxy_request_count(r, PROXY_COUNTER_STATIC_DISK);
+    return serve(r, s, f);
+}
+
+static enum proxy_action await_lookup(struct proxy_request *r, struct static_request *s)
+{
+    const struct static_config *c = s->response.config;
+    if (static_job_is_busy(s->response.job))
+        return r->timer_fired ? fail(r, c, "the file system does not respond") : PROXY_SUSPEND;
+    proxy_request_timer_clear(r);
+    const struct static_file_result *result = static_job_result(s->response.job);
+    switch (result->status) {
+    case STATIC_FILE_FOUND:
+        return on_found(r, s, result->file);
+    case STATIC_FILE_MISSING:
+        return on_missing(r, s);
+    case STATIC_FILE_FORBIDDEN:
+        proxy_request_count(r, PROXY_COUNTER_STATIC_FAILED);
+        return proxy_error_reject(r, PROXY_CODE_FILE_FORBIDDEN, "file is not readable", no_detail);
+    case STATIC_FILE_ROOT_OUTSIDE:
+        return fail(r, c, "a symlink leads out of the directory in proxy.static_dirs");
+    case STATIC_FILE_NO_ROOT:
+    case STATIC_FILE_FAILED:
+        break;
+    }
+    return fail(r, c, strerrordesc_np(result->error));
+}
+
+/* --- the start of a request --- */
+
+/* Applies the rewrite policy to a copy of the path, because it runs again if a service gets the
+ * request. */
+static enum proxy_action rewritten_path(struct proxy_request *r, struct str *ret)
+{
+    const struct str path = r->upstream_path;
+    const struct str query = r->query;
+    const struct str host = r->upstream_host;
+    const bool has_query = r->has_query;
+    const struct str stripped_prefix = r->stripped_prefix;
+    const uint16_t added_prefix_len = r->added_prefix_len;
+    const enum proxy_action action = proxy_policy_run(r, POLICY_REWRITE);
+    *ret = r->upstream_path;
+    r->upstream_path = path;
+    r->query = query;
+    r->upstream_host = host;
+    r->has_query = has_query;
+    r->stripped_prefix = stripped_prefix;
+    r->added_prefix_len = added_prefix_len;
+    return action;
+}
+
+static struct str last_segment(struct str path)
+{
+    size_t at = path.len;
+    while (at > 0 && path.p[at - 1] != '/')
+        at--;
+    return str_skip(path, at);
+}
+
+static enum proxy_action search(struct proxy_request *r, struct static_request *s)
+{
+    const struct static_config *c = s->response.config;
+    const struct http_headers *headers = &r->down->request->headers;
+    struct str path;
+    const enum proxy_action action = rewritten_path(r, &path);
+    if (action != PROXY_NEXT)
+        return action;
+    const bool is_rewritten =
+        (r->script != NULL && r->script->path_written) || !str_eq(path, r->upstream_path);
+    s->is_renamed = is_rewritten && !str_eq(last_segment(path), last_segment(r->path));
+    /* Ranges refer to the file itself. */
+    if (c->encodings.v[0] != NULL && http_head_find_name(headers, STR("Range")) == NULL)
+        s->encodings = static_config_negotiate(c, headers);
+    switch (static_path_to_name(path, &r->down->arena, &s->name)) {
+    case STATIC_PATH_OK:
+        return look_up(r, s);
+    case STATIC_PATH_NO_FILE:
+        return on_missing(r, s);
+    case STATIC_PATH_HIDDEN:
+        return give_up(r);
+    case STATIC_PATH_NO_MEMORY:
+        break;
+    }
+    return proxy_error_out_of_memory(r);
+}
+
+static enum proxy_action begin(struct proxy_request *r)
+{
+    const struct http_head *head = r->down->request;
+    struct static_config *c = proxy_policy_config(r, POLICY_ID_STATIC);
+    const bool is_read = str_eq(head->method, STR("GET")) || str_eq(head->method, STR("HEAD"));
+    const bool is_websocket = str_eq_nocase(head->upgrade, STR("websocket"));
+    if ((!is_read || is_websocket) && has_other_handler(r))
+        return PROXY_NEXT;
+    if (!is_read) {
+        const enum proxy_action action = proxy_error_reject(
+            r, PROXY_CODE_METHOD_NOT_ALLOWED, "method is not allowed for files", no_detail);
+        r->failure.allow = STR("GET, HEAD");
+        return action;
+    }
+    if (!c->is_bound)
+        static_config_bind(c, r->proxy->options.config, static_worker_of(r->proxy)->private);
+    if (c->site.dir == NULL)
+        return fail(r, c, "proxy.static_dirs does not allow it for this namespace");
+    if (c->site.scope == NULL)
+        return fail(r, c, "its entry in proxy.static_dirs was not a directory at the last reload");
+    struct static_request *s = proxy_policy_state_create(r, POLICY_ID_STATIC, sizeof(*s));
+    if (s == NULL)
+        return proxy_error_out_of_memory(r);
+    s->response.config = c;
+    return search(r, s);
+}
+
+static enum proxy_action on_content(struct proxy_request *r, const void *config)
+{
+    struct static_request *s = proxy_policy_state(r, POLICY_ID_STATIC);
+    (void)config;
+    if (s == NULL)
+        return begin(r);
+    return s->response.file == NULL ? await_lookup(r, s) : static_response_send(r, &s->response);
+}
+
+/* A 416 tells the size of the file (RFC 9110 section 15.5.17). */
+static bool add_file_size(const struct proxy_request *r, const void *config,
+                          struct http_headers *headers)
+{
+    const struct static_request *s = proxy_policy_state(r, POLICY_ID_STATIC);
+    struct arena *a = &r->down->arena;
+    struct str value;
+    (void)config;
+    return r->failure.code != PROXY_CODE_RANGE_NOT_SATISFIABLE ||
+           (arena_printf(a, &value, "bytes */%" PRIu64, s->response.file->size) &&
+            http_head_add(headers, a, STR("Content-Range"), value));
+}
+
+const struct policy_type static_policy = {
+    .section = "static",
+    .create = create,
+    .destroy = destroy,
+    .worker_create = static_worker_create,
+    .worker_destroy = static_worker_destroy,
+    .finish = finish,
+    .phases[POLICY_CONTENT] = on_content,
+    .response_headers = add_file_size,
+};

@@ -1,0 +1,42 @@
+/* Static file response: sends the head for a file, and its body with backpressure. */
+#ifndef POLICIES_STATIC_STATIC_RESPONSE_H
+#define POLICIES_STATIC_STATIC_RESPONSE_H
+
+#include "policies/static/static_config.h"
+#include "policies/static/static_job.h"
+
+/* A part of the body: text, and then bytes of the file. */
+struct static_response_part {
+    struct str text;
+    uint64_t offset;
+    uint64_t length;
+};
+
+/* The caller sets the first group of members, and keeps them alive. */
+struct static_response {
+    const struct static_config *config;
+    const struct static_file *file;
+    struct static_job *job; /* the one that opened the file, if that is not in memory */
+    bool is_fallback;
+    bool varies_by_accept;
+
+    struct static_response_part whole; /* holds parts if there is only one */
+    struct static_response_part *parts;
+    size_t part_count; /* that remain */
+    bool is_reading;
+};
+
+/* Sends the head, and returns PROXY_NEXT; or fails the request. */
+enum proxy_action static_response_begin(struct proxy_request *r, struct static_response *s);
+
+/* Sends what the client has space for. Call it again at each event of the request. */
+enum proxy_action static_response_send(struct proxy_request *r, struct static_response *s);
+
+/* Sets the request's timer for one disk access. */
+void static_response_await_disk(struct proxy_request *r);
+
+/* Sends a permanent redirect to path, followed by suffix and the request's query. */
+enum proxy_action static_response_redirect(struct proxy_request *r, struct str path,
+                                           const char *suffix);
+
+#endif

@@ -1,0 +1,15 @@
+/* MIME types of static files, by extension. */
+#ifndef POLICIES_STATIC_STATIC_TYPES_H
+#define POLICIES_STATIC_STATIC_TYPES_H
+
+#include <jansson.h>
+
+#include "base/str.h"
+
+/* Returns the type of a path, or empty if its extension is unknown. custom is the policy's types
+ * field and may be NULL. The result is static or borrowed from it. */
+struct str static_types_find(json_t *custom, struct str path);
+
+bool static_types_is_html(struct str type);
+
+#endif

@@ -1,0 +1,59 @@
+#include "policies/static/static_worker.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "config/static_dirs.h"
+#include "io/thread_queue.h"
+#include "policies/policy_table.h"
+#include "proxy/proxy_policy.h"
+
+void *static_worker_create(void)
+{
+    return mem_alloc(sizeof(struct static_worker));
+}
+
+void static_worker_destroy(void *state)
+{
+    struct static_worker *w = state;
+    for (size_t i = 0; i < w->queue_count; i++)
+        thread_queue_destroy(w->queues[i]);
+    free(w->queues);
+    static_private_destroy(w->private);
+    static_cache_finish(&w->cache);
+    free(w);
+}
+
+static void start(struct static_worker *w, const struct proxy_options *o)
+{
+    struct model_strings paths = {0};
+    char data_file[PATH_MAX];
+    static_dirs_private_paths(o->config, &paths);
+    (void)snprintf(data_file, sizeof(data_file), "%s/data.mdb", o->store_dir);
+    vec_push(&paths, mem_strdup(o->store_dir));
+    vec_push(&paths, mem_strdup(data_file));
+    w->private = static_private_create(&paths);
+    static_cache_init(&w->cache, (size_t)o->config->limits.static_cache_bytes);
+    w->queue_count = o->config->proxy.static_dirs.n;
+    w->queues = mem_calloc(w->queue_count + 1, sizeof(struct thread_queue *));
+    w->is_started = true;
+}
+
+struct static_worker *static_worker_of(const struct proxy *p)
+{
+    struct static_worker *w = proxy_policy_worker(p, POLICY_ID_STATIC);
+    if (!w->is_started && p->options.config != NULL)
+        start(w, &p->options);
+    return w;
+}
+
+struct thread_queue *static_worker_queue(const struct proxy *p, size_t dir_index)
+{
+    struct static_worker *w = static_worker_of(p);
+    assert(dir_index < w->queue_count);
+    if (w->queues[dir_index] == NULL)
+        w->queues[dir_index] = thread_queue_create(p->loop);
+    return w->queues[dir_index];
+}

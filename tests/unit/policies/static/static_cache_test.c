@@ -1,0 +1,63 @@
+#include "base/mem.h"
+#include "policies/static/static_cache.h"
+#include "testing.h"
+
+enum { SIZE = 10000 };
+
+static void put(struct static_cache *c, const char *key, size_t size, uint64_t expires_ms)
+{
+    struct static_file *f = mem_alloc(sizeof(*f) + size);
+    f->refs = 1;
+    f->fd = -1;
+    f->size = size;
+    static_cache_put(c, str_of(key), f, expires_ms);
+    static_file_unref(f);
+}
+
+/* Returns 0 if there is no file. */
+static uint64_t size_of(struct static_cache *c, const char *key, uint64_t now_ms)
+{
+    struct static_file *f = static_cache_get(c, str_of(key), now_ms);
+    const uint64_t size = f != NULL ? f->size : 0;
+    static_file_unref(f);
+    return size;
+}
+
+static void test_evicts_least_recently_used(void **state)
+{
+    (void)state;
+    struct static_cache c;
+    static_cache_init(&c, (size_t)3 * SIZE);
+    put(&c, "a", SIZE, 10);
+    put(&c, "b", SIZE, 10);
+    assert_int_equal(size_of(&c, "a", 0), SIZE);
+    put(&c, "c", SIZE, 10);
+    put(&c, "too large", (size_t)3 * SIZE, 10);
+    assert_int_equal(size_of(&c, "too large", 0), 0);
+    assert_int_equal(size_of(&c, "b", 0), 0);
+    assert_int_equal(size_of(&c, "a", 0), SIZE);
+    assert_int_equal(size_of(&c, "c", 0), SIZE);
+    static_cache_finish(&c);
+}
+
+static void test_later_read_wins_and_expires(void **state)
+{
+    (void)state;
+    struct static_cache c;
+    static_cache_init(&c, SIZE);
+    put(&c, "a", 1, 10);
+    put(&c, "a", 2, 20);
+    put(&c, "a", 3, 15);
+    assert_int_equal(size_of(&c, "a", 19), 2);
+    assert_int_equal(size_of(&c, "a", 20), 0);
+    static_cache_finish(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_evicts_least_recently_used),
+        cmocka_unit_test(test_later_read_wins_and_expires),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
