@@ -15,6 +15,7 @@ import * as cluster from './scenarios/cluster.mjs';
 import * as browser from './scenarios/console.mjs';
 import * as crossings from './scenarios/crossings.mjs';
 import * as dev from './scenarios/dev.mjs';
+import * as discovery from './scenarios/discovery.mjs';
 import * as listeners from './scenarios/listeners.mjs';
 import * as memory from './scenarios/memory.mjs';
 import * as modules from './scenarios/modules.mjs';
@@ -26,7 +27,7 @@ import * as size from './scenarios/size.mjs';
 import * as files from './scenarios/static_files.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, files, size, tls, changes, listeners, modules, programs, dev, namespaces, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, tls, changes, listeners, discovery, modules, programs, dev, namespaces, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

@@ -20,7 +20,7 @@ const METRIC_GROUPS = {
     modules: /^dgate_(module|routes)_/,
     connections: /^dgate_(connections|listener|tls|client|grpc|websockets|http2)_/,
     cluster: /^dgate_cluster_/,
-    requests: /request|response|duration|error|retries|limit/,
+    requests: /request|response|duration|error|retries|limit|attempts/,
     server: /^/,
 };
 

@@ -29,9 +29,11 @@ function Upstreams({ value }: { value: Fields }) {
     if (health === undefined) return null;
     return (
         <ul class="servers" aria-label="Upstreams">
+            {health.discovery && <li class="faint">{health.discovery.pending ? 'Looking up' : 'Discovered from'} <span class="mono">{health.discovery.target}</span></li>}
             {health.urls.map(u => {
+                const notes = [u.backup && 'backup', u.draining && 'draining', u.slowStart && `slow start at ${u.slowStart} %`, u.weight && `weight ${u.weight}`].filter(Boolean).map(n => `, ${n}`).join('');
                 const status = u.state === 'down' ? 'down' : u.ejected ? 'ejected after failures' : u.fails > 0 ? `${u.fails} consecutive failures` : u.state === 'up' ? 'up' : 'not checked';
-                return <li><span class={`dot ${u.state === 'down' || u.ejected ? 'bad' : u.fails > 0 ? 'poor' : u.state === 'up' ? 'good' : 'unknown'}`} /> <span class="mono">{u.url}</span> <span class="faint">{status}{u.active ? `, ${u.active} active requests` : ''}</span></li>;
+                return <li><span class={`dot ${u.state === 'down' || u.ejected ? 'bad' : u.fails > 0 ? 'poor' : u.state === 'up' ? 'good' : 'unknown'}`} /> <span class="mono">{u.url}</span> <span class="faint">{status}{notes}{u.active ? `, ${u.active} active requests` : ''}</span></li>;
             })}
         </ul>
     );

@@ -7,8 +7,9 @@ import { nameOf, namespaceOf } from './kinds.js';
 import { keyOf, resources, poll } from './lists.js';
 
 export interface Fault { level: 'bad' | 'poor'; text: string; disabled?: boolean }
-interface Upstream { url: string; state: 'up' | 'down' | 'unknown'; ejected: boolean; fails: number; active: number | null }
-interface Health { name: string; namespace: string; urls: Upstream[] }
+interface Upstream { url: string; state: 'up' | 'down' | 'unknown'; ejected: boolean; fails: number; active: number | null; weight?: number; backup?: boolean; draining?: boolean; slowStart?: number }
+interface Discovery { source: string; target: string; pending: boolean; error: { code: string; message: string } | null }
+interface Health { name: string; namespace: string; urls: Upstream[]; discovery?: Discovery }
 interface Line { namespace: string; module?: string; route?: string; text: string; time: string }
 
 const RECENT = '10m';
@@ -21,6 +22,8 @@ const modules = signal(new Map<string, Fault>());
 function serviceFault(h: Health): Fault | undefined {
     const down = h.urls.filter(u => u.state === 'down' || u.ejected);
     const failing = h.urls.find(u => u.fails > 0);
+    const error = h.discovery?.error;
+    if (error) return { level: down.length === h.urls.length ? 'bad' : 'poor', text: `service discovery: ${error.message}` };
     if (down.length === h.urls.length && down.length > 0) return { level: 'bad', text: down.length === 1 ? `upstream down: ${down[0].url}` : `all ${down.length} upstreams are down` };
     if (down.length > 0) return { level: 'poor', text: `${down.length} of ${h.urls.length} upstreams are down` };
     return failing && { level: 'poor', text: `${failing.url} failed ${failing.fails} ${failing.fails === 1 ? 'time' : 'times'} in a row` };

@@ -27,6 +27,9 @@ const canCreate = (kind: Kind) => (kind.global ? hasRole('admin') : canWriteAnyw
 const joined = (v: unknown) => (Array.isArray(v) ? v.join(', ') : typeof v === 'string' ? v : '');
 const textColumn = (id: string, label: string, minor?: 1 | 2): Column<Fields> => ({ id, label, minor, sortKey: r => joined(r[id]), cell: r => <span class="mono cut">{joined(r[id])}</span> });
 
+/** A service's URLs, or the name from which they are discovered. */
+const upstreamsOf = (r: Fields): string => joined(r.urls) || joined(Object.values(r.discover ?? {})[0]);
+
 function target(r: Fields) {
     const modules = joined(r.modules);
     return <span class="cut">{[joined(backendsOf(r).map(b => b.label)), modules && `{ ${modules} }`].filter(Boolean).join(' ') || 'policies only'}</span>;
@@ -35,7 +38,7 @@ function target(r: Fields) {
 /** The columns of each kind, apart from name and statistics. */
 const columnsOf: Record<string, Column<Fields>[]> = {
     route: [textColumn('paths', 'Paths', 1), textColumn('methods', 'Methods', 2), { id: 'target', label: 'Target', minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target }],
-    service: [textColumn('urls', 'URLs', 1)],
+    service: [{ id: 'urls', label: 'URLs', minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono cut">{upstreamsOf(r)}</span> }],
     module: [textColumn('moduleType', 'Language', 1)],
     domain: [textColumn('patterns', 'Hosts'), { id: 'priority', label: 'Priority', number: true, minor: 1, sortKey: r => Number(r.priority), cell: r => String(r.priority ?? 0) }],
     listener: [

@@ -94,7 +94,7 @@ function TestRequestForm({ namespace, modules, api, route }: { namespace: string
     const [error, setError] = useState<unknown>();
     const [busy, setBusy] = useState(false);
     const service = resources('service', namespace).value.items.find(s => nameOf(s) === route?.service && namespaceOf(s) === namespace);
-    const upstream = Array.isArray(service?.urls) ? String(service.urls[0]) : undefined;
+    const upstream = Array.isArray(service?.urls) && service.urls.length > 0 ? String(service.urls[0]) : undefined;
     const defaultPath = examplePath(Array.isArray(route?.paths) ? String(route.paths[0]) : '/');
     const submit = async (event: Event) => {
         event.preventDefault();

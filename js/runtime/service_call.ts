@@ -182,6 +182,7 @@ export class ServiceCall {
     // The client's request is already used: further fetches to the service are module requests.
     #fetchSeparately(call: Call): Promise<Response> {
         const urls = this.#serviceUrls();
+        if (urls.length === 0) return Promise.reject(new TypeError("fetch failed: service discovery has found no endpoint"));
         const base = (urls[this.#nextUrl++ % urls.length] as string).replace(/^(?!\w+:\/)/, "http://").replace(/\/$/, "");
         const url = `${base}${servicePath(partOf(call.url, "pathname"), this.#stripped)}${partOf(call.url, "search")}`;
         return send({ ...call, url });

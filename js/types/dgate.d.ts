@@ -314,8 +314,29 @@ interface DGateRoute {
 interface DGateService {
     readonly name: string;
     readonly namespace: string;
-    /** The upstream URLs. */
+    /** The upstream URLs; empty with service discovery. */
     readonly urls: readonly string[];
+    /** Service discovery: the DNS name of the SRV records ("": none), and the endpoints' scheme. */
+    readonly discover: { readonly srv: string; readonly scheme: string };
+    /** URLs that get requests only when the other endpoints fail. */
+    readonly backupUrls: readonly string[];
+    /** URLs that keep their sticky sessions but get no new clients. */
+    readonly draining: readonly string[];
+    /** The time in which a new or recovered endpoint ramps up to its full share; 0: none. */
+    readonly slowStart: number;
+    /** The cookie for sticky sessions; cookie is "" if there is none. */
+    readonly sticky: {
+        readonly cookie: string;
+        readonly maxAge: number;
+        readonly path: string;
+        readonly domain: string;
+        readonly sameSite: "lax" | "strict" | "none";
+        readonly salt: string;
+    };
+    /** True if active health checks use grpc.health.v1. */
+    readonly healthGrpc: boolean;
+    /** The service name in those checks; "": the whole server. */
+    readonly healthGrpcService: string;
     /** The load-balancing algorithm. */
     readonly balance: "round_robin" | "least_conn" | "hash";
     /** The key for balance "hash": "ip" (or ""), "path", "header:NAME" or "cookie:NAME". */

@@ -66,6 +66,7 @@ void catalog_destroy(struct catalog *c)
 {
     if (c == NULL)
         return;
+    c->options.client = NULL;
     catalog_clear(c);
     hmap_finish(&c->namespaces);
     host_table_destroy(c->hosts);
@@ -242,6 +243,40 @@ static void remove_route(struct catalog *c, struct ns_entry *s, struct str name)
     admit_waiting(s);
 }
 
+static void replace_service(const struct catalog *c, struct ns_entry *s, struct catalog_slot *slot,
+                            struct catalog_service *next)
+{
+    if (slot->service != NULL && c->options.client != NULL)
+        catalog_service_evict_removed(slot->service, next, c->options.client);
+    catalog_slot_set_service(&s->services, slot, next);
+}
+
+static void refresh_endpoints(const struct catalog *c, struct ns_entry *s,
+                              struct catalog_slot *slot)
+{
+    struct catalog_service *next = slot != NULL && slot->service != NULL
+                                       ? catalog_service_rediscover(slot->service, c->options.node)
+                                       : NULL;
+    if (next != NULL)
+        replace_service(c, s, slot, next);
+}
+
+void catalog_refresh_endpoints(struct catalog *c, struct str ns, struct str service)
+{
+    struct ns_entry *s = entry_find(c, ns);
+    if (s != NULL)
+        refresh_endpoints(c, s, catalog_slot_find(&s->services, service));
+}
+
+void catalog_refresh_all_endpoints(struct catalog *c)
+{
+    hmap_for_each (n, &c->namespaces) {
+        struct ns_entry *s = container_of(n, struct ns_entry, node);
+        hmap_for_each (each, &s->services)
+            refresh_endpoints(c, s, container_of(each, struct catalog_slot, node));
+    }
+}
+
 static void set_service(struct catalog *c, struct ns_entry *s, struct str name,
                         struct model_resource *resource)
 {
@@ -251,9 +286,8 @@ static void set_service(struct catalog *c, struct ns_entry *s, struct str name,
         return;
     c->counts[MODEL_SERVICE] += resource != NULL;
     c->counts[MODEL_SERVICE] -= slot->service != NULL;
-    catalog_slot_set_service(&s->services, slot,
-                             resource != NULL ? catalog_service_create(resource, c->options.node)
-                                              : NULL);
+    replace_service(c, s, slot,
+                    resource != NULL ? catalog_service_create(resource, c->options.node) : NULL);
 }
 
 static void unlink_uses(const struct catalog_slot *slot)

@@ -15,6 +15,7 @@
 struct catalog;
 struct catalog_service;
 struct catalog_listeners;
+struct http_client;
 struct node_segment;
 struct policy;
 struct certificate;
@@ -25,6 +26,9 @@ struct script_vm;
 struct catalog_options {
     bool default_namespace;          /* hosts without a domain fall back to "default" */
     const struct node_segment *node; /* holds upstream health; borrowed; may be NULL */
+    /* Its idle connections to endpoints that discovery removes are closed; borrowed; may be NULL.
+     * catalog_destroy() does not use it. */
+    struct http_client *client;
     /* The policy types; borrowed. May be NULL only if no resource has policies. */
     const struct policy_table *policies;
 };
@@ -40,6 +44,10 @@ void catalog_put(struct catalog *c, struct model_resource *r);
 
 /* Removes a resource, if it is present. */
 void catalog_remove(struct catalog *c, const struct model_ref *ref);
+
+/* Reads the discovered endpoints of one service, or of all, from shared memory again. */
+void catalog_refresh_endpoints(struct catalog *c, struct str ns, struct str service);
+void catalog_refresh_all_endpoints(struct catalog *c);
 
 /* Removes all resources. */
 void catalog_clear(struct catalog *c);

@@ -7,12 +7,15 @@
 #include "base/mem.h"
 #include "http/tls/tls_client_config.h"
 #include "model/fields.h"
-#include "model/model.h"
+#include "model/service_upstream.h"
+#include "node/node_endpoints.h"
 #include "node/node_segment.h"
 #include "node/node_upstream.h"
 #include "upstream/balancer/balancer.h"
+#include "upstream/balancer/rotation.h"
 #include "upstream/endpoint_set.h"
 #include "upstream/retry_budget.h"
+#include "upstream/sticky_cookie.h"
 #include "upstream/upstream_transport.h"
 #include "upstream/upstream_url.h"
 
@@ -32,7 +35,16 @@ static void add_url(struct catalog_service *s, const struct node_segment *node, 
     if (s->health != NULL)
         s->health[s->url_count].key =
             node_upstream_key(node, str_of(model->ns), str_of(model->name), text);
+    if (s->tokens != NULL)
+        s->tokens[s->url_count] = sticky_cookie_token_of(model, text);
     s->url_count++;
+}
+
+static bool has_ranks(const struct model_service *model)
+{
+    const struct model_upstream *u = &model->upstream;
+    return service_upstream_is_discovered(model) || u->backup_urls.n > 0 || u->draining.n > 0 ||
+           u->slow_start_ns > 0 || u->sticky.cookie[0] != '\0';
 }
 
 /* Parses the endpoints and creates a balancer over the valid ones. */
@@ -42,16 +54,36 @@ static void use_endpoints(struct catalog_service *s, const struct node_segment *
     struct str urls[BALANCE_MAX];
     int64_t weights[BALANCE_MAX];
     assert(set->count <= BALANCE_MAX);
-    if (set->count > 0)
-        s->urls = mem_calloc(set->count, sizeof(*s->urls));
-    if (set->count > 0 && node != NULL)
-        s->health = mem_calloc(set->count, sizeof(*s->health));
+    const size_t size = set->count > 0 ? set->count : 1;
+    const bool is_sticky = s->model->upstream.sticky.cookie[0] != '\0';
+    arena_init(&s->arena, URLS_MEMORY_MAX);
+    s->url_count = 0;
+    s->urls = mem_calloc(size, sizeof(*s->urls));
+    s->health = node != NULL ? mem_calloc(size, sizeof(*s->health)) : NULL;
+    s->ranks = has_ranks(s->model) ? mem_calloc(size, sizeof(*s->ranks)) : NULL;
+    s->tokens = is_sticky ? mem_calloc(size, sizeof(*s->tokens)) : NULL;
     for (size_t i = 0; i < set->count; i++) {
         urls[s->url_count] = set->urls[i];
         weights[s->url_count] = set->weights[i];
+        if (s->ranks != NULL)
+            s->ranks[s->url_count] = set->ranks[i];
         add_url(s, node, set->urls[i]);
     }
     s->balancer = balancer_create(balancer_type_of(s->model->balance), urls, weights, s->url_count);
+}
+
+/* Sets endpoints, table_version and is_pending. */
+static void read_endpoints(struct catalog_service *s, const struct node_segment *node)
+{
+    struct node_endpoints_record record;
+    if (s->table_key == 0) {
+        s->endpoints = endpoint_set_of_service(s->model, NULL);
+        return;
+    }
+    const struct node_endpoints *table = node_segment_endpoints(node);
+    s->table_version = node_endpoints_read(table, s->table_key, &record);
+    s->is_pending = table->capacity > 0 && node_endpoints_is_pending(&record);
+    s->endpoints = endpoint_set_of_service(s->model, &record);
 }
 
 struct catalog_service *catalog_service_create(struct model_resource *r,
@@ -70,11 +102,37 @@ struct catalog_service *catalog_service_create(struct model_resource *r,
     if (node != NULL)
         s->series.key = node_segment_series_key(node, NODE_SERIES_SERVICE, 0, str_of(model->ns),
                                                 str_of(model->name));
-    arena_init(&s->arena, URLS_MEMORY_MAX);
-    s->endpoints = endpoint_set_of_service(model);
+    if (node != NULL && service_upstream_is_discovered(model))
+        s->table_key = endpoint_set_table_key(model, node);
+    read_endpoints(s, node);
     use_endpoints(s, node);
     s->tls_config = upstream_transport_tls_config(model);
     return s;
+}
+
+struct catalog_service *catalog_service_rediscover(struct catalog_service *s,
+                                                   const struct node_segment *node)
+{
+    if (s->table_key == 0 ||
+        node_endpoints_version(node_segment_endpoints(node), s->table_key) == s->table_version)
+        return NULL;
+    struct catalog_service next = *s;
+    read_endpoints(&next, node);
+    /* A record is removed when its service changes. Until that change arrives, s keeps serving. */
+    if (next.table_version == 0 ||
+        (next.is_pending == s->is_pending && endpoint_set_equal(next.endpoints, s->endpoints))) {
+        s->table_version = next.table_version;
+        endpoint_set_unref(next.endpoints);
+        return NULL;
+    }
+    struct catalog_service *copy = mem_alloc(sizeof(*copy));
+    *copy = next;
+    copy->refs = 1;
+    copy->original = catalog_service_ref(s->original != NULL ? s->original : s);
+    copy->original->latest = copy;
+    copy->latest = NULL;
+    use_endpoints(copy, node);
+    return copy;
 }
 
 struct catalog_service *catalog_service_ref(struct catalog_service *s)
@@ -84,6 +142,7 @@ struct catalog_service *catalog_service_ref(struct catalog_service *s)
     return s;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): one level; an original is no copy */
 void catalog_service_unref(struct catalog_service *s)
 {
     if (s == NULL)
@@ -91,19 +150,53 @@ void catalog_service_unref(struct catalog_service *s)
     assert(s->refs > 0);
     if (--s->refs > 0)
         return;
-    model_destroy(s->resource);
-    free(s->retry_budget);
+    if (s->original == NULL) {
+        free(s->retry_budget);
+        model_destroy(s->resource);
+        tls_client_config_release(s->tls_config);
+    } else if (s->original->latest == s) {
+        s->original->latest = NULL;
+    }
+    catalog_service_unref(s->original);
     balancer_destroy(s->balancer);
     endpoint_set_unref(s->endpoints);
-    tls_client_config_release(s->tls_config);
+    free(s->tokens);
+    free(s->ranks);
     free(s->health);
     free(s->urls);
     arena_finish(&s->arena);
     free(s);
 }
 
+static size_t index_of(const struct catalog_service *s, struct str url)
+{
+    for (size_t i = 0; s != NULL && i < s->url_count; i++)
+        if (str_eq(s->urls[i].text, url))
+            return i;
+    return BALANCE_NONE;
+}
+
+void catalog_service_evict_removed(const struct catalog_service *old,
+                                   const struct catalog_service *next, struct http_client *client)
+{
+    for (size_t i = 0; old->table_key != 0 && i < old->url_count; i++) {
+        const struct upstream_url *url = &old->urls[i];
+        if (index_of(next, url->text) != BALANCE_NONE)
+            continue;
+        http_client_evict(client, &(struct http_client_request){.tenant = str_of(old->model->ns),
+                                                                .host = url->host,
+                                                                .port = url->port});
+    }
+}
+
 void catalog_service_inherit(struct catalog_service *s, const struct catalog_service *old)
 {
-    if (endpoint_set_equal(s->endpoints, old->endpoints))
+    size_t from[BALANCE_MAX];
+    if (endpoint_set_equal(s->endpoints, old->endpoints)) {
         balancer_inherit(s->balancer, old->balancer);
+    } else if (s->table_key != 0) {
+        for (size_t i = 0; i < s->url_count; i++)
+            from[i] = index_of(old, s->urls[i].text);
+        rotation_carry_over(s->balancer->rotation, old->balancer->rotation, from);
+    }
 }

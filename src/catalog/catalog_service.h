@@ -1,5 +1,8 @@
 /* Catalog service: one version of a service, shared by reference between the catalog and requests.
- * It is immutable except for the state of its balancer and its cached handles. */
+ * It is immutable except for the state of its balancer and its cached handles.
+ *
+ * A change of the discovered endpoints makes a shallow copy with new endpoints. It refers to the
+ * original, which owns all other members. */
 #ifndef CATALOG_CATALOG_SERVICE_H
 #define CATALOG_CATALOG_SERVICE_H
 
@@ -9,10 +12,12 @@
 
 struct balancer;
 struct endpoint_set;
+struct http_client;
 struct model_resource;
 struct model_service;
 struct node_segment;
 struct retry_budget;
+struct sticky_cookie_token;
 struct tls_client_config;
 struct upstream_url;
 
@@ -31,6 +36,15 @@ struct catalog_service {
     struct node_health_policy health_policy; /* passive health check settings */
     struct node_series_handle series;        /* per-service statistics */
     struct retry_budget *retry_budget;       /* of this worker */
+    /* One per URL, ascending (upstream/endpoint_set.h). NULL if the service has no discovery,
+     * backup servers, draining endpoints, slow start or sticky sessions. */
+    uint32_t *ranks;
+    struct sticky_cookie_token *tokens; /* one per URL; NULL without sticky sessions */
+    struct catalog_service *original;   /* a reference; NULL: this is no copy */
+    struct catalog_service *latest;     /* of an original: its newest copy; may be NULL */
+    uint64_t table_key;                 /* in node/node_endpoints.h; 0: no discovery */
+    uint64_t table_version;
+    bool is_pending; /* discovery has no answer yet */
 };
 
 /* Takes ownership of r, a service. Invalid URLs are logged and skipped. node may be NULL, which
@@ -40,7 +54,24 @@ struct catalog_service *catalog_service_create(struct model_resource *r,
 struct catalog_service *catalog_service_ref(struct catalog_service *s);
 void catalog_service_unref(struct catalog_service *s);
 
-/* Copies the balancer position of old, if both have the same URLs and weights. */
+/* Returns a copy of s with the endpoints that are in shared memory now, or NULL if s has them. */
+struct catalog_service *catalog_service_rediscover(struct catalog_service *s,
+                                                   const struct node_segment *node);
+
+/* Returns the newest copy of s, or s itself. It is borrowed until the next update. */
+static inline struct catalog_service *catalog_service_latest(struct catalog_service *s)
+{
+    struct catalog_service *latest = (s->original != NULL ? s->original : s)->latest;
+    return latest != NULL ? latest : s;
+}
+
+/* Closes the client's idle connections to the discovered endpoints of old that next lacks, because
+ * another server may get their address. next may be NULL. */
+void catalog_service_evict_removed(const struct catalog_service *old,
+                                   const struct catalog_service *next, struct http_client *client);
+
+/* Copies the balancer position of old, if both have the same URLs and weights. With discovery, the
+ * endpoints that stay keep their turns. */
 void catalog_service_inherit(struct catalog_service *s, const struct catalog_service *old);
 
 #endif

@@ -187,6 +187,10 @@ static void add_required(json_t *all, const struct fields_table *table,
             (void)json_array_append_new(alternatives,
                                         json_pack("{s:[s]}", "required", other->alias));
     }
+    if (f->required_unless != NULL) {
+        (void)json_array_append_new(alternatives,
+                                    json_pack("{s:[s]}", "required", f->required_unless));
+    }
     (void)json_array_append_new(all, json_pack("{s:o}", "anyOf", alternatives));
 }
 
@@ -206,7 +210,8 @@ static json_t *of_kind(enum model_kind kind)
             add_field(properties, f, f->alias);
         if (f->standard != NULL)
             add_field(properties, f, f->standard);
-        if ((f->flags & FIELDS_REQUIRED) != 0 && (f->flags & FIELDS_NS) == 0)
+        if ((f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED ||
+            f->required_unless != NULL)
             add_required(required, &table, f);
     }
     return json_pack("{s:s, s:o, s:o, s:b}", "type", "object", "properties", properties, "allOf",

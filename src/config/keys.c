@@ -660,8 +660,10 @@ const struct keys_key keys_all[] = {
     NUMBER(node_counts, 16 * KIB, KIB, 16 * MIB,
            "maximum clients, routes and upstreams with connection and request counters; "
            "the excess is not limited"),
-    NUMBER(node_upstreams, 4 * KIB, 64, MIB,
+    NUMBER(node_upstreams, 64 * KIB, 64, MIB,
            "maximum upstreams with a health state; the excess counts as healthy"),
+    NUMBER(node_endpoints, 64 * KIB, 64, MIB,
+           "maximum discovered endpoints; a namespace gets at most half of what the others leave"),
     NUMBER(node_switches, 256, 64, MIB, "maximum routes that the module circuit breaker tracks"),
     NUMBER(health_checks, 64, 1, 4096, "maximum concurrent active health checks"),
 };

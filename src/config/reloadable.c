@@ -32,6 +32,7 @@ static const char *const RESTART_KEYS[] = {
     "limits.node_rate_buckets",
     "limits.node_counts",
     "limits.node_upstreams",
+    "limits.node_endpoints",
     "limits.cache_bytes",
     "limits.http_cache_bytes",
     "limits.node_switches",

@@ -74,6 +74,34 @@ void resolver_resolve(struct resolver *r, struct resolver_query *q, struct str h
 /* Cancels the query, so that done is not called. No effect if it is not pending. */
 void resolver_cancel(struct resolver_query *q);
 
+/* Returns the time until the cached answer or failure for host expires; 0: there is none. */
+uint64_t resolver_ttl_ms(const struct resolver *r, struct str host);
+
+enum resolver_srv_status {
+    RESOLVER_SRV_ANSWERED,
+    RESOLVER_SRV_NONE, /* the name does not exist, or has no SRV records */
+    RESOLVER_SRV_FAILED,
+};
+
+struct resolver_srv_result {
+    enum resolver_srv_status status;
+    struct str message; /* ANSWERED: the DNS response, for codec/dns_srv.h */
+    const char *error;  /* FAILED: the reason */
+};
+
+struct resolver_srv;
+
+/* Queries the SRV records of a full name, without the cache and the search domains. A truncated
+ * response is requested again over TCP. done is called once, from the loop; the query is invalid
+ * from then on, and result after the call. */
+struct resolver_srv *resolver_srv_start(struct resolver *r, struct str name,
+                                        void (*done)(void *user,
+                                                     const struct resolver_srv_result *result),
+                                        void *user);
+
+/* Cancels the query, so that done is not called. q may be NULL. */
+void resolver_srv_cancel(struct resolver_srv *q);
+
 /* Returns true if host always resolves the same way: an IP address or a localhost name (RFC 6761
  * section 6.3). */
 bool resolver_is_static(struct str host);

@@ -14,6 +14,7 @@
 #include "model/rate_limits.h"
 #include "model/route_match.h"
 #include "model/service_sharing.h"
+#include "model/service_upstream.h"
 #include "model/service_url.h"
 
 #define AT(member) .offset = offsetof(struct model_resource, member)
@@ -293,12 +294,13 @@ static const struct fields_field service_fields[] = {
     NAME_FIELD(service.name, "service"),
     {.name = "urls",
      .type = FIELDS_STRINGS,
-     .flags = FIELDS_REQUIRED,
+     .required_unless = "discover",
      AT(service.urls),
      .max = TEXT_MAX,
      .check = service_url_check,
      .doc = "upstream URLs (http, https, h2c, ws, wss, tcp, tls or unix); a URL's path is "
-            "prepended to the request path; a URL listed twice gets twice the traffic"},
+            "prepended to the request path; a URL listed twice gets twice the traffic; required "
+            "without discover"},
     NS_FIELD(service.ns),
     {.name = "balance",
      .type = FIELDS_ENUM,
@@ -348,6 +350,7 @@ static const struct fields_field service_fields[] = {
                      100, 3, "consecutive failed checks that mark a URL as down"),
     TUNING_INTS_FIELD("healthStatuses", "health_statuses", service.health_statuses, 100, 599,
                       "statuses of a successful health check; empty: 200 to 399"),
+#include "model/service_upstream_fields.def"
     {.name = "retries",
      .type = FIELDS_INT,
      AT(service.retries),
@@ -1157,6 +1160,23 @@ const struct fields_field *fields_find(enum model_kind kind, struct str name,
 {
     const struct fields_field *f = find(kind, name, source, true);
     return f != NULL || source == MODEL_FROM_STORE ? f : find(kind, name, source, false);
+}
+
+bool fields_is_required_in(const struct fields_field *f, json_t *input)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    if (f->required_unless == NULL)
+        return (f->flags & FIELDS_REQUIRED) != 0;
+    json_object_foreach(input, key, value)
+    {
+        const bool is_empty = json_is_null(value) ||
+                              (json_is_array(value) && json_array_size(value) == 0) ||
+                              (json_is_object(value) && json_object_size(value) == 0);
+        if (!is_empty && fields_is_spelling(f->required_unless, str_of(key)))
+            return false;
+    }
+    return true;
 }
 
 const char *fields_choice_text(const struct fields_field *f, int64_t value)

@@ -87,6 +87,8 @@ struct fields_field {
     const struct fields_shape *shape;                       /* JSON; NULL: any value */
     /* REDACTED: this is the private key for the named certificate field; each requires the other */
     const char *certificate;
+    /* Without FIELDS_REQUIRED: the field is required unless this field or group is given. */
+    const char *required_unless;
     int since; /* store format (store/store.h) that introduced it; 0: the first */
     const char *doc;
 };
@@ -119,6 +121,9 @@ bool fields_is_alias(const struct fields_field *f, struct str name);
 
 /* Returns the input, a new reference, that resets a FIELDS_KEEP_IF_OMITTED field. */
 json_t *fields_reset_value(const struct fields_field *f);
+
+/* Returns true if f is required in this input, which may use any spelling. */
+bool fields_is_required_in(const struct fields_field *f, json_t *input);
 
 /* Returns the canonical text of an ENUM value. */
 const char *fields_choice_text(const struct fields_field *f, int64_t value);

@@ -156,10 +156,39 @@ enum model_redirects { MODEL_REDIRECTS_HOST, MODEL_REDIRECTS_PATHS, MODEL_REDIRE
 /* What upstreams get for gRPC-Web requests. AUTO passes them to HTTP/1.1 upstreams. */
 enum model_grpc_web { MODEL_GRPC_WEB_AUTO, MODEL_GRPC_WEB_TRANSLATE, MODEL_GRPC_WEB_PASS };
 
+enum model_discovery {
+#define DISCOVERY_SOURCE(name, syntax, example, help) MODEL_DISCOVERY_##name,
+#include "model/discovery_sources.def"
+#undef DISCOVERY_SOURCE
+    MODEL_DISCOVERY_COUNT,
+};
+
+struct model_sticky {
+    char *cookie;       /* "": no sticky sessions */
+    int64_t max_age_ns; /* 0: a session cookie */
+    char *path;
+    char *domain;
+    int64_t same_site; /* enum service_upstream_same_site */
+    char *salt;
+};
+
+/* See model/service_upstream.h. */
+struct model_upstream {
+    char *discover[MODEL_DISCOVERY_COUNT]; /* the target by source; at most one is not "" */
+    int64_t scheme;                        /* index into service_upstream_schemes */
+    struct model_strings backup_urls;
+    struct model_strings draining;
+    int64_t slow_start_ns; /* 0: none */
+    struct model_sticky sticky;
+    bool health_grpc;
+    char *health_grpc_service;
+};
+
 struct model_service {
     char *name;
     char *ns;
-    struct model_strings urls;
+    struct model_strings urls; /* empty if the endpoints are discovered */
+    struct model_upstream upstream;
     int64_t balance;                 /* enum model_balance */
     char *hash_on;                   /* "ip" or "", "path", "header:NAME", "cookie:NAME" */
     struct model_ints weights;       /* empty, or one per URL */

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdatomic.h>
 
+#include "base/now.h"
 #include "node/node_slots.h"
 
 struct node_health_slot {
@@ -11,7 +12,8 @@ struct node_health_slot {
     _Atomic uint64_t probed_at_ns; /* start of the probe in flight; 0: none */
     _Atomic uint32_t fails;
     _Atomic uint32_t probe;
-    char unused[32];
+    _Atomic uint64_t started_ns;
+    char unused[24];
 };
 
 struct node_health_table {
@@ -48,6 +50,7 @@ static void clear(struct node_health_slot *s)
 {
     atomic_store(&s->ejected_until_ns, 0);
     atomic_store(&s->probed_at_ns, 0);
+    atomic_store(&s->started_ns, 0);
     atomic_store(&s->fails, 0);
     atomic_store(&s->probe, NODE_HEALTH_UNKNOWN);
 }
@@ -162,13 +165,14 @@ void node_health_release_probe(struct node_health *h, uint64_t key)
         atomic_store(&s->probed_at_ns, 0);
 }
 
-static enum node_health_change restore(struct node_health_slot *s)
+static enum node_health_change restore(struct node_health_slot *s, uint64_t now_ns)
 {
     if (atomic_load_explicit(&s->fails, memory_order_relaxed) != 0)
         atomic_store_explicit(&s->fails, 0, memory_order_relaxed);
     if (atomic_load_explicit(&s->ejected_until_ns, memory_order_relaxed) == 0)
         return NODE_HEALTH_UNCHANGED;
     atomic_store(&s->probed_at_ns, 0);
+    atomic_store(&s->started_ns, now_ns);
     return atomic_exchange(&s->ejected_until_ns, 0) != 0 ? NODE_HEALTH_RESTORED
                                                          : NODE_HEALTH_UNCHANGED;
 }
@@ -194,7 +198,7 @@ enum node_health_change node_health_report(struct node_health *h, uint64_t key, 
     struct node_health_slot *s = ok ? find(h, key) : find_or_add(h, key, now_ns);
     if (s == NULL)
         return NODE_HEALTH_UNCHANGED;
-    return ok ? restore(s) : record_failure(s, policy, now_ns);
+    return ok ? restore(s, now_ns) : record_failure(s, policy, now_ns);
 }
 
 bool node_health_set(struct node_health *h, uint64_t key, enum node_health_probe probe)
@@ -202,10 +206,20 @@ bool node_health_set(struct node_health *h, uint64_t key, enum node_health_probe
     struct node_health_slot *s = find_or_add(h, key, 0);
     if (s == NULL)
         return false;
+    const uint64_t now_ns = now_mono_ns();
+    if (probe == NODE_HEALTH_UP && atomic_load(&s->probe) == NODE_HEALTH_DOWN)
+        atomic_store(&s->started_ns, now_ns);
     atomic_store(&s->probe, (uint32_t)probe);
     if (probe == NODE_HEALTH_UP)
-        (void)restore(s);
+        (void)restore(s, now_ns);
     return true;
+}
+
+void node_health_begin_slow_start(struct node_health *h, uint64_t key, uint64_t now_ns)
+{
+    struct node_health_slot *s = find_or_add(h, key, now_ns);
+    if (s != NULL)
+        atomic_store(&s->started_ns, now_ns);
 }
 
 void node_health_get(const struct node_health *h, uint64_t key, struct node_health_info *ret)
@@ -217,6 +231,7 @@ void node_health_get(const struct node_health *h, uint64_t key, struct node_heal
     uint32_t probe = atomic_load(&s->probe);
     ret->probe = probe <= NODE_HEALTH_DOWN ? (enum node_health_probe)probe : NODE_HEALTH_UNKNOWN;
     ret->fails = atomic_load(&s->fails);
+    ret->started_ns = atomic_load(&s->started_ns);
     ret->ejected_until_ns = atomic_load(&s->ejected_until_ns);
 }
 

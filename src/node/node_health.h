@@ -37,6 +37,7 @@ struct node_health_info {
     enum node_health_probe probe; /* last active check result */
     uint32_t fails;               /* consecutive failed requests */
     uint64_t ejected_until_ns;    /* 0: not ejected */
+    uint64_t started_ns;          /* when it was added or last recovered; 0: unknown */
 };
 
 /* Cached lookup of a key. Checking an upstream without a slot then reads only one word, which
@@ -76,6 +77,9 @@ enum node_health_change node_health_report(struct node_health *h, uint64_t key, 
 /* Records an active check result (control process). UP also ends an ejection. Returns false if no
  * slot is available. */
 bool node_health_set(struct node_health *h, uint64_t key, enum node_health_probe probe);
+
+/* Begins the slow start of a new upstream (control process). A recovery begins one by itself. */
+void node_health_begin_slow_start(struct node_health *h, uint64_t key, uint64_t now_ns);
 
 /* Returns the state of an upstream: UNKNOWN and zeros if it has no slot. */
 void node_health_get(const struct node_health *h, uint64_t key, struct node_health_info *ret);

@@ -15,6 +15,7 @@
 #include "node/node_cache.h"
 #include "node/node_canaries.h"
 #include "node/node_counts.h"
+#include "node/node_endpoints.h"
 #include "node/node_health.h"
 #include "node/node_http_cache.h"
 #include "node/node_logs.h"
@@ -23,7 +24,7 @@
 #include "node/node_series.h"
 #include "node/node_slots.h"
 
-enum { LAYOUT_VERSION = 10, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
+enum { LAYOUT_VERSION = 11, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
 
 /* Segment header. The tables follow, each aligned to a cache line. */
 struct header {
@@ -36,6 +37,7 @@ struct header {
     uint32_t breakers;
     uint32_t series;
     uint32_t custom_series;
+    uint32_t endpoints;
     uint64_t cache_bytes;
     uint64_t http_cache_bytes;
     struct hash_key key;
@@ -56,6 +58,7 @@ struct node_segment {
     struct node_logs logs;
     struct node_series series;
     struct node_metrics metrics;
+    struct node_endpoints endpoints;
 };
 
 static size_t align_to_cache_line(size_t size)
@@ -83,6 +86,7 @@ struct layout {
     size_t logs;
     size_t series;
     size_t metrics;
+    size_t endpoints;
     size_t size;
 };
 
@@ -98,7 +102,8 @@ static struct layout layout_of(const struct header *h)
     l.logs = l.canaries + align_to_cache_line(node_canaries_size());
     l.series = l.logs + align_to_cache_line(node_logs_size(h->workers));
     l.metrics = l.series + align_to_cache_line(node_series_size(h->series, h->workers));
-    l.size = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
+    l.endpoints = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
+    l.size = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
     return l;
 }
 
@@ -120,6 +125,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_logs_attach(&s->logs, p + l.logs, h->workers, make);
     node_series_attach(&s->series, p + l.series, h->series, h->workers);
     node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
+    node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
     if (make)
         node_series_begin(&s->series);
     return s;
@@ -144,6 +150,7 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
         .breakers = power_of_two(options->breakers),
         .series = options->series,
         .custom_series = options->custom_series,
+        .endpoints = options->endpoints,
         .key = hash_make_key(),
     };
     memcpy(h.magic, magic, sizeof(magic));
@@ -174,7 +181,7 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
         h.rate_buckets > SLOTS_MAX || h.counts > SLOTS_MAX || h.upstreams > SLOTS_MAX ||
         h.cache_bytes < NODE_CACHE_BYTES_MIN || h.http_cache_bytes < NODE_CACHE_BYTES_MIN ||
         h.breakers > SLOTS_MAX || h.series > SLOTS_MAX || h.custom_series > SLOTS_MAX ||
-        layout_of(&h).size != (size_t)st.st_size)
+        h.endpoints > SLOTS_MAX || layout_of(&h).size != (size_t)st.st_size)
         return err_set(e, ERR_INVALID,
                        "descriptor %d is not a shared memory segment of this version", fd);
     void *memory = shm_map(fd, (size_t)st.st_size, e);
@@ -279,4 +286,9 @@ struct node_metrics *node_segment_metrics(struct node_segment *s)
 struct node_series *node_segment_series(struct node_segment *s)
 {
     return &s->series;
+}
+
+const struct node_endpoints *node_segment_endpoints(const struct node_segment *s)
+{
+    return &s->endpoints;
 }

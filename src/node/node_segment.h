@@ -12,6 +12,7 @@
 struct node_http_cache;
 struct node_cache;
 struct node_counts;
+struct node_endpoints;
 struct node_health;
 struct node_logs;
 struct node_metrics;
@@ -30,6 +31,7 @@ struct node_segment_options {
     uint32_t breakers;
     uint32_t series;        /* not rounded; 0 disables metric series */
     uint32_t custom_series; /* 0 disables the metrics of modules */
+    uint32_t endpoints;     /* 0 disables service discovery */
 };
 
 /* Creates and maps a segment (supervisor). *fd is close-on-exec. */
@@ -73,5 +75,6 @@ struct node_canaries *node_segment_canaries(struct node_segment *s);
 struct node_logs *node_segment_logs(struct node_segment *s);
 struct node_metrics *node_segment_metrics(struct node_segment *s);
 struct node_series *node_segment_series(struct node_segment *s);
+const struct node_endpoints *node_segment_endpoints(const struct node_segment *s);
 
 #endif

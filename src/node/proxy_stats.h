@@ -28,6 +28,14 @@
     X(RETRIES, "dgate_retries_total", NULL, "", "Upstream retries.")                               \
     X(RETRIES_DENIED, "dgate_retries_denied_total", NULL, "",                                      \
       "Retries that were not made because the service's retry budget was used up.")                \
+    X(STICKY_HIT, "dgate_sticky_responses_total", "result", "hit",                                 \
+      "Responses of services with a sticky cookie; new: the client had no cookie; moved: "         \
+      "it got another endpoint.")                                                                  \
+    X(STICKY_NEW, "dgate_sticky_responses_total", "result", "new", NULL)                           \
+    X(STICKY_MOVED, "dgate_sticky_responses_total", "result", "moved", NULL)                       \
+    X(ATTEMPTS_BACKUP, "dgate_standby_attempts_total", "endpoint", "backup",                       \
+      "Upstream attempts at backup servers and at draining endpoints.")                            \
+    X(ATTEMPTS_DRAINING, "dgate_standby_attempts_total", "endpoint", "draining", NULL)             \
     X(CACHE_BYPASS, "dgate_http_cache_requests_total", "result", "bypass",                         \
       "Requests on routes with the cache policy, by result; checked: revalidated "                 \
       "with the upstream.")                                                                        \

@@ -26,6 +26,8 @@ enum message_type {
     /* control -> worker: bytes JSON {"id","namespace","module","cron","scheduledTime","deadline"};
      * the deadline is in monotonic milliseconds */
     MESSAGE_RUN,
+    /* control -> worker: bytes ns, bytes service, whose record in node/node_endpoints.h changed */
+    MESSAGE_ENDPOINTS,
 };
 
 /* MESSAGE_CALL operations that workers issue for themselves, not for modules.

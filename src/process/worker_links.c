@@ -396,6 +396,18 @@ void worker_links_set_certificate(struct worker_links *l, struct str cert, struc
     }
 }
 
+void worker_links_announce_endpoints(struct worker_links *l, struct str ns, struct str service)
+{
+    struct buf b;
+    buf_init(&b, MESSAGES_FRAME_MAX);
+    const bool ok = ipc_write_bytes(&b, ns) && ipc_write_bytes(&b, service);
+    for (uint32_t i = 0; ok && i < launch_slots(l->options.launch); i++) {
+        if (l->by_slot[i] != NULL && l->by_slot[i]->last_type >= MESSAGE_ENDPOINTS)
+            send(l->by_slot[i], MESSAGE_ENDPOINTS, &b);
+    }
+    buf_finish(&b);
+}
+
 static struct link *next_runner(const struct worker_links *l)
 {
     const uint32_t slots = launch_slots(l->options.launch);

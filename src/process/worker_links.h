@@ -40,6 +40,9 @@ void worker_links_publish(struct worker_links *l, const struct engine_applied *a
 /* Sends the default certificate (PEM) to every worker, and to those that connect later. */
 void worker_links_set_certificate(struct worker_links *l, struct str cert, struct str key);
 
+/* Tells every worker that the discovered endpoints of a service have changed. */
+void worker_links_announce_endpoints(struct worker_links *l, struct str ns, struct str service);
+
 /* Returns true if a worker can take a MESSAGE_RUN. */
 bool worker_links_can_run(const struct worker_links *l);
 

@@ -81,7 +81,7 @@ struct module_subrequest;
     X(REWRITE, proxy_policy_step, policy_has(r->policy, POLICY_REWRITE))                           \
     X(REQUEST_HEADERS, proxy_policy_step, policy_has(r->policy, POLICY_REQUEST_HEADERS))           \
     X(BEFORE_UPSTREAM, proxy_policy_step, policy_has(r->policy, POLICY_BEFORE_UPSTREAM))           \
-    X(BALANCE, proxy_balancer_first, r->attempt.url == NULL)                                       \
+    X(BALANCE, proxy_balancer_step, r->attempt.url == NULL)                                        \
     X(ATTEMPT, proxy_attempt_open, true)                                                           \
     X(AWAIT, proxy_attempt_await, true) /* may retry: ATTEMPT or BACKOFF */                        \
     X(UPSTREAM_HEAD, proxy_response_head, true)                                                    \

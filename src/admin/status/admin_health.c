@@ -5,21 +5,43 @@
 #include "admin/admin_request.h"
 #include "admin/admin_response.h"
 #include "admin/resources/admin_stored.h"
+#include "base/now.h"
 #include "codec/json/json.h"
+#include "model/service_upstream.h"
 #include "node/node_counts.h"
+#include "node/node_endpoints.h"
 #include "node/node_health.h"
 #include "node/node_segment.h"
 #include "node/node_upstream.h"
 #include "store/store.h"
 #include "upstream/balancer/balancer.h"
+#include "upstream/balancer/slow_start.h"
+#include "upstream/discovery/discovery.h"
 #include "upstream/endpoint_set.h"
 
 static const char *const states[] = {
     [NODE_HEALTH_UNKNOWN] = "unknown", [NODE_HEALTH_UP] = "up", [NODE_HEALTH_DOWN] = "down"};
 
-static json_t *describe_url(struct node_segment *node, const struct model_service *s,
-                            struct str url)
+/* Adds the members that differ from those of a plain URL. */
+static void add_rank(json_t *out, const struct endpoint_set *set, size_t i, uint32_t share)
 {
+    const uint32_t rank = set->ranks[i];
+    if (set->weights[i] != 1)
+        (void)json_object_set_new(out, "weight", json_integer(set->weights[i]));
+    if ((rank & UINT16_MAX) != 0)
+        (void)json_object_set_new(out, "priority", json_integer(rank & UINT16_MAX));
+    if (endpoint_set_is_backup(set, rank))
+        (void)json_object_set_new(out, "backup", json_true());
+    if (endpoint_set_is_draining(rank))
+        (void)json_object_set_new(out, "draining", json_true());
+    if (share < SLOW_START_FULL)
+        (void)json_object_set_new(out, "slowStart", json_integer(share * 100 / SLOW_START_FULL));
+}
+
+static json_t *describe_url(struct node_segment *node, const struct model_service *s,
+                            const struct endpoint_set *set, size_t i)
+{
+    const struct str url = set->urls[i];
     uint64_t key = node_upstream_key(node, str_of(s->ns), str_of(s->name), url);
     struct node_health_info info;
     node_health_get(node_segment_health(node), key, &info);
@@ -27,22 +49,50 @@ static json_t *describe_url(struct node_segment *node, const struct model_servic
     json_t *active = balancer_type_of(s->balance)->counts_in_flight
                          ? json_integer(node_counts_sum(node_segment_counts(node), key))
                          : json_null();
-    return json_pack("{s:o, s:s, s:b, s:I, s:o}", "url", json_text_string(url), "state",
-                     states[info.probe], "ejected",
-                     (int)(info.ejected_until_ns != 0 && s->max_fails > 0), "fails",
-                     (json_int_t)info.fails, "active", active);
+    json_t *out = json_pack("{s:o, s:s, s:b, s:I, s:o}", "url", json_text_string(url), "state",
+                            states[info.probe], "ejected",
+                            (int)(info.ejected_until_ns != 0 && s->max_fails > 0), "fails",
+                            (json_int_t)info.fails, "active", active);
+    add_rank(out, set, i,
+             slow_start_share(info.started_ns, now_mono_ns(), (uint64_t)s->upstream.slow_start_ns));
+    return out;
+}
+
+/* Reads the service's record into r. */
+static json_t *describe_discovery(const struct node_segment *node, const struct model_service *s,
+                                  struct node_endpoints_record *r)
+{
+    const struct service_upstream_source source = service_upstream_source(s);
+    const bool exists =
+        node_endpoints_read(node_segment_endpoints(node), endpoint_set_table_key(s, node), r) != 0;
+    const uint32_t code = exists ? r->error : NODE_ENDPOINTS_TABLE_FULL;
+    char changed[NOW_RFC3339_SIZE];
+    json_t *error = NULL;
+    now_rfc3339(r->changed_ms, changed);
+    if (code != NODE_ENDPOINTS_OK) {
+        error = json_pack("{s:s, s:o}", "code", node_endpoints_error_code(code), "message",
+                          json_text_string(str_of(exists ? r->message : DISCOVERY_NO_RECORD)));
+    }
+    return json_pack("{s:s, s:o, s:b, s:s?, s:o?}", "source", source.name, "target",
+                     json_text_string(source.target), "pending",
+                     (int)(exists && node_endpoints_is_pending(r)), "changedAt",
+                     r->changed_ms != 0 ? changed : NULL, "error", error);
 }
 
 static json_t *describe(const struct admin_request *rq, const struct model_service *s)
 {
+    struct node_segment *node = rq->admin->options.node;
+    struct node_endpoints_record record;
     json_t *urls = json_array();
-    struct endpoint_set *endpoints = endpoint_set_of_service(s);
+    json_t *discovery =
+        service_upstream_is_discovered(s) ? describe_discovery(node, s, &record) : NULL;
+    struct endpoint_set *endpoints = endpoint_set_of_service(s, discovery != NULL ? &record : NULL);
     for (size_t i = 0; i < endpoints->count; i++)
-        (void)json_array_append_new(urls,
-                                    describe_url(rq->admin->options.node, s, endpoints->urls[i]));
+        (void)json_array_append_new(urls, describe_url(node, s, endpoints, i));
     endpoint_set_unref(endpoints);
-    return json_pack("{s:o, s:o, s:o}", "name", json_text_string(str_of(s->name)), "namespace",
-                     json_text_string(str_of(s->ns)), "urls", urls);
+    return json_pack("{s:o, s:o, s:o, s:o*}", "name", json_text_string(str_of(s->name)),
+                     "namespace", json_text_string(str_of(s->ns)), "urls", urls, "discovery",
+                     discovery);
 }
 
 struct list {

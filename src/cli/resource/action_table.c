@@ -6,6 +6,7 @@
 #include "cli/resource/create_action.h"
 #include "cli/resource/delete_action.h"
 #include "cli/resource/edit_action.h"
+#include "cli/resource/endpoints_action.h"
 #include "cli/resource/explain_action.h"
 #include "cli/resource/get_action.h"
 #include "cli/resource/list_action.h"
@@ -18,9 +19,9 @@
 #include "cli/resource/status_action.h"
 
 const struct action *const action_table[] = {
-    &create_action,  &delete_action,  &list_action,  &get_action, &patch_action,
-    &edit_action,    &promote_action, &purge_action, &run_action, &schedule_action,
-    &explain_action, &status_action,  NULL};
+    &create_action,  &delete_action,  &list_action,      &get_action, &patch_action,
+    &edit_action,    &promote_action, &purge_action,     &run_action, &schedule_action,
+    &explain_action, &status_action,  &endpoints_action, NULL};
 
 const struct action *action_table_find(const char *name)
 {

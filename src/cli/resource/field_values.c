@@ -275,7 +275,7 @@ static bool has(const json_t *object, enum model_kind kind, const struct fields_
     return false;
 }
 
-enum exit_status field_values_check(const json_t *object, enum model_kind kind)
+enum exit_status field_values_check(json_t *object, enum model_kind kind)
 {
     const struct fields_table table = fields_of(kind);
     struct buf missing;
@@ -283,7 +283,7 @@ enum exit_status field_values_check(const json_t *object, enum model_kind kind)
     bool ok = true;
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];
-        const bool needed = (f->flags & FIELDS_REQUIRED) != 0 && (f->flags & FIELDS_NS) == 0;
+        const bool needed = fields_is_required_in(f, object) && (f->flags & FIELDS_NS) == 0;
         if (needed && !has(object, kind, f))
             ok = ok && buf_addf(&missing, "%s%s", missing.len > 0 ? ", " : "", f->name);
     }

@@ -22,6 +22,6 @@ enum exit_status field_values_read(json_t *object, enum model_kind kind, struct 
 bool field_values_is_bool(enum model_kind kind, struct str key);
 
 /* Reports the required fields that object lacks. */
-enum exit_status field_values_check(const json_t *object, enum model_kind kind);
+enum exit_status field_values_check(json_t *object, enum model_kind kind);
 
 #endif

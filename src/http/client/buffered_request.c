@@ -106,6 +106,13 @@ static void on_data(struct exchange *x, struct str data)
     buffered_request_add(x->user, data);
 }
 
+static void on_end(struct exchange *x, const struct http_headers *trailers)
+{
+    const struct buffered_request *r = x->user;
+    if (trailers != NULL && r->options.on_trailers != NULL)
+        r->options.on_trailers(r->options.user, trailers);
+}
+
 static void on_reset(struct exchange *x, const struct exchange_reset *why)
 {
     struct buffered_request *r = x->user;
@@ -125,8 +132,11 @@ static void on_done(struct exchange *x)
 void buffered_request_start(struct buffered_request *r, const struct http_client_request *request,
                             const struct buffered_request_options *options)
 {
-    static const struct exchange_events events = {
-        .on_head = on_head, .on_data = on_data, .on_reset = on_reset, .on_done = on_done};
+    static const struct exchange_events events = {.on_head = on_head,
+                                                  .on_data = on_data,
+                                                  .on_end = on_end,
+                                                  .on_reset = on_reset,
+                                                  .on_done = on_done};
     static const struct buffered_request_transport transport = {grant_exchange, abort_exchange,
                                                                 cancel_exchange};
     struct http_client_request with_events = *request;

@@ -34,6 +34,8 @@ struct buffered_request_options {
     uint64_t timeout_ms;       /* for the whole exchange; 0: the owner has its own deadline */
     /* May be NULL. It may cancel or detach the request. head is valid during the callback. */
     void (*on_head)(void *user, const struct http_head *head);
+    /* May be NULL. Called before on_done if the response has trailers; not by a fetch. */
+    void (*on_trailers)(void *user, const struct http_headers *trailers);
     /* Called once, unless the request is canceled or detached. It may free or restart the
      * request. */
     void (*on_done)(void *user, const struct buffered_request_result *result);

@@ -68,10 +68,18 @@ static void destroy(struct http_client *client)
     free(c);
 }
 
+static void evict(struct http_client *client, const struct http_client_request *r)
+{
+    struct client *c = container_of(client, struct client, client);
+    h1_pool_evict(c->h1, r);
+    h2_pool_evict(c->h2, r);
+}
+
 static const struct http_client_impl impl = {
     .open = open_exchange,
     .stats = get_stats,
     .destroy = destroy,
+    .evict = evict,
 };
 
 struct http_client *http_client_create(struct loop *loop, const struct http_client_options *options)
@@ -92,6 +100,12 @@ struct http_client *http_client_create(struct loop *loop, const struct http_clie
 struct exchange *http_client_open(struct http_client *c, const struct http_client_request *r)
 {
     return c->impl->open(c, r);
+}
+
+void http_client_evict(struct http_client *c, const struct http_client_request *r)
+{
+    if (c->impl->evict != NULL)
+        c->impl->evict(c, r);
 }
 
 void http_client_stats_get(const struct http_client *c, struct http_client_stats *ret)

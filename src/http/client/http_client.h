@@ -14,6 +14,8 @@ struct http_client_impl {
     struct exchange *(*open)(struct http_client *c, const struct http_client_request *r);
     void (*stats)(const struct http_client *c, struct http_client_stats *ret);
     void (*destroy)(struct http_client *c);
+    /* Optional. */
+    void (*evict)(struct http_client *c, const struct http_client_request *r);
 };
 
 struct http_client {
@@ -30,6 +32,10 @@ struct http_client *http_client_create(struct loop *loop,
  * with exchange_send_data() and exchange_send_end(); a head with no_body needs neither. The
  * exchange is done when the response ends, even if the request is incomplete. */
 struct exchange *http_client_open(struct http_client *c, const struct http_client_request *r);
+
+/* Closes the idle connections of r's tenant to r's host and port, and the busy ones when their
+ * exchanges end. The rest of r is ignored. */
+void http_client_evict(struct http_client *c, const struct http_client_request *r);
 
 /* Only tests use it, to observe connection reuse. */
 void http_client_stats_get(const struct http_client *c, struct http_client_stats *ret);

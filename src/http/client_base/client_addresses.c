@@ -112,7 +112,13 @@ struct client_address *client_addresses_next(struct client_addresses *a, bool ma
 
 bool client_addresses_is_outdated(const struct client_address *e, uint64_t keep_ms, uint64_t now_ms)
 {
-    return e->missing_since_ms != 0 && now_ms - e->missing_since_ms >= keep_ms;
+    return e->is_evicted || (e->missing_since_ms != 0 && now_ms - e->missing_since_ms >= keep_ms);
+}
+
+void client_addresses_evict(struct client_addresses *a)
+{
+    ilist_for_each (n, &a->all)
+        of(n)->is_evicted = true;
 }
 
 struct client_address *client_addresses_outdated(const struct client_addresses *a, uint64_t keep_ms,
@@ -130,6 +136,7 @@ struct client_address *client_addresses_connected(struct client_addresses *a,
     struct client_address *e = get(a, address);
     e->connections++;
     e->avoid_until_ms = 0;
+    e->is_evicted = false;
     a->family = address->any.sa_family;
     return e;
 }

@@ -16,6 +16,7 @@ struct client_address {
     uint32_t connections;      /* including dials that only prefer this address */
     uint64_t missing_since_ms; /* since when DNS omits it; 0: the last response listed it */
     uint64_t avoid_until_ms;   /* backoff after a failed connect; 0: none */
+    bool is_evicted;           /* outdated until the next connection to it */
 };
 
 /* Embedded in the host; all members are private. */
@@ -46,6 +47,9 @@ struct client_address *client_addresses_outdated(const struct client_addresses *
                                                  uint64_t now_ms);
 bool client_addresses_is_outdated(const struct client_address *e, uint64_t keep_ms,
                                   uint64_t now_ms);
+
+/* Makes all addresses outdated at once. */
+void client_addresses_evict(struct client_addresses *a);
 
 /* Counts a new connection to that address, and returns its entry. */
 struct client_address *client_addresses_connected(struct client_addresses *a,

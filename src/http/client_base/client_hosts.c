@@ -6,6 +6,7 @@
 
 #include "base/container.h"
 #include "base/mem.h"
+#include "base/vec.h"
 #include "http/tls/tls_client_config.h"
 
 enum {
@@ -254,6 +255,26 @@ bool client_hosts_refresh(struct client_host *h, uint64_t now_ms)
     h->refresh_ms = now_ms + REFRESH_MS;
     client_addresses_update(&h->addresses, &answer, now_ms);
     return true;
+}
+
+void client_hosts_evict(struct client_hosts *hosts, const struct http_client_request *r,
+                        void (*close_outdated)(struct client_host *h))
+{
+    /* Closing a connection may change the table. */
+    struct {
+        VEC_OF(struct client_host *);
+    } found = {0};
+    hmap_for_each (n, &hosts->table) {
+        struct client_host *h = container_of(n, struct client_host, node);
+        if (h->port == r->port && h->connections > 0 && str_eq(h->name, r->host) &&
+            str_eq(h->tenant, r->tenant))
+            vec_push(&found, h);
+    }
+    for (size_t i = 0; i < found.n; i++) {
+        client_addresses_evict(&found.v[i]->addresses);
+        close_outdated(found.v[i]);
+    }
+    vec_finish(&found);
 }
 
 static uint64_t outdated_ms(const struct client_host *h)

@@ -152,6 +152,11 @@ void client_hosts_fail_queue(struct client_host *h, const struct exchange_reset 
 /* Refreshes h's addresses from the resolver, at most once a second. Returns true if it did. */
 bool client_hosts_refresh(struct client_host *h, uint64_t now_ms);
 
+/* Makes the addresses of the hosts with r's tenant, name and port outdated, whatever their TLS
+ * settings. Calls close_outdated() for each of these hosts that has connections. */
+void client_hosts_evict(struct client_hosts *hosts, const struct http_client_request *r,
+                        void (*close_outdated)(struct client_host *h));
+
 /* An address is outdated once DNS has omitted it for so long that its connections should close.
  * client_hosts_outdated() returns one that has an idle connection, or NULL. */
 bool client_hosts_is_outdated(const struct client_host *h, const struct client_address *e);

@@ -380,6 +380,22 @@ struct ssl_session_st *h1_pool_session(const struct h1_pool *p, const struct htt
     return client_hosts_session(&p->hosts, r);
 }
 
+static void close_evicted(struct client_host *h)
+{
+    const struct client_address *old = NULL;
+    h->connections++; /* keeps h alive when its last connection closes */
+    while ((old = client_hosts_outdated(h)) != NULL)
+        h1_client_close(h1_client_of(old->idle.head.next));
+    while (h->pinned_count > 0)
+        close_oldest_pinned(h);
+    connection_gone(h);
+}
+
+void h1_pool_evict(struct h1_pool *p, const struct http_client_request *r)
+{
+    client_hosts_evict(&p->hosts, r, close_evicted);
+}
+
 void h1_pool_destroy(struct h1_pool *p)
 {
     p->closing = true;

@@ -16,6 +16,9 @@ struct h1_pool *h1_pool_create(struct client_shared *shared);
 struct exchange *h1_pool_open(struct h1_pool *p, const struct http_client_request *r);
 void h1_pool_destroy(struct h1_pool *p);
 
+/* Like http_client_evict(). */
+void h1_pool_evict(struct h1_pool *p, const struct http_client_request *r);
+
 /* Adopts an established connection to r's host. */
 void h1_pool_adopt(struct h1_pool *p, const struct http_client_request *r, struct http_wire *from,
                    const struct client_dial_end *end);

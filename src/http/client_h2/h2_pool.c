@@ -418,6 +418,19 @@ struct ssl_session_st *h2_pool_session(const struct h2_pool *p, const struct htt
     return client_hosts_session(&p->hosts, r);
 }
 
+static void drain_evicted(struct client_host *h)
+{
+    const struct client_address *old = NULL;
+    while ((old = client_hosts_outdated(h)) != NULL)
+        h2_client_drain(client_of(old->idle.head.next));
+}
+
+void h2_pool_evict(struct h2_pool *p, const struct http_client_request *r)
+{
+    client_hosts_evict(&p->hosts, r, drain_evicted);
+    client_hosts_evict(&p->exclusive, r, drain_evicted);
+}
+
 void h2_pool_destroy(struct h2_pool *p)
 {
     p->closing = true;

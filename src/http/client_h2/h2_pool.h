@@ -17,6 +17,9 @@ struct h2_pool *h2_pool_create(struct client_shared *shared);
 struct exchange *h2_pool_open(struct h2_pool *p, const struct http_client_request *r);
 void h2_pool_destroy(struct h2_pool *p);
 
+/* Like http_client_evict(). */
+void h2_pool_evict(struct h2_pool *p, const struct http_client_request *r);
+
 /* Like h2_pool_open(), but returns NULL if there is no connection to r's host. */
 struct exchange *h2_pool_open_connected(struct h2_pool *p, const struct http_client_request *r);
 

@@ -662,7 +662,7 @@ static void decode_fields(struct decoding *d, const json_t *input)
         decode_module_options(d, given);
     for (size_t i = 0; i < d->table.n; i++) {
         const struct fields_field *f = &d->table.v[i];
-        if ((f->flags & FIELDS_REQUIRED) != 0 && !d->bad[i] && is_missing(d, f)) {
+        if (fields_is_required_in(f, iterable(input)) && !d->bad[i] && is_missing(d, f)) {
             report(d, str_of(f->name), NO_INDEX, "is required: %s", f->doc);
             model_problems_set_code(d->problems, MODEL_PROBLEM_REQUIRED);
         }

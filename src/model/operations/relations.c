@@ -11,6 +11,7 @@
 #include "model/model_listener.h"
 #include "model/rate.h"
 #include "model/rate_limits.h"
+#include "model/service_upstream.h"
 
 enum { PATH_SIZE = 4096, TEXT_SIZE = 256, ACME_NAMES_MAX = 100, SCHEDULES_MAX = 16 };
 
@@ -67,7 +68,7 @@ static void check_unused(struct rules *r, const char *name, int64_t value)
 
 static void check_health(struct rules *r, const struct model_service *s)
 {
-    if (s->health_path[0] != '\0')
+    if (service_upstream_has_health_check(s))
         return;
     if (s->fail_fast && s->max_fails == 0)
         report(r, "failFast", "has no effect without maxFails or healthPath");
@@ -197,9 +198,9 @@ static bool is_public_host(const char *text)
 
 static void check_http2(struct rules *r, const struct model_service *s)
 {
-    bool secure = false;
     if (!s->http2)
         return;
+    bool secure = service_upstream_may_use_tls(s);
     for (size_t i = 0; i < s->urls.n; i++)
         secure = secure || str_starts(str_of(s->urls.v[i]), STR("https:")) ||
                  str_starts(str_of(s->urls.v[i]), STR("wss:")) ||
@@ -259,6 +260,7 @@ bool relations_check(const struct model_resource *r, const char *base,
         check_balance(&rules, &r->service);
         check_health(&rules, &r->service);
         check_http2(&rules, &r->service);
+        rules.broken = !service_upstream_check(&r->service, base, problems) || rules.broken;
         if (r->service.tls_ca[0] != '\0' && r->service.tls_skip_verify)
             report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
     } else if (r->kind == MODEL_ROUTE) {

@@ -3,7 +3,7 @@
 #include "base/hash_owner.h"
 #include "catalog/catalog_route.h"
 #include "codec/url.h"
-#include "model/model.h"
+#include "model/service_upstream.h"
 #include "node/node_http_cache.h"
 #include "node/node_segment.h"
 #include "policies/cache/cache_rules.h"
@@ -125,6 +125,8 @@ static bool put_url(const struct proxy_request *r, struct cache_key *key)
     /* Include the upstream URLs, so that changing them bypasses the old responses. */
     if (r->attempt.url != NULL)
         return fits && put(key, r->attempt.url->text);
+    if (urls->n == 0)
+        return fits && put(key, service_upstream_source(r->service_model).target);
     for (size_t i = 0; fits && i < urls->n; i++)
         fits = put(key, str_of(urls->v[i]));
     return fits;

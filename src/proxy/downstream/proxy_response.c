@@ -7,6 +7,7 @@
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_location.h"
+#include "proxy/forward/proxy_sticky.h"
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_canary.h"
@@ -74,7 +75,7 @@ enum proxy_action proxy_response_send_head(struct proxy_request *r)
     if (!proxy_headers_response(r, &received, response->head.version, &response->head.headers) ||
         !proxy_grpc_rewrite_response(r, &response->head))
         return proxy_error_out_of_memory(r);
-    if (!proxy_policy_send_head(r, &response->head))
+    if (!proxy_sticky_add_cookie(r) || !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = response->head.status;
     if (response->status == 101) {
@@ -140,7 +141,7 @@ enum proxy_action proxy_response_from_module(struct proxy_request *r)
         return proxy_error_out_of_memory(r);
     response->head.headers = headers;
     send_continue(r);
-    if (!proxy_policy_send_head(r, &response->head))
+    if (!proxy_sticky_add_cookie(r) || !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = response->head.status;
     if (r->canary != NULL)

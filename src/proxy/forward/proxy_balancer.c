@@ -9,15 +9,20 @@
 #include "base/time_units.h"
 #include "catalog/catalog_service.h"
 #include "codec/http/cookie.h"
-#include "model/model.h"
+#include "model/service_upstream.h"
 #include "node/node_counts.h"
 #include "node/node_segment.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/failure_attribution.h"
 #include "proxy/forward/proxy_pin.h"
+#include "proxy/forward/proxy_ranks.h"
+#include "proxy/forward/proxy_sticky.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 #include "upstream/balancer/balancer.h"
+#include "upstream/balancer/slow_start.h"
+
+enum { DISCOVERY_POLL_MS = 5 };
 
 /* A snapshot of the health of a service's endpoints. */
 struct health_snapshot {
@@ -77,17 +82,21 @@ struct str proxy_balancer_hash_key(const struct proxy_request *r, struct str has
     return key.len > 0 ? key : client_ip_address(r);
 }
 
-/* Not inlined, so that other algorithms do not pay for clearing the array. */
+/* Not inlined, so that other algorithms do not pay for clearing the array. shares is NULL, or
+ * makes endpoints in slow start look busier. */
 __attribute__((noinline)) static size_t pick_with_counts(const struct proxy_request *r,
                                                          const struct catalog_service *s,
                                                          const struct balance_set *candidates,
-                                                         struct balancer_context context)
+                                                         struct balancer_context context,
+                                                         const uint32_t *shares)
 {
     const struct node_counts *counts = node_segment_counts(r->proxy->options.node);
     uint32_t in_flight[BALANCE_MAX];
     for (size_t i = 0; i < s->url_count; i++)
         in_flight[i] =
             balance_set_has(candidates, i) ? node_counts_sum(counts, s->health[i].key) : 0;
+    for (size_t i = 0; shares != NULL && i < s->url_count; i++)
+        in_flight[i] = (uint32_t)((uint64_t)in_flight[i] * SLOW_START_FULL / shares[i]);
     context.in_flight = in_flight;
     return balancer_pick(s->balancer, candidates, &context);
 }
@@ -97,13 +106,26 @@ static bool counts_in_flight(const struct catalog_service *s)
     return s->balancer->type->counts_in_flight && s->health != NULL;
 }
 
+__attribute__((noinline)) static size_t pick_by_rank(const struct proxy_request *r,
+                                                     const struct catalog_service *s,
+                                                     struct balance_set candidates,
+                                                     struct balancer_context context)
+{
+    uint32_t shares[BALANCE_MAX];
+    proxy_ranks_narrow(r->proxy, s, context.hash_key, &candidates, shares);
+    return counts_in_flight(s) ? pick_with_counts(r, s, &candidates, context, shares)
+                               : balancer_pick(s->balancer, &candidates, &context);
+}
+
 static size_t pick_from(const struct proxy_request *r, const struct catalog_service *s,
                         const struct balance_set *candidates, size_t previous)
 {
     struct balancer_context context = {.previous = previous};
     if (model_balance_uses_hash_key(s->model->balance))
         context.hash_key = proxy_balancer_hash_key(r, str_of(s->model->hash_on));
-    return counts_in_flight(s) ? pick_with_counts(r, s, candidates, context)
+    if (s->ranks != NULL)
+        return pick_by_rank(r, s, *candidates, context);
+    return counts_in_flight(s) ? pick_with_counts(r, s, candidates, context, NULL)
                                : balancer_pick(s->balancer, candidates, &context);
 }
 
@@ -171,6 +193,24 @@ static bool select_pinned(struct proxy_request *r, const struct balance_set *can
     return false;
 }
 
+/* Selects the candidate that the sticky cookie names. The rotation does not advance. */
+static bool select_sticky(struct proxy_request *r, const struct health_snapshot *o,
+                          const struct balance_set *candidates)
+{
+    const struct catalog_service *s = r->service;
+    const size_t i = s->tokens != NULL ? proxy_sticky_find(r, candidates) : BALANCE_NONE;
+    if (i == BALANCE_NONE)
+        return false;
+    if (balance_set_has(&o->half_open, i)) {
+        if (!node_health_claim_probe(node_segment_health(r->proxy->options.node), s->health[i].key,
+                                     &s->health_policy, o->now_ns))
+            return false;
+        r->attempt.balancer.is_probe = true;
+    }
+    select_index(r, i);
+    return true;
+}
+
 /* Returns false if no endpoint is available. */
 static bool select_first(struct proxy_request *r)
 {
@@ -182,9 +222,11 @@ static bool select_first(struct proxy_request *r)
         return true;
     }
     read_health(r, r->service, &o);
-    if (select_pinned(r, &o.usable) || select_usable(r, &o, o.usable))
+    if (select_pinned(r, &o.usable) || select_sticky(r, &o, &o.usable) ||
+        select_usable(r, &o, o.usable))
         return true;
-    return !r->service->model->fail_fast && (select_pinned(r, &o.all) || select_any(r, &o.all));
+    return !r->service->model->fail_fast &&
+           (select_pinned(r, &o.all) || select_sticky(r, &o, &o.all) || select_any(r, &o.all));
 }
 
 enum proxy_action proxy_balancer_first(struct proxy_request *r)
@@ -193,11 +235,55 @@ enum proxy_action proxy_balancer_first(struct proxy_request *r)
         return PROXY_NEXT;
     if (r->policy != NULL && proxy_policy_upstream_error(r))
         return PROXY_JUMP;
+    if (r->service->url_count == 0 && service_upstream_is_discovered(r->service_model)) {
+        return proxy_error_raise(r, PROXY_CODE_NO_HEALTHY_UPSTREAM,
+                                 "service discovery has found no endpoint", (struct str){0});
+    }
     return proxy_error_raise(
         r, r->service->url_count == 0 ? PROXY_CODE_NO_UPSTREAM : PROXY_CODE_NO_HEALTHY_UPSTREAM,
         r->service->url_count == 0 ? "service has no valid upstream URL"
                                    : "service has no healthy upstream",
         (struct str){0});
+}
+
+/* Takes over the reference to next, a copy of the request's service. Accepts NULL. */
+static void switch_to(struct proxy_request *r, struct catalog_service *next)
+{
+    if (next == NULL)
+        return;
+    catalog_service_unref(r->service);
+    r->service = next;
+}
+
+bool proxy_balancer_refresh(struct proxy_request *r)
+{
+    struct catalog_service *latest = catalog_service_latest(r->service);
+    /* Modules point into the endpoints that they have been given. */
+    if (latest != r->service && (r->script == NULL || r->script->endpoint_count == 0))
+        switch_to(r, catalog_service_ref(latest));
+    /* The catalog makes no more copies of a service that a change has replaced. */
+    if (r->service->is_pending)
+        switch_to(r, catalog_service_rediscover(r->service, r->proxy->options.node));
+    return !r->service->is_pending;
+}
+
+static bool waits_for_discovery(struct proxy_request *r)
+{
+    const int64_t own_ns = r->service_model->connect_timeout_ns;
+    const uint64_t limit_ms =
+        own_ns > 0 ? model_ns_to_ms(own_ns) : r->proxy->options.connect_timeout_ms;
+    proxy_request_timer_clear(r);
+    if (proxy_balancer_refresh(r) || loop_now_ms(r->proxy->loop) - r->began_ms >= limit_ms)
+        return false;
+    proxy_request_timer_set(r, DISCOVERY_POLL_MS);
+    return true;
+}
+
+enum proxy_action proxy_balancer_step(struct proxy_request *r)
+{
+    if (r->service->table_key != 0 && waits_for_discovery(r))
+        return PROXY_SUSPEND;
+    return proxy_balancer_first(r);
 }
 
 static struct balance_set without(struct balance_set s, const struct balance_set *others)
@@ -252,6 +338,8 @@ void proxy_balancer_begin(struct proxy_request *r)
 {
     struct proxy_balancer_state *c = &r->attempt.balancer;
     const struct catalog_service *s = r->service;
+    if (c->selected && s->ranks != NULL)
+        proxy_ranks_count(r);
     if (!c->selected || !counts_in_flight(s))
         return;
     uint32_t sum = 0;

@@ -5,8 +5,16 @@
 
 #include "proxy/proxy_request.h"
 
-/* Step BALANCE: picks the endpoint for the first attempt. If none is healthy, it picks among all
- * endpoints, or fails if the service has failFast. */
+/* Step BALANCE: proxy_balancer_first(). Before that it waits for the first answer of service
+ * discovery, for at most the connect timeout. */
+enum proxy_action proxy_balancer_step(struct proxy_request *r);
+
+/* Replaces r->service if discovery has changed its endpoints since the route was matched. Returns
+ * false while discovery has no answer yet. Call it only before proxy_balancer_first(). */
+bool proxy_balancer_refresh(struct proxy_request *r);
+
+/* Picks the endpoint for the first attempt. If none is healthy, it picks among all endpoints, or
+ * fails if the service has failFast. */
 enum proxy_action proxy_balancer_first(struct proxy_request *r);
 
 /* Sets attempt.url for a retry, preferring healthy endpoints that were not tried yet. Returns false

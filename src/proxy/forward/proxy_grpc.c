@@ -4,6 +4,8 @@
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "codec/base64.h"
+#include "codec/url.h"
+#include "model/service_upstream.h"
 #include "proxy/proxy_backend.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
@@ -66,6 +68,9 @@ static bool has_only_http1(const struct proxy_request *r)
     if (s->model->http2_only ||
         (r->program != NULL &&
          ((script_program_functions(r->program) >> SCRIPT_FETCH_UPSTREAM) & 1) != 0))
+        return false;
+    const struct str scheme = str_of(service_upstream_scheme(s->model));
+    if (url_is_secure(scheme) || url_is_h2c(scheme))
         return false;
     for (size_t i = 0; i < s->url_count; i++) {
         if (s->urls[i].secure || s->urls[i].http2)

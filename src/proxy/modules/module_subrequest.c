@@ -192,7 +192,8 @@ static bool copy_request(struct parent *p, const struct proxy_request *r)
 
 struct script_routes *module_subrequest_open(void *user)
 {
-    static const struct http_client_impl impl = {open_exchange, get_stats, release_client};
+    static const struct http_client_impl impl = {
+        .open = open_exchange, .stats = get_stats, .destroy = release_client};
     const struct proxy_request *r = user;
     struct parent *p = mem_alloc(sizeof(*p));
     p->client.impl = &impl;

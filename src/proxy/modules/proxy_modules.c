@@ -96,7 +96,7 @@ static bool begin_run(struct proxy_request *r)
     x->service = r->service_model;
     if (r->service != NULL) {
         x->endpoint_urls = r->service->endpoints->urls;
-        x->endpoint_count = r->service->endpoints->count;
+        x->endpoint_count = r->service->is_pending ? 0 : r->service->endpoints->preferred;
     }
     x->stream_ops = r->proxy->flow;
     x->stream_user = r;

@@ -292,7 +292,8 @@ static bool on_welcome(struct replica *r, struct ipc_reader *in)
     if (!r->loaded || differs)
         (void)reload(r);
     else
-        confirm(r, r->applied); /* may be newer than in MESSAGE_HELLO */
+        confirm(r, r->applied);                        /* may be newer than in MESSAGE_HELLO */
+    catalog_refresh_all_endpoints(r->options.catalog); /* announcements may have been missed */
     return true;
 }
 
@@ -408,6 +409,15 @@ static bool on_run(const struct replica *r, struct ipc_reader *in)
     return !in->bad;
 }
 
+static bool on_endpoints(const struct replica *r, struct ipc_reader *in)
+{
+    const struct str ns = ipc_read_bytes(in);
+    const struct str service = ipc_read_bytes(in);
+    if (!in->bad)
+        catalog_refresh_endpoints(r->options.catalog, ns, service);
+    return !in->bad;
+}
+
 static void on_message(void *user, uint8_t type, struct str payload)
 {
     struct replica *r = user;
@@ -425,6 +435,8 @@ static void on_message(void *user, uint8_t type, struct str payload)
         ok = on_certificate(r, &in);
     else if (type == MESSAGE_RUN)
         ok = on_run(r, &in);
+    else if (type == MESSAGE_ENDPOINTS)
+        ok = on_endpoints(r, &in);
     if (ok)
         return;
     ipc_close(r->link);
@@ -448,7 +460,7 @@ static void connect_control(struct replica *r)
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_bytes(&b, str_of(l->token)) &&
               ipc_write_u64(&b, r->options.slot) && ipc_write_u64(&b, r->loaded ? r->applied : 0) &&
-              ipc_write_u64(&b, MESSAGE_RUN);
+              ipc_write_u64(&b, MESSAGE_ENDPOINTS);
     if (ok)
         ipc_send(r->link, MESSAGE_HELLO, buf_str(&b));
     buf_finish(&b);

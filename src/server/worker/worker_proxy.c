@@ -96,6 +96,7 @@ void worker_proxy_open(struct worker *w)
     open_access_log(w);
     struct catalog_options catalog = {.default_namespace = !c->disable_default_namespace,
                                       .policies = &policy_table,
+                                      .client = w->client,
                                       .node = w->node};
     w->catalog = catalog_create(w->vm, &catalog);
     w->global_headers = mem_calloc(c->proxy.global_headers.n + 1, sizeof(*w->global_headers));

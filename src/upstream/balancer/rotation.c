@@ -43,6 +43,33 @@ void rotation_inherit(struct rotation *r, const struct rotation *old)
         r->slots[i].credit = old->slots[i].credit;
 }
 
+void rotation_carry_over(struct rotation *r, const struct rotation *old, const size_t *from)
+{
+    size_t nearest = SIZE_MAX;
+    int64_t total = 0;
+    int64_t credits = 0;
+    int64_t kept = 0;
+    for (size_t i = 0; i < r->count; i++)
+        total += r->slots[i].weight;
+    for (size_t i = 0; i < r->count; i++) {
+        if (from[i] == BALANCE_NONE)
+            continue;
+        const size_t turns_away = (from[i] + old->count - old->next % old->count) % old->count;
+        if (turns_away < nearest) {
+            nearest = turns_away;
+            r->next = i;
+        }
+        /* Credit that was earned among larger weights must not buy a long run of picks. */
+        const int64_t credit = old->slots[from[i]].credit;
+        r->slots[i].credit = credit > total ? total : credit < -total ? -total : credit;
+        credits += r->slots[i].credit;
+        kept++;
+    }
+    for (size_t i = 0; kept > 0 && i < r->count; i++)
+        if (from[i] != BALANCE_NONE)
+            r->slots[i].credit -= credits / kept; /* new endpoints start at the mean */
+}
+
 size_t rotation_after(const struct rotation *r, const struct balance_set *candidates, size_t from)
 {
     for (size_t step = 1; step <= r->count; step++) {

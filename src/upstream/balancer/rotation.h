@@ -17,6 +17,10 @@ void rotation_destroy(struct rotation *r);
 /* Copies the position of old, which must have the same weights. */
 void rotation_inherit(struct rotation *r, const struct rotation *old);
 
+/* Takes over the turns of the endpoints that old has too. from has the index in old of each
+ * endpoint of r, or BALANCE_NONE for a new one. */
+void rotation_carry_over(struct rotation *r, const struct rotation *old, const size_t *from);
+
 /* Advances to the next candidate and returns it, or BALANCE_NONE if there is none. The picks of a
  * heavily weighted endpoint are spread evenly. */
 size_t rotation_next(struct rotation *r, const struct balance_set *candidates);

@@ -10,19 +10,20 @@
 #include "base/hmap.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "config/config.h"
+#include "base/now.h"
 #include "engine/engine.h"
-#include "engine/job.h"
 #include "http/client/buffered_request.h"
 #include "http/tls/tls_client_config.h"
 #include "io/loop.h"
 #include "io/timeout.h"
-#include "model/model.h"
+#include "model/service_upstream.h"
 #include "node/node_health.h"
 #include "node/node_segment.h"
 #include "node/node_upstream.h"
 #include "upstream/endpoint_set.h"
+#include "upstream/health/health_grpc.h"
 #include "upstream/health/health_slots.h"
+#include "upstream/service_feed.h"
 #include "upstream/upstream_transport.h"
 #include "upstream/upstream_url.h"
 
@@ -44,28 +45,28 @@ struct target {
     struct checked_service *service;
     char *url;
     struct upstream_url parts; /* parsed from url */
+    struct arena arena;        /* for parts */
+    bool is_draining;
     uint64_t key;
     enum state state;
     enum node_health_probe probe;    /* the current health status */
     uint32_t streak;                 /* consecutive results that contradict probe */
     struct buffered_request request; /* active while CHECKING */
+    struct health_grpc *grpc;        /* the same for a gRPC check; else NULL */
     bool has_result;                 /* the result is recorded; only the body is outstanding */
     struct timeout timer;            /* until the next check, or the timeout of this one */
 };
 
-/* A service of the store, with or without a healthPath. */
+/* A service of the store, with or without active checks. */
 struct checked_service {
     struct hmap_node node;
     struct health_checks *checks;
     struct model_resource *resource;
     const struct model_service *model;
-    struct arena arena;                   /* for the parsed URLs of the targets */
     struct tls_client_config *tls_config; /* may be NULL */
-    struct target *targets;
-    size_t target_count;
-    struct hmap by_url;
+    struct hmap by_url;                   /* the targets */
     struct health_slots_service slots;
-    bool seen; /* mark for reload() */
+    bool seen; /* mark for a reload */
     char key[];
 };
 
@@ -138,6 +139,13 @@ static void record_result(struct target *t, bool ok, const char *why)
 
 /* --- a single check --- */
 
+static void cancel_check(struct target *t)
+{
+    buffered_request_cancel(&t->request);
+    health_grpc_cancel(t->grpc);
+    t->grpc = NULL;
+}
+
 static bool is_success(const struct model_service *s, uint16_t status)
 {
     if (s->health_statuses.n == 0)
@@ -171,7 +179,7 @@ static void on_done(void *user, const struct buffered_request_result *result)
 
 static void end_check(struct target *t)
 {
-    buffered_request_cancel(&t->request);
+    cancel_check(t);
     wait_for_next(t);
     health_slots_release(&t->service->checks->slots, &t->slot);
 }
@@ -207,6 +215,25 @@ static void send_check(struct target *t)
     buffered_request_start(&t->request, &request, &options);
 }
 
+static void on_grpc_done(void *user, bool ok, const char *why)
+{
+    struct target *t = user;
+    t->grpc = NULL;
+    record_result(t, ok, why);
+    end_check(t);
+}
+
+static void send_grpc_check(struct target *t)
+{
+    const struct checked_service *c = t->service;
+    t->grpc = health_grpc_start(&(struct health_grpc_options){.client = c->checks->options.client,
+                                                              .service = c->model,
+                                                              .url = &t->parts,
+                                                              .tls_config = c->tls_config,
+                                                              .done = on_grpc_done,
+                                                              .user = t});
+}
+
 static void wait_for_slot(struct target *t)
 {
     t->state = QUEUED;
@@ -217,7 +244,7 @@ static void wait_for_slot(struct target *t)
 static bool on_preempt(struct health_slots_check *slot)
 {
     struct target *t = container_of(slot, struct target, slot);
-    buffered_request_cancel(&t->request);
+    cancel_check(t);
     if (t->has_result)
         wait_for_next(t);
     else
@@ -244,7 +271,10 @@ static void on_start(struct health_slots_check *slot)
     t->state = CHECKING;
     t->has_result = false;
     timeout_set(&t->timer, model_ns_to_ms(t->service->model->health_timeout_ns));
-    send_check(t);
+    if (t->service->model->upstream.health_grpc)
+        send_grpc_check(t);
+    else
+        send_check(t);
 }
 
 static void on_timer(struct timeout *timer)
@@ -271,42 +301,48 @@ static void stop(struct target *t)
 {
     t->state = IDLE;
     timeout_clear(&t->timer);
-    buffered_request_cancel(&t->request);
+    cancel_check(t);
     health_slots_release(&t->service->checks->slots, &t->slot);
 }
 
-static void target_finish(struct target *t)
+static void target_destroy(struct target *t)
 {
     stop(t);
+    hmap_remove(&t->service->by_url, &t->node);
     timeout_finish(&t->timer);
+    arena_finish(&t->arena);
     free(t->url);
+    free(t);
 }
 
 /* Resumes from the status that an earlier control process left in shared memory. */
-static void target_init(struct target *t, struct checked_service *c, const char *url)
+static struct target *target_create(struct checked_service *c, struct str url)
 {
     struct health_checks *h = c->checks;
+    struct target *t = mem_alloc(sizeof(*t));
     struct node_health_info info;
     t->service = c;
-    t->url = mem_strdup(url);
+    t->url = mem_dup(url.p, url.len);
+    arena_init(&t->arena, URLS_MEMORY_MAX);
     hmap_add(&c->by_url, &t->node, str_of(t->url));
-    t->key = node_upstream_key(h->options.node, str_of(c->model->ns), str_of(c->model->name),
-                               str_of(url));
+    t->key = node_upstream_key(h->options.node, str_of(c->model->ns), str_of(c->model->name), url);
     timeout_init(&t->timer, h->loop, on_timer);
     node_health_get(h->health, t->key, &info);
     t->probe = info.probe;
+    return t;
 }
 
 static void target_start(struct target *t)
 {
     const struct model_service *s = t->service->model;
     struct err e;
-    if (s->health_path[0] == '\0') {
+    if (!service_upstream_has_health_check(s)) {
         if (t->probe != NODE_HEALTH_UNKNOWN)
             set_probe(t, NODE_HEALTH_UNKNOWN);
         return;
     }
-    if (upstream_url_parse_endpoint(&t->service->arena, str_of(t->url), &t->parts, &e) != ERR_OK)
+    if (t->parts.text.len == 0 &&
+        upstream_url_parse_endpoint(&t->arena, str_of(t->url), &t->parts, &e) != ERR_OK)
         return;
     uint64_t ms = model_ns_to_ms(s->health_interval_ns);
     t->state = WAITING;
@@ -314,9 +350,8 @@ static void target_start(struct target *t)
                                         ms < FIRST_CHECK_SPREAD_MS ? ms : FIRST_CHECK_SPREAD_MS));
 }
 
-static const struct target *find_target(const struct checked_service *c, const char *url)
+static struct target *target_of(struct hmap_node *n)
 {
-    struct hmap_node *n = hmap_get(&c->by_url, str_of(url));
     return n != NULL ? container_of(n, struct target, node) : NULL;
 }
 
@@ -324,74 +359,92 @@ static const struct target *find_target(const struct checked_service *c, const c
  * stop too. */
 static void stop_queued(const struct checked_service *c)
 {
-    for (size_t i = 0; i < c->target_count; i++) {
-        if (c->targets[i].state == QUEUED)
-            stop(&c->targets[i]);
+    hmap_for_each (n, &c->by_url) {
+        if (target_of(n)->state == QUEUED)
+            stop(target_of(n));
     }
 }
 
-static void free_targets(struct checked_service *c)
+static void stop_all(const struct checked_service *c)
 {
     stop_queued(c);
-    hmap_finish(&c->by_url);
-    for (size_t i = 0; i < c->target_count; i++)
-        target_finish(&c->targets[i]);
-    free(c->targets);
+    hmap_for_each (n, &c->by_url)
+        stop(target_of(n));
 }
 
-/* Replaces the service's definition and takes ownership of resource. Duplicate URLs share a
- * target. */
+static void remove_targets_outside(struct checked_service *c, const struct endpoint_set *endpoints)
+{
+    struct hmap_node *n = hmap_first(&c->by_url);
+    while (n != NULL) {
+        struct target *t = target_of(n);
+        n = hmap_next(&c->by_url, n);
+        if (endpoint_set_find(endpoints, t->node.key) < endpoints->count)
+            continue;
+        node_health_remove(c->checks->health, t->key);
+        target_destroy(t);
+    }
+}
+
+/* Gives each of the service's current endpoints a target, and starts the idle ones. Duplicate URLs
+ * share a target. is_new: the service had no endpoints to compare with. */
+static void update_targets(struct checked_service *c, bool is_new)
+{
+    struct endpoint_set *endpoints = endpoint_set_current(c->model, c->checks->options.node);
+    const uint64_t now_ns = now_mono_ns();
+    remove_targets_outside(c, endpoints);
+    for (size_t i = 0; i < endpoints->count; i++) {
+        struct target *t = target_of(hmap_get(&c->by_url, endpoints->urls[i]));
+        const bool was_active = t != NULL && !t->is_draining;
+        if (t == NULL)
+            t = target_create(c, endpoints->urls[i]);
+        t->is_draining = endpoint_set_is_draining(endpoints->ranks[i]);
+        if (!is_new && !was_active && !t->is_draining && c->model->upstream.slow_start_ns > 0)
+            node_health_begin_slow_start(c->checks->health, t->key, now_ns);
+        if (t->state == IDLE)
+            target_start(t);
+    }
+    endpoint_set_unref(endpoints);
+}
+
+/* Returns true if the service has no endpoints but its backup URLs. */
+static bool lacks_endpoints(const struct checked_service *c)
+{
+    return c->model == NULL || c->by_url.count <= c->model->upstream.backup_urls.n;
+}
+
+/* Replaces the service's definition and takes ownership of resource. */
 static void service_set(struct checked_service *c, struct model_resource *resource)
 {
-    struct checked_service old = *c;
-    struct endpoint_set *endpoints = endpoint_set_of_service(&resource->service);
+    const bool is_new = lacks_endpoints(c);
+    if (c->resource == NULL)
+        health_slots_join(&c->checks->slots, &c->slots, str_of(resource->service.ns));
+    stop_all(c);
+    model_destroy(c->resource);
+    tls_client_config_release(c->tls_config);
     c->resource = resource;
     c->model = &resource->service;
     c->tls_config = upstream_transport_tls_config(c->model);
-    arena_init(&c->arena, URLS_MEMORY_MAX);
-    c->targets = mem_calloc(endpoints->count + 1, sizeof(*c->targets));
-    c->target_count = 0;
-    hmap_init(&c->by_url);
-    if (old.resource == NULL)
-        health_slots_join(&c->checks->slots, &c->slots, str_of(c->model->ns));
-    for (size_t i = 0; i < endpoints->count; i++) {
-        if (find_target(c, endpoints->urls[i].p) != NULL)
-            continue;
-        struct target *t = &c->targets[c->target_count++];
-        target_init(t, c, endpoints->urls[i].p);
-        const struct target *before = find_target(&old, endpoints->urls[i].p);
-        if (before != NULL)
-            t->streak = before->streak;
-    }
-    endpoint_set_unref(endpoints);
-    for (size_t i = 0; i < old.target_count; i++) {
-        old.targets[i].service = c;
-        if (find_target(c, old.targets[i].url) == NULL)
-            node_health_remove(c->checks->health, old.targets[i].key);
-    }
-    free_targets(&old);
-    model_destroy(old.resource);
-    tls_client_config_release(old.tls_config);
-    arena_finish(&old.arena);
-    for (size_t i = 0; i < c->target_count; i++)
-        target_start(&c->targets[i]);
+    update_targets(c, is_new);
 }
 
 static void service_free(struct checked_service *c)
 {
+    struct hmap_node *n = NULL;
     hmap_remove(&c->checks->services, &c->node);
-    free_targets(c);
+    stop_queued(c);
+    while ((n = hmap_any(&c->by_url)) != NULL)
+        target_destroy(target_of(n));
+    hmap_finish(&c->by_url);
     health_slots_leave(&c->checks->slots, &c->slots);
     tls_client_config_release(c->tls_config);
-    arena_finish(&c->arena);
     model_destroy(c->resource);
     free(c);
 }
 
 static void service_remove(struct checked_service *c)
 {
-    for (size_t i = 0; i < c->target_count; i++)
-        node_health_remove(c->checks->health, c->targets[i].key);
+    hmap_for_each (n, &c->by_url)
+        node_health_remove(c->checks->health, target_of(n)->key);
     service_free(c);
 }
 
@@ -413,29 +466,34 @@ static struct checked_service *service_get(struct health_checks *h, struct str k
     return c;
 }
 
-static void put(struct health_checks *h, struct str key, struct str value)
+static void on_put(void *user, struct str key, struct str json)
 {
     struct err e;
-    struct model_resource *r = model_decode_stored(MODEL_SERVICE, store_value_json(value), &e);
+    struct model_resource *r = model_decode_stored(MODEL_SERVICE, json, &e);
     if (r == NULL)
         return; /* the workers log the error when they load the service */
-    struct checked_service *c = service_get(h, key);
+    struct checked_service *c = service_get(user, key);
     service_set(c, r);
     c->seen = true;
 }
 
-static bool on_stored(void *user, struct str key, struct str value)
+static void on_remove(void *user, struct str key)
 {
-    put(user, key, value);
-    return true;
+    struct checked_service *c = service_of(user, key);
+    if (c != NULL)
+        service_remove(c);
 }
 
-/* Reloads all services from the store. */
-static void reload(struct health_checks *h, struct store_read *read)
+static void on_begin_reload(void *user)
 {
+    const struct health_checks *h = user;
     hmap_for_each (n, &h->services)
         container_of(n, struct checked_service, node)->seen = false;
-    store_each(read, STORE_RESOURCES, STR("service\0"), STR(""), on_stored, h);
+}
+
+static void on_end_reload(void *user)
+{
+    const struct health_checks *h = user;
     struct hmap_node *n = hmap_first(&h->services);
     while (n != NULL) {
         struct checked_service *c = container_of(n, struct checked_service, node);
@@ -445,54 +503,28 @@ static void reload(struct health_checks *h, struct store_read *read)
     }
 }
 
-static void apply_key(struct health_checks *h, struct store_read *read, struct str key)
-{
-    struct str value = {0};
-    if (store_get(read, STORE_RESOURCES, key, &value)) {
-        put(h, key, value);
-        return;
-    }
-    struct checked_service *c = service_of(h, key);
-    if (c != NULL)
-        service_remove(c);
-}
-
-static bool is_service_key(const struct engine_key *k)
-{
-    return k->table == STORE_RESOURCES && str_starts(k->key, STR("service\0"));
-}
-
-/* The services that a change affects: none, individual ones, or possibly all. */
-enum extent { NOTHING, SOME, ALL };
-
-static enum extent extent_of(const struct engine_applied *applied)
-{
-    enum extent extent = applied->reset ? ALL : NOTHING;
-    for (size_t i = 0; i < applied->key_count && extent != ALL; i++)
-        if (is_service_key(&applied->keys[i]))
-            extent = str_ends(applied->keys[i].key, STR("\0")) ? ALL : SOME;
-    return extent;
-}
-
 void health_checks_applied(void *user, const struct engine_applied *applied)
 {
+    static const struct service_feed_events events = {on_put, on_remove, on_begin_reload,
+                                                      on_end_reload};
     struct health_checks *h = user;
-    struct store_read *read = NULL;
     struct err e;
-    enum extent extent = extent_of(applied);
-    if (extent == NOTHING)
-        return;
-    if (store_read_begin(h->options.store, &read, &e) != ERR_OK) {
+    if (service_feed_apply(h->options.store, applied, &events, h, &e) != ERR_OK) {
         log_warn("health",
                  "cannot read services, so health checks keep their previous settings: %s", e.msg);
-        return;
     }
-    if (extent == ALL)
-        reload(h, read);
-    for (size_t i = 0; extent == SOME && i < applied->key_count; i++)
-        if (is_service_key(&applied->keys[i]))
-            apply_key(h, read, applied->keys[i].key);
-    store_read_end(read);
+}
+
+void health_checks_rediscovered(struct health_checks *h, const struct model_service *s)
+{
+    const struct model_ref ref = {
+        .kind = MODEL_SERVICE, .ns = str_of(s->ns), .name = str_of(s->name)};
+    struct buf key;
+    buf_init(&key, STORE_KEY_MAX);
+    struct checked_service *c = model_key(&key, &ref) ? service_of(h, buf_str(&key)) : NULL;
+    buf_finish(&key);
+    if (c != NULL)
+        update_targets(c, lacks_endpoints(c));
 }
 
 struct health_checks *health_checks_create(struct loop *loop,
@@ -522,27 +554,3 @@ void health_checks_destroy(struct health_checks *h)
     health_slots_finish(&h->slots);
     free(h);
 }
-
-/* --- the job (engine/job.h) --- */
-
-static void *create_job(const struct job_env *env)
-{
-    const struct health_checks_options options = {.store = env->store,
-                                                  .client = env->client,
-                                                  .node = env->node,
-                                                  .active_max =
-                                                      (uint32_t)env->config->limits.health_checks};
-    return health_checks_create(env->loop, &options);
-}
-
-static void destroy_job(void *job)
-{
-    health_checks_destroy(job);
-}
-
-const struct job_type health_checks_job = {
-    .name = "health_checks",
-    .create = create_job,
-    .applied = health_checks_applied,
-    .destroy = destroy_job,
-};

@@ -1,6 +1,7 @@
-/* Active health checks: the control process probes every URL of each service that has a healthPath,
- * once per node. It writes the results to shared memory, where the workers read them. It follows
- * service changes and removes the records of URLs that no service uses.
+/* Active health checks: the control process probes every URL of each service that has a healthPath
+ * or healthGrpc, once per node. It writes the results to shared memory, where the workers read them. It follows
+ * service changes and removes the records of URLs that no service uses. It also begins the slow
+ * start of URLs that are added to a service.
  *
  * The last result of a URL survives a restart of the control process, which resumes from it. */
 #ifndef UPSTREAM_HEALTH_HEALTH_CHECKS_H
@@ -12,6 +13,7 @@ struct engine_applied;
 struct health_checks;
 struct http_client;
 struct loop;
+struct model_service;
 struct node_segment;
 struct store;
 
@@ -29,6 +31,9 @@ struct health_checks *health_checks_create(struct loop *loop,
 
 /* An engine_applied_fn: updates the checks after a change to the store. */
 void health_checks_applied(void *user, const struct engine_applied *applied);
+
+/* Follows a change of the service's discovered endpoints. The checks of those that stay go on. */
+void health_checks_rediscovered(struct health_checks *h, const struct model_service *s);
 
 /* Cancels all checks; their results stay in shared memory. Call it before destroying the client.
  * Accepts NULL. */

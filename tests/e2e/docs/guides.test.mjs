@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { promisify } from 'node:util';
 import { TestCa } from '../lib/certificates.mjs';
+import { Dnsmasq, srv } from '../lib/dnsmasq.mjs';
 import { BIN, freePort, Gateway, until } from '../lib/gateway.mjs';
 import { mockProvider } from '../lib/mock_provider.mjs';
 import { Pebble } from '../lib/pebble.mjs';
@@ -34,6 +35,12 @@ const STAND_INS = {
         const site = new Site();
         t.after(() => site.remove());
         return { urls: { '/srv/shop': site.dir } };
+    },
+    async 'service-discovery.md'(t, ports) {
+        const dns = new Dnsmasq();
+        t.after(() => dns.remove());
+        await dns.start([srv('orders.service.consul', 'node.test', ports[8888])], { 'node.test': '127.0.0.1' });
+        return { urls: { '127.0.0.1:8600': dns.address } };
     },
     async 'automatic-tls.md'(t, ports) {
         const ca = new TestCa();

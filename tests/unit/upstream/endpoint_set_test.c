@@ -11,7 +11,7 @@ static struct endpoint_set *make(char **urls, size_t count, int64_t *weights)
     const struct model_service service = {
         .urls = {.v = urls, .n = count},
         .weights = {.v = weights, .n = weights != NULL ? count : 0}};
-    return endpoint_set_of_service(&service);
+    return endpoint_set_of_service(&service, NULL);
 }
 
 static void test_copies_urls_and_weights(void **state)

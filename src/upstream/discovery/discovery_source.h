@@ -1,0 +1,52 @@
+/* Discovery source: finds the endpoints of a service, such as in DNS.
+ *
+ * A source is a struct discovery_source in its own file, plus a row of
+ * model/discovery_sources.def. It runs on control's loop. See
+ * docs/internals/adding-a-discovery-source.md. */
+#ifndef UPSTREAM_DISCOVERY_DISCOVERY_SOURCE_H
+#define UPSTREAM_DISCOVERY_DISCOVERY_SOURCE_H
+
+#include "base/str.h"
+#include "node/node_endpoints.h"
+
+struct loop;
+struct resolver;
+
+/* What control lends to sources. It outlives them. */
+struct discovery_source_env {
+    struct loop *loop;
+    struct resolver *resolver;
+};
+
+/* A source's report. Everything is borrowed during the call. */
+struct discovery_source_result {
+    /* All endpoints, in any order and number. Ignored with NODE_ENDPOINTS_LOOKUP_FAILED, which
+     * keeps the previous ones. */
+    const struct node_endpoint *endpoints;
+    size_t count;
+    enum node_endpoints_error error;
+    const char *message; /* explains the error */
+};
+
+/* One service's subscription to a source. It is valid until stop(). */
+struct discovery_source_watch {
+    const struct discovery_source_env *env;
+    struct str ns;     /* of the service */
+    struct str target; /* the value of discover.NAME; NUL-terminated */
+    /* "These are all endpoints now." A source may call it at any time, also from start(), and with
+     * an unchanged result. It never stops the watch. */
+    void (*report)(struct discovery_source_watch *w, const struct discovery_source_result *result);
+};
+
+struct discovery_source {
+    /* Starts watching the target. Returns the state for stop(). */
+    void *(*start)(struct discovery_source_watch *w);
+    void (*stop)(void *state);
+};
+
+#define DISCOVERY_SOURCE(name, syntax, example, help)                                              \
+    extern const struct discovery_source discovery_##name;
+#include "model/discovery_sources.def"
+#undef DISCOVERY_SOURCE
+
+#endif
