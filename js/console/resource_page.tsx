@@ -73,6 +73,9 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
     }, [path]);
     const save = async (more: Fields = {}): Promise<ApiResponse<Fields> | undefined> => {
         const fields = withoutEmpty({ ...value, ...more });
+        // The server keeps these rate limits if they are omitted.
+        if (!isNew && kind.name === 'route') Object.assign(fields, { rateWindows: [], sharedLimits: [], limitIpv6Prefix: 0, ...fields });
+        if (!isNew && kind.name === 'namespace') fields.rateLimits ??= {};
         // The server keeps the existing policies if the field is omitted.
         if (!isNew && 'policies' in (schema?.properties ?? {}) && fields.policies === undefined) fields.policies = {};
         if (!isNew && kind.name === 'namespace') fields.allowedHosts ??= []; // likewise

@@ -43,7 +43,7 @@ static char plain_character(struct str rest)
 {
     static const char escapes[] = "%21%24%26%27%28%29%2A%2B%2C%3A%3B%3D%40";
     static const char characters[] = "!$&'()*+,:;=@";
-    for (size_t i = 0; rest.p[0] == '%' && characters[i] != '\0'; i++) {
+    for (size_t i = 0; characters[i] != '\0'; i++) {
         if (str_starts(rest, (struct str){escapes + i * ESCAPE_LEN, ESCAPE_LEN}))
             return characters[i];
     }
@@ -60,7 +60,7 @@ bool static_path_plain_form(struct str path, struct arena *a, struct str *ret)
     if (out == NULL)
         return false;
     for (size_t i = 0; i < path.len;) {
-        const char c = plain_character(str_skip(path, i));
+        const char c = (char)(path.p[i] == '%' ? plain_character(str_skip(path, i)) : '\0');
         out[len++] = (char)(c != '\0' ? c : path.p[i]);
         i += c != '\0' ? ESCAPE_LEN : 1;
     }

@@ -22,6 +22,7 @@ struct static_request {
     struct static_file_encodings encodings;
     uint64_t asked_ms; /* when the job was started */
     bool is_renamed;   /* a policy or module changed the last segment of the path */
+    bool is_download;  /* counted in the worker's downloads */
 };
 
 static const struct str no_detail;
@@ -39,7 +40,7 @@ static void destroy(void *config)
 static void finish(struct proxy_request *r, void *state)
 {
     struct static_request *s = state;
-    (void)r;
+    static_worker_of(r->proxy)->downloads -= s->is_download;
     static_file_unref(s->cached);
     static_job_release(s->response.job);
 }
@@ -176,14 +177,17 @@ static enum proxy_action on_found(struct proxy_request *r, struct static_request
                                   struct static_file *f)
 {
     const struct static_config *c = s->response.config;
+    struct static_worker *w = static_worker_of(r->proxy);
+    if (f->fd >= 0 && w->downloads == w->downloads_max)
+        return fail(r, c, "too many downloads of large files; raise limits.client_connections");
+    s->is_download = f->fd >= 0;
+    w->downloads += s->is_download;
     f->type = static_types_find(c->types, f->index != NULL ? str_of(f->index) : s->name);
     if (f->type.len == 0)
         f->type = STR("application/octet-stream");
     /* The entry borrows from c, but no request finds it after c is gone. */
-    if (f->fd < 0 && c->revalidate_ms > 0) {
-        static_cache_put(&static_worker_of(r->proxy)->cache, s->key, f,
-                         s->asked_ms + c->revalidate_ms);
-    }
+    if (f->fd < 0 && c->revalidate_ms > 0)
+        static_cache_put(&w->cache, s->key, f, s->asked_ms + c->revalidate_ms);
     proxy_request_count(r, PROXY_COUNTER_STATIC_DISK);
     return serve(r, s, f);
 }

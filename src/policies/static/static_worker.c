@@ -38,6 +38,8 @@ static void start(struct static_worker *w, const struct proxy_options *o)
     static_cache_init(&w->cache, (size_t)o->config->limits.static_cache_bytes);
     w->queue_count = o->config->proxy.static_dirs.n;
     w->queues = mem_calloc(w->queue_count + 1, sizeof(struct thread_queue *));
+    /* One HTTP/2 connection can open many files, and clients and upstreams need descriptors too. */
+    w->downloads_max = (size_t)(o->config->limits.client_connections + 1) / 2;
     w->is_started = true;
 }
 

@@ -12,6 +12,8 @@ struct static_worker {
     struct static_private *private;
     struct thread_queue **queues; /* by index in proxy.static_dirs; NULL until used */
     size_t queue_count;
+    size_t downloads; /* requests that hold a file descriptor */
+    size_t downloads_max;
 };
 
 /* The worker_create and worker_destroy of the policy. */

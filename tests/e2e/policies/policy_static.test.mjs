@@ -195,6 +195,15 @@ test('modules run first, and a service or requestHandler gets what is not a file
     assert.deepEqual([await brief('/scripted/digits.txt', { 'X-Stop': '1' }), await brief('/scripted/none')], [[403, 'stopped'], [200, 'handled']]);
 }));
 
+test('a module reads files through ctx.fetchRoute()', async () => {
+    await gateway.module('reader', `export async function requestHandler(ctx) {
+        const sizes = ["app.js", "large.bin"].map(async (name) => (await (await ctx.fetchRoute("/s/" + name)).arrayBuffer()).byteLength);
+        ctx.response().json(await Promise.all(sizes));
+    }`);
+    await gateway.put('route', { name: 'reader', paths: ['/reader'], methods: ['GET'], modules: ['reader'] });
+    assert.deepEqual((await get('/reader')).json, [SCRIPT.length, LARGE.length]);
+});
+
 test('concurrent downloads over HTTP/2 arrive intact', async () => {
     const session = http2.connect(gateway.proxyUrl);
     const download = async (path) => {

@@ -1,11 +1,13 @@
 // The static policy: which directories and files may be served, in the sandbox and across reloads.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, linkSync, renameSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { chmodSync, linkSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
+import http2 from 'node:http2';
 import { join } from 'node:path';
 import test from 'node:test';
 import { assertError, coded, invalid } from '../lib/errors.mjs';
-import { Gateway, withGateway } from '../lib/gateway.mjs';
+import { Gateway, until, withGateway } from '../lib/gateway.mjs';
 import { Site } from '../lib/static_site.mjs';
 
 const fields = (name, root, options, more) => ({ name, paths: [`/${name}/**`], methods: ['GET'], stripPath: true, policies: { static: { root, revalidate: '0s', ...options } }, ...more });
@@ -127,6 +129,21 @@ test('the server does not start with a directory that overlaps its own files', a
         gateway.config.proxy.static_dirs = [entry(gateway)];
         await assert.rejects(gateway.start(), pattern);
     }
+});
+
+test('stalled downloads on one connection cannot take all file descriptors', (t) => {
+    const site = siteOf(t, { 'large.bin': '', 'small.txt': 'small' });
+    truncateSync(site.path('large.bin'), 2 ** 30);
+    const config = { workers: 1, limits: { client_connections: 16 }, proxy: { enable_h2c: true, static_dirs: [`*:${site.dir}`] } };
+    return withGateway(config, async (gateway) => {
+        await gateway.put('route', fields('s', site.dir));
+        const session = http2.connect(gateway.proxyUrl);
+        const heads = await Promise.all(Array.from({ length: 12 }, () => once(session.request({ ':path': '/s/large.bin' }), 'response')));
+        assert.deepEqual(heads.map(([head]) => head[':status']).sort(), [...Array(8).fill(200), ...Array(4).fill(503)]);
+        assert.equal(await text(gateway, '/s/small.txt'), 'small');
+        session.destroy();
+        await until('large files are served again', async () => (await gateway.proxy('/s/large.bin', { method: 'HEAD' })).status === 200);
+    });
 });
 
 test('wrong options are rejected with their field', (t) => {
