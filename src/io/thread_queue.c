@@ -17,6 +17,7 @@ struct thread_queue {
     struct poller *poller;
     pthread_t threads[THREAD_QUEUE_THREADS_MAX];
     size_t thread_count;
+    size_t unfinished;    /* jobs whose done function has not run; they keep the loop alive */
     pthread_mutex_t lock; /* guards the rest, and the jobs' node and is_waiting */
     pthread_cond_t wake;
     struct ilist waiting;
@@ -29,6 +30,12 @@ static struct thread_queue_job *pop(struct ilist *list)
 {
     struct ilist_node *n = ilist_pop(list);
     return n != NULL ? container_of(n, struct thread_queue_job, node) : NULL;
+}
+
+static void set_unfinished(struct thread_queue *q, size_t n)
+{
+    q->unfinished = n;
+    poller_keep_loop(q->poller, n > 0);
 }
 
 /* Returns NULL when the thread must end. */
@@ -90,8 +97,10 @@ static void complete_finished(struct thread_queue *q)
     for (struct thread_queue_job *job = pop(&q->finished); job != NULL; job = pop(&q->finished))
         ilist_push(&batch, &job->node);
     (void)pthread_mutex_unlock(&q->lock);
-    for (struct thread_queue_job *job = pop(&batch); job != NULL; job = pop(&batch))
+    for (struct thread_queue_job *job = pop(&batch); job != NULL; job = pop(&batch)) {
+        set_unfinished(q, q->unfinished - 1);
         job->done(job);
+    }
 }
 
 static void on_readable(void *user, int events)
@@ -115,7 +124,7 @@ struct thread_queue *thread_queue_create(struct loop *l)
     ilist_init(&q->waiting);
     ilist_init(&q->finished);
     q->poller = poller_create(l, fd, on_readable, q);
-    poller_keep_loop(q->poller, false);
+    set_unfinished(q, 0);
     poller_watch(q->poller, POLLER_READ);
     const int error = add_thread(q);
     if (error == 0)
@@ -148,6 +157,7 @@ void thread_queue_destroy(struct thread_queue *q)
 
 void thread_queue_submit(struct thread_queue *q, struct thread_queue_job *job)
 {
+    set_unfinished(q, q->unfinished + 1);
     (void)pthread_mutex_lock(&q->lock);
     job->is_waiting = true;
     ilist_push(&q->waiting, &job->node);
@@ -169,5 +179,6 @@ bool thread_queue_cancel(struct thread_queue *q, struct thread_queue_job *job)
         q->pending--;
     }
     (void)pthread_mutex_unlock(&q->lock);
+    set_unfinished(q, q->unfinished - was_waiting);
     return was_waiting;
 }

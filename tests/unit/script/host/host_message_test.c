@@ -30,14 +30,15 @@ static const struct property_case PROPERTIES[] = {
     {"ctx.upstream()", "null"},
     {"ctx.route()",
      "{\"name\":\"api\",\"paths\":[\"/things/"
-     "{id}\"],\"methods\":[\"GET\"],\"hosts\":[],\"order\":\"\","
+     "{id}\"],\"methods\":[\"GET\"],\"hosts\":[],\"order\":\"\",\"listeners\":[],"
      "\"preserveHost\":false,\"stripPath\":false,"
      "\"rawPath\":false,\"service\":"
      "\"backend\",\"totalTimeout\":0,\"attemptTimeout\":0,\"retries\":0,\"retryOn\":[],"
      "\"retryTimeout\":0,"
      "\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
-     "\"rateBurst\":0,\"rateScope\":\"node\",\"rateBlock\":0,"
-     "\"maxConcurrent\":0,\"limitBy\":\"\",\"maxRequestBody\":0,\"tags\":[]}"},
+     "\"rateBurst\":0,\"rateWindows\":[],\"rateScope\":\"node\",\"rateBlock\":0,"
+     "\"maxConcurrent\":0,\"limitBy\":\"\",\"limitIpv6Prefix\":0,\"sharedLimits\":[],"
+     "\"rateHeaders\":\"off\",\"maxRequestBody\":0,\"tags\":[]}"},
     {"[ctx.route().getName(), ctx.service().name, ctx.service().retries, ctx.service().urls, "
      "ctx.namespace()]",
      "[\"api\",\"backend\",2,[\"http://127.0.0.1:1\"],{\"name\":\"default\"}]"},
