@@ -1,16 +1,20 @@
 // The ports of listeners: binding and closing at run time, and keeping them while processes are replaced.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import test from 'node:test';
+import { TestCa } from '../lib/certificates.mjs';
 import { cli } from '../lib/cli.mjs';
+import { settled, withServers } from '../lib/cluster.mjs';
+import { filesWith, newKey, storageWith, usesKey } from '../lib/encryption.mjs';
 import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { freePort, Gateway, isFree, request, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { LISTENER_PORTS, outcomeOf, textRoute } from '../lib/listeners.mjs';
 import { Load } from '../lib/load.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { Raw } from '../lib/raw.mjs';
+import { shown } from '../lib/tls_client.mjs';
 
 const CONFIG = { proxy: { listener_ports: LISTENER_PORTS } };
 const urlOf = (port) => `http://127.0.0.1:${port}/`;
@@ -210,3 +214,32 @@ test('listeners are seeded, restarted, exported, applied, rolled back and restor
         }
     });
 });
+
+test('a certificate file is watched and monitored, and its key is encrypted at rest', async (t) => {
+    const [ca, port, key] = [new TestCa(), await freePort(), newKey()];
+    t.after(() => rmSync(ca.dir, { recursive: true }));
+    const [first, second] = [ca.issue(['first.example']), ca.issue(['second.example'])];
+    const listener = { name: 'l', port, protocol: 'https', namespaces: ['*'], certFile: first.certFile, keyFile: first.keyFile };
+    const storage = storageWith(ca.dir, [key]);
+    await withGateway({ workers: 1, storage, proxy: { ...CONFIG.proxy, init_resources: { listeners: [listener] } } }, async (gateway) => {
+        assert.equal((await shown(port)).subject.CN, 'first.example');
+        await usesKey(gateway, key);
+        copyFileSync(second.certFile, first.certFile);
+        copyFileSync(second.keyFile, first.keyFile);
+        await until('the new certificate is served', async () => (await shown(port)).subject.CN === 'second.example', 30000, 100);
+        await until('its expiry is known', async () => (await metrics(gateway)).value('dgate_certificate_expiry_seconds', 'certificate="listener l"'));
+        assert.deepEqual(filesWith(storage.dir, second.key.split('\n')[1]), []);
+    });
+});
+
+test('each node of a cluster binds by its own configuration', () => withServers(async (servers) => {
+    const port = await freePort();
+    const first = await servers.node('a', undefined, CONFIG);
+    const second = await servers.node('b', first);
+    await settled([first, second]);
+    await first.put('listener?consistency=all', { name: 'l', port, namespaces: ['default'] });
+    await second.put('route?consistency=all', textRoute('r', ['l'], 'replicated'));
+    assert.equal(await outcomeOf(urlOf(port)), 'replicated');
+    assert.equal((await statusOf(first))[0].state, 'listening');
+    assert.match((await statusOf(second))[0].error, /proxy\.listener_ports/);
+}));

@@ -4,9 +4,9 @@
 #include "io/peer.h"
 #include "process/sockets.h"
 
-/* The fixed descriptors, plus slots for the other admin addresses, the health port and admin
- * TLS. */
-enum { CONTROL_FDS = LAUNCH_FD_PROXY + 2 * CONFIG_HOSTS_MAX - 1 + CONFIG_HOSTS_MAX };
+/* The fixed descriptors, plus slots for the other admin addresses, the health port, admin TLS and
+ * the port channel. */
+enum { CONTROL_FDS = LAUNCH_FD_PROXY + 2 * CONFIG_HOSTS_MAX - 1 + CONFIG_HOSTS_MAX + 1 };
 
 static void close_all(struct sockets *s)
 {
@@ -230,6 +230,14 @@ static void test_descriptors_per_role(void **state)
         assert_int_equal(fds[hidden[i]], -1);
     assert_int_equal(fds[LAUNCH_FD_PROXY + 1], 100 + LAUNCH_FD_PROXY + 1);
     assert_int_equal(fds[LAUNCH_FD_NODE], 100 + LAUNCH_FD_NODE);
+
+    /* Only the control process gets the channel that binds ports. */
+    for (int i = SOCKETS_CONTROL_CHANNEL; i <= SOCKETS_PORTS; i++)
+        s.fds[i] = i;
+    assert_int_equal(sockets_for(&s, LAUNCH_CONTROL, fds), CONTROL_FDS);
+    assert_int_equal(fds[sockets_of_channel(LAUNCH_CONTROL)], SOCKETS_CONTROL_CHANNEL + 1);
+    assert_int_equal(sockets_for(&s, LAUNCH_WORKER, fds), LAUNCH_FD_PROXY + 2);
+    assert_int_equal(fds[sockets_of_channel(LAUNCH_WORKER)], SOCKETS_WORKER_CHANNEL + 1);
 }
 
 static void test_stop_listening(void **state)
