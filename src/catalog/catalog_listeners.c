@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalog/catalog_route.h"
-#include "catalog/domain_certificate.h"
 #include "catalog/host_map.h"
+#include "catalog/listener_certificates.h"
 #include "http/tls/tls_client_ca.h"
 #include "model/model_listener.h"
 #include "route/router.h"
@@ -34,8 +34,8 @@ struct attachment {
 struct catalog_listener {
     struct hmap_node node;
     struct catalog_listeners *owner;
-    struct model_resource *resource; /* may be NULL */
-    struct domain_certificate *certificate;
+    struct model_resource *resource;            /* may be NULL */
+    struct listener_certificates *certificates; /* may be NULL */
     struct tls_client_ca *client_ca;
     struct hmap attachments;
     struct hmap tables;
@@ -232,12 +232,8 @@ static void set_tls(struct catalog_listener *l, const struct model_listener *mod
     char label[MODEL_LABEL_SIZE];
     const struct str bundle = model != NULL ? str_of(model->client_ca) : STR("");
     const bool required = model != NULL && model->client_cert == MODEL_CLIENT_CERT_REQUIRED;
-    domain_certificate_destroy(l->certificate);
-    l->certificate = NULL;
-    if (model != NULL) {
-        l->certificate = domain_certificate_create(
-            &(struct model_domain){.name = model->name, .cert = model->cert, .key = model->key});
-    }
+    listener_certificates_destroy(l->certificates);
+    l->certificates = model != NULL ? listener_certificates_create(model) : NULL;
     if (l->client_ca != NULL && tls_client_ca_equals(l->client_ca, bundle, required))
         return;
     l->owner->mtls_count -= l->client_ca != NULL;
@@ -379,9 +375,10 @@ const struct catalog_listener *catalog_listeners_find(const struct catalog_liste
     return p != NULL ? host_map_find(&p->hosts, host) : NULL;
 }
 
-struct certificate *catalog_listeners_certificate(const struct catalog_listener *l)
+struct certificate *catalog_listeners_certificate(const struct catalog_listener *l,
+                                                  const char *host)
 {
-    return l->certificate != NULL ? domain_certificate_load(l->certificate) : NULL;
+    return l->certificates != NULL ? listener_certificates_select(l->certificates, host) : NULL;
 }
 
 struct tls_client_ca *catalog_listeners_client_ca(const struct catalog_listeners *ls, uint16_t port,

@@ -46,8 +46,9 @@ const struct catalog_listener *catalog_listeners_find(const struct catalog_liste
 
 const struct model_listener *catalog_listeners_model(const struct catalog_listener *l);
 
-/* Returns the listener's own certificate, or NULL. */
-struct certificate *catalog_listeners_certificate(const struct catalog_listener *l);
+/* Returns the listener's first certificate that is valid for host, or else its first, or NULL. */
+struct certificate *catalog_listeners_certificate(const struct catalog_listener *l,
+                                                  const char *host);
 
 /* Returns the CA that verifies the clients of host: the listener's or the domain's. NULL: none. */
 struct tls_client_ca *catalog_listeners_client_ca(const struct catalog_listeners *ls, uint16_t port,

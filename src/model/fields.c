@@ -965,7 +965,8 @@ static const struct fields_field listener_fields[] = {
      AT(listener.cert),
      .max = SECRET_MAX,
      .since = 7,
-     .doc = "PEM certificate chain, leaf first; for other names, those of domains are used"},
+     .doc = "PEM certificate chains, each with its leaf first; selected by SNI, before those of "
+            "domains"},
     {.name = "key",
      .type = FIELDS_STRING,
      .output = FIELDS_REDACTED,
@@ -974,7 +975,7 @@ static const struct fields_field listener_fields[] = {
      .max = SECRET_MAX,
      .certificate = "cert",
      .since = 7,
-     .doc = "PEM private key of cert"},
+     .doc = "PEM private keys, one for each chain of cert and in the same order; at most 16"},
     CONFIG_FILE_FIELD("certFile", "cert_file", pem_file),
     CONFIG_FILE_FIELD("keyFile", "key_file", pem_file),
     {.name = "clientCa",

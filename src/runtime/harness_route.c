@@ -171,6 +171,7 @@ static bool fill_catalog(struct harness_route *r, const json_t *fields, const js
         catalog_put(r->catalog, s);
     for (size_t i = 0; i < modules->n; i++)
         catalog_put(r->catalog, sources_module(modules->v[i]));
+    model_strings_finish(&route->route.listeners); /* the harness has no ports */
     catalog_put(r->catalog, route);
     return true;
 }

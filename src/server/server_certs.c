@@ -49,15 +49,15 @@ static struct certificate *choose_for_port(void *user, uint16_t port, struct str
         catalog_listeners_find(catalog_listeners_of(i->catalog), port, name);
     if (l == NULL)
         return NULL;
-    struct certificate *own = catalog_listeners_certificate(l);
-    if (own == NULL)
-        return choose(user, name);
     char *host = mem_dup(name.p, name.len);
-    struct certificate *other =
-        name.len > 0 && !certificate_matches_host(own, host) ? choose(user, name) : NULL;
-    const bool is_better = other != NULL && certificate_matches_host(other, host);
+    struct certificate *c = catalog_listeners_certificate(l, host);
+    if (c == NULL || (name.len > 0 && !certificate_matches_host(c, host))) {
+        struct certificate *other = choose(user, name);
+        if (c == NULL || (other != NULL && certificate_matches_host(other, host)))
+            c = other;
+    }
     free(host);
-    return is_better ? other : own;
+    return c;
 }
 
 static struct tls_client_ca *trust_for_port(void *user, uint16_t port, struct str name)

@@ -6,6 +6,7 @@
 
 #include "codec/ip_address.h"
 #include "codec/x509/certificate.h"
+#include "codec/x509/certificate_list.h"
 #include "model/backends.h"
 #include "model/fields.h"
 #include "model/model_listener.h"
@@ -165,7 +166,9 @@ static void check_certificate(struct rules *r, const struct model_resource *reso
     if (cert[0] == '\0' || key[0] == '\0') {
         report(r, cert[0] == '\0' ? cert_field->name : key_field->name,
                "is missing: %s and %s must be set together", cert_field->name, key_field->name);
-    } else if (certificate_read(str_of(cert), str_of(key), &read, &e) != ERR_OK) {
+    } else if ((resource->kind == MODEL_LISTENER
+                    ? certificate_list_check(str_of(cert), str_of(key), &e)
+                    : certificate_read(str_of(cert), str_of(key), &read, &e)) != ERR_OK) {
         report(r, e.reason == ERR_REASON_PRIVATE_KEY ? key_field->name : cert_field->name, "%s",
                e.msg);
     }

@@ -17,6 +17,7 @@
 #include "codec/json/json.h"
 #include "codec/prometheus.h"
 #include "codec/x509/certificate.h"
+#include "codec/x509/certificate_list.h"
 #include "codec/x509/certificate_request.h"
 #include "config/config.h"
 #include "engine/engine.h"
@@ -104,6 +105,25 @@ static void add_listener(struct cert_expiry *x, const char *name, const struct c
         add(x, name, str_of(t->cert));
 }
 
+/* Of a listener's several certificates, the one that expires first stands for all. */
+static struct str first_to_expire(struct str chains, struct str keys)
+{
+    struct certificate_list list = {0};
+    struct str first = chains;
+    struct err e = {0};
+    int64_t first_ms = INT64_MAX;
+    if (certificate_list_split(chains, keys, &list, &e) != ERR_OK || list.n == 1)
+        return chains;
+    for (size_t i = 0; i < list.n; i++) {
+        int64_t ends_ms = 0;
+        if (certificate_read_expiry(list.v[i].chain, &ends_ms) && ends_ms < first_ms) {
+            first = list.v[i].chain;
+            first_ms = ends_ms;
+        }
+    }
+    return first;
+}
+
 static bool on_resource(void *user, struct str key, struct str value)
 {
     struct cert_expiry *x = user;
@@ -122,7 +142,9 @@ static bool on_resource(void *user, struct str key, struct str value)
         const char *field = fields_private_key(ref.kind)->certificate;
         const struct str cert = json_text_str(json_object_get(resource, field));
         model_ref_label(&ref, label);
-        if (cert.len > 0)
+        if (cert.len > 0 && ref.kind == MODEL_LISTENER)
+            add(x, label, first_to_expire(cert, json_text_str(json_object_get(resource, "key"))));
+        else if (cert.len > 0)
             add(x, label, cert);
         else if (json_is_true(json_object_get(resource, "acme")))
             add_acme(x, label, key);

@@ -1,13 +1,17 @@
 // Requests on listeners: hosts, namespaces, certificates and mTLS, and the checks of writes.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import http2 from 'node:http2';
+import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { TestCa } from '../lib/certificates.mjs';
 import { assertError, invalid } from '../lib/errors.mjs';
-import { freePort, request } from '../lib/gateway.mjs';
+import { BIN, freePort, request, until } from '../lib/gateway.mjs';
 import { LISTENER_PORTS, outcomeOf, textRoute } from '../lib/listeners.mjs';
+import { metrics } from '../lib/metrics.mjs';
 import { echoUpstream, logIn, mockProvider } from '../lib/mock_provider.mjs';
+import { npmProject } from '../lib/npm_project.mjs';
 import { Teams } from '../lib/teams.mjs';
 import { shown } from '../lib/tls_client.mjs';
 
@@ -33,6 +37,9 @@ const putListener = (name, fields) => teams.ok('root', 'PUT', `listener/${name}`
 const putRoute = (ns, route) => teams.ok(ns, 'PUT', `route/${ns}/${route.name}`, route);
 const plain = (port, host, path = '/', options = {}) => outcomeOf(`http://127.0.0.1:${port}${path}`, host, options);
 const secure = (port, servername, host, options = {}) => outcomeOf(`https://127.0.0.1:${port}/`, host, { servername, ca: ca.cert, ...options });
+const statusOn = (session, authority) => new Promise((done, fail) => {
+    session.request({ ':path': '/', ':authority': authority }).on('response', (headers) => done(headers[':status'])).on('error', fail).resume();
+});
 
 test('wrong listeners are rejected with their field', async () => {
     const port = await freePort();
@@ -184,14 +191,49 @@ test('HTTPS listeners select certificates by SNI, and respond 421 for the host o
     assert.equal(await secure(port, 'n.tls.example', 'w.tls.example'), '421 misdirected_request');
 
     const session = http2.connect(`https://127.0.0.1:${port}`, { servername: 'w.tls.example', ca: ca.cert });
-    const status = (authority) => new Promise((done, fail) => {
-        session.request({ ':path': '/', ':authority': authority }).on('response', (headers) => done(headers[':status'])).on('error', fail).resume();
-    });
     try {
-        assert.deepEqual(await Promise.all(['w.tls.example', 'v.tls.example', 'n.tls.example', 'unknown.example'].map(status)), [200, 200, 421, 404]);
+        assert.deepEqual(await Promise.all(['w.tls.example', 'v.tls.example', 'n.tls.example', 'unknown.example'].map((host) => statusOn(session, host))), [200, 200, 421, 404]);
     } finally {
         session.close();
     }
+});
+
+test('a listener has several certificates, and the metric shows the first to expire', async () => {
+    const [first, second] = [ca.issue(['first.example']), otherCa.issue(['second.example'], { days: 5 })];
+    const listener = { port: await freePort(), protocol: 'https', namespaces: ['a'], cert: first.cert + ca.cert + second.cert };
+    assertError(await teams.call('root', 'PUT', 'listener/several', { ...listener, key: second.key + first.key }), invalid('key', 'invalid_value'));
+    await putListener('several', { ...listener, key: first.key + second.key });
+    assert.equal((await shown(listener.port, 'first.example', { ca: ca.cert })).subject.CN, 'first.example');
+    assert.equal((await shown(listener.port)).subject.CN, 'first.example');
+    const { valid_to: expiry } = await shown(listener.port, 'second.example', { ca: otherCa.cert });
+    const seconds = async () => (await metrics(teams.gateway, { headers: teams.headers.root })).value('dgate_certificate_expiry_seconds', 'certificate="listener several"');
+    assert.equal(await until('the expiry is known', seconds), Date.parse(expiry) / 1000);
+});
+
+test('an HTTP/2 connection outlives an edit of its listener, and ends with it', async () => {
+    const listener = { port: await freePort(), protocol: 'https', namespaces: ['a'], ...pem(server), clientCa: ca.cert };
+    await putListener('kept', listener);
+    const session = http2.connect(`https://127.0.0.1:${listener.port}`, { servername: 'w.tls.example', ca: ca.cert, ...pem(ca.issue(['client'])) });
+    try {
+        assert.equal(await statusOn(session, 'w.tls.example'), 404);
+        await putListener('kept', { ...listener, namespaces: ['a', 'b'] });
+        assert.equal(await statusOn(session, 'w.tls.example'), 404);
+        await teams.ok('root', 'DELETE', 'listener/kept');
+        await until('the server ends the connection', () => session.closed || session.destroyed);
+    } finally {
+        session.close();
+    }
+});
+
+test('dgate-runtime test serves a route that names listeners', (t) => {
+    const dir = npmProject(t, {
+        'm.ts': 'export const requestHandler = () => new Response("ran");',
+        'm.test.ts': `import { test, expect, route } from "dgate/test";
+            import * as m from "./m.ts";
+            test("it is served", async () => expect((await route(m, { listeners: ["any"] }).get("/")).text()).toBe("ran"));`,
+    }, { installed: false });
+    const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test'], { cwd: dir, encoding: 'utf8' });
+    assert.equal(status, 0, stdout + stderr);
 });
 
 test('a listener can change its protocol', async () => {
