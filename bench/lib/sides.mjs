@@ -76,7 +76,7 @@ async function start(name, command, args, { port, path, dir }) {
     };
 }
 
-async function startNginx(name, config, dir, values, path) {
+export async function startNginx(name, config, dir, values, path) {
     mkdirSync(dir, { recursive: true });
     const port = await freePort();
     const file = join(dir, 'nginx.conf');

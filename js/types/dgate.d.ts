@@ -352,6 +352,8 @@ interface DGateService {
     readonly failFast: boolean;
     /** The path of active health checks; "": no checks. */
     readonly healthPath: string;
+    /** True if the active health check only connects. */
+    readonly healthConnect: boolean;
     readonly healthInterval: number;
     readonly healthTimeout: number;
     /** Consecutive successful checks that mark an upstream as up. */

@@ -63,7 +63,7 @@ bool service_upstream_may_use_tls(const struct model_service *s)
 
 bool service_upstream_has_health_check(const struct model_service *s)
 {
-    return s->health_path[0] != '\0' || s->upstream.health_grpc;
+    return s->health_path[0] != '\0' || s->upstream.health_grpc || s->health_connect;
 }
 
 /* --- single fields --- */
@@ -241,6 +241,14 @@ static void check_grpc_health(struct rules *r, const struct model_service *s)
         report(r, "healthStatuses", "has no effect with healthGrpc");
 }
 
+static void check_connect_health(struct rules *r, const struct model_service *s)
+{
+    if (s->health_connect && (s->health_path[0] != '\0' || s->upstream.health_grpc))
+        report(r, "healthConnect", "cannot be combined with healthPath or healthGrpc");
+    else if (s->health_connect && s->health_statuses.n > 0)
+        report(r, "healthStatuses", "has no effect with healthConnect");
+}
+
 bool service_upstream_check(const struct model_service *s, const char *base,
                             struct model_problems *problems)
 {
@@ -250,5 +258,6 @@ bool service_upstream_check(const struct model_service *s, const char *base,
     check_draining(&r, s);
     check_sticky(&r, &s->upstream.sticky);
     check_grpc_health(&r, s);
+    check_connect_health(&r, s);
     return !r.broken;
 }

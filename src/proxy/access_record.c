@@ -118,6 +118,8 @@ static void put_ms(struct line *l, const char *name, uint64_t us)
 
 static struct str protocol(uint8_t version)
 {
+    if (version == ACCESS_RECORD_TCP)
+        return STR("TCP");
     if (version == 10)
         return STR("HTTP/1.0");
     return version == 20 ? STR("HTTP/2.0") : STR("HTTP/1.1");

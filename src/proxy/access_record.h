@@ -14,6 +14,9 @@ struct access_record_field {
 
 enum { ACCESS_RECORD_ADDED_MAX = 2 };
 
+/* The version of a connection on a TCP route. */
+enum { ACCESS_RECORD_TCP = 1 };
+
 /* An unknown duration. Like empty strings and a status of 0, it is written as "-" or null. */
 #define ACCESS_RECORD_NONE UINT64_MAX
 struct access_record {

@@ -51,6 +51,7 @@
 #include "change/validate/change_schema.h"
 #include "change/validate/change_set.h"
 #include "change/validate/change_sockets.h"
+#include "change/validate/change_tcp.h"
 #include "change/validate/validation_cache.h"
 #include "io/loop.h"
 #include "model/roles.h"
@@ -322,6 +323,8 @@ static void check_hosts(struct change *c)
         change_policies_check_new_targets(&request);
     if (c->result.error.code == ERR_OK)
         change_listeners_check(&request, &c->sink->options.ports, c->sink->facts);
+    if (c->result.error.code == ERR_OK)
+        change_tcp_check(&request, c->sink->facts);
 }
 
 /* Validates the request. The result is an error, problems, or a plan. */

@@ -68,13 +68,17 @@ static void set_tls(struct raw_connect *c, struct client_shared *shared,
 }
 
 struct raw_connect *raw_connect_start(struct http_client *client,
-                                      const struct http_client_request *r, raw_connect_fn done,
+                                      const struct http_client_request *r,
+                                      const struct protected_listener *deny, raw_connect_fn done,
                                       void *user)
 {
     struct client_shared *shared = client->shared;
     struct raw_connect *c = mem_alloc(sizeof(*c));
-    struct client_dial_target target = {
-        .host = r->host, .tenant = r->tenant, .port = r->port, .timeout_ms = r->connect_timeout_ms};
+    struct client_dial_target target = {.host = r->host,
+                                        .tenant = r->tenant,
+                                        .port = r->port,
+                                        .deny = deny,
+                                        .timeout_ms = r->connect_timeout_ms};
     const struct client_dial_owner owner = {.loop = shared->loop,
                                             .options = shared->options,
                                             .wire = &c->wire,

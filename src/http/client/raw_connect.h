@@ -15,9 +15,11 @@ typedef void (*raw_connect_fn)(void *user, struct http_wire *wire,
                                const struct exchange_reset *why);
 
 /* client must come from http_client_create(). Uses the destination, TLS settings, PROXY protocol
- * and connect timeout of r. Its host, tenant and tls_config must outlive the connector. */
+ * and connect timeout of r. Its host, tenant and tls_config must outlive the connector, and so must
+ * deny, an address not to connect to, which may be NULL. */
 struct raw_connect *raw_connect_start(struct http_client *client,
-                                      const struct http_client_request *r, raw_connect_fn done,
+                                      const struct http_client_request *r,
+                                      const struct protected_listener *deny, raw_connect_fn done,
                                       void *user);
 
 /* c may be NULL. Must not be called from done. */

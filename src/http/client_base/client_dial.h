@@ -10,15 +10,17 @@
 
 struct client_dial;
 struct http_client_options;
+struct protected_listener;
 
 struct client_dial_target {
     struct str host;    /* must outlive the dial */
     struct str tenant;  /* likewise */
     struct str preface; /* sent first, before TLS; must outlive the dial; may be empty */
     uint16_t port;
-    struct tls_context *tls; /* NULL: none; borrowed */
-    struct tls_peer peer;    /* with tls; a NULL name means host */
-    uint64_t timeout_ms;     /* all addresses are tried within it; 0: no limit */
+    const struct protected_listener *deny; /* besides those of the options; may be NULL */
+    struct tls_context *tls;               /* NULL: none; borrowed */
+    struct tls_peer peer;                  /* with tls; a NULL name means host */
+    uint64_t timeout_ms;                   /* all addresses are tried within it; 0: no limit */
     const union resolver_address
         *first; /* preferred address, if the name resolves to it; NULL: any */
 };

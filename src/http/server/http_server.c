@@ -13,6 +13,7 @@ struct http_server {
     struct http_server_shared shared;
     struct http_server_options options;
     struct http_server_stats stats;
+    const uint32_t *others; /* connections of another server; NULL: none */
     struct loop_task drained;
     void (*on_drained)(void *user);
     void *drained_user;
@@ -73,16 +74,32 @@ static void evict_one(struct http_server *s)
     }
 }
 
+static uint32_t open_connections(const struct http_server *s)
+{
+    return s->stats.connections + (s->others != NULL ? *s->others : 0);
+}
+
+bool http_server_is_full(const struct http_server *s)
+{
+    return open_connections(s) >= s->options.connections_max;
+}
+
+const struct http_server_options *http_server_share(struct http_server *s, const uint32_t *others)
+{
+    s->others = others;
+    return &s->options;
+}
+
 static void accept_connection(struct http_server *s, int fd, const struct sockaddr *peer,
                               struct http_conn_mode mode)
 {
     s->stats.accepted++;
     if (s->stats.connections >= s->options.connections_max && s->options.may_evict != NULL)
         evict_one(s);
-    const bool reject = s->stats.connections >= s->options.connections_max;
+    const bool reject = http_server_is_full(s);
     if (reject)
         s->stats.overloaded++;
-    if (reject && s->stats.connections - s->options.connections_max >= HTTP_CONN_REJECTED_MAX) {
+    if (reject && open_connections(s) - s->options.connections_max >= HTTP_CONN_REJECTED_MAX) {
         (void)close(fd);
         return;
     }

@@ -104,6 +104,11 @@ void http_server_retire(struct http_server *s, void (*done)(void *user), void *u
  * (SHUTDOWN) and on_done synchronously. */
 void http_server_destroy(struct http_server *s);
 
+/* Counts *others, the connections of another server, toward connections_max; NULL stops that.
+ * Returns the options of s for that server to follow. */
+const struct http_server_options *http_server_share(struct http_server *s, const uint32_t *others);
+bool http_server_is_full(const struct http_server *s);
+
 void http_server_stats_get(const struct http_server *s, struct http_server_stats *ret);
 
 #endif

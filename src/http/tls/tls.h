@@ -33,8 +33,9 @@ struct tls {
     struct ssl_session_st **session; /* client side */
     const char *protocol;            /* client side: the required ALPN protocol; NULL: any */
     bool verify;
-    uint16_t port; /* server side: the listener's port, set before the handshake; 0: none */
-    char *error;   /* an error that OpenSSL does not know about; NULL: none */
+    bool is_opaque; /* server side: it carries no HTTP, so ALPN selects nothing */
+    uint16_t port;  /* server side: the listener's port, set before the handshake; 0: none */
+    char *error;    /* an error that OpenSSL does not know about; NULL: none */
 };
 
 struct tls_server_options {

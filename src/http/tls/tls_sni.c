@@ -106,8 +106,8 @@ static int on_protocols(SSL *s, const unsigned char **out, unsigned char *out_le
         *out_len = in[0];
         return SSL_TLSEXT_ERR_OK;
     }
-    if (SSL_select_next_proto(&chosen, out_len, ours + skipped, ALL - skipped, in, in_len) !=
-        OPENSSL_NPN_NEGOTIATED)
+    if (t->is_opaque || SSL_select_next_proto(&chosen, out_len, ours + skipped, ALL - skipped, in,
+                                              in_len) != OPENSSL_NPN_NEGOTIATED)
         return SSL_TLSEXT_ERR_NOACK;
     *out = chosen;
     return SSL_TLSEXT_ERR_OK;

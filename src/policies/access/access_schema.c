@@ -5,7 +5,10 @@
 #include "policies/policy_schemas.h"
 
 static const struct policies_field fields[] = {
-    {.path = "access", .type = POLICIES_SECTION, .doc = "IP filtering: rejected clients get 403"},
+    {.path = "access",
+     .type = POLICIES_SECTION,
+     .works_on_tcp = true,
+     .doc = "IP filtering: rejected clients get 403"},
     {.path = "access.allow",
      .type = POLICIES_STRINGS,
      .max = POLICIES_NAME_MAX,

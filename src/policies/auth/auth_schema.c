@@ -72,6 +72,7 @@ static enum err_code check_separator(struct str text, struct err *e)
 static const struct policies_field fields[] = {
     {.path = "auth",
      .type = POLICIES_SECTION,
+     .is_http_guard = true,
      .doc = "authentication by API key, basic auth, JWT, OIDC login or forward "
             "authentication"},
     {.path = "auth.credentials",

@@ -6,7 +6,10 @@
 #include "policies/policy_schemas.h"
 
 static const struct policies_field fields[] = {
-    {.path = "respond", .type = POLICIES_SECTION, .doc = "send a fixed response to every request"},
+    {.path = "respond",
+     .type = POLICIES_SECTION,
+     .is_http_guard = true,
+     .doc = "send a fixed response to every request"},
     {.path = "respond.status",
      .type = POLICIES_INT,
      .min = 200,

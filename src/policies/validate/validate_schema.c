@@ -6,6 +6,7 @@
 static const struct policies_field fields[] = {
     {.path = "validate",
      .type = POLICIES_SECTION,
+     .is_http_guard = true,
      .is_compiled = true,
      .doc = "request validation with JSON Schema"},
     {.path = "validate.body",

@@ -25,6 +25,7 @@
 #include "common/http_setup.h"
 #include "http/client/http_client.h"
 #include "http/server/http_server.h"
+#include "http/tcp/tcp_server.h"
 #include "io/line_writer.h"
 #include "io/listeners.h"
 #include "io/loop.h"
@@ -49,6 +50,7 @@
 #include "server/worker/worker_ports.h"
 #include "server/worker/worker_proxy.h"
 #include "server/worker/worker_scripts.h"
+#include "server/worker/worker_tcp.h"
 #include "telemetry/otlp_batch.h"
 
 enum {
@@ -66,6 +68,7 @@ static void publish_counters(struct worker *w)
     struct http_server_stats h;
     proxy_stats_get(w->proxy, &p);
     http_server_stats_get(w->http, &h);
+    worker_tcp_add_stats(w, &p, &h);
     worker_counters_publish(&w->counters, w->page, &p, &h);
 }
 
@@ -101,10 +104,17 @@ static void on_runs_ended(void *user)
 }
 
 /* Modules may still run background work after their responses. */
-static void on_drained(void *user)
+static void on_tcp_drained(void *user)
 {
     const struct worker *w = user;
     scheduled_runs_on_idle(w->scheduled, on_runs_ended, user);
+}
+
+/* A TCP connection has no point at which it could be closed safely, so it runs to its end. */
+static void on_drained(void *user)
+{
+    const struct worker *w = user;
+    tcp_server_drain(w->tcp, on_tcp_drained, user);
 }
 
 static void stop(struct worker *w)
@@ -205,7 +215,8 @@ static void on_port_socket(void *user, int fd, const struct sockaddr *peer, uint
     else if (protocol == MODEL_LISTENER_HTTPS)
         http_server_accept_on(w->http, fd, peer, port, server_certs_context(w->certs));
     else
-        (void)close(fd);
+        tcp_server_accept(w->tcp, fd, peer, port,
+                          protocol == MODEL_LISTENER_TLS ? server_certs_context(w->certs) : NULL);
 }
 
 static void on_port_removed(void *user, uint16_t port)
@@ -388,6 +399,7 @@ static void finish(struct worker *w)
     signals_stop(w->term);
     signals_stop(w->retire);
     signals_stop(w->reopen);
+    tcp_server_destroy(w->tcp);
     http_server_destroy(w->http);
     server_certs_destroy(w->certs);
     proxy_destroy(w->proxy);
@@ -447,6 +459,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     open_http(&w);
     worker_scripts_open(&w);
     worker_proxy_open(&w);
+    worker_tcp_open(&w);
     open_replica(&w);
     loop_run(w.loop);
     finish(&w);

@@ -36,6 +36,7 @@ struct worker {
     struct listener_guard guard;       /* listeners that modules may not reach */
     struct http_client *module_client; /* enforces guard */
     struct http_server *http;
+    struct tcp_server *tcp;
     struct server_certs *certs;
     struct proxy *proxy;
     struct cluster_rates *rates;    /* NULL: standalone */

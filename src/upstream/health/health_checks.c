@@ -13,6 +13,7 @@
 #include "base/now.h"
 #include "engine/engine.h"
 #include "http/client/buffered_request.h"
+#include "http/client/raw_connect.h"
 #include "http/tls/tls_client_config.h"
 #include "io/loop.h"
 #include "io/timeout.h"
@@ -53,6 +54,7 @@ struct target {
     uint32_t streak;                 /* consecutive results that contradict probe */
     struct buffered_request request; /* active while CHECKING */
     struct health_grpc *grpc;        /* the same for a gRPC check; else NULL */
+    struct raw_connect *connect;     /* the same for healthConnect */
     bool has_result;                 /* the result is recorded; only the body is outstanding */
     struct timeout timer;            /* until the next check, or the timeout of this one */
 };
@@ -144,6 +146,8 @@ static void cancel_check(struct target *t)
     buffered_request_cancel(&t->request);
     health_grpc_cancel(t->grpc);
     t->grpc = NULL;
+    raw_connect_cancel(t->connect);
+    t->connect = NULL;
 }
 
 static bool is_success(const struct model_service *s, uint16_t status)
@@ -234,6 +238,29 @@ static void send_grpc_check(struct target *t)
                                                               .user = t});
 }
 
+static void on_connect(void *user, struct http_wire *wire, const struct exchange_reset *why)
+{
+    struct target *t = user;
+    (void)wire;
+    t->connect = NULL;
+    if (why != NULL) {
+        on_done(t, &(struct buffered_request_result){.reset = *why});
+        return;
+    }
+    record_result(t, true, "connected");
+    end_check(t);
+}
+
+static void send_connect_check(struct target *t)
+{
+    const struct checked_service *c = t->service;
+    const struct http_head head = {.authority = t->parts.authority};
+    struct http_client_request request = {
+        .head = &head, .connect_timeout_ms = model_ns_to_ms(c->model->health_timeout_ns)};
+    upstream_transport_set(&request, &t->parts, c->model, c->tls_config);
+    t->connect = raw_connect_start(c->checks->options.client, &request, NULL, on_connect, t);
+}
+
 static void wait_for_slot(struct target *t)
 {
     t->state = QUEUED;
@@ -273,6 +300,8 @@ static void on_start(struct health_slots_check *slot)
     timeout_set(&t->timer, model_ns_to_ms(t->service->model->health_timeout_ns));
     if (t->service->model->upstream.health_grpc)
         send_grpc_check(t);
+    else if (t->service->model->health_connect)
+        send_connect_check(t);
     else
         send_check(t);
 }

@@ -1,6 +1,6 @@
 // Upstreams on Unix sockets, and proxy.unix_sockets.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { assertError, invalid } from '../lib/errors.mjs';
 import { Gateway, SERVER, temporaryDirectory, until } from '../lib/gateway.mjs';
+import { metrics } from '../lib/metrics.mjs';
 
 const dir = temporaryDirectory();
 const at = (name) => join(dir, name);
@@ -78,12 +79,31 @@ test('a missing socket is retried elsewhere, and health checks follow it', async
     await gateway.put('service', { name: 'pair', urls });
 });
 
+test('requests wait while the listen backlog is full', async () => {
+    const path = at('apps/busy.sock');
+    const source = `require('http').createServer((req, res) => res.end()).listen({ path: process.argv[1], backlog: 1 }, () => console.log('listening'))`;
+    const child = spawn(process.execPath, ['-e', source, path], { stdio: ['ignore', 'pipe', 'inherit'] });
+    try {
+        await once(child.stdout, 'data');
+        await expose('busy', { urls: [`unix:${path}`], retries: 0, connectTimeout: '1m' });
+        child.kill('SIGSTOP');
+        const responses = Array.from({ length: 8 }, () => gateway.proxy('/busy/a'));
+        await until('all are in flight', async () => (await metrics(gateway)).sum('dgate_requests_active') === responses.length);
+        child.kill('SIGCONT');
+        for (const response of await Promise.all(responses)) assert.equal(response.status, 200);
+    } finally {
+        child.kill('SIGKILL');
+    }
+});
+
 test('a write names only sockets that are allowed for its namespace', async () => {
     await gateway.put('namespace', { name: 'other' });
     await gateway.put('service', { name: 'own', namespace: 'other', urls: [`unix:${at('closed/other.sock')}`] });
     await refused({ urls: [`unix:${at('closed/other.sock')}`] }, 'proxy.unix_sockets');
     await refused({ namespace: 'other', urls: [`unix:${at('apps/one.sock')}`] }, 'proxy.unix_sockets');
     await refused({ urls: [`unix:${at('apps/deep/x.sock')}`] }, 'proxy.unix_sockets');
+    const backup = { name: 'bad', urls: [`unix:${at('apps/one.sock')}`], backupUrls: [`unix:${at('closed/other.sock')}`] };
+    assertError(await gateway.admin('PUT', '/api/v1/service', backup), invalid('backupUrls[0]', 'invalid_value', 'proxy.unix_sockets'));
     // The server's own sockets are abstract, and no URL can name an abstract socket.
     for (const path of [`${dir}/apps/../closed/other.sock`, `${dir}/apps/..`, `${dir}/apps/*`, `${dir}/apps/`, '@name', '%00name', 'x.sock', '', `${dir}/apps/a:b`])
         await refused({ urls: [`unix:${path}`] });

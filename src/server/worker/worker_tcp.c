@@ -1,0 +1,40 @@
+#include "server/worker/worker_tcp.h"
+
+#include "http/tcp/tcp_server.h"
+#include "node/proxy_stats.h"
+#include "proxy/tcp/tcp_proxy.h"
+#include "server/worker/replica.h"
+#include "server/worker/worker_internal.h"
+
+static void on_connection(void *user, struct tcp_server_conn *c)
+{
+    struct worker *w = user;
+    if (replica_catch_up(w->replica))
+        tcp_proxy_handle(w->proxy, c);
+    else
+        tcp_server_close(c, "the state cannot be read");
+}
+
+void worker_tcp_open(struct worker *w)
+{
+    w->tcp = tcp_server_create(w->loop, w->http, on_connection, w);
+}
+
+void worker_tcp_add_stats(const struct worker *w, struct proxy_stats *p,
+                          struct http_server_stats *h)
+{
+    struct tcp_server_stats t;
+    tcp_server_stats_get(w->tcp, &t);
+    p->counts[PROXY_COUNTER_TCP_REJECTED] += t.rejected;
+    p->counts[PROXY_COUNTER_TCP_RECEIVED] += t.received;
+    p->counts[PROXY_COUNTER_TCP_SENT] += t.sent;
+    h->accepted += t.accepted;
+    h->overloaded += t.overloaded;
+    h->limited += t.limited;
+    h->connections += t.connections;
+    h->handshakes += t.handshakes;
+    for (size_t i = 0; i < TLS_FAILURES_COUNT; i++) {
+        h->handshakes_failed += t.handshake_failures[i];
+        h->handshake_failures[i] += t.handshake_failures[i];
+    }
+}
