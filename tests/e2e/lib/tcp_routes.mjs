@@ -2,9 +2,10 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import { freePort, Gateway, until } from './gateway.mjs';
+import { LISTENER_PORTS } from './listeners.mjs';
 import { Raw } from './raw.mjs';
 
-export const tcpConfig = (config = {}) => ({ workers: 1, ...config, proxy: { listener_ports: ['13000-19999'], access_log: 'json', ...config.proxy } });
+export const tcpConfig = (config = {}) => ({ workers: 1, ...config, proxy: { listener_ports: LISTENER_PORTS, access_log: 'json', ...config.proxy } });
 export const startTcpGateway = (config) => new Gateway(tcpConfig(config)).start();
 
 /** Creates a listener for the default namespace, and resolves to its port once it accepts. */

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { cli } from '../lib/cli.mjs';
+import { Dnsmasq, srv } from '../lib/dnsmasq.mjs';
 import { assertError, invalid } from '../lib/errors.mjs';
 import { freePort, temporaryDirectory, until, withGateway } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
@@ -174,6 +175,8 @@ test('maxConcurrent and rateLimit count connections', async () => {
     await until('the slot is free', () => greeting(port));
     await gateway.put('route', { name: 'limited', listeners: ['limited'], service: 'limited', rateLimit: 2, ratePeriod: '1h' });
     assert.deepEqual([await greeting(port), await greeting(port), await greeting(port)], ['a', 'a', null]);
+    await gateway.put('route', { name: 'limited', listeners: ['limited'], service: 'limited', rateWindows: ['1/1d'] });
+    assert.deepEqual([await greeting(port), await greeting(port)], ['a', null]);
 });
 
 test('a route cannot relay to its own listener', async () => {
@@ -232,6 +235,7 @@ test('what cannot work on a TCP route is rejected at the write', async () => {
         ['maxRequestBody', { maxRequestBody: 1 }],
         ['when', { when: { headers: { a: 'b' } } }],
         ['retryOn', { retryOn: [503] }],
+        ['rateHeaders', { rateLimit: 1, rateHeaders: 'standard' }],
         ['attemptTimeout', { attemptTimeout: '1s' }],
         ['hosts', { hosts: ['db.example.com'] }],
         ['limitBy', { maxConcurrent: 1, limitBy: 'header:x' }],
@@ -263,6 +267,19 @@ test('the CLI creates, lists, exports and applies TCP routes', async () => {
     assert.match(await run('route list'), /typed/);
     writeFileSync(join(dir, 'all.yaml'), await run('export'));
     assert.match(await run(['apply', '-f', join(dir, 'all.yaml')]), /0 to create, 0 to change, 0 to delete/);
+});
+
+test('discovered endpoints and backup servers serve TCP routes', async (t) => {
+    const dns = new Dnsmasq();
+    t.after(() => dns.remove());
+    const found = await greeter('found');
+    await dns.start([srv('_db._tcp.app.test', 'local.test', found.address().port)], { 'local.test': '127.0.0.1' });
+    await withGateway(tcpConfig({ proxy: { client_transport: { dns_server: dns.address } } }), async (own) => {
+        const port = await expose(own, 'db', { discover: { srv: '_db._tcp.app.test', scheme: 'tcp' }, backupUrls: [b.url] });
+        await until('the endpoint is discovered', async () => (await greeting(port)) === 'found');
+        found.close();
+        assert.equal(await greeting(port), 'b');
+    });
 });
 
 test('a PROXY header names the client to the limits and the upstream', async () => {

@@ -44,8 +44,11 @@ static void test_every_field(void **state)
 static void test_details(void **state)
 {
     (void)state;
-    json_t *input = model_schema(MODEL_ROUTE, MODEL_SCHEMA_INPUT);
-    assert_true(requires(input, "paths"));
+    json_t *input = model_schema(MODEL_DOMAIN, MODEL_SCHEMA_INPUT);
+    assert_true(requires(input, "patterns"));
+    json_decref(input);
+    input = model_schema(MODEL_ROUTE, MODEL_SCHEMA_INPUT);
+    assert_false(requires(input, "paths")); /* TCP routes have none */
     assert_false(requires(input, "name")); /* it comes from the URL path */
     assert_true(json_is_false(json_object_get(input, "additionalProperties")));
     assert_null(property(input, "strip_path"));
