@@ -70,7 +70,7 @@ test-mixed: deps-test release ## test upgrades and mixed-version clusters; build
 	tools/test-e2e tests/mixed/*.test.mjs
 
 soak-cluster: deps-test release ## like test-cluster, with 500 faults: three and five nodes, etcd 3.4 to 3.6
-	for version in 3.5 3.6; do DGATE_ETCD=$$(tools/etcd $$version) node --test tests/e2e/cluster/cluster_quota.test.mjs; done
+	for version in 3.5 3.6; do DGATE_ETCD=$$(tools/etcd $$version) tools/test-e2e tests/e2e/cluster/cluster_{quota,recovery}.test.mjs; done
 	FAULTS=100 NODES=3 SEED=3 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 	FAULTS=100 NODES=5 SEED=5 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
 	FAULTS=200 NODES=3 SEED=13 ETCD=3.4,3.5,3.6 ONLY=operator node tests/cluster/run.mjs

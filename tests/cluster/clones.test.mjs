@@ -46,7 +46,9 @@ test('only one of the two votes after all have started at once', () => withFleet
     await Promise.all([a, b, clone].map((node) => node.stop()));
     await Promise.all([original, clone].map((node) => node.launch()));
     await Promise.all([a.start(), b.start()]);
-    await eventually('one has yielded', () => [original, clone].some((node) => node.exit || node.log.includes('another live node has this node_id')));
+    // Which symptom appears depends on whether etcd or the lease detects the other one first.
+    const symptoms = ['another live node has this node_id', 'this node was removed from the cluster'];
+    await eventually('one has yielded', () => [original, clone].some((node) => node.exit || symptoms.some((text) => node.log.includes(text))));
     await eventually('one etcd runs', async () => await runsEtcd(original) !== await runsEtcd(clone));
     await a.route('after');
     for (const node of [a, b]) await node.serves('by-clone');

@@ -1,5 +1,7 @@
 #include "server/cluster/cluster_rejoin.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/log.h"
@@ -85,6 +87,7 @@ static void on_member(void *user, const struct etcd_member *m)
         cluster_files_drop_old_data(&c->files);
     c->is_rejoining = false;
     adopt_configured(c, m->is_learner);
+    (void)snprintf(c->identity.member_id, sizeof(c->identity.member_id), "%" PRIx64, m->id);
 }
 
 void cluster_rejoin_on_members(struct cluster *c, struct str voters)

@@ -107,14 +107,16 @@ static bool is_set(const json_t *state, const char *name)
 }
 
 /* Returns true if the cluster has this node, at its address, under another member id than its data.
- * Its etcd cannot learn that by itself if the others have moved since. */
+ * Its etcd cannot learn that by itself if the others have moved since. From 3.5 on, etcd lists no
+ * members until it has had a quorum, so the stored id stands in. */
 static bool is_superseded(const struct cluster *c, const json_t *own, const json_t *peer)
 {
-    const json_t *stored = json_object_get(json_object_get(own, "ids"), c->identity.name);
+    const json_t *listed = json_object_get(json_object_get(own, "ids"), c->identity.name);
     const json_t *current = json_object_get(json_object_get(peer, "ids"), c->node);
-    return stored != NULL && !c->identity.is_learner &&
+    const struct str id = listed != NULL ? text_of(listed, "id") : str_of(c->identity.member_id);
+    return id.len > 0 && !c->identity.is_learner &&
            str_eq(text_of(current, "peer_url"), str_of(c->peer_url)) &&
-           !str_eq(text_of(current, "id"), text_of(stored, "id"));
+           !str_eq(text_of(current, "id"), id);
 }
 
 /* A member that is missing for any other reason than a recovery was removed, and stays so. */

@@ -63,16 +63,18 @@ static bool parse(struct str text, struct node_identity *n)
     const char *peer = NULL;
     const char *voters = NULL;
     const char *former = "";
+    const char *id = "";
     int is_learner = 0;
-    const bool ok =
-        json != NULL && json_unpack(json, "{s:s, s:s, s:s, s:b, s?s, s?s}", "node_id", &name,
-                                    "client_url", &client, "peer_url", &peer, "learner",
-                                    &is_learner, "voters", &voters, "former_url", &former) == 0;
+    const bool ok = json != NULL &&
+                    json_unpack(json, "{s:s, s:s, s:s, s:b, s?s, s?s, s?s}", "node_id", &name,
+                                "client_url", &client, "peer_url", &peer, "learner", &is_learner,
+                                "voters", &voters, "former_url", &former, "member_id", &id) == 0;
     if (ok) {
         (void)snprintf(n->name, sizeof(n->name), "%s", name);
         (void)snprintf(n->client_url, sizeof(n->client_url), "%s", client);
         (void)snprintf(n->peer_url, sizeof(n->peer_url), "%s", peer);
         (void)snprintf(n->former_url, sizeof(n->former_url), "%s", former);
+        (void)snprintf(n->member_id, sizeof(n->member_id), "%s", id);
         n->is_learner = is_learner != 0;
         n->voters = voters != NULL ? mem_strdup(voters) : NULL;
     }
@@ -103,9 +105,10 @@ enum err_code node_identity_write(const struct node_identity *n, const struct co
     char path[PATH_MAX] = "";
     struct buf text;
     struct buf before;
-    json_t *json = json_pack("{s:s, s:s, s:s, s:b, s:s*, s:s}", "node_id", n->name, "client_url",
-                             n->client_url, "peer_url", n->peer_url, "learner", (int)n->is_learner,
-                             "voters", n->voters, "former_url", n->former_url);
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:b, s:s*, s:s, s:s}", "node_id", n->name, "client_url",
+                  n->client_url, "peer_url", n->peer_url, "learner", (int)n->is_learner, "voters",
+                  n->voters, "former_url", n->former_url, "member_id", n->member_id);
     buf_init(&text, TEXT_MAX);
     buf_init(&before, TEXT_MAX);
     bool ok =

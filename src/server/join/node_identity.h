@@ -8,13 +8,14 @@
 
 struct config;
 
-enum { NODE_IDENTITY_NAME_SIZE = 65, NODE_IDENTITY_URL_SIZE = 320 };
+enum { NODE_IDENTITY_NAME_SIZE = 65, NODE_IDENTITY_URL_SIZE = 320, NODE_IDENTITY_ID_SIZE = 17 };
 
 struct node_identity {
     char name[NODE_IDENTITY_NAME_SIZE];
     char client_url[NODE_IDENTITY_URL_SIZE];
     char peer_url[NODE_IDENTITY_URL_SIZE];
     char former_url[NODE_IDENTITY_URL_SIZE]; /* client_url before the last move; "": none */
+    char member_id[NODE_IDENTITY_ID_SIZE];   /* etcd's, in hexadecimal; "": unknown */
     bool is_learner;                         /* it has not voted yet */
     char *voters; /* the voting members' client URLs, comma-separated; NULL: unknown */
 };
