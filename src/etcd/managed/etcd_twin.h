@@ -9,13 +9,13 @@ struct etcd_client;
 struct etcd_twin;
 struct loop;
 
-/* All borrowed. */
 enum etcd_twin_verdict {
     ETCD_TWIN_NONE,
     ETCD_TWIN_RUNS,
     ETCD_TWIN_HAS_RUN, /* so this member's data is outdated, and the others have no quorum */
 };
 
+/* All borrowed. */
 struct etcd_twin_options {
     struct loop *loop;
     struct etcd_client *client;
@@ -31,8 +31,8 @@ struct etcd_twin_options {
     void *user;
 };
 
-/* Call before the local member starts. Takes seconds if the address has changed. Returns NULL, without calling
- * done, if there is nothing to check. */
+/* Call before the local member starts. Takes seconds if the address has changed. Returns NULL,
+ * without calling done, if there is nothing to check. */
 struct etcd_twin *etcd_twin_find(const struct etcd_twin_options *options);
 void etcd_twin_cancel(struct etcd_twin *t); /* t may be NULL */
 

@@ -126,7 +126,7 @@ const GREEDY = [
 ];
 
 test('one after the other, each is stopped as early as the first', async () => {
-    await withGateway({ workers: 1, limits: { module_heap_mb: 64, module_stops_max: 0 } }, async (g) => {
+    await withGateway({ workers: 1, limits: { module_heap_mb: 64, module_cpu_ms: 5000, module_stops_max: 0 } }, async (g) => {
         await g.module('grows', `export const requestHandler = async () => { const a = [];
             for (;;) { for (let i = 0; i < 10; i++) a.push(new Uint8Array(1e6).fill(1)); await new Promise((done) => setTimeout(done, 0)); } };`, { moduleType: 'javascript' });
         await g.put('route', { name: 'grows', paths: ['/grows'], methods: ['GET'], modules: ['grows'] });
