@@ -39,6 +39,12 @@ bool cookie_find(const struct http_headers *headers, struct str name, struct str
     return false;
 }
 
+struct str cookie_unquote(struct str value)
+{
+    const bool is_quoted = value.len >= 2 && value.p[0] == '"' && value.p[value.len - 1] == '"';
+    return is_quoted ? str_slice(value, 1, value.len - 1) : value;
+}
+
 struct filter {
     struct str name;
     bool is_prefix;
@@ -47,8 +53,9 @@ struct filter {
 
 static bool removes(const struct filter *f, struct str name, struct str value)
 {
-    return f->is_prefix ? str_starts(name, f->name)
-                        : str_eq(str_trim(name), f->name) && !str_eq(value, f->kept_value);
+    return f->is_prefix
+               ? str_starts(name, f->name)
+               : str_eq(str_trim(name), f->name) && !str_eq(cookie_unquote(value), f->kept_value);
 }
 
 /* Copies a Cookie value without the cookies that the filter removes. The result may be empty. */

@@ -16,7 +16,11 @@ bool cookie_find(const struct http_headers *headers, struct str name, struct str
 bool cookie_remove(struct http_headers *headers, struct arena *a, struct str prefix)
     __attribute__((warn_unused_result));
 
-/* Removes the cookies with that name and another value. Returns false if the arena is full. */
+/* Returns a value without the double quotes that may enclose it (RFC 6265 section 4.1.1). */
+struct str cookie_unquote(struct str value);
+
+/* Removes the cookies with that name whose unquoted value differs. Returns false if the arena is
+ * full. */
 bool cookie_keep_value(struct http_headers *headers, struct arena *a, struct str name,
                        struct str value) __attribute__((warn_unused_result));
 

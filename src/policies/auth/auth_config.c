@@ -277,10 +277,12 @@ struct auth_config_credential auth_config_find_credential(const struct auth_conf
         scan_header(a, &head->headers.v[i], memory, &s);
     if (reads_query(a))
         scan_query(a, query, memory, &s);
+    struct str cookie;
     /* A cookie may be left from an earlier visit, so it yields to any other credential. */
     if (s.kind == AUTH_CONFIG_NONE && a->jwt != NULL && a->jwt->cookie.len > 0 &&
-        cookie_find(&head->headers, a->jwt->cookie, &s.text) && s.text.len > 0) {
+        cookie_find(&head->headers, a->jwt->cookie, &cookie) && cookie_unquote(cookie).len > 0) {
         s.kind = AUTH_CONFIG_TOKEN;
+        s.text = cookie_unquote(cookie);
         s.is_cookie = true;
     }
     return s;

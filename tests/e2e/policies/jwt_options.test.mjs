@@ -66,6 +66,11 @@ test('a token in a cookie needs a trusted origin for unsafe requests', (t) => wi
         ['POST', { 'Sec-Fetch-Site': 'same-site' }, 'token_cross_origin'],
         ['GET', { ...foreign, Connection: 'Upgrade', Upgrade: 'websocket' }, 'token_cross_origin'],
         ['GET', { Cookie: 'token=' }, 'credential_required'],
+        ['GET', { Cookie: `token="${provider.token()}"` }, 200],
+        ['POST', { ...foreign, Cookie: `token="${provider.token()}"` }, 'token_cross_origin'],
+        ['GET', { Cookie: 'token=""' }, 'credential_required'],
+        ['GET', { Cookie: `token="${provider.token()}` }, 'token_malformed'],
+        ['GET', { Cookie: 'token="' }, 'token_malformed'],
         ['GET', { Cookie: 'token=x' }, 'token_malformed'],
     ]) assert.equal(outcome(await gateway.proxy('/app', { method, headers: { Cookie, ...headers } })), expected, `${method} ${JSON.stringify(headers)}`);
 }));
@@ -78,6 +83,7 @@ test('the upstream gets no token that was not verified', (t) => withGateway({}, 
     for (const [more, Cookie, expected] of [
         [{}, `a=b; token=${token}; token2=c`, `a=b; token=${token}; token2=c`],
         [{}, `token=${token}; token=other; token =other`, `token=${token}`],
+        [{}, `token="${token}"; token="other"`, `token="${token}"`],
         [{}, 'token=; token=other; a=b', 'token=; a=b'],
         [headers, 'token=other', undefined],
         [headers, `token=${token}`, `token=${token}`],
