@@ -9,6 +9,7 @@
 #include "model/model.h"
 #include "model/policies_checks.h"
 #include "model/policies_rules.h"
+#include "policies/auth/jwks_source_fields.h"
 #include "policies/policy_schemas.h"
 
 static enum err_code check_realm(struct str text, struct err *e)
@@ -176,20 +177,8 @@ static const struct policies_field fields[] = {
      .check = policies_checks_url,
      .default_text = "from OIDC discovery",
      .doc = "URL of the issuer's JWKS"},
-    {.path = "auth.jwt.internalUrl",
-     .type = POLICIES_STRING,
-     .max = POLICIES_STRING_MAX,
-     .check = policies_checks_base_url,
-     .default_text = "the issuer",
-     .since = 6,
-     .doc = "URL at which the gateway reaches the issuer, if that differs from the public one"},
-    {.path = "auth.jwt.tlsCa",
-     .type = POLICIES_STRING,
-     .max = POLICIES_CHECKS_CA_MAX,
-     .check = policies_checks_ca_bundle,
-     .default_text = "the system's CAs",
-     .since = 6,
-     .doc = "CA bundle (PEM) that verifies the issuer's certificate"},
+    JWKS_SOURCE_FIELDS_INTERNAL_URL("auth.jwt.internalUrl"),
+    JWKS_SOURCE_FIELDS_TLS_CA("auth.jwt.tlsCa"),
     {.path = "auth.jwt.secret",
      .type = POLICIES_STRING,
      .max = MODEL_NAME_MAX,

@@ -7,6 +7,7 @@
 #include "model/policies_checks.h"
 #include "model/policies_fields.h"
 #include "model/policies_rules.h"
+#include "policies/auth/jwks_source_fields.h"
 #include "policies/policy_schemas.h"
 
 enum { PARAMETERS_MAX = 2048 }; /* bytes of authParams */
@@ -170,20 +171,8 @@ static const struct policies_field fields[] = {
      .since = 6,
      .doc = "complete logout URL of a provider without a standard end_session_endpoint; used as it "
             "is"},
-    {.path = "auth.login.internalUrl",
-     .type = POLICIES_STRING,
-     .max = POLICIES_STRING_MAX,
-     .check = policies_checks_base_url,
-     .default_text = "the issuer",
-     .since = 6,
-     .doc = "URL at which the gateway reaches the issuer, if that differs from the public one"},
-    {.path = "auth.login.tlsCa",
-     .type = POLICIES_STRING,
-     .max = POLICIES_CHECKS_CA_MAX,
-     .check = policies_checks_ca_bundle,
-     .default_text = "the system's CAs",
-     .since = 6,
-     .doc = "CA bundle (PEM) that verifies the issuer's certificate"},
+    JWKS_SOURCE_FIELDS_INTERNAL_URL("auth.login.internalUrl"),
+    JWKS_SOURCE_FIELDS_TLS_CA("auth.login.tlsCa"),
 };
 
 static void check_parameters(struct policies_rules *r, json_t *parameters)
