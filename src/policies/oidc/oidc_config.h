@@ -53,7 +53,7 @@ size_t oidc_config_paths(const json_t *section, struct str paths[POLICY_RESERVED
 
 enum {
     OIDC_CONFIG_NAME_SIZE = 64,
-    /* Longest wait for the provider, except in the callback. It keeps the delay below 2 s. */
+    /* Longest wait for the provider, except to redeem a code. It keeps the delay below 2 s. */
     OIDC_CONFIG_WAIT_MS = 1800,
 };
 
@@ -87,8 +87,8 @@ bool oidc_config_write_auth_query(const struct oidc_config *l, const struct oidc
  * and control characters, which browsers can resolve to another host. */
 bool oidc_config_is_local_target(struct str target);
 
-/* Returns true if prompt=consent may be needed for a refresh token (OpenID Connect Core section 11):
- * the scopes have offline_access, and authParams has no prompt. */
+/* Returns true if prompt=consent may be needed for a refresh token (OpenID Connect Core section
+ * 11): the scopes have offline_access, and authParams has no prompt. */
 bool oidc_config_may_need_consent(const struct oidc_config *l);
 
 /* Returns true if the email claim meets emailDomains. The provider must mark the address as

@@ -3,6 +3,7 @@
  */
 #include <assert.h>
 
+#include "codec/http/cookie.h"
 #include "model/policies.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
@@ -10,6 +11,8 @@
 #include "policies/auth/jwks_cache.h"
 #include "policies/oidc/oidc_config.h"
 #include "policies/oidc/oidc_cookie.h"
+#include "policies/oidc/oidc_endpoint.h"
+#include "policies/oidc/oidc_flow.h"
 #include "policies/oidc/oidc_login.h"
 #include "policies/oidc/oidc_state.h"
 #include "policies/policy_table.h"
@@ -173,6 +176,14 @@ static enum proxy_action set_access_token(struct proxy_request *r, const void *c
     return fits ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }
 
+/* The gateway's cookies are credentials, so the upstream does not get them. */
+static bool strip_cookies(const struct proxy_request *r, struct http_headers *fields)
+{
+    struct arena *a = &r->down->arena;
+    return cookie_remove(fields, a, STR(OIDC_CONFIG_COOKIE_HOST OIDC_CONFIG_COOKIE)) &&
+           cookie_remove(fields, a, STR(OIDC_CONFIG_COOKIE));
+}
+
 static bool owns_header(const void *config, struct str name)
 {
     const struct oidc_config *l = config;
@@ -192,12 +203,12 @@ const struct policy_type oidc_policy = {
     .destroy = destroy,
     .worker_create = oidc_cookie_worker_create,
     .worker_destroy = oidc_cookie_worker_destroy,
-    .finish = oidc_login_finish,
+    .finish = oidc_flow_finish,
     .uses = uses,
     .phases[POLICY_AUTH_HEADERS] = set_access_token,
-    .response_headers = oidc_login_response_headers,
+    .response_headers = oidc_flow_response_headers,
     .owns_header = owns_header,
     .reserved_paths = oidc_config_paths,
-    .before_route = oidc_login_serve,
-    .strip_headers = oidc_login_strip_cookies,
+    .before_route = oidc_endpoint_serve,
+    .strip_headers = strip_cookies,
 };

@@ -1,9 +1,9 @@
 /* OIDC login target: the page to return to, as it travels in the browser's cookies.
  *
  * A short target is in the attempt's cookie. A longer one does not fit there. It is split over
- * further cookies that only the callback receives, and the attempt's cookie has its hash. A browser's
- * attempts share a fixed number of such cookies, the slots, which bounds the size of the callback
- * request. */
+ * further cookies that only the callback receives, and the attempt's cookie has its hash. A
+ * browser's attempts share a fixed number of such cookies, the slots, which bounds the size of the
+ * callback request. */
 #ifndef POLICIES_OIDC_OIDC_TARGET_H
 #define POLICIES_OIDC_OIDC_TARGET_H
 

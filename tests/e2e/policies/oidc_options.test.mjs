@@ -54,6 +54,25 @@ test('a silent provider holds neither a session nor a login nor a logout, and it
     assert.equal(provider.refreshTokens.length, 1);
 }, options));
 
+test('a callback keeps its code while discovery is slow, and then waits for the tokens', (t) => withGateway({ workers: 1 }, async (gateway) => {
+    const provider = await mockProvider(t);
+    const upstream = await echoUpstream(t);
+    await addGuardedRoute(gateway, 'app', loginAt(provider), upstream);
+    const { open, complete } = browser(gateway);
+    const redirect = await open('/app');
+    const { discovery, code } = provider;
+    let release;
+    const released = new Promise((done) => (release = done));
+    provider.discovery = () => released.then(discovery);
+    await addGuardedRoute(gateway, 'app', loginAt(provider, { internalUrl: provider.url }), upstream); // its metadata is not cached
+    const early = await complete(redirect);
+    assert.deepEqual([early.status, early.headers.refresh, provider.codes], [503, '2', 0]);
+    provider.code = (nonce) => new Promise((done) => setTimeout(() => done(code(nonce)), 2100)); // longer than any other wait
+    release();
+    await until('the login completes', async () => (await complete(redirect)).headers.location === '/app');
+    assert.equal(provider.codes, 1);
+}));
+
 test('the user returns to the page, whatever its URL', (t) => withGateway({}, async (gateway) => {
     const provider = await mockProvider(t);
     await addGuardedRoute(gateway, 'app', loginAt(provider), await echoUpstream(t));
