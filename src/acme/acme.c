@@ -250,7 +250,7 @@ static void on_stored(void *user, const struct engine_result *result)
     end_order(a);
 }
 
-/* A certificate that workers cannot load, or that expires at once, must not replace a working one. */
+/* An unusable certificate, or one that expires at once, must not replace a working one. */
 static enum err_code check_certificate(const struct acme_result *result,
                                        struct certificate_request_renewal_info *facts,
                                        struct err *e)
@@ -599,7 +599,7 @@ static bool on_lease_lost(void *user)
 
 /* --- scheduling --- */
 
-/* Sets the timer. Due times are by the wall clock, which may jump, so it is checked every second. */
+/* Sets the timer. Due times are by the wall clock, which may jump: check every second. */
 static void schedule(struct acme *a)
 {
     const struct acme_queue_entry *w = acme_queue_first(&a->queue);
@@ -644,6 +644,7 @@ struct acme *acme_create(const struct acme_options *options)
     a->lease = acme_lease_create(&(struct acme_lease_options){.loop = options->loop,
                                                               .store = options->store,
                                                               .engine = options->engine,
+                                                              .node_id = options->node_id,
                                                               .on_taken = on_leased,
                                                               .on_lost = on_lease_lost,
                                                               .user = a});
@@ -702,6 +703,7 @@ static void *create_job(const struct job_env *env)
                                          .store = env->store,
                                          .engine = env->engine,
                                          .client = env->client,
+                                         .node_id = str_of(config->node_id),
                                          .directory = str_of(config->acme.directory),
                                          .email = str_of(config->acme.email),
                                          .eab_kid = str_of(config->acme.eab_kid),

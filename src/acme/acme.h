@@ -22,6 +22,7 @@ struct acme_options {
     struct store *store;
     struct engine *engine;
     struct http_client *client;
+    struct str node_id;   /* empty: the host name */
     struct str directory; /* URL */
     struct str email;     /* empty: none */
     struct str eab_kid;

@@ -11,13 +11,32 @@
 
 enum { QUOTED_SIZE = 300 };
 
-static bool contains(const json_t *list, const char *name)
+static struct str without_final_dot(struct str name)
+{
+    return str_slice(name, 0, name.len - (str_ends(name, STR(".")) ? 1 : 0));
+}
+
+static bool contains(const json_t *list, struct str name)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (str_eq_nocase(json_text_str(json_array_get(list, i)), str_of(name)))
+        if (str_eq_nocase(without_final_dot(json_text_str(json_array_get(list, i))), name))
             return true;
     }
     return false;
+}
+
+static bool contains_all(const json_t *list, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (!contains(list, without_final_dot(json_text_str(json_array_get(names, i)))))
+            return false;
+    }
+    return true;
+}
+
+bool acme_hosts_equal(const json_t *a, const json_t *b)
+{
+    return json_equal(a, b) != 0 || (contains_all(a, b) && contains_all(b, a));
 }
 
 static void list_names(struct acme_hosts *h)
@@ -37,10 +56,11 @@ void acme_hosts_init(struct acme_hosts *h, const json_t *patterns)
                              .missing = json_object(),
                              .names = mem_calloc(json_array_size(patterns) + 1, sizeof(*h->names))};
     for (size_t i = 0; i < json_array_size(patterns); i++) {
-        char *name = mem_strdup(json_string_value(json_array_get(patterns, i)));
+        const struct str host = without_final_dot(json_text_str(json_array_get(patterns, i)));
+        char *name = mem_dup(host.p, host.len);
         for (char *c = name; *c != '\0'; c++)
             *c = str_lower(*c);
-        if (!contains(h->all, name))
+        if (!contains(h->all, host))
             (void)json_array_append_new(h->all, json_string(name));
         free(name);
     }
@@ -111,7 +131,7 @@ struct acme_hosts_change acme_hosts_compare(const struct acme_hosts *h, const js
     struct acme_hosts_change change = {0};
     for (size_t i = 0; i < json_array_size(h->all); i++) {
         const char *name = json_string_value(json_array_get(h->all, i));
-        const bool had = contains(json_object_get(certificate, "names"), name) &&
+        const bool had = contains(json_object_get(certificate, "names"), str_of(name)) &&
                          json_object_get(json_object_get(certificate, "missing"), name) == NULL;
         const bool ordered = json_object_get(h->missing, name) == NULL;
         change.gains = change.gains || (ordered && !had);

@@ -10,7 +10,7 @@
 
 struct acme_result;
 
-/* Read-only outside acme_hosts.c. All names are in lower case. */
+/* Read-only outside acme_hosts.c. All names are in lower case, without a final dot. */
 struct acme_hosts {
     json_t *all;        /* an array */
     json_t *alpn;       /* name -> why http-01 failed */
@@ -18,6 +18,9 @@ struct acme_hosts {
     const char **names; /* the hosts that are not left out */
     size_t n;
 };
+
+/* Returns true if two lists of patterns name the same hosts, in any order and spelling. */
+bool acme_hosts_equal(const json_t *a, const json_t *b);
 
 void acme_hosts_init(struct acme_hosts *h, const json_t *patterns);
 void acme_hosts_finish(struct acme_hosts *h); /* h may be zeroed */

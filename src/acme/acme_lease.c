@@ -1,6 +1,5 @@
 #include "acme/acme_lease.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,7 +13,7 @@
 #include "codec/json/json.h"
 #include "io/timeout.h"
 
-enum { LEASE_MS = 10 * MS_PER_MINUTE, RENEW_MS = LEASE_MS / 3, TICK_MS = 1000, HOLDER_SIZE = 48 };
+enum { LEASE_MS = 10 * MS_PER_MINUTE, RENEW_MS = LEASE_MS / 3, TICK_MS = 1000, HOLDER_SIZE = 256 };
 
 struct acme_lease {
     struct acme_lease_options options;
@@ -87,7 +86,7 @@ static bool write_entry(struct acme_lease *l)
     return true;
 }
 
-/* The lease expires by elapsed time, so a wall clock that was set back must not delay the renewal. */
+/* The lease expires by elapsed time, so setting the wall clock back must not delay a renewal. */
 static bool is_due(const struct acme_lease *l)
 {
     const int64_t left_ms = l->renew_ms - now_wall_ms();
@@ -113,7 +112,10 @@ struct acme_lease *acme_lease_create(const struct acme_lease_options *options)
     struct acme_lease *l = mem_calloc(1, sizeof(*l));
     l->options = *options;
     timeout_init(&l->tick, options->loop, on_tick);
-    (void)snprintf(l->holder, sizeof(l->holder), "%d-%" PRId64, (int)getpid(), now_wall_ms());
+    if (options->node_id.len > 0)
+        (void)snprintf(l->holder, sizeof(l->holder), "%.*s", STR_ARG(options->node_id));
+    else
+        (void)gethostname(l->holder, sizeof(l->holder) - 1);
     return l;
 }
 

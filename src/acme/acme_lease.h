@@ -1,9 +1,11 @@
-/* ACME lease: lets one node of a cluster order at a time. It is renewed while it is held, because an
- * order may outlast it. */
+/* ACME lease: lets one node of a cluster order at a time. It is renewed while it is held, because
+ * an order may outlast it. It belongs to the node, so a restart after a crash need not wait. */
 #ifndef ACME_ACME_LEASE_H
 #define ACME_ACME_LEASE_H
 
 #include <stdbool.h>
+
+#include "base/str.h"
 
 struct acme_lease;
 struct engine;
@@ -15,6 +17,7 @@ struct acme_lease_options {
     struct loop *loop;
     struct store *store;
     struct engine *engine;
+    struct str node_id; /* empty: the host name */
     void (*on_taken)(void *user, bool taken);
     /* Another node has taken the lease. Returns false to be called again in a second. */
     bool (*on_lost)(void *user);

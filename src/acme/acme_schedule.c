@@ -12,6 +12,7 @@
 #include <sys/random.h>
 
 #include "acme/acme_ari.h"
+#include "acme/acme_hosts.h"
 #include "base/time_units.h"
 #include "change/kv/system_entries.h"
 #include "codec/json/json.h"
@@ -41,7 +42,7 @@ static json_t *get(struct store_read *read, enum system_entries_kind kind, struc
 {
     json_t *entry = system_entries_get(read, kind, key, NULL);
     if (domain == NULL ||
-        json_equal(json_object_get(domain, "patterns"), json_object_get(entry, "names")) != 0)
+        acme_hosts_equal(json_object_get(domain, "patterns"), json_object_get(entry, "names")))
         return entry;
     json_decref(entry);
     return NULL;
@@ -80,7 +81,7 @@ json_t *acme_schedule_failure(struct store_read *read, const struct acme_schedul
 {
     json_t *entry = system_entries_get(read, SYSTEM_ENTRIES_ACME_FAILURE, key, NULL);
     const json_t *settings = json_object_get(entry, "settings");
-    if (json_equal(names, json_object_get(entry, "names")) != 0 &&
+    if (acme_hosts_equal(names, json_object_get(entry, "names")) &&
         (settings == NULL || str_eq(json_text_str(settings), str_of(ca->settings))))
         return entry;
     json_decref(entry);

@@ -40,7 +40,7 @@ json_t *acme_schedule_failure(struct store_read *read, const struct acme_schedul
 json_t *acme_schedule_certificate(struct store_read *read, const struct acme_schedule_ca *ca,
                                   struct str key);
 
-/* Adds the times to the entry of a new certificate. before is the entry that it replaces, or NULL. */
+/* Adds the times to the entry of a new certificate. before is the replaced entry, or NULL. */
 void acme_schedule_add_times(json_t *certificate, const json_t *before,
                              const struct certificate_request_renewal_info *facts, int64_t now_ms);
 

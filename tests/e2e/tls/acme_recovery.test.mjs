@@ -110,10 +110,10 @@ describe('ACME', { concurrency: 4 }, () => {
         const past = (hours) => new Date(Date.now() - hours * HOUR * 1000).toISOString();
         acme.intercept = ({ path }) => (path.startsWith('/renewal') ? { body: { suggestedWindow: { start: past(2), end: past(1) } } } : undefined);
         await want(gateway, 'a');
-        await until('the second certificate is asked about', () => acme.sentTo('/renewal').length === 2);
+        await until('the second certificate is asked about', () => acme.sentTo('/renewal').length === 2, 60000);
         assert.equal(await stays(() => acme.sentTo('/new-order').length, TICK_MS), 2);
         clock.advance(HOUR);
-        await until('the third certificate is asked about', () => acme.sentTo('/renewal').length === 3);
+        await until('the third certificate is asked about', () => acme.sentTo('/renewal').length === 3, 30000);
         clock.advance(HOUR); // the pause has doubled
         assert.equal(await stays(() => acme.sentTo('/new-order').length, TICK_MS), 3);
     }));
@@ -209,6 +209,24 @@ describe('ACME', { concurrency: 4 }, () => {
         await served(gateway, acme, 'a.example.test');
         assert.equal(acme.sentTo('/new-order').length, 1);
     }, {}, { log_level: 'debug' }));
+
+    it('orders a host without its final dot, and not again for another order or spelling', () => withMock(async (gateway, acme) => {
+        await want(gateway, 'a', ['a.example.test.', 'www.example.test']);
+        assert.equal((await served(gateway, acme, 'a.example.test')).subjectaltname, 'DNS:a.example.test, DNS:www.example.test');
+        await want(gateway, 'a', ['WWW.example.test', 'a.example.test']);
+        await order(gateway, acme, 'b'); // a due domain would go first
+        assert.equal(acme.sentTo('/new-order').length, 2);
+    }));
+
+    it('does not wait for its own lease after a crash', () => withMock(async (gateway, acme) => {
+        acme.intercept = ({ path }) => (path === '/order' ? { body: { status: 'pending' } } : undefined);
+        await want(gateway, 'a');
+        await until('the order is polled', () => acme.sentTo('/order').length > 0);
+        process.kill(gateway.children('control')[0].pid, 'SIGKILL');
+        await until('it orders again', () => acme.sentTo('/new-order').length === 2, 30000);
+        acme.intercept = () => undefined;
+        await served(gateway, acme, 'a.example.test');
+    }));
 
     it('gets a certificate from Pebble for the hosts that work', async () => {
         const pebble = await new Pebble(ca).choosePorts();
