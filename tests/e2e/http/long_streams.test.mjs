@@ -165,10 +165,12 @@ test('the window of an HTTP/2 upload grows within its budget, and the stream lim
             assert.ok(heads.every(([head]) => head[':status'] === 200));
             session.close();
         });
-        await withGateway({ workers: 1, proxy: { enable_h2c: true }, limits: { http2_window_memory: 0 } }, async (gateway) => {
-            await add(gateway, 'a', url);
-            assert.ok((await largestWindow(gateway, 4 * MIB)) <= MIB / 2);
-        });
+        for (const limits of [{ http2_window_memory: 0 }, { http2_window_max: MIB / 2 }]) {
+            await withGateway({ workers: 1, proxy: { enable_h2c: true }, limits }, async (gateway) => {
+                await add(gateway, 'a', url);
+                assert.ok((await largestWindow(gateway, 4 * MIB)) <= MIB / 2);
+            });
+        }
     });
 });
 
