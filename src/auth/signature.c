@@ -116,7 +116,7 @@ struct signature_key *signature_key_ed25519(struct str x)
         JWS_ALGORITHM_ED25519, NULL);
 }
 
-/* Returns a number of the key in big-endian form, padded to size bytes. Empty if it is too large. */
+/* Returns a key parameter in big-endian form, padded to size bytes. Empty if it is too large. */
 static struct str read_number(const EVP_PKEY *key, const char *name, char *out, size_t size)
 {
     BIGNUM *n = NULL;

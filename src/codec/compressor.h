@@ -6,8 +6,8 @@
 
 struct compressor;
 
-/* Returns NULL unless coding is "gzip", "deflate", "deflate-raw", "br" or "zstd". length is the expected input size, or -1 if
- * unknown; small bodies use less memory. */
+/* Returns NULL unless coding is "gzip", "deflate", "deflate-raw", "br" or "zstd". length is the
+ * expected input size, or -1 if unknown; small bodies use less memory. */
 struct compressor *compressor_create(struct str coding, int64_t length);
 
 /* c may be NULL. */

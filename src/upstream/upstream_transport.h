@@ -11,7 +11,8 @@ struct upstream_url;
 /* Creates the service's TLS client configuration. Returns NULL if the service uses the defaults. */
 struct tls_client_config *upstream_transport_tls_config(const struct model_service *s);
 
-/* Sets the destination and transport of r, whose head must be set. tls_config is the service's, and is borrowed. */
+/* Sets the destination and transport of r, whose head must be set. tls_config is the service's,
+ * and is borrowed. */
 void upstream_transport_set(struct http_client_request *r, const struct upstream_url *url,
                             const struct model_service *s, struct tls_client_config *tls_config);
 

@@ -141,8 +141,8 @@ static void push_rules(const struct reader *r, struct kong_rule rule, struct kon
 
 #define WIDE_PARAMETER ">\\S+)"
 
-/* Adds the paths in which the wide parameter at offset chosen has that many segments, and each other
- * one has one. Returns false if they have no pattern. */
+/* Adds the paths in which the wide parameter at offset chosen has that many segments, and each
+ * other one has one. Returns false if they have no pattern. */
 static bool add_narrowed(const struct reader *r, struct kong_rule rule, struct str regex,
                          size_t chosen, size_t segments)
 {

@@ -274,8 +274,8 @@ static bool weaken_etag(struct arena *a, struct http_headers *fields)
            http_head_set(fields, a, tag->name, weak);
 }
 
-/* Sets up decoding if we support the coding, and adjusts the head to the decoded body. A range of an
- * encoded body cannot be decoded. Returns false if the arena is full. */
+/* Sets up decoding if we support the coding, and adjusts the head to the decoded body. A range of
+ * an encoded body cannot be decoded. Returns false if the arena is full. */
 static bool choose_coding(struct fetch *f, struct http_head *head)
 {
     const struct str name = STR("content-encoding");

@@ -29,8 +29,8 @@ struct jwks {
     VEC_OF(struct key);
 };
 
-/* Decodes a member of the JWK. Issuers also send padding and the standard alphabet. Returns an empty
- * string if it is missing or invalid. */
+/* Decodes a member of the JWK. Issuers also send padding and the standard alphabet. Returns an
+ * empty string if it is missing or invalid. */
 static struct str read_part(const json_t *value, struct buf *out)
 {
     buf_init(out, PART_MAX);
@@ -41,11 +41,9 @@ static struct str read_part(const json_t *value, struct buf *out)
 /* Returns the certificate if the key is only in x5c, else NULL. */
 static json_t *only_certificate(const json_t *jwk)
 {
-    return json_string_length(json_object_get(jwk, "n")) +
-                       json_string_length(json_object_get(jwk, "x")) ==
-                   0
-               ? json_array_get(json_object_get(jwk, "x5c"), 0)
-               : NULL;
+    const bool has_numbers = json_string_length(json_object_get(jwk, "n")) > 0 ||
+                             json_string_length(json_object_get(jwk, "x")) > 0;
+    return has_numbers ? NULL : json_array_get(json_object_get(jwk, "x5c"), 0);
 }
 
 /* Returns NULL, and the reason in *why, if the key is not usable. */
