@@ -151,6 +151,14 @@ struct str node_breakers_format_route(struct str ns, struct str name,
     return str_of(out);
 }
 
+struct str node_breakers_format_cron(struct str module, char out[NODE_BREAKERS_ROUTE_SIZE])
+{
+    const struct str prefix = STR(NODE_BREAKERS_CRON);
+    memcpy(out, prefix.p, prefix.len);
+    copy(out + prefix.len, NODE_BREAKERS_ROUTE_SIZE - prefix.len, module);
+    return str_of(out);
+}
+
 void node_breakers_split_route(char *route, struct str *ns, struct str *name)
 {
     const char *from = route;

@@ -29,7 +29,13 @@ void node_breakers_attach(struct node_breakers *s, void *memory, uint32_t slots)
 struct str node_breakers_format_route(struct str ns, struct str name,
                                       char out[NODE_BREAKERS_ROUTE_SIZE]);
 
-/* Splits such a string in place. The results point into it. */
+/* The scheduled runs of a module count as a route with this prefix and the module's name. */
+#define NODE_BREAKERS_CRON "cron:"
+
+/* Formats that route name into out, truncated to fit, and returns it. */
+struct str node_breakers_format_cron(struct str module, char out[NODE_BREAKERS_ROUTE_SIZE]);
+
+/* Splits a string of node_breakers_format_route() in place. The results point into it. */
 void node_breakers_split_route(char *route, struct str *ns, struct str *name);
 
 enum node_breakers_reason {

@@ -73,6 +73,16 @@ static struct model_resource *make_route(const char *ns, struct err *e)
     return r;
 }
 
+uint64_t script_scheduled_fingerprint(const struct script_scheduled_call *call)
+{
+    struct err e = {0};
+    struct model_resource *route = make_route(call->modules[0]->ns, &e);
+    const uint64_t fingerprint =
+        route != NULL ? script_program_fingerprint(&route->route, call->modules, call->count) : 0;
+    model_destroy(route);
+    return fingerprint;
+}
+
 struct script_scheduled *script_scheduled_start(struct script_vm *vm,
                                                 const struct script_scheduled_call *call,
                                                 script_scheduled_done_fn done, void *user)

@@ -19,6 +19,9 @@ struct script_scheduled_call {
 /* Called once, from the loop. error is NULL on success, and lives as long as the call. */
 typedef void (*script_scheduled_done_fn)(void *user, const char *error);
 
+/* Returns the script_program_fingerprint() of the call's program, or 0 if it cannot have one. */
+uint64_t script_scheduled_fingerprint(const struct script_scheduled_call *call);
+
 /* Starts the call. Must not be called while JavaScript runs. */
 struct script_scheduled *script_scheduled_start(struct script_vm *vm,
                                                 const struct script_scheduled_call *call,

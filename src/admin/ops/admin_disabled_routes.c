@@ -21,15 +21,22 @@ static struct node_breakers *breakers(const struct admin_request *rq)
     return node_segment_breakers(rq->admin->options.node);
 }
 
-/* Returns false if the route was deleted in the meantime. Modifies info->route; ret points into
- * it. */
+/* Returns false if the route or scheduled module was deleted in the meantime. Modifies
+ * info->route; ret points into it. */
 static bool find_route(struct store_read *read, struct node_breakers_info *info,
                        struct model_ref *ret)
 {
     struct str value = {0};
     *ret = (struct model_ref){.kind = MODEL_ROUTE};
     node_breakers_split_route(info->route, &ret->ns, &ret->name);
-    return admin_lookup_find(read, ret, &value);
+    const struct str cron = STR(NODE_BREAKERS_CRON);
+    if (admin_lookup_find(read, ret, &value))
+        return true;
+    if (!str_starts(ret->name, cron))
+        return false;
+    const struct model_ref module = {
+        .kind = MODEL_MODULE, .ns = ret->ns, .name = str_skip(ret->name, cron.len)};
+    return admin_lookup_find(read, &module, &value);
 }
 
 static json_t *describe(const struct node_breakers_info *info, const struct model_ref *ref)

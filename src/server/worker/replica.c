@@ -24,6 +24,7 @@
 #include "process/messages.h"
 #include "server/server_keys.h"
 #include "server/worker/state_reads.h"
+#include "server/worker/stored_module.h"
 #include "store/store.h"
 
 enum {
@@ -94,7 +95,10 @@ static void put_value(struct replica *r, const struct model_ref *ref, struct str
     update_heartbeat(r);
     struct err e = {0};
     char label[MODEL_LABEL_SIZE];
-    struct model_resource *resource = model_decode_stored(ref->kind, store_value_json(value), &e);
+    const struct str json = store_value_json(value);
+    struct model_resource *resource = ref->kind == MODEL_MODULE
+                                          ? stored_module_decode(json, &e)
+                                          : model_decode_stored(ref->kind, json, &e);
     if (resource != NULL) {
         if (ref->kind == MODEL_DOMAIN && resource->domain.acme)
             add_certificate(r, &resource->domain, key);
@@ -191,12 +195,15 @@ static bool reload(struct replica *r)
 
 static void reset_breaker(struct node_segment *node, const struct model_ref *ref)
 {
-    if (node == NULL || ref->kind != MODEL_ROUTE)
+    if (node == NULL || (ref->kind != MODEL_ROUTE && ref->kind != MODEL_MODULE))
         return;
     struct node_breakers *s = node_segment_breakers(node);
     char route[NODE_BREAKERS_ROUTE_SIZE];
+    char cron[NODE_BREAKERS_ROUTE_SIZE];
+    const struct str name =
+        ref->kind == MODEL_ROUTE ? ref->name : node_breakers_format_cron(ref->name, cron);
     if (node_breakers_any_tripped(s)) /* avoids a slow scan of all breakers per deleted route */
-        (void)node_breakers_enable(s, node_breakers_format_route(ref->ns, ref->name, route), 0,
+        (void)node_breakers_enable(s, node_breakers_format_route(ref->ns, name, route), 0,
                                    (uint64_t)now_wall_ms());
 }
 

@@ -10,9 +10,11 @@
 #include "change/validate/change_import.h"
 #include "codec/json/json.h"
 #include "io/timeout.h"
+#include "node/node_breakers.h"
 #include "process/messages.h"
 #include "script/script_scheduled.h"
 #include "server/worker/replica.h"
+#include "server/worker/stored_module.h"
 #include "store/store.h"
 
 enum { MODULES_MAX = 256, ERROR_MAX = 1000, REPORT_MAX = 16 * 1024, RETRY_MS = 500, RETRIES = 20 };
@@ -21,6 +23,7 @@ struct scheduled_runs {
     struct loop *loop;
     struct script_vm *vm;
     struct replica *replica;
+    struct node_breakers *breakers;
     struct ilist runs;
     void (*on_idle)(void *user);
     void *idle_user;
@@ -33,6 +36,8 @@ struct run {
     struct script_scheduled *call; /* NULL once it has ended */
     struct timeout timer;          /* the deadline, and later the next report */
     uint64_t began_ns;
+    uint64_t program;                     /* fingerprint of its modules */
+    char route[NODE_BREAKERS_ROUTE_SIZE]; /* its name for the circuit breaker */
     unsigned reports;
     bool is_reporting;
 };
@@ -86,7 +91,7 @@ static enum err_code add_module(struct modules *m, struct str name, struct err *
     buf_finish(&key);
     if (!exists)
         return err_set(e, ERR_NOT_FOUND, "module %.*s does not exist", STR_ARG(name));
-    struct model_resource *r = model_decode_stored(MODEL_MODULE, store_value_json(value), e);
+    struct model_resource *r = stored_module_decode(store_value_json(value), e);
     if (r == NULL)
         return ERR_INVALID;
     vec_push(m, r);
@@ -207,6 +212,20 @@ static void on_timer(struct timeout *t)
         report(r);
 }
 
+/* Checks the circuit breaker, and clears the entries of the module's earlier code. */
+static bool is_disabled(const struct run *r)
+{
+    struct node_breakers *breakers = r->owner->breakers;
+    struct node_breakers_info info;
+    char route[NODE_BREAKERS_ROUTE_SIZE];
+    if (r->program == 0 || !node_breakers_any_tripped(breakers))
+        return false;
+    const struct str label =
+        node_breakers_format_route(member(r, "namespace"), str_of(r->route), route);
+    (void)node_breakers_enable(breakers, label, r->program, (uint64_t)now_wall_ms());
+    return node_breakers_get(breakers, r->program, &info);
+}
+
 static void start_call(struct run *r, const struct modules *m)
 {
     const struct model_module **list = mem_calloc(m->n, sizeof(*list));
@@ -219,7 +238,14 @@ static void start_call(struct run *r, const struct modules *m)
         .cron = member(r, "cron"),
         .time_ms = json_integer_value(json_object_get(r->message, "scheduledTime")),
     };
-    r->call = script_scheduled_start(r->owner->vm, &call, on_ended, r);
+    r->program = script_scheduled_fingerprint(&call);
+    (void)node_breakers_format_cron(member(r, "module"), r->route);
+    if (is_disabled(r)) {
+        on_ended(r, "the circuit breaker has disabled the module's runs, because workers hung in "
+                    "them; update the module, or enable it again");
+    } else {
+        r->call = script_scheduled_start(r->owner->vm, &call, on_ended, r);
+    }
     free(list);
 }
 
@@ -248,10 +274,11 @@ void scheduled_runs_start(struct scheduled_runs *s, struct str json)
 }
 
 struct scheduled_runs *scheduled_runs_create(struct loop *loop, struct script_vm *vm,
-                                             struct replica *replica)
+                                             struct replica *replica,
+                                             struct node_breakers *breakers)
 {
     struct scheduled_runs *s = mem_alloc(sizeof(*s));
-    *s = (struct scheduled_runs){.loop = loop, .vm = vm, .replica = replica};
+    *s = (struct scheduled_runs){.loop = loop, .vm = vm, .replica = replica, .breakers = breakers};
     ilist_init(&s->runs);
     return s;
 }
@@ -268,6 +295,18 @@ void scheduled_runs_destroy(struct scheduled_runs *s)
             destroy_run(r);
     }
     free(s);
+}
+
+struct str scheduled_runs_route(const struct scheduled_runs *s, uint64_t program)
+{
+    if (s == NULL)
+        return STR("");
+    ilist_for_each (n, &s->runs) {
+        const struct run *r = container_of(n, struct run, node);
+        if (r->program == program)
+            return str_of(r->route);
+    }
+    return STR("");
 }
 
 void scheduled_runs_on_idle(struct scheduled_runs *s, void (*on_idle)(void *user), void *user)

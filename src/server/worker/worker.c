@@ -319,7 +319,8 @@ static void open_replica(struct worker *w)
         .user = w,
     };
     w->replica = replica_create(w->loop, &options);
-    w->scheduled = scheduled_runs_create(w->loop, w->vm, w->replica);
+    w->scheduled =
+        scheduled_runs_create(w->loop, w->vm, w->replica, node_segment_breakers(w->node));
     server_certs_follow(w->certs, w->catalog, find_challenge, w->replica);
 }
 
@@ -343,6 +344,7 @@ static void finish(struct worker *w)
     http_client_destroy(w->client);
     http_client_destroy(w->module_client);
     scheduled_runs_destroy(w->scheduled);
+    w->scheduled = NULL; /* JavaScript may still run */
     replica_destroy(w->replica);
     cluster_rates_destroy(w->rates);
     catalog_destroy(w->catalog);

@@ -13,6 +13,7 @@
 #include "process/scoreboard.h"
 #include "script/host/host_bindings.h"
 #include "server/worker/replica.h"
+#include "server/worker/scheduled_runs.h"
 #include "server/worker/worker_internal.h"
 
 static void script_log(void *user, const struct script_call_site *from,
@@ -30,7 +31,10 @@ static void script_running(void *user, const struct script_call_site *location)
         module_metrics_flush(&w->metrics);
         return;
     }
-    const struct scoreboard_location running = {location->ns, location->route, location->module,
+    const struct str route = location->route.len > 0 || location->program == 0
+                                 ? location->route
+                                 : scheduled_runs_route(w->scheduled, location->program);
+    const struct scoreboard_location running = {location->ns, route, location->module,
                                                 location->function, location->program};
     scoreboard_running_set(w->page, &running);
 }

@@ -11,7 +11,7 @@ import { afterRuns, scheduleOf, withTimetable } from '../lib/schedules.mjs';
 const EVERY = '* * * * *';
 const iso = (ms) => new Date(ms).toISOString();
 
-const withCron = (fn) => withTimetable((table) => withGateway({ workers: 1 }, async (gateway) => {
+const withCron = (fn) => withTimetable((table) => withGateway({ workers: 1, limits: { module_cpu_ms: 1000 } }, async (gateway) => {
     table.skip();
     try {
         await fn(gateway, table);
@@ -69,11 +69,12 @@ test('a run survives an upgrade, and a killed worker loses it without a repeat',
     assert.equal((await afterRuns(gateway, 'job', 1)).lastRun.status, 'succeeded');
     await until('the old worker is gone', () => gateway.children('worker').every((c) => c.pid !== worker.pid));
 
-    await gateway.module('job', table.source('job'), { schedules: [EVERY], limits: { wall: '1s' } });
+    await gateway.module('job', table.source('job'), { schedules: [EVERY], limits: { wall: '2s' } });
+    const [{ pid }] = gateway.children('worker');
     table.isHolding = true;
     table.skip();
     await table.called(2);
-    process.kill(gateway.children('worker')[0].pid, 'SIGKILL');
+    process.kill(pid, 'SIGKILL');
     const lost = await afterRuns(gateway, 'job', 2);
     assert.deepEqual([lost.lastRun.status, lost.failures, table.calls.length], ['lost', 1, 2]);
 }));
@@ -110,7 +111,28 @@ test('a namespace with many long runs delays no other', () => withCron(async (ga
     assert.equal(table.calls.length, 16);
 }));
 
-test('dgate-cli module run reports the result; invalid schedules are rejected', () => withGateway({ workers: 1 }, async (gateway) => {
+test('the circuit breaker disables the runs of a module that hangs workers', () =>
+    withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 600, module_kills_max: 1 } }, async (gateway) => {
+        const disabled = async () => (await gateway.admin('GET', '/api/v1/disabled-routes')).json.data.map(({ route, module }) => [route, module]);
+        const run = async (name) => JSON.parse((await cli(gateway.adminUrl, `module run ${name}`)).stdout);
+        const hanging = 'export function scheduled() { for (;;); }';
+        await gateway.module('other', 'export function scheduled() {}');
+        await gateway.module('job', hanging, { limits: { wall: '100ms' } });
+        assert.equal((await run('job')).status, 'lost');
+        await gateway.logged('hangs in module function default/cron:job job');
+        assert.deepEqual(await disabled(), [['cron:job', 'job']]);
+        await until('the worker is back', async () => (await gateway.proxy('/')).status === 404);
+        await until('another module still runs', async () => (await cli(gateway.adminUrl, 'module run other')).status === 0, 50000);
+        const workers = gateway.children('worker');
+        assert.equal((await run('job')).status, 'failed');
+        assert.deepEqual(gateway.children('worker'), workers);
+
+        await gateway.module('job', 'export function scheduled() {}');
+        assert.equal((await run('job')).status, 'succeeded');
+        assert.deepEqual(await disabled(), []);
+    }));
+
+test('dgate-cli module run reports the result; invalid schedules are rejected', () => withGateway({ workers: 1, limits: { module_cpu_ms: 500 } }, async (gateway) => {
     await gateway.put('secret', { name: 'TOKEN', data: 'abc' });
     await gateway.module('lib/text', 'export const greet = (name) => `hello ${name}`;');
     await gateway.module('job', `import { greet } from "./lib/text";
