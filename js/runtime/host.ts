@@ -253,7 +253,7 @@ export interface Host {
     decodeEnd(decoder: object): void; // throws when the body may not end here
     // The response's body comes from here: the ticket is settled with the room that the client has, again and again.
     streamOut(handle: number, ticket: number): void;
-    streamWrite(handle: number, data: Uint8Array): void;
+    streamWrite(handle: number, data: Uint8Array): boolean | undefined; // true: wait for the next window
     streamEnd(handle: number, error: string | undefined): void;
 
     compressor(format: string): object | undefined;

@@ -1,8 +1,9 @@
 /* JavaScript engine instance: one JavaScriptCore VM (context group) with its realms. One instance
  * is current; an old one may exist while it drains.
  *
- * When modules exceed their memory limit and leak_guard.h cannot help, the instance is recycled: programs are recreated in a new
- * instance, code in the old one has RETIRE_MS to finish, and then all of its memory is freed. */
+ * When modules exceed their memory limit and leak_guard.h cannot help, the instance is recycled:
+ * programs are recreated in a new instance, code in the old one has RETIRE_MS to finish, and then
+ * all of its memory is freed. */
 #ifndef SCRIPT_JS_ENGINE_H
 #define SCRIPT_JS_ENGINE_H
 

@@ -33,7 +33,7 @@ void leak_guard_charge(struct realm *r, uint64_t took_ns)
     g->faults = (uint64_t)usage.ru_minflt;
 }
 
-/* Only growth above the previous peak is credited, so garbage that comes and goes does not count. */
+/* Only growth above the previous peak is credited, so short-lived garbage does not count. */
 void leak_guard_update(struct script_vm *vm)
 {
     struct leak_guard *g = &vm->leaks;
@@ -113,7 +113,7 @@ bool leak_guard_release(struct script_vm *vm)
         return true;
     }
     leak_guard_update(vm);
-    /* With one realm there is no state to save, and a recycle frees the memory on another thread. */
+    /* A single realm leaves no state to save, and a recycle frees memory on another thread. */
     if (vm->current->realms.count < 2 || g->misses >= MISSES_MAX) {
         g->misses = 0;
         g->high_bytes = 0;

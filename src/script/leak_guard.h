@@ -36,9 +36,9 @@ void leak_guard_charge(struct realm *r, uint64_t took_ns);
 /* Credits the growth since the last call. Call it with each memory check. */
 void leak_guard_update(struct script_vm *vm);
 
-/* Collects garbage and, if that is not enough, releases the likeliest leaker; or stops waiting for the requests of the one that is being
- * released. Returns false if the JavaScript engine instance must be recycled instead. Call it from
- * the loop. */
+/* Collects garbage and, if that is not enough, releases the likeliest leaker; or stops waiting for
+ * the requests of the one that is being released. Returns false if the JavaScript engine instance
+ * must be recycled instead. Call it from the loop. */
 bool leak_guard_release(struct script_vm *vm);
 
 /* Reports that the suspect has no programs left. */

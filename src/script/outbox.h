@@ -20,8 +20,8 @@ struct outbox {
     double handle;     /* of the request that the commands are for */
     uint32_t used;     /* bytes used in commands */
     uint32_t body_max; /* longest response body; a host call handles or rejects longer ones */
-    /* The request that the next two members describe; 0: none. Any host call for a request resets it,
-     * because it may change them. */
+    /* The request that the next two members describe; 0: none. Any host call for a request resets
+     * it, because it may change them. */
     double summary_handle;
     uint32_t summary_method;   /* index into METHODS of outbox.ts */
     uint32_t summary_has_body; /* 0 or 1 */

@@ -61,7 +61,7 @@ struct realm *realm_get(struct js_engine *engine, struct str ns, struct err *e)
 /* Stores the entry points that the runtime library passes to host.install([...]). */
 bool realm_install(struct realm *r, JSObjectRef functions) __attribute__((warn_unused_result));
 
-/* Makes the namespace start over in a new realm, and asks the host to release its programs.
+/* Makes the namespace start over in a new realm, and tells the host to release its programs.
  * Requests that use them continue. The realm is destroyed after its last program. */
 void realm_retire(struct realm *r);
 

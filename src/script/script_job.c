@@ -3,9 +3,11 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/now.h"
 #include "base/time_units.h"
 #include "script/script_pending.h"
 #include "script/script_wait_until.h"
+#include "script/vm_entry.h"
 
 struct script_job {
     struct script_pending pending;
@@ -18,6 +20,11 @@ struct script_job {
     enum script_run_settlement how;
     JSValueRef value; /* protected from garbage collection; may be NULL */
 };
+
+bool script_job_has_run_for(const struct script_vm *vm, uint64_t ns)
+{
+    return now_mono_ns() - vm->entry->began_ns > ns;
+}
 
 static void set_value(struct script_job *j, JSValueRef value)
 {
@@ -63,7 +70,7 @@ static struct script_job take(struct script_queue_item *item)
     return copy;
 }
 
-/* Returns true if nothing has happened for the request yet, so that the client can repeat it. */
+/* Returns true if nothing has happened for the request yet, so that the client can retry it. */
 static bool may_shed(const struct script_run *r)
 {
     return r->call == 1 &&

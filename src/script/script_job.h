@@ -8,12 +8,19 @@
 #include "script/script_run.h"
 #include "script/script_vm.h"
 
+/* A body stream that never waits yields to the queue after this time. Otherwise it would fill a
+ * whole window in one run, and could exceed the CPU limit. */
+enum { SCRIPT_JOB_STREAM_NS = 2 * SCRIPT_QUEUE_QUANTUM_NS };
+
 /* Returns true if JavaScript of that realm must be queued. realm may be NULL. */
 static inline bool script_job_must_wait(const struct realm *realm)
 {
     return realm != NULL && realm->vm->host.is_fair &&
            script_queue_must_wait(&realm->vm->queue, &realm->share);
 }
+
+/* Returns true if the current VM entry began more than ns ago. */
+bool script_job_has_run_for(const struct script_vm *vm, uint64_t ns);
 
 /* Queues script_run_enter() for the current call. error_text must stay valid during the call. */
 void script_job_call(struct script_run *r, struct str error_text);

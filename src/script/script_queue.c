@@ -9,6 +9,7 @@
 enum {
     LONG_RUN_NS = 8000000,
     SLOW_FACTOR = 10,    /* a long run makes its namespace slow for this multiple of its duration */
+    HEAVY_FACTOR = 100,  /* the same during a pause, when many slow namespaces take turns */
     CONTENDED_MS = 1000, /* contention ends this long after the last change of namespace */
     GAP_DIVISOR = 20,    /* the gap is this fraction of the long run, within these bounds: */
     GAP_MIN_NS = 1000000,
@@ -110,6 +111,7 @@ void script_queue_charge(struct script_queue *q, struct script_share *s, uint64_
     if (took <= LONG_RUN_NS)
         return;
     s->slow_until_ms = (ended_ns + took * SLOW_FACTOR) / NS_PER_MS;
+    s->heavy_until_ms = (ended_ns + took * HEAVY_FACTOR) / NS_PER_MS;
     begin_pause(q, ended_ns, took);
 }
 
@@ -119,8 +121,8 @@ static bool is_contended(const struct script_queue *q)
 }
 
 /* Ends the pause if the loop has run out of events, or arranges the next check. A request needs
- * several turns, with short waits for its peers in between. The thread idles through such a gap only
- * under contention, so a namespace that is alone loses no throughput. */
+ * several turns, with short waits for its peers in between. The thread idles through such a gap
+ * only under contention, so a namespace that is alone loses no throughput. */
 static void check_pause(struct script_queue *q, uint64_t now_ns)
 {
     const bool is_busy =

@@ -16,16 +16,17 @@ enum { SCRIPT_QUEUE_QUANTUM_NS = 2000000 };
 
 /* The share of one namespace. */
 struct script_share {
-    struct ilist items;     /* of struct script_queue_item, oldest first */
-    uint32_t count;         /* of items */
-    struct ilist_node node; /* in the queue's shares; it may stay there without items */
-    uint64_t used_ns;       /* virtual time: advances by the duration of its queued work */
-    uint64_t turn;          /* the turn of the loop in which it last ran */
-    uint64_t turn_ns;       /* time used in that turn */
-    uint64_t slow_until_ms; /* all its work is queued until then; 0: it never had a long run */
-    uint64_t runs;          /* items that have run */
-    uint64_t longest_ns;    /* the longest of those that a waiting item has waited for */
-    uint64_t longest_at_ns; /* used_ns after it */
+    struct ilist items;      /* of struct script_queue_item, oldest first */
+    uint32_t count;          /* of items */
+    struct ilist_node node;  /* in the queue's shares; it may stay there without items */
+    uint64_t used_ns;        /* virtual time: advances by the duration of its queued work */
+    uint64_t turn;           /* the turn of the loop in which it last ran */
+    uint64_t turn_ns;        /* time used in that turn */
+    uint64_t slow_until_ms;  /* all its work is queued until then; 0: it never had a long run */
+    uint64_t heavy_until_ms; /* until then, it also counts as slow during a pause */
+    uint64_t runs;           /* items that have run */
+    uint64_t longest_ns;     /* the longest of those that a waiting item has waited for */
+    uint64_t longest_at_ns;  /* used_ns after it */
 };
 
 /* Waiting work, embedded in its owner. */
@@ -62,7 +63,8 @@ void script_queue_share_finish(struct script_share *s);
 
 static inline bool script_queue_is_slow(const struct script_queue *q, const struct script_share *s)
 {
-    return s->slow_until_ms != 0 && loop_now_ms(q->loop) < s->slow_until_ms;
+    return s->slow_until_ms != 0 &&
+           loop_now_ms(q->loop) < (q->pause_until_ns != 0 ? s->heavy_until_ms : s->slow_until_ms);
 }
 
 /* Returns true if work of that share must be queued instead of running now. */

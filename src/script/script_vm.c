@@ -36,9 +36,6 @@ static const size_t REALM_ALLOWANCE = (size_t)1 << 20;
 /* Growth since the last full collection that triggers the next one early. */
 static const size_t COLLECT_STEP = (size_t)3 << 20;
 
-/* Up to this growth of the process, a full collection takes only milliseconds. */
-static const size_t COLLECT_GROWN_MAX = (size_t)128 << 20;
-
 /* Suppresses the notice about GIGACAGE_ENABLED that JavaScriptCore prints to stderr on first
  * use. */
 static void start_jsc_quietly(void)
@@ -70,8 +67,8 @@ void script_vm_prepare_process(void)
      * watchdog fires is recompiled. Reserve it for long computations, not ordinary request
      * handlers. */
     (void)setenv("JSC_thresholdForFTLOptimizeAfterWarmUp", "5000000", 0);
-    /* All contexts count calls together, and baseline code takes memory in each of them. By default,
-     * code that runs once per context is compiled from the 34th on, which costs 160 KiB in each. */
+    /* All contexts count calls together, and baseline code takes memory in each of them. By
+     * default, code that runs once per context is compiled from the 34th on, at 160 KiB each. */
     (void)setenv("JSC_thresholdForJITAfterWarmUp", "10000", 0);
     /* Collect when the heap has doubled, not tripled. */
     (void)setenv("JSC_heapGrowthMaxIncrease", "2", 0);
@@ -130,7 +127,7 @@ static void collect(struct script_vm *vm)
         vm->gc_baseline_bytes = grown;
     const bool is_due =
         vm->gc_ticks >= COLLECT_TICKS_MAX || grown > vm->gc_baseline_bytes + COLLECT_STEP;
-    if (!is_due || grown > COLLECT_GROWN_MAX || vm->gc_ticks < vm->gc_min_ticks)
+    if (!is_due || grown > SCRIPT_VM_LARGE_HEAP || vm->gc_ticks < vm->gc_min_ticks)
         return;
     const uint64_t start_ns = now_mono_ns();
     js_engine_collect(vm->current);

@@ -114,6 +114,9 @@ void script_vm_remove(struct script_vm *vm, double handle);
 /* Returns the slot of a handle: a small number that is unique among live runs. */
 uint32_t script_vm_slot(double handle);
 
+/* Up to this growth of the process, a full collection takes only milliseconds. */
+enum { SCRIPT_VM_LARGE_HEAP = 128 * 1024 * 1024 };
+
 /* Returns the growth of resident memory since script_vm_start(), in bytes. */
 size_t script_vm_growth(const struct script_vm *vm);
 

@@ -20,7 +20,7 @@
 
 /* Slices are long, because at the end of each one JavaScriptCore discards the compiled form of the
  * running code. */
-enum { SLICE_MS = 100, LAST_SLICE_US = 500, RECOVER_TRIES = 4 };
+enum { SLICE_MS = 100, LAST_SLICE_US = 500, RECOVER_TRIES = 4, GRACE_DIVISOR = 4 };
 enum { RUNTIME_CPU_MS = 1000 }; /* CPU limit of the runtime library without modules */
 
 static struct script_vm *current;
@@ -52,6 +52,21 @@ static uint64_t remaining_ns(const struct vm_entry *e)
     return used < limit ? limit - used : 0;
 }
 
+/* Like remaining_ns(), but may extend an exhausted limit once. A garbage collection is charged to
+ * the code that happens to run, and with a large heap it alone can exceed the limit. JavaScriptCore
+ * does not report its pauses. Without this, one namespace's garbage fails another's request. */
+static uint64_t remaining_with_grace_ns(struct vm_entry *e)
+{
+    const uint64_t left = remaining_ns(e);
+    if (left > 0 || e->has_had_grace || e->realm->engine->realms.count < 2 ||
+        script_vm_growth(e->vm) < SCRIPT_VM_LARGE_HEAP)
+        return left;
+    const uint64_t limit = e->cpu_ms * NS_PER_MS;
+    e->has_had_grace = true;
+    e->started_ns = clock_gettime_thread_ns() - (limit - (limit / GRACE_DIVISOR));
+    return remaining_ns(e);
+}
+
 /* Handles a process over the heap limit. Collects once before terminating: it may be garbage. */
 static void check_heap(struct vm_entry *e, JSContextRef ctx)
 {
@@ -72,7 +87,7 @@ static bool on_slice(JSContextRef ctx, void *user)
     }
     if (e->started_ns == 0)
         e->started_ns = clock_gettime_thread_ns() - (uint64_t)engine->slice_us * NS_PER_US;
-    const uint64_t left = remaining_ns(e);
+    const uint64_t left = remaining_with_grace_ns(e);
     if (e->stopped == SCRIPT_OK && left == 0)
         e->stopped = SCRIPT_CPU;
     else if (e->stopped == SCRIPT_OK && script_vm_exceeds_heap(vm))
@@ -99,7 +114,7 @@ bool vm_entry_tick(void)
         return false;
     if (e->started_ns == 0)
         e->started_ns = clock_gettime_thread_ns();
-    if (e->stopped == SCRIPT_OK && remaining_ns(e) == 0)
+    if (e->stopped == SCRIPT_OK && remaining_with_grace_ns(e) == 0)
         e->stopped = SCRIPT_CPU;
     return e->stopped != SCRIPT_OK;
 }
@@ -285,7 +300,7 @@ static void collect_after_failure(const struct vm_entry *e)
 {
     struct script_vm *vm = e->vm;
     const bool failed = e->stopped == SCRIPT_CPU || e->failed || e->exception != NULL;
-    if (mmap_drop_ballast_if_refused())
+    if (mmap_drop_ballast_if_denied())
         js_engine_collect(e->realm->engine);
     if (failed && e->realm->engine == vm->current && script_vm_exceeds_heap(vm))
         js_engine_reclaim_memory(vm);

@@ -19,6 +19,7 @@ struct vm_entry {
     uint64_t began_ns;          /* monotonic clock at the start */
     uint64_t started_ns;        /* thread CPU clock at the start; 0: not read yet */
     enum script_status stopped; /* SCRIPT_OK: not terminated */
+    bool has_had_grace;         /* the CPU limit was extended */
     bool collected;             /* a garbage collection was requested */
     JSValueRef exception;       /* of the last vm_entry_call() */
     uint64_t denials;           /* mmap_denials() at the start */

@@ -68,8 +68,8 @@ class Pump implements Waiting {
     #write(): void {
         const chunk = this.#chunk as Uint8Array;
         const piece = chunk.length - this.#at <= PIECE && this.#at === 0 ? chunk : chunk.subarray(this.#at, this.#at + PIECE);
-        host.streamWrite(this.handle, piece);
-        this.#room -= piece.length;
+        const yields = host.streamWrite(this.handle, piece) === true;
+        this.#room = yields ? 0 : this.#room - piece.length;
         this.#at += piece.length;
         if (this.#at >= chunk.length) this.#chunk = undefined;
     }

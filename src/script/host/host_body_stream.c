@@ -9,6 +9,7 @@
 #include "script/host/host_message.h"
 #include "script/host/host_stream.h"
 #include "script/jsc/jsvalue.h"
+#include "script/script_job.h"
 #include "script/script_vm.h"
 #include "script/vm_entry.h"
 
@@ -139,17 +140,10 @@ void host_body_stream_feed_end(struct script_run *r, enum script_side side, cons
     host_stream_end(s, error);
 }
 
-/* bodyStream(handle, side): a stream ID, or undefined if the body is buffered */
-static JSValueRef body_stream(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
-                              const JSValueRef argv[], JSValueRef *exception)
+static JSValueRef open_body(JSContextRef ctx, struct script_run *r, bool is_request,
+                            JSValueRef *exception)
 {
-    (void)function;
-    (void)this;
-    struct script_run *r = host_run(ctx, argc, argv, exception);
-    if (r == NULL)
-        return JSValueMakeUndefined(ctx);
     struct script_exchange *x = r->x;
-    const bool is_request = (int)host_number(ctx, argc, argv, 1) == HOST_MESSAGE_REQUEST;
     const enum script_side side = is_request ? SCRIPT_REQUEST_BODY : SCRIPT_UPSTREAM_BODY;
     struct script_body *b = is_request ? &x->request_body : &x->upstream_body;
     if (b->buffered || b->replaced)
@@ -163,6 +157,17 @@ static JSValueRef body_stream(JSContextRef ctx, JSObjectRef function, JSObjectRe
     b->was_read = true;
     r->body_stream.in[side] = host_stream_open(r, &sources[side], r);
     return JSValueMakeNumber(ctx, host_stream_id(r->body_stream.in[side]));
+}
+
+/* bodyStream(handle, side): a stream ID, or undefined if the body is buffered */
+static JSValueRef body_stream(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                              const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const bool is_request = (int)host_number(ctx, argc, argv, 1) == HOST_MESSAGE_REQUEST;
+    struct script_run *r = host_run(ctx, argc, argv, exception);
+    return r != NULL ? open_body(ctx, r, is_request, exception) : JSValueMakeUndefined(ctx);
 }
 
 /* streamOut(handle, ticket): JavaScript streams the response body. The ticket is settled repeatedly
@@ -194,7 +199,8 @@ static struct script_run *producing_run(JSContextRef ctx, size_t argc, const JSV
     return r != NULL && r->body_stream.ticket > 0 && !r->body_stream.finished ? r : NULL;
 }
 
-/* streamWrite(handle, data) */
+/* streamWrite(handle, data): true if the stream must yield. Its ticket is then settled with the
+ * rest of the window. */
 static JSValueRef stream_write(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
                                size_t argc, const JSValueRef argv[], JSValueRef *exception)
 {
@@ -208,7 +214,10 @@ static JSValueRef stream_write(JSContextRef ctx, JSObjectRef function, JSObjectR
     f->left -= data.len < f->left ? data.len : f->left;
     r->x->stream_ops->write(r->x->stream_user, data);
     update_idle_timeout(r);
-    return JSValueMakeUndefined(ctx);
+    const bool yields = f->left > 0 && script_job_has_run_for(r->vm, SCRIPT_JOB_STREAM_NS);
+    if (yields)
+        script_job_settle(r, f->ticket, SCRIPT_RUN_AGAIN, JSValueMakeNumber(ctx, (double)f->left));
+    return JSValueMakeBoolean(ctx, yields);
 }
 
 /* streamEnd(handle, error): error is undefined if the body is complete */

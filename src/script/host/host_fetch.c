@@ -7,11 +7,14 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/time_units.h"
 #include "base/utf8.h"
 #include "http/fetch/fetch.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_stream.h"
+#include "script/jsc/clock_gettime.h"
 #include "script/jsc/jsvalue.h"
+#include "script/script_job.h"
 #include "script/script_module.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
@@ -29,10 +32,12 @@ struct host_fetch {
     struct script_run *run;
     struct fetch *fetch;
     double ticket;
-    double write_ticket;   /* of a fetchWrite() that waits; 0: none */
-    bool is_writing;       /* the request body is streamed, and has not ended */
-    struct loop_task task; /* delivers a response whose body did not arrive with its head */
-    size_t requested;      /* body bytes requested but not yet received */
+    double write_ticket;     /* of a fetchWrite() that waits; 0: none */
+    uint64_t first_write_ns; /* thread CPU clock; 0: no chunk yet */
+    bool has_yielded;        /* see must_yield() */
+    bool is_writing;         /* the request body is streamed, and has not ended */
+    struct loop_task task;   /* delivers a response whose body did not arrive with its head */
+    size_t requested;        /* body bytes requested but not yet received */
     /* The response, set by on_head(). */
     struct buf head;
     struct buf body;
@@ -349,6 +354,19 @@ static struct host_fetch *find_writable(const struct script_run *r, double ticke
     return NULL;
 }
 
+/* The first yield starts the request without a Content-Length. So it comes late, and by CPU time,
+ * which a busy machine does not stretch. */
+static bool must_yield(struct host_fetch *h)
+{
+    if (h->has_yielded)
+        return script_job_has_run_for(h->run->vm, SCRIPT_JOB_STREAM_NS);
+    const uint64_t now = clock_gettime_thread_ns();
+    if (h->first_write_ns == 0)
+        h->first_write_ns = now;
+    h->has_yielded = now - h->first_write_ns > h->run->module->limits.cpu_ms * NS_PER_MS / 2;
+    return h->has_yielded;
+}
+
 /* fetchWrite(handle, ticket, chunk, writeTicket): sends a chunk of the request body, or its end for
  * undefined. Returns true to continue, false to wait for writeTicket, and undefined if the fetch
  * has ended. */
@@ -370,6 +388,9 @@ static JSValueRef write_body(JSContextRef ctx, JSObjectRef function, JSObjectRef
         return jsvalue_throw(ctx, exception, "a chunk of the request body is too large");
     } else if (!fetch_write(h->fetch, chunk)) {
         h->write_ticket = write_ticket;
+    } else if (must_yield(h)) {
+        script_job_settle(h->run, write_ticket, SCRIPT_RUN_RESOLVE, NULL);
+        return JSValueMakeBoolean(ctx, false);
     }
     return JSValueMakeBoolean(ctx, !(h->write_ticket > 0));
 }

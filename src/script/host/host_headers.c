@@ -193,28 +193,32 @@ static bool add_implied_lines(struct buf *b, struct script_exchange *x, int side
                        : buf_addf(b, "content-length:%lld\n", (long long)length);
 }
 
-/* fieldText(handle, side): a line break, a line "name:value" for each header, an empty line, and the
- * lines of implied headers. Names are in lower case. One string crosses much faster than a list. */
-static JSValueRef as_text(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
-                          const JSValueRef argv[], JSValueRef *exception)
+static JSValueRef make_text(JSContextRef ctx, struct script_exchange *x, int side,
+                            JSValueRef *exception)
 {
-    (void)function;
-    (void)this;
-    struct script_run *r = host_run(ctx, argc, argv, exception);
-    if (r == NULL)
-        return JSValueMakeUndefined(ctx);
-    const int side = (int)host_number(ctx, argc, argv, 1);
-    const struct http_headers *headers = headers_of(r->x, side);
+    const struct http_headers *headers = headers_of(x, side);
     struct buf text;
     buf_init(&text, ALL_MAX_BYTES);
     bool fits = buf_add(&text, STR("\n"));
     for (uint32_t i = 0; fits && i < headers->n; i++)
         fits = add_line(&text, headers->v[i].name, headers->v[i].value);
-    fits = fits && buf_add(&text, STR("\n")) && add_implied_lines(&text, r->x, side);
+    fits = fits && buf_add(&text, STR("\n")) && add_implied_lines(&text, x, side);
     const JSValueRef v = fits ? jsvalue_latin1(ctx, buf_str(&text))
                               : jsvalue_throw(ctx, exception, HOST_HEADERS_TOO_LARGE);
     buf_finish(&text);
     return v;
+}
+
+/* fieldText(handle, side): a line break, a line "name:value" for each header, an empty line, and
+ * the lines of implied headers. Names are in lower case. One string is much faster than a list. */
+static JSValueRef as_text(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                          const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const int side = (int)host_number(ctx, argc, argv, 1);
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    return r != NULL ? make_text(ctx, r->x, side, exception) : JSValueMakeUndefined(ctx);
 }
 
 bool host_headers_set(struct script_exchange *x, int side, struct str name, struct str value)

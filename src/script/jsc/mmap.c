@@ -16,10 +16,10 @@
 static _Atomic(size_t) resident_max; /* resident bytes; 0: no limit */
 static _Atomic(size_t) allowance;
 static _Atomic(uint64_t) denials;
-static atomic_bool was_refused;
+static atomic_bool was_denied;
 static void *ballast; /* NULL: not held */
 
-/* Room for the stacks of several threads, but not for a new arena of malloc(). */
+/* Space for the stacks of several threads, but not for a new arena of malloc(). */
 static const size_t BALLAST = (size_t)48 << 20;
 
 void mmap_limit(size_t budget)
@@ -57,11 +57,11 @@ void mmap_hold_ballast(void)
     ballast = p;
 }
 
-bool mmap_drop_ballast_if_refused(void)
+bool mmap_drop_ballast_if_denied(void)
 {
-    if (!was_refused)
+    if (!was_denied)
         return false;
-    was_refused = false;
+    was_denied = false;
     if (ballast != NULL)
         (void)munmap(ballast, BALLAST);
     ballast = NULL;
@@ -99,7 +99,7 @@ __attribute__((visibility("default"))) void *mmap(void *at, size_t size, int pro
     }
     void *p = map(at, size, protection, flags, fd, offset);
     if (p == MAP_FAILED && is_jsc_heap(protection, flags))
-        was_refused = true;
+        was_denied = true;
     return p;
 }
 #endif

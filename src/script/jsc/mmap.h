@@ -23,8 +23,8 @@ uint64_t mmap_denials(void);
  * reaches a limit of the kernel, such as RLIMIT_AS, must therefore not get the last of it. */
 void mmap_hold_ballast(void);
 
-/* Returns true if the kernel has refused JavaScriptCore memory since the last call, and then frees
+/* Returns true if the kernel has denied JavaScriptCore memory since the last call, and then frees
  * the ballast. */
-bool mmap_drop_ballast_if_refused(void);
+bool mmap_drop_ballast_if_denied(void);
 
 #endif

@@ -102,3 +102,15 @@ test('the engine is recycled when three releases free too little', () => {
         await until('the resets are counted', async () => (await resets(gateway, 'recycled')) > 0);
     });
 });
+
+// The spin stands for a pause of the garbage collector, which a test cannot place.
+test("beside another namespace's large heap, a run may exceed its CPU limit by a quarter", () => withCounters(['large'], { module_heap_mb: 1024, hang_cpu_ms: 60000 }, async (gateway) => {
+    await addNamespace(gateway, 'small', `export function requestHandler(ctx) {
+        for (const end = Date.now() + Number(ctx.query().get("ms")); Date.now() < end; );
+        ctx.response().json("done");
+    }`);
+    for (let i = 0; i < 4; i++) await count(gateway, 'large', 'keep=40');
+    assert.equal(await count(gateway, 'small', 'ms=0'), 'done');
+    assert.equal(await count(gateway, 'small', 'ms=1100'), 'done');
+    assert.equal((await getIn(gateway, 'small', '/?ms=1e9', { timeout: 60000 })).json.code, 'module_cpu_limit');
+}));

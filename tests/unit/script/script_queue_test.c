@@ -91,6 +91,22 @@ static void others_overtake_a_slow_namespace(void **state)
     assert_true(script_queue_must_wait(&f->queue, &f->a));
 }
 
+static void a_pause_covers_namespaces_that_were_slow_earlier(void **state)
+{
+    struct fixture *f = *state;
+    struct work w;
+    charge(f, &f->a, 5000);
+    add(f, &f->a, &w, 'a');
+    drain(f);
+    f->a.slow_until_ms = 1; /* many others have run since */
+    loop_turn(f->loop, false);
+    assert_false(script_queue_must_wait(&f->queue, &f->a));
+    charge(f, &f->b, 5000);
+    assert_true(script_queue_must_wait(&f->queue, &f->a));
+    f->a.heavy_until_ms = 1;
+    assert_false(script_queue_must_wait(&f->queue, &f->a));
+}
+
 static void the_namespace_that_ran_least_is_next(void **state)
 {
     struct fixture *f = *state;
@@ -142,6 +158,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_quantum_is_per_namespace_and_turn, set_up, tear_down),
         cmocka_unit_test_setup_teardown(others_overtake_a_slow_namespace, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_pause_covers_namespaces_that_were_slow_earlier, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(the_namespace_that_ran_least_is_next, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_idle_namespace_saves_no_credit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_stall_sheds_nothing, set_up, tear_down),
