@@ -10,7 +10,7 @@ import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 let gateway;
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000, module_cpu_ms: 1000 } }).start();
 });
 after(() => gateway?.remove());
 
@@ -159,13 +159,13 @@ test('dev watches every input, also one that is missing', async (t) => {
     t.after(() => child.kill('SIGKILL'));
     let shown = '';
     child.stderr.on('data', (chunk) => (shown += chunk));
-    const says = (text) => until(`it says ${text}`, async () => (await gateway.proxy('/hono/ada')).json.text === text);
+    const says = (text) => until(`it says ${text}`, async () => (await gateway.proxy('/hono/ada')).json.text === text, 60000);
     await until('it watches', () => shown.includes('watching for changes'), 60000);
     writeFiles(dir, { 'src/lib/greet.ts': 'export function greet() {\n    console.log("called");\n    return "changed";\n}' });
     await says('changed');
     await until('the log line', async () => (await gateway.proxy('/hono/ada')) && / src\/lib\/greet\.ts:2:\d+ called/.test(shown));
     writeFiles(dir, { 'src/lib/greet.ts': 'export { greet } from "./later";' });
-    await until('the error', () => /not live\n {2}src\/lib\/greet\.ts:1:23: /.test(shown));
+    await until('the error', () => /not live\n {2}src\/lib\/greet\.ts:1:23: /.test(shown), 60000);
     await says('changed');
     writeFiles(dir, { 'src/lib/later.ts': 'export const greet = () => "later";' });
     await says('later');

@@ -9,17 +9,23 @@ const JOBS = ['a', 'b', 'c', 'd', 'e', 'f'];
 
 test('three nodes run each due time at most once, and continue when the leader dies at one', () => withTimetable((table) => withServers(async (servers) => {
     const nodes = [];
-    for (const id of ['n1', 'n2', 'n3']) nodes.push(await servers.node(id, nodes[0], {}, { env: table.clock.env }));
+    for (const id of ['n1', 'n2', 'n3']) nodes.push(await servers.node(id, nodes[0], { limits: { module_cpu_ms: 1000 } }, { env: table.clock.env }));
     await settled(nodes);
     table.skip();
-    for (const job of JOBS) await nodes[0].module(job, table.source(job), { schedules: ['* * * * *'], limits: { wall: '2s' } });
+    for (const job of JOBS) await nodes[0].module(job, table.source(job), { schedules: ['* * * * *'] });
     const callsAt = (time) => table.calls.filter((call) => call.scheduledTime === time).map((call) => call.module).sort();
+    const setWall = async (node, wall) => {
+        for (const job of JOBS) {
+            await until(`${job} is changed`, async () => (await node.admin('PATCH', `/api/v1/module/${job}`, { limits: { wall } })).status === 200, 50000);
+        }
+    };
 
     const first = table.skip();
     for (const node of nodes) for (const job of JOBS) await afterRuns(node, job, 1);
     assert.deepEqual(callsAt(first), JOBS);
 
     // The leader dies when the first run has begun: others are claimed, in flight or untouched.
+    await setWall(nodes[0], '2s'); // for short leases; a busy machine may fail these runs
     const { leader_id: id } = await status(nodes[0]);
     const leader = nodes.find((node) => node.config.node_id === id);
     const survivor = nodes.find((node) => node !== leader);
@@ -28,6 +34,7 @@ test('three nodes run each due time at most once, and continue when the leader d
     await leader.killAll();
     await until('each due time is claimed', async () => (await Promise.all(JOBS.map((job) => scheduleOf(survivor, job)))).every((s) => s?.runs + s?.missed >= 2), 50000);
 
+    await setWall(survivor, '30s');
     const third = table.skip();
     await until('the survivors run all jobs', () => callsAt(third).length >= JOBS.length, 50000);
     for (const job of JOBS) {

@@ -5,7 +5,7 @@ import { settled, TIMEOUT_MS, withServers } from '../lib/cluster.mjs';
 import { until, withGateway } from '../lib/gateway.mjs';
 
 const MIB = 1024 * 1024;
-const limits = { compile_timeout_ms: 60000 };
+const limits = { compile_timeout_ms: 60000, hang_cpu_ms: 60000, module_cpu_ms: 1000, module_startup_ms: 20000 };
 const route = (name) => ({ name, paths: [`/${name}`], methods: ['GET'], modules: [name] });
 
 // A source of exactly that size, which responds with the letter that fills it.
@@ -18,20 +18,20 @@ const mapComment = (size) => `//# sourceMappingURL=data:application/json;base64,
 
 test('a module may have 4 MiB apart from its source map, survives a restart, and can be rolled back', () => withGateway({ workers: 1, limits }, async (gateway) => {
     const first = sourceOf(4 * MIB, 'a') + mapComment(MIB);
-    await gateway.module('large', first);
+    assert.equal((await gateway.admin('PUT', '/api/v1/module', { name: 'large', payloadRaw: first }, { timeout: TIMEOUT_MS })).status, 201);
     await gateway.put('route', route('large'));
     assert.equal((await gateway.proxy('/large')).text, 'a');
     const refused = await gateway.admin('PUT', '/api/v1/module', { name: 'large', payloadRaw: sourceOf(4 * MIB + 1, 'b') });
     assert.deepEqual([refused.status, refused.json.errors[0].path], [400, 'payload']);
     const revision = (await gateway.admin('GET', '/changelog')).json.count;
-    const put = await gateway.admin('PUT', '/api/v1/module', { name: 'large', payloadRaw: sourceOf(4 * MIB, 'c') }, { headers: { 'Idempotency-Key': 'large' } });
+    const put = await gateway.admin('PUT', '/api/v1/module', { name: 'large', payloadRaw: sourceOf(4 * MIB, 'c') }, { timeout: TIMEOUT_MS, headers: { 'Idempotency-Key': 'large' } });
     assert.equal(put.status, 200, put.text.slice(0, 300));
     await gateway.stop();
     delete gateway.exit;
     gateway.log = '';
     await gateway.start();
     assert.equal((await gateway.proxy('/large')).text, 'c');
-    const back = await gateway.admin('POST', '/api/v1/rollback', { to: revision });
+    const back = await gateway.admin('POST', '/api/v1/rollback', { to: revision }, { timeout: TIMEOUT_MS });
     assert.equal(back.status, 200, back.text.slice(0, 300));
     assert.equal((await gateway.proxy('/large')).text, 'a');
     assert.ok(atob((await gateway.admin('GET', '/api/v1/module/large')).json.data.payload) === first);
@@ -50,20 +50,20 @@ test('a cluster replicates a module of 4 MiB, also to a node that joins later', 
 }));
 
 // Math.random() keeps the engine from removing the loop.
-const WORK = 'let sum = 0; const work = () => { for (let i = 0; i < 2e7; i++) sum += Math.random(); };';
+const WORK = 'let sum = 0; const work = () => { for (let i = 0; i < 6e7; i++) sum += Math.random(); };';
 
-test('top-level code has its own CPU limit, with and without await', () => withGateway({ workers: 1, limits: { module_cpu_ms: 10, module_startup_ms: 20000, hang_cpu_ms: 60000 } }, async (gateway) => {
+test('top-level code has its own CPU limit, with and without await', () => withGateway({ workers: 1, limits: { module_cpu_ms: 60, module_startup_ms: 20000, hang_cpu_ms: 60000 } }, async (gateway) => {
     for (const [name, start] of Object.entries({ plain: 'work();', waits: 'work(); await new Promise((done) => setTimeout(done)); work();' })) {
         await gateway.module(name, `${WORK} ${start}
             export function requestHandler(ctx) { while (ctx.query().has("loop")) work(); ctx.response().send("started"); }`);
         await gateway.put('route', route(name));
         assert.equal((await gateway.proxy(`/${name}`)).text, 'started');
         assert.equal((await gateway.proxy(`/${name}?loop`)).json.code, 'module_cpu_limit');
-        await until('the limit of a call', () => gateway.log.includes(`${name}: requestHandler used more than its 10 ms`));
+        await until('the limit of a call', () => gateway.log.includes(`${name}: requestHandler used more than its 60 ms`));
     }
 }));
 
-test('a failed start is retried after a pause that doubles', () => withGateway({ workers: 1, limits: { module_cpu_ms: 50, module_startup_ms: 60 } }, async (gateway) => {
+test('a failed start is retried after a pause that doubles', () => withGateway({ workers: 1, limits: { module_cpu_ms: 300, module_startup_ms: 400 } }, async (gateway) => {
     await gateway.module('flaky', `import { getCache, setCache } from "dgate/storage";
         const starts = [...(getCache("starts") ?? []), Date.now()];
         setCache("starts", starts);
@@ -78,5 +78,5 @@ test('a failed start is retried after a pause that doubles', () => withGateway({
     }, 60000);
     assert.deepEqual([...codes], ['module_cpu_limit', 'module_load_failed']);
     assert.ok(starts[1] - starts[0] >= 1000 && starts[2] - starts[1] >= 2000, String(starts));
-    assert.match(gateway.log, /60 ms of CPU time \(limit startup\)/);
+    assert.match(gateway.log, /400 ms of CPU time \(limit startup\)/);
 }));

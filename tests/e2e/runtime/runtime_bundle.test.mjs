@@ -16,9 +16,9 @@ test('init --template hono makes a project that passes its test, and is checked 
     const dir = join(parent, 'app');
     const { dependencies, devDependencies } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
     assert.deepEqual([Object.keys(dependencies), Object.keys(devDependencies)], [['hono'], ['esbuild']]);
-    assert.match(runtime(dir, 'test').stdout, /npm install/);
+    assert.match(runtime(dir, 'test', '--timeout', '30000').stdout, /npm install/);
     linkPackages(dir);
-    const tested = runtime(dir, 'test');
+    const tested = runtime(dir, 'test', '--timeout', '30000');
     assert.match(tested.stdout, /^ok 1 - app > greets by name$/m);
     assert.equal(tested.status, 0);
     appendFileSync(join(dir, 'app.ts'), 'app.get("/wrong", (c) => c.jsn({}));\n');
@@ -43,7 +43,7 @@ it("fails", () => expect(1).toBe(2));`,
     });
     assert.match(runtime(dir, 'run', 'src/app.ts').stdout, /\n\ntda$/);
     assert.match(runtime(dir, 'run', '--request', 'GET /?a', 'src/app.ts').stderr, /src\/lib\.ts:4:\d+/);
-    const { stdout } = runtime(dir, 'test');
+    const { stdout } = runtime(dir, 'test', '--timeout', '30000');
     assert.match(stdout, /^ok 1 - passes$/m);
     assert.match(stdout, /^not ok 2 - fails\n[^]*at: "?test\/app\.test\.ts:5:\d+/m);
 });

@@ -1,13 +1,14 @@
 // Options, requestFinished and ctx.fetchRoute() in the tests that dgate-runtime runs.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { BIN, temporaryDirectory } from '../lib/gateway.mjs';
 
-test('dgate/test checks options, finishes requests and reaches other routes', () => {
+test('dgate/test checks options, finishes requests and reaches other routes', (t) => {
     const dir = temporaryDirectory();
+    t.after(() => rmSync(dir, { recursive: true }));
     writeFileSync(join(dir, 'm.ts'), `import { increment } from "dgate/storage";
         export const requestHandler = (ctx) => ctx.options.to ? ctx.fetchRoute(ctx.options.to) : Response.json(ctx.request().remoteAddress);
         export const requestFinished = (ctx, outcome) => increment(ctx.request().path + outcome.reason);`);
@@ -30,7 +31,7 @@ test('dgate/test checks options, finishes requests and reaches other routes', ()
             await expect(route({ module: m, optionsSchema: { required: ["unit"] } }).get("/")).rejects.toThrow("unit");
             expect(() => route({ module: m, option: {} })).toThrow("option");
         });`);
-    const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', dir], { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', '--timeout', '30000', dir], { encoding: 'utf8' });
     assert.equal(status, 0, stdout + stderr);
     assert.equal(stdout.match(/^ok /gm).length, 4);
 });

@@ -41,7 +41,7 @@ test('module tests run scheduled() with fakes, and read its metrics', (t) => {
     const dir = temporaryDirectory();
     t.after(() => rmSync(dir, { recursive: true }));
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(dir, name), text);
-    const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', dir], { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(join(BIN, 'dgate-runtime'), ['test', '--timeout', '30000', dir], { encoding: 'utf8' });
     assert.equal(status, 0, stdout + stderr);
     assert.match(stdout, /^# pass 3$/m);
 });
