@@ -1,4 +1,4 @@
-// The npm packages that few modules need. Each runs when it is first asked for. The build wraps
+// The npm packages that few modules need. Each runs on first use. The build wraps
 // this bundle in a function, which js/runtime/node/packages.ts calls.
 
 declare function require(name: string): unknown;

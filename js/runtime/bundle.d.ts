@@ -4,5 +4,5 @@
 // Returns the exports of a file if it has run, without running it. The argument must be a literal.
 declare function ifLoaded(file: string): unknown;
 
-// Sets the function that numbers VM entries. The loader uses it to repeat an interrupted load.
+// Sets the function that numbers VM entries. The loader uses it to retry an interrupted load.
 declare function setEntryCounter(counter: () => number): void;

@@ -81,7 +81,7 @@ typedef enum proxy_action (*policy_phase_fn)(struct proxy_request *r, const void
 /* Appends one part to a key. Returns false if the key is full. */
 typedef bool (*policy_key_fn)(void *key, struct str part);
 
-/* What a request header or query parameter means to a policy that authenticates. */
+/* Role of a request header or query parameter in a policy's authentication. */
 enum policy_credential {
     POLICY_CREDENTIAL_NONE,
     POLICY_CREDENTIAL_PART,  /* it is one input among others */

@@ -50,7 +50,8 @@ const char *sources_api(const char *word);
  * unknown. */
 const char *sources_parse_api(const struct arguments *a);
 
-/* Reads a file, which the loader owns, and keeps it a separate module. Returns NULL and adds a problem on failure. */
+/* Reads a file, which the loader owns, and keeps it a separate module. Returns NULL and adds a
+ * problem on failure. */
 const struct source *sources_read(struct sources *s, const char *path,
                                   struct model_problems *problems);
 

@@ -307,7 +307,7 @@ static json_t *put_secret(struct test_session *s, const json_t *args, struct err
     return memory_state_put_secret(&s->harness.state, name, value, e) ? json_null() : NULL;
 }
 
-/* Starts a module's scheduled(). The end of the run answers the command. */
+/* Starts a module's scheduled(). The end of the run completes the command. */
 static void run_scheduled(struct test_session *s, const struct command *q)
 {
     struct model_problems problems = {0};

@@ -9,8 +9,8 @@
 #include "base/err.h"
 #include "config/config.h"
 
-/* What a process needs besides computing and its open descriptors. The zero value fits the
- * compiler. */
+/* Sandbox profile: the access that a process needs besides its open descriptors. The zero value
+ * fits the compiler. */
 struct sandbox_profile {
     bool network;          /* outgoing connections, with the files for DNS and TLS */
     const char *store_dir; /* an existing store to read; may be NULL */

@@ -153,7 +153,7 @@ static void allow_network(struct filter *f)
     }
     allow_if(f, SCMP_SYS(socket), equals(0, AF_UNIX));
     allow_if(f, SCMP_SYS(socketpair), equals(0, AF_UNIX));
-    /* getaddrinfo() asks for the machine's addresses, and does without them. */
+    /* getaddrinfo() queries the machine's addresses, and does without them. */
     const struct scmp_arg_cmp netlink = equals(0, AF_NETLINK);
     add(f, SCMP_ACT_ERRNO(EAFNOSUPPORT), SCMP_SYS(socket), &netlink, 1);
 }

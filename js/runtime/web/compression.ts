@@ -6,7 +6,7 @@ import { BodyDecoder } from "./body_decoder";
 import { byteStream, streams, type Stream } from "./streams";
 
 const FORMATS = ["gzip", "deflate", "deflate-raw"];
-const PIECE = 65536; // the most that the host takes at once
+const CHUNK_MAX = 65536; // the most that the host takes at once
 // Programs often write and close before they read.
 const BUFFERED = { highWaterMark: 1024 * 1024, size: (chunk: Uint8Array): number => chunk.length };
 
@@ -18,10 +18,10 @@ function requireFormat(format: unknown): string {
     return text;
 }
 
-function* piecesOf(chunk: unknown): Generator<Uint8Array> {
+function* slicesOf(chunk: unknown): Generator<Uint8Array> {
     if (!(chunk instanceof ArrayBuffer) && !ArrayBuffer.isView(chunk)) throw new TypeError("a chunk must be an ArrayBuffer or a view of one");
     const bytes = chunk instanceof ArrayBuffer ? new Uint8Array(chunk) : new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    for (let at = 0; at < bytes.length; at += PIECE) yield bytes.subarray(at, at + PIECE);
+    for (let at = 0; at < bytes.length; at += CHUNK_MAX) yield bytes.subarray(at, at + CHUNK_MAX);
 }
 
 export class CompressionStream {
@@ -29,13 +29,13 @@ export class CompressionStream {
 
     constructor(format?: unknown) {
         const compressor = host.compressor(requireFormat(format)) as object;
-        const run = (piece: Uint8Array | undefined, controller: Library.TransformStreamDefaultController<Uint8Array>): void => {
-            const output = host.compress(compressor, piece);
+        const run = (slice: Uint8Array | undefined, controller: Library.TransformStreamDefaultController<Uint8Array>): void => {
+            const output = host.compress(compressor, slice);
             if (output.byteLength > 0) controller.enqueue(new Uint8Array(output));
         };
         const transformer: Library.Transformer<unknown, Uint8Array> = {
             transform(chunk, controller) {
-                for (const piece of piecesOf(chunk)) run(piece, controller);
+                for (const slice of slicesOf(chunk)) run(slice, controller);
             },
             flush: (controller) => run(undefined, controller),
         };
@@ -61,7 +61,7 @@ export class DecompressionStream {
         let isEmpty = true;
         const transformer: Library.Transformer<unknown, Uint8Array> = {
             transform(chunk, controller) {
-                for (const piece of piecesOf(chunk)) controller.enqueue(new Uint8Array(piece));
+                for (const slice of slicesOf(chunk)) controller.enqueue(new Uint8Array(slice));
             },
         };
         this.#input = new (streams().TransformStream)(transformer, undefined, BUFFERED);

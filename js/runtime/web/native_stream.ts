@@ -17,7 +17,7 @@ export class NativeStream {
         private readonly headerLines = "", // of a fetched response, which end with its length if it has one
     ) {}
 
-    // Returns the length of content if that is a body of the host which nobody has read from; else -1.
+    // Returns the length of content if that is an unread body of the host; else -1.
     static lengthOf(content: unknown): number {
         const native = isStream(content) && !isDisturbed(content) ? behind.get(content) : content;
         return native instanceof NativeStream ? native.length() : -1;

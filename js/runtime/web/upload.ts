@@ -5,7 +5,7 @@ import { nextTicket, putWaiting, removeWaiting } from "../current";
 import { host } from "../host";
 import type { Source } from "./pump";
 
-const PIECE = 65536; // FETCH_WRITE_MAX in src/http/fetch/fetch.h
+const CHUNK_MAX = 65536; // FETCH_WRITE_MAX in src/http/fetch/fetch.h
 
 function ignore(): void {}
 
@@ -57,7 +57,7 @@ export class Upload {
     #write(chunk: Uint8Array | undefined): void {
         try {
             if (this.#isOver) return;
-            if (chunk !== undefined) return this.#writePieces(chunk);
+            if (chunk !== undefined) return this.#writeSlices(chunk);
             this.#isOver = true;
             host.fetchWrite(this.#handle, this.#ticket, undefined, 0);
         } catch (error) {
@@ -65,13 +65,13 @@ export class Upload {
         }
     }
 
-    #writePieces(chunk: Uint8Array): void {
-        for (let at = 0; at < chunk.length; at += PIECE) {
+    #writeSlices(chunk: Uint8Array): void {
+        for (let at = 0; at < chunk.length; at += CHUNK_MAX) {
             this.#writeTicket = nextTicket();
-            const hasRoom = host.fetchWrite(this.#handle, this.#ticket, chunk.subarray(at, at + PIECE), this.#writeTicket);
-            if (hasRoom === undefined) return this.stop();
-            if (hasRoom) continue;
-            const settle = (): void => this.#write(chunk.subarray(at + PIECE));
+            const isWritable = host.fetchWrite(this.#handle, this.#ticket, chunk.subarray(at, at + CHUNK_MAX), this.#writeTicket);
+            if (isWritable === undefined) return this.stop();
+            if (isWritable) continue;
+            const settle = (): void => this.#write(chunk.subarray(at + CHUNK_MAX));
             return putWaiting(this.#handle, this.#writeTicket, { settle, fail: ignore, abort: (reason) => this.stop(reason) });
         }
         this.#read();

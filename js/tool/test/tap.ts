@@ -44,7 +44,7 @@ export function placeOf(written: Error, folder: string): string {
     return bare(stackOf(written, folder)[0]);
 }
 
-// A place in a bundle is "module:file:line:column", and its file is relative to the project.
+// A source location in a bundle is "module:file:line:column", and its file is relative to the project.
 function pathOf(at: string, folder: string): string {
     return /\.[jt]sx?:(.+:\d+:\d+)$/.exec(at)?.[1] ?? folder + at;
 }

@@ -379,7 +379,7 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
     fail(f, exchange_reset_text(why->code), detail);
 }
 
-/* Asks the owner for more of a streamed body. May free f. */
+/* Requests more of a streamed body. May free f. */
 static void emit_writable(struct fetch *f)
 {
     if (f->body_ended || !f->request.has_body)
@@ -459,7 +459,7 @@ bool fetch_write(struct fetch *f, struct str data)
 {
     assert(!f->body_ended && data.len <= FETCH_WRITE_MAX);
     if (!f->request.has_body || (f->x == NULL && f->has_response))
-        return false; /* a redirect or an early response: nobody wants the rest */
+        return false; /* a redirect or an early response: the rest is not needed */
     if (!f->body_dropped && !buf_add(&f->body, data))
         abort(); /* the owner did not wait */
     if (f->x == NULL)

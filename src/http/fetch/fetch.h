@@ -87,9 +87,9 @@ enum err_code fetch_start(struct fetch *f, const struct fetch_request *request, 
 
 enum { FETCH_WRITE_MAX = 64 * 1024 };
 
-/* Sends up to FETCH_WRITE_MAX bytes of a streamed request body. Returns false if the caller must wait for
- * on_writable. A body that ends before the loop runs again is sent with its length. Up to 1 MiB of
- * it are kept for a redirect or a retry. */
+/* Sends up to FETCH_WRITE_MAX bytes of a streamed request body. Returns false if the caller must
+ * wait for on_writable. A body that ends before the loop runs again is sent with its length. Up to
+ * 1 MiB of it are kept for a redirect or a retry. */
 bool fetch_write(struct fetch *f, struct str data);
 void fetch_write_end(struct fetch *f);
 

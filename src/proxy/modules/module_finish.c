@@ -22,7 +22,7 @@ struct module_finish {
     char outcome[OUTCOME_SIZE];
 };
 
-/* The arena has room for both arenas of the request, so copies do not fail. */
+/* The arena can hold both arenas of the request, so copies do not fail. */
 static struct str copy(struct module_finish *f, struct str s)
 {
     struct str text = {0};

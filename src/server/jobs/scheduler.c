@@ -254,7 +254,7 @@ static void count_committed(const struct write *w)
     }
 }
 
-static void answer_manual(const struct write *w, const struct engine_result *result)
+static void complete_manual(const struct write *w, const struct engine_result *result)
 {
     if (result->outcome == ENGINE_COMMITTED)
         w->done(w->user, json_object_get(w->step.state, "run"), NULL);
@@ -284,7 +284,7 @@ static void on_written(void *user, const struct engine_result *result)
     if (w->report != NULL)
         worker_links_reply(w->report, is_committed ? ERR_OK : ERR_UNAVAILABLE, STR("null"));
     if (w->done != NULL)
-        answer_manual(w, result);
+        complete_manual(w, result);
     json_decref(w->step.state);
     free(w);
 }
@@ -514,7 +514,7 @@ void scheduler_run(struct scheduler *s, const struct model_ref *module, const ch
 
 /* --- The job (engine/job.h) --- */
 
-/* Records a worker's MESSAGES_CALL_RUN_RESULT. The worker repeats the call if it fails. */
+/* Records a worker's MESSAGES_CALL_RUN_RESULT. The worker retries the call if it fails. */
 static void on_result(void *job, struct worker_links_call *call, struct str args)
 {
     struct scheduler *s = job;
