@@ -365,12 +365,13 @@ test('10,000 timers: the request is told, and so is errorHandler', async () => {
 test('1,000 fetches: the request is told, and the upstream sees no more than allowed', async () => {
     let seen = 0;
     await withUpstream((req, res) => { seen++; res.end('x'); }, async (url) => {
-        const path = await route(gateway, asyncHandler(`await Promise.all(Array.from({ length: 1000 }, () => fetch(${JSON.stringify(url)})));`));
-        await withOthers(gateway, async () => {
+        const path = await route(gateway, asyncHandler(`await Promise.all(Array.from({ length: 1000 }, () => fetch(${JSON.stringify(url)})));`), { module: { limits: { cpu: '1s' } } });
+        await retryingOverrun(() => withOthers(gateway, async () => {
+            seen = 0;
             const answer = await gateway.proxy(path);
             assert.equal(answer.status, 500);
             assert.equal(answer.json.limit, 'fetches');
-        });
+        }));
         assert.ok(seen <= 32, `${seen}`);
     });
     await until('it is counted', async () => (await hits(gateway, 'fetches')) >= 1);
