@@ -8,6 +8,7 @@ struct entry {
     struct hmap_node node;
     struct ilist_node use;
     struct static_file *file;
+    uint64_t refresh_ms;
     uint64_t expires_ms;
     char key[];
 };
@@ -59,6 +60,10 @@ struct static_file *static_cache_get(struct static_cache *c, struct str key, uin
         evict(c, e);
         return NULL;
     }
+    if (now_ms >= e->refresh_ms) {
+        e->refresh_ms = e->expires_ms;
+        return NULL;
+    }
     ilist_remove(&e->use);
     ilist_push(&c->by_use, &e->use);
     e->file->refs++;
@@ -66,21 +71,24 @@ struct static_file *static_cache_get(struct static_cache *c, struct str key, uin
 }
 
 void static_cache_put(struct static_cache *c, struct str key, struct static_file *f,
-                      uint64_t expires_ms)
+                      uint64_t read_ms, uint64_t life_ms)
 {
-    const size_t cost = cost_of(key, f);
+    const uint64_t expires_ms = read_ms + life_ms;
     struct entry *e = find(c, key);
-    assert(f->fd < 0);
     if (e != NULL && e->expires_ms >= expires_ms)
         return;
     if (e != NULL)
         evict(c, e);
+    if (f == NULL || f->fd >= 0 || life_ms == 0)
+        return;
+    const size_t cost = cost_of(key, f);
     if (cost > c->max_bytes)
         return;
     shrink_to(c, c->max_bytes - cost);
     e = mem_alloc(sizeof(*e) + key.len);
     memcpy(e->key, key.p, key.len);
     e->file = f;
+    e->refresh_ms = expires_ms - life_ms / 2;
     e->expires_ms = expires_ms;
     f->refs++;
     c->bytes += cost;

@@ -18,11 +18,14 @@ struct static_cache {
 void static_cache_init(struct static_cache *c, size_t max_bytes);
 void static_cache_finish(struct static_cache *c);
 
-/* Returns a new reference to the file under key, or NULL if there is none or it has expired. */
+/* Returns a new reference to the file under key, or NULL if there is none or it has expired. In the
+ * second half of an entry's life it also returns NULL once, so that one request reads a popular
+ * file again, and not all that arrive when it expires. */
 struct static_file *static_cache_get(struct static_cache *c, struct str key, uint64_t now_ms);
 
-/* Adds a reference to f, which must be in memory, unless the key has an entry that expires later. */
+/* Records the result of a lookup that began at read_ms, unless the key has a later one. Adds a
+ * reference to f if it is in memory. Otherwise, or if f is NULL, only removes the old entry. */
 void static_cache_put(struct static_cache *c, struct str key, struct static_file *f,
-                      uint64_t expires_ms);
+                      uint64_t read_ms, uint64_t life_ms);
 
 #endif

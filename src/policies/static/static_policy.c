@@ -185,9 +185,6 @@ static enum proxy_action on_found(struct proxy_request *r, struct static_request
     f->type = static_types_find(c->types, f->index != NULL ? str_of(f->index) : s->name);
     if (f->type.len == 0)
         f->type = STR("application/octet-stream");
-    /* The entry borrows from c, but no request finds it after c is gone. */
-    if (f->fd < 0 && c->revalidate_ms > 0)
-        static_cache_put(&w->cache, s->key, f, s->asked_ms + c->revalidate_ms);
     proxy_request_count(r, PROXY_COUNTER_STATIC_DISK);
     return serve(r, s, f);
 }
@@ -199,6 +196,9 @@ static enum proxy_action await_lookup(struct proxy_request *r, struct static_req
         return r->timer_fired ? fail(r, c, "the file system does not respond") : PROXY_SUSPEND;
     proxy_request_timer_clear(r);
     const struct static_file_result *result = static_job_result(s->response.job);
+    /* An entry borrows from c, but no request finds it after c is gone. */
+    static_cache_put(&static_worker_of(r->proxy)->cache, s->key, result->file, s->asked_ms,
+                     c->revalidate_ms);
     switch (result->status) {
     case STATIC_FILE_FOUND:
         return on_found(r, s, result->file);

@@ -113,7 +113,7 @@ static const struct policies_field fields[] = {
      .type = POLICIES_DURATION,
      .max = NS_PER_HOUR,
      .default_value = "250ms",
-     .doc = "how long a worker serves a small file from memory before it reads it again; 0s: "
+     .doc = "the longest time that a worker serves a small file from memory; 0s: "
             "read it for each request"},
 };
 

@@ -2,15 +2,15 @@
 #include "policies/static/static_cache.h"
 #include "testing.h"
 
-enum { SIZE = 10000 };
+enum { SIZE = 10000, LIFE_MS = 100 };
 
-static void put(struct static_cache *c, const char *key, size_t size, uint64_t expires_ms)
+static void put(struct static_cache *c, const char *key, size_t size, uint64_t read_ms)
 {
     struct static_file *f = mem_alloc(sizeof(*f) + size);
     f->refs = 1;
     f->fd = -1;
     f->size = size;
-    static_cache_put(c, str_of(key), f, expires_ms);
+    static_cache_put(c, str_of(key), f, read_ms, LIFE_MS);
     static_file_unref(f);
 }
 
@@ -48,8 +48,14 @@ static void test_later_read_wins_and_expires(void **state)
     put(&c, "a", 1, 10);
     put(&c, "a", 2, 20);
     put(&c, "a", 3, 15);
-    assert_int_equal(size_of(&c, "a", 19), 2);
-    assert_int_equal(size_of(&c, "a", 20), 0);
+    assert_int_equal(size_of(&c, "a", 69), 2);
+    assert_int_equal(size_of(&c, "a", 70), 0); /* this request reads it again */
+    assert_int_equal(size_of(&c, "a", 119), 2);
+    assert_int_equal(size_of(&c, "a", 120), 0);
+    assert_int_equal(size_of(&c, "a", 120), 0);
+    put(&c, "a", 4, 130);
+    static_cache_put(&c, STR("a"), NULL, 131, LIFE_MS);
+    assert_int_equal(size_of(&c, "a", 131), 0);
     static_cache_finish(&c);
 }
 
