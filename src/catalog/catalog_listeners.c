@@ -100,7 +100,8 @@ static struct table *table_get(struct catalog_listener *l, struct str ns)
         return t;
     const size_t len = model_listener_is_open(&l->resource->listener) ? ns.len : 0;
     t = mem_calloc(1, sizeof(*t) + len + 1);
-    memcpy(t->ns, ns.p, len);
+    if (len > 0)
+        memcpy(t->ns, ns.p, len);
     t->router = router_create();
     router_set_strict_methods(t->router, l->resource->listener.strict_methods);
     ilist_init(&t->waiting);
@@ -174,7 +175,8 @@ static struct catalog_listener *listener_get(struct catalog_listeners *ls, struc
         return l;
     l = mem_calloc(1, sizeof(*l) + name.len + 1);
     l->owner = ls;
-    memcpy(l->name, name.p, name.len);
+    if (name.len > 0)
+        memcpy(l->name, name.p, name.len);
     hmap_add(&ls->listeners, &l->node, (struct str){l->name, name.len});
     return l;
 }

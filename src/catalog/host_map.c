@@ -14,7 +14,7 @@ struct entry {
 
 static struct str fold(struct str host, char to[HOST_PATTERN_HOST_MAX])
 {
-    size_t n = host.len - (str_ends(host, STR(".")) ? 1 : 0);
+    size_t n = host.len > 0 && host.p[host.len - 1] == '.' ? host.len - 1 : host.len;
     /* The end of a name that is too long still selects its suffix. It is longer than any key. */
     const size_t from = n > HOST_PATTERN_HOST_MAX ? n - HOST_PATTERN_HOST_MAX : 0;
     n -= from;
@@ -26,7 +26,9 @@ static struct str fold(struct str host, char to[HOST_PATTERN_HOST_MAX])
 static struct str key_at(const struct model_strings *hosts, size_t i,
                          char to[HOST_PATTERN_HOST_MAX])
 {
-    const struct str text = hosts->n > 0 ? str_of(hosts->v[i]) : STR("");
+    if (hosts->n == 0)
+        return (struct str){to, 0};
+    const struct str text = str_of(hosts->v[i]);
     return fold(str_skip(text, str_starts(text, STR("*")) ? 1 : 0), to);
 }
 

@@ -5,8 +5,9 @@
 
 #include <stddef.h>
 
-#include "model/model_listener.h"
 #include "process/launch.h"
+
+enum { SOCKETS_PORTS_MAX = 256 }; /* ports of listeners */
 
 /* Layout after the fixed descriptors: the workers' sockets for the first proxy.host address, then
  * for the second, and so on; the remaining admin.host addresses; the admin.health_port sockets; the
@@ -21,7 +22,7 @@ enum {
     SOCKETS_CONTROL_CHANNEL = SOCKETS_ADMIN_TLS + CONFIG_HOSTS_MAX,
     SOCKETS_WORKER_CHANNEL = SOCKETS_CONTROL_CHANNEL + 2,
     SOCKETS_PORTS = SOCKETS_WORKER_CHANNEL + 2, /* of listeners: CONFIG_HOSTS_MAX for each port */
-    SOCKETS_MAX = SOCKETS_PORTS + MODEL_LISTENER_PORTS_MAX * CONFIG_HOSTS_MAX,
+    SOCKETS_MAX = SOCKETS_PORTS + SOCKETS_PORTS_MAX * CONFIG_HOSTS_MAX,
 };
 
 struct sockets {

@@ -14,9 +14,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct certificate_list list = {0};
     struct err e = {0};
     size_t covered = 0;
-    if (bar == size ||
-        certificate_list_split(str_slice(text, 0, bar), str_skip(text, bar + 1), &list, &e) !=
-            ERR_OK)
+    if (bar == size || certificate_list_split(str_slice(text, 0, bar), str_skip(text, bar + 1),
+                                              &list, &e) != ERR_OK)
         return 0;
     assert(list.n >= 1 && list.n <= CERTIFICATE_LIST_MAX);
     for (size_t i = 0; i < list.n; i++) {

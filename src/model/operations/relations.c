@@ -204,10 +204,11 @@ static void check_http2(struct rules *r, const struct model_service *s)
     if (!s->http2)
         return;
     bool secure = service_upstream_may_use_tls(s);
-    for (size_t i = 0; i < s->urls.n; i++)
+    for (size_t i = 0; i < s->urls.n; i++) {
         secure = secure || str_starts(str_of(s->urls.v[i]), STR("https:")) ||
                  str_starts(str_of(s->urls.v[i]), STR("wss:")) ||
                  str_starts(str_of(s->urls.v[i]), STR("tls:"));
+    }
     if (s->http2_only)
         report(r, "http2", "has no effect with http2Only");
     else if (!secure)

@@ -18,6 +18,7 @@
 #include "engine/job.h"
 #include "io/poller.h"
 #include "io/timeout.h"
+#include "model/model_listener.h"
 #include "process/port_channel.h"
 #include "process/sockets.h"
 #include "store/store.h"
@@ -25,6 +26,8 @@
 #define PREFIX STR("listener\0")
 
 enum { WAIT_MS = 2000, RETRY_MS = 1000, LABELS_MAX = 1024 };
+
+_Static_assert((int)MODEL_LISTENER_PORTS_MAX <= SOCKETS_PORTS_MAX, "every valid state fits");
 
 enum state { PENDING, LISTENING, FAILED };
 
@@ -58,7 +61,7 @@ struct listener_ports {
     int reply;
     struct timeout retry;
     uint64_t failures;
-    struct port_channel_result results[MODEL_LISTENER_PORTS_MAX]; /* of the last reply */
+    struct port_channel_result results[SOCKETS_PORTS_MAX]; /* of the last reply */
 };
 
 static void table_finish(struct table *t)
@@ -172,7 +175,7 @@ static void on_reply(void *user, int events)
 /* A newer request replaces one that has no reply yet. The supervisor handles them in order. */
 static void request(struct listener_ports *p)
 {
-    uint16_t numbers[MODEL_LISTENER_PORTS_MAX] = {0};
+    uint16_t numbers[SOCKETS_PORTS_MAX] = {0};
     size_t n = 0;
     forget_reply(p);
     timeout_clear(&p->retry);

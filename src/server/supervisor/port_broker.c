@@ -10,7 +10,7 @@
 #include "io/poller.h"
 #include "process/port_channel.h"
 
-enum { SLOTS = MODEL_LISTENER_PORTS_MAX };
+enum { SLOTS = SOCKETS_PORTS_MAX };
 
 struct port_broker {
     struct sockets *sockets;
