@@ -10,6 +10,8 @@ enum {
     ROUTE_MATCH_CONDITIONS_MAX = 16, /* per source */
     ROUTE_MATCH_NAME_MAX = 256,      /* bytes */
     ROUTE_MATCH_VALUE_MAX = 4096,    /* bytes */
+    /* Hosts times paths times methods, for a route with hosts, conditions or an order. */
+    ROUTE_MATCH_ENTRIES_MAX = 4096,
 };
 
 /* The members of "when", in the order of their precedence. */

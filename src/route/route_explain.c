@@ -240,6 +240,9 @@ static json_t *why_outranked(const struct fit *winner, const struct fit *f)
         return lost_by_conditions(winner, f);
     if (route_rule_compare_order(winner->rule, f->rule) < 0)
         return lost_by_order(winner);
+    if (winner->rule != NULL && f->rule != NULL && winner->rule->exact_count > f->rule->exact_count)
+        return verdict("outranked_by_conditions",
+                       json_sprintf("route %s has more exact conditions", name));
     return verdict("outranked_by_name",
                    json_sprintf("route %s is as specific, and its name sorts first", name));
 }

@@ -43,6 +43,7 @@ struct route_rule *route_rule_create(const struct model_route *model)
                 .source = s, .name = str_of(name), .test = route_match_condition_of(value)};
             (void)compile(&c->test, &c->regexp, NULL);
             r->counts[s]++;
+            r->exact_count += c->test.exact != NULL;
         }
     }
     return r;
@@ -90,6 +91,8 @@ int route_rule_compare(const struct route_rule *a, const struct route_rule *b)
         order = route_rule_compare_order(a, b);
     if (order != 0 || a == NULL || b == NULL)
         return order;
+    if (a->exact_count != b->exact_count)
+        return a->exact_count > b->exact_count ? -1 : 1;
     order = strcmp(a->model->ns, b->model->ns);
     return order != 0 ? order : strcmp(a->model->name, b->model->name);
 }

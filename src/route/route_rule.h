@@ -18,6 +18,7 @@ struct route_rule {
     const struct model_route *model;
     struct str order;
     size_t counts[ROUTE_MATCH_SOURCES];
+    size_t exact_count;
     size_t n;
     struct route_rule_condition v[];
 };
@@ -37,7 +38,8 @@ static inline bool route_rule_is_ranked(const struct route_rule *r)
 }
 
 /* Compare rules, which may be NULL: a negative result prefers a. The first compares the numbers of
- * conditions, and the second the order. The third does both, then compares the names. */
+ * conditions, and the second the order. The third does both, then compares the numbers of
+ * exact conditions, then the names. */
 int route_rule_compare_conditions(const struct route_rule *a, const struct route_rule *b);
 int route_rule_compare_order(const struct route_rule *a, const struct route_rule *b);
 int route_rule_compare(const struct route_rule *a, const struct route_rule *b);

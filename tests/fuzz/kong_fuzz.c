@@ -3,23 +3,32 @@
 #include <assert.h>
 #include <stdint.h>
 
+#include "base/mem.h"
 #include "cli/kong/kong_import.h"
 #include "codec/json/json.h"
 #include "route/path_pattern.h"
+#include "route/route_rule.h"
 #include "route/router.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void add_paths(struct router *router, json_t *route)
+struct compiled {
+    struct model_resource *resource;
+    struct route_rule *rule;
+};
+
+static void add_route(struct router *router, json_t *json, struct compiled *c)
 {
-    const json_t *paths = json_object_get(route, "paths");
-    const json_t *methods = json_object_get(route, "methods");
-    for (size_t i = 0; i < json_array_size(paths); i++) {
+    struct model_problems problems = {0};
+    c->resource = model_decode(MODEL_ROUTE, json, MODEL_FROM_API, "default", "", &problems);
+    assert(c->resource != NULL);
+    const struct model_route *route = &c->resource->route;
+    c->rule = route_rule_create(route);
+    for (size_t i = 0; i < route->paths.n; i++) {
         struct path_pattern *p = NULL;
-        struct err e = {0};
-        bool ok = path_pattern_create(json_text_str(json_array_get(paths, i)), &p, &e) == ERR_OK;
-        for (size_t k = 0; ok && k < json_array_size(methods); k++)
-            ok = router_add(router, p, json_text_str(json_array_get(methods, k)), route);
+        bool ok = path_pattern_create(str_of(route->paths.v[i]), &p, NULL) == ERR_OK;
+        for (size_t k = 0; ok && k < route->methods.n; k++)
+            ok = router_add_rule(router, p, str_of(route->methods.v[k]), c->rule, c);
         assert(ok);
         path_pattern_unref(p);
     }
@@ -28,23 +37,27 @@ static void add_paths(struct router *router, json_t *route)
 /* The routes of a namespace are consecutive. */
 static void check_routes(const json_t *converted)
 {
-    struct kong_report report = {0};
+    const json_t *routes = json_object_get(converted, "routes");
+    struct compiled *all = mem_calloc(json_array_size(routes) + 1, sizeof(*all));
     struct router *router = router_create();
     struct str ns = {0};
     size_t i = 0;
     json_t *route = NULL;
-    json_array_foreach(json_object_get(converted, "routes"), i, route)
+    json_array_foreach(routes, i, route)
     {
-        const bool is_valid = kong_report_check(&report, "", MODEL_ROUTE, route);
-        assert(is_valid);
         if (!str_eq(ns, json_text_str(json_object_get(route, "namespace")))) {
             ns = json_text_str(json_object_get(route, "namespace"));
             router_destroy(router);
             router = router_create();
         }
-        add_paths(router, route);
+        add_route(router, route, &all[i]);
     }
     router_destroy(router);
+    for (i = 0; i < json_array_size(routes); i++) {
+        route_rule_destroy(all[i].rule);
+        model_destroy(all[i].resource);
+    }
+    free(all);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -20,10 +20,10 @@ void change_match_check(const struct change_part *part, struct model_problems *p
     if (rule == NULL)
         return;
     const size_t hosts = route->match.hosts.n;
-    if ((hosts > 0 ? hosts : 1) * route->paths.n * route->methods.n > CHANGE_MATCH_ENTRIES_MAX) {
+    if ((hosts > 0 ? hosts : 1) * route->paths.n * route->methods.n > ROUTE_MATCH_ENTRIES_MAX) {
         change_check_problem(problems, part->path, hosts > 0 ? "hosts" : "paths",
                              "hosts times paths times methods must be at most %d; split the route",
-                             CHANGE_MATCH_ENTRIES_MAX);
+                             ROUTE_MATCH_ENTRIES_MAX);
     }
     for (size_t i = 0; i < rule->n; i++) {
         char field[FIELD_SIZE];

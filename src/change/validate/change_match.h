@@ -5,9 +5,6 @@
 
 #include "change/validate/change_hosts.h"
 
-/* Hosts times paths times methods, for a route with hosts, conditions or an order. */
-enum { CHANGE_MATCH_ENTRIES_MAX = 4096 };
-
 /* Adds the problems of a part that puts a route. */
 void change_match_check(const struct change_part *part, struct model_problems *problems);
 

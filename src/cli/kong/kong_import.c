@@ -2,21 +2,18 @@
 
 #include <string.h>
 
+#include "cli/kong/kong_limits.h"
 #include "cli/kong/kong_service.h"
 #include "cli/kong_file/kong_json.h"
 #include "cli/kong_plugins/kong_consumers.h"
 #include "cli/kong_plugins/kong_identity.h"
 #include "cli/kong_plugins/kong_plugins.h"
+#include "cli/kong_routes/kong_expression.h"
 #include "cli/kong_routes/kong_hosts.h"
 #include "cli/kong_routes/kong_names.h"
 #include "cli/kong_routes/kong_namespace.h"
 #include "codec/json/json.h"
-
-/* A route with the rate-limiting plugin that applies to it. */
-struct limited {
-    const struct kong_route *route;
-    const json_t *plugin;
-};
+#include "model/route_match.h"
 
 struct import {
     const struct kong_file *file;
@@ -26,9 +23,11 @@ struct import {
     struct {
         VEC_OF(struct kong_route *);
     } routes;
-    struct {
-        VEC_OF(struct limited);
-    } limited;
+    struct kong_limits limits;
+    /* All routes go to "default" and get hosts, because a limit applies to several hosts. */
+    bool has_one_namespace;
+    json_t *named;       /* in the current namespace; see kong_namespace_routes() */
+    json_t *present;     /* its services, and "" for the callers */
     json_t *route_names; /* used names; see cli/kong_routes/kong_names.h */
     json_t *service_names;
     json_t *namespace_names;
@@ -137,12 +136,13 @@ static void add_plugins(struct import *m, struct kong_route *r, json_t *policies
         kong_identity_apply(&t);
     r->has_callers = t.has_callers;
     r->is_closed = r->is_closed || t.is_closed || m->file->is_invalid;
+    if (!r->is_closed)
+        kong_limits_add(&m->limits, r, &t);
+    json_decref(t.rate_windows);
     if (r->is_closed)
         return;
     if (t.has_callers)
         kong_consumers_add_route(&m->callers, &t);
-    if (t.rate_plugin != NULL)
-        vec_push(&m->limited, ((struct limited){r, t.rate_plugin}));
     if (json_object_get(json_object_get(policies, "auth"), "optional") != NULL) {
         kong_report_differs(m->report, r->where,
                             "anonymous: upstreams get no X-Anonymous-Consumer; requests without a "
@@ -174,6 +174,7 @@ static void close_other_hosts(struct import *m, const struct kong_route *origina
     r->hosts = json_object();
     r->fields = json_object();
     r->methods = original->methods;
+    r->when = original->when;
     r->is_closed = true;
     r->is_optional = true;
     for (size_t i = 0; i < original->rules.n; i++) {
@@ -188,8 +189,14 @@ static void close_other_hosts(struct import *m, const struct kong_route *origina
     vec_push(&m->routes, r);
 }
 
-static void add_route(struct import *m, const json_t *source)
+static struct kong_route_context context_of(struct import *m)
 {
+    return (struct kong_route_context){m->file, m->method_names, &m->pool, m->report};
+}
+
+static void add_alternative(struct import *m, const json_t *source, json_t *alternative)
+{
+    const struct kong_route_context context = context_of(m);
     const char *own = kong_json_string(source, "name");
     if (own == NULL)
         own = kong_json_string(json_object_get(source, "service"), "name");
@@ -198,7 +205,7 @@ static void add_route(struct import *m, const json_t *source)
     if (!is_routed(m, r))
         return;
     json_t *policies = json_object();
-    kong_route_read(r, m->file, m->method_names, &m->pool, m->report);
+    kong_route_read(r, alternative, &context);
     link_service(m, r, policies);
     add_plugins(m, r, policies);
     if (r->service == NULL && !responds(policies)) { /* as Kong does */
@@ -217,6 +224,18 @@ static void add_route(struct import *m, const json_t *source)
         json_array_size(json_object_get(source, "snis")) > 0 &&
         kong_json_is_empty(json_object_get(source, "hosts")))
         close_other_hosts(m, r);
+}
+
+static void add_route(struct import *m, const json_t *source)
+{
+    json_t *alternatives =
+        kong_expression_alternatives(json_text_str(json_object_get(source, "expression")),
+                                     !json_is_false(json_object_get(source, "strip_path")));
+    if (alternatives == NULL)
+        add_alternative(m, source, NULL);
+    for (size_t i = 0; i < json_array_size(alternatives); i++)
+        add_alternative(m, source, json_array_get(alternatives, i));
+    json_decref(alternatives);
 }
 
 /* --- output --- */
@@ -243,7 +262,7 @@ static void add_callers(struct import *m, const char *ns)
 
 static void add_dependencies(struct import *m, const char *ns, const struct kong_claims *claims)
 {
-    json_t *services = json_object();
+    json_t *services = m->present;
     bool has_callers = false;
     for (size_t i = 0; i < claims->n; i++) {
         const struct kong_route *r = claims->v[i].route;
@@ -256,16 +275,18 @@ static void add_dependencies(struct import *m, const char *ns, const struct kong
             add(m, "services", ns, json_deep_copy(r->service));
         }
     }
-    if (has_callers)
+    if (has_callers && json_object_get(services, "") == NULL) {
+        (void)json_object_set_new(services, "", json_true());
         add_callers(m, ns);
-    json_decref(services);
+    }
 }
 
-/* own and general are route positions: of the namespace's hosts, and of the routes without
- * hosts. */
+/* own and hostless are route positions: of one group of hosts, and of the routes without hosts.
+ * hosts, unless NULL, is the list that limits the routes to that group. */
 static void fill_namespace(struct import *m, const char *ns, const json_t *own,
-                           const json_t *hostless)
+                           const json_t *hostless, json_t *hosts)
 {
+    const struct kong_route_context context = context_of(m);
     const json_t *lists[] = {own, hostless};
     struct kong_claims claims = {0};
     size_t i = 0;
@@ -274,9 +295,17 @@ static void fill_namespace(struct import *m, const char *ns, const json_t *own,
         json_array_foreach(lists[k], i, value)
             kong_priority_add(&claims, m->routes.v[json_integer_value(value)]);
     }
-    json_t *routes =
-        kong_namespace_routes(&claims, m->route_names, m->method_names, &m->pool, m->report);
-    json_array_foreach(routes, i, value) add(m, "routes", ns, json_incref(value));
+    if (!m->has_one_namespace) {
+        (void)json_object_clear(m->named);
+        (void)json_object_clear(m->present);
+    }
+    json_t *routes = kong_namespace_routes(&claims, m->route_names, m->named, &context);
+    json_array_foreach(routes, i, value)
+    {
+        if (hosts != NULL)
+            (void)json_object_set(value, "hosts", hosts);
+        add(m, "routes", ns, json_incref(value));
+    }
     add_dependencies(m, ns, &claims);
     json_decref(routes);
     vec_finish(&claims);
@@ -336,6 +365,16 @@ static const char *namespace_of(struct import *m, json_t *namespaces, const json
     if (json_array_size(own) == 0)
         return "default";
     char *key = json_dumps(own, JSON_COMPACT);
+    if (m->has_one_namespace) {
+        if (json_object_get(namespaces, key) == NULL) {
+            (void)json_object_set_new(namespaces, key, json_array());
+            fill_namespace(m, "default", own, hostless, json_object_get(namespaces, key));
+        }
+        (void)json_array_append(json_object_get(namespaces, key),
+                                json_object_get(domain, "pattern"));
+        free(key);
+        return "default";
+    }
     const char *ns = json_string_value(json_object_get(namespaces, key));
     if (ns == NULL) {
         const char *host = kong_json_string(domain, "name");
@@ -343,20 +382,51 @@ static const char *namespace_of(struct import *m, json_t *namespaces, const json
         (void)json_object_set_new(namespaces, key, json_string(ns));
         (void)json_array_append_new(json_object_get(m->result, "namespaces"),
                                     json_pack("{s:s}", "name", ns));
-        fill_namespace(m, ns, own, hostless);
+        fill_namespace(m, ns, own, hostless, NULL);
     }
     free(key);
     return ns;
 }
 
+static bool visit_limits(struct import *m, const json_t *positions, uint64_t group)
+{
+    bool spans = false;
+    for (size_t i = 0; i < json_array_size(positions); i++) {
+        const struct kong_route *r = m->routes.v[json_integer_value(json_array_get(positions, i))];
+        spans = kong_limits_visit(&m->limits, r, group) || spans;
+    }
+    return spans;
+}
+
+/* Returns true if a counter would span namespaces, and the field hosts can replace them. */
+static bool needs_one_namespace(struct import *m, const json_t *domains, const json_t *hostless)
+{
+    bool spans = visit_limits(m, hostless, 0);
+    for (size_t i = 0; i < json_array_size(domains); i++) {
+        const json_t *domain = json_array_get(domains, i);
+        const json_t *own = json_object_get(domain, "routes");
+        if (json_array_size(own) == 0)
+            continue;
+        if (route_match_check_host(json_text_str(json_object_get(domain, "pattern")), NULL) !=
+            ERR_OK)
+            return false;
+        char *key = json_dumps(own, JSON_COMPACT);
+        spans = visit_limits(m, own, str_hash(str_of(key))) || spans;
+        spans = spans || visit_limits(m, hostless, 1);
+        free(key);
+    }
+    return spans;
+}
+
 static void add_namespaces(struct import *m, const json_t *domains, const json_t *certificates,
                            const json_t *hostless)
 {
-    json_t *namespaces = json_object(); /* names, by the positions of their routes */
+    json_t *namespaces = json_object(); /* names or hosts, by the positions of their routes */
     const json_t *fallback = json_object_get(certificates, "*");
     bool default_has_domain = fallback != NULL;
     size_t i = 0;
     const json_t *domain = NULL;
+    m->has_one_namespace = needs_one_namespace(m, domains, hostless);
     json_array_foreach(domains, i, domain)
     {
         const char *ns = namespace_of(m, namespaces, domain, hostless);
@@ -365,7 +435,7 @@ static void add_namespaces(struct import *m, const json_t *domains, const json_t
         add_domain(m, ns, kong_json_string(domain, "name"), pattern,
                    kong_json_number(domain, "priority", 0), json_object_get(certificates, pattern));
     }
-    fill_namespace(m, "default", NULL, hostless);
+    fill_namespace(m, "default", NULL, hostless, NULL);
     if (default_has_domain) /* otherwise no other host would reach it */
         add_domain(m, "default", "others", "*", -1, fallback);
     json_decref(namespaces);
@@ -402,39 +472,56 @@ static bool group_by_host(struct import *m)
 
 /* --- final report --- */
 
-/* Kong has one counter per rate-limiting plugin. DGate has one per route. */
-static void report_shared_limits(struct import *m)
-{
-    json_t *counts = json_object();
-    for (size_t i = 0; i < m->limited.n; i++) {
-        const struct limited l = m->limited.v[i];
-        const struct kong_file_key key = kong_file_key(l.plugin, "");
-        const json_int_t count =
-            json_integer_value(json_object_get(counts, key.text)) + (json_int_t)l.route->copies;
-        (void)json_object_set_new(counts, key.text, json_integer(count));
-        if (count > 1) {
-            json_t *where = kong_plugins_describe(l.plugin, l.route->name);
-            kong_report_differs(m->report, json_string_value(where),
-                                "it applies to several routes, and each gets the full limit");
-            json_decref(where);
-        }
-    }
-    json_decref(counts);
-}
-
 static void report_summary(struct import *m)
 {
     for (size_t i = 0; i < m->routes.n; i++) {
         const struct kong_route *r = m->routes.v[i];
-        if (r->copies == 0 && !r->is_optional)
+        if (r->copies == NULL && !r->is_optional)
             kong_report_differs(m->report, r->where, "other routes take all its requests; skipped");
-        if (r->copies > 0 && r->is_optional) {
+        if (r->copies != NULL && r->is_optional) {
             kong_report_unsupported(m->report, r->where,
                                     "snis: other hosts get 503 where another route would serve its "
                                     "paths. Add hosts to the route");
         }
     }
-    report_shared_limits(m);
+}
+
+/* --- final changes --- */
+
+/* Appends copies of the route for the hosts that exceed its limits. */
+static void split_hosts(struct import *m, json_t *routes, json_t *route)
+{
+    json_t *hosts = json_incref(json_object_get(route, "hosts"));
+    const size_t fitting = ROUTE_MATCH_ENTRIES_MAX /
+                           json_array_size(json_object_get(route, "paths")) /
+                           json_array_size(json_object_get(route, "methods"));
+    const size_t chunk = fitting < FIELDS_LIST_MAX ? fitting : FIELDS_LIST_MAX;
+    json_t *part = route;
+    for (size_t i = 0; json_array_size(hosts) > chunk && i < json_array_size(hosts); i++) {
+        if (i > 0 && i % chunk == 0) {
+            const char *name = kong_names_reserve(m->route_names, kong_json_string(route, "name"));
+            part = json_copy(route);
+            (void)json_object_set_new(part, "name", json_string(name));
+            (void)json_array_append_new(routes, part);
+        }
+        if (i % chunk == 0)
+            (void)json_object_set_new(part, "hosts", json_array());
+        (void)json_array_append(json_object_get(part, "hosts"), json_array_get(hosts, i));
+    }
+    json_decref(hosts);
+}
+
+/* Without these fields, apply would keep the values of an earlier import. */
+static void complete_routes(struct import *m)
+{
+    json_t *routes = json_object_get(m->result, "routes");
+    json_t *empty =
+        json_pack("{s:[], s:{}, s:[], s:[]}", "hosts", "when", "rateWindows", "sharedLimits");
+    for (size_t i = 0; i < json_array_size(routes); i++) {
+        split_hosts(m, routes, json_array_get(routes, i));
+        (void)json_object_update_missing(json_array_get(routes, i), empty);
+    }
+    json_decref(empty);
 }
 
 static void drop_empty(json_t *result)
@@ -452,7 +539,9 @@ static void finish(struct import *m)
     for (size_t i = 0; i < m->routes.n; i++)
         kong_route_finish(m->routes.v[i]);
     vec_finish(&m->routes);
-    vec_finish(&m->limited);
+    kong_limits_finish(&m->limits);
+    json_decref(m->named);
+    json_decref(m->present);
     kong_consumers_finish(&m->callers);
     kong_regex_pool_finish(&m->pool);
     json_decref(m->route_names);
@@ -471,6 +560,8 @@ json_t *kong_import_convert(const struct kong_file *f, struct kong_report *repor
 {
     struct import m = {.file = f,
                        .report = report,
+                       .named = json_object(),
+                       .present = json_object(),
                        .route_names = json_object(),
                        .service_names = json_object(),
                        .namespace_names = json_object(),
@@ -491,6 +582,8 @@ json_t *kong_import_convert(const struct kong_file *f, struct kong_report *repor
     json_array_foreach(kong_file_list(f, "routes"), i, route) add_route(&m, route);
     if (group_by_host(&m)) {
         report_summary(&m);
+        kong_limits_share(&m.limits, json_object_get(m.result, "namespaces"), report);
+        complete_routes(&m);
         drop_empty(m.result);
         result = json_incref(m.result);
     } else {

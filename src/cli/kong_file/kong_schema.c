@@ -55,11 +55,11 @@ static const struct kong_schema_row route_rows[] = {
     {KONG_SCHEMA_LITERAL, "name expression", NULL},
     {KONG_SCHEMA_STRING, "path_handling", NULL},
     {KONG_SCHEMA_STRINGS, "protocols methods hosts snis", NULL},
-    {KONG_SCHEMA_NUMBER, "regex_priority", NULL},
+    {KONG_SCHEMA_NUMBER, "regex_priority priority", NULL},
     {KONG_SCHEMA_BOOL, "strip_path preserve_host", NULL},
     {KONG_SCHEMA_READ, "service paths headers sources destinations", NULL},
     {KONG_SCHEMA_HARMLESS,
-     METADATA " priority https_redirect_status_code request_buffering response_buffering", NULL},
+     METADATA " https_redirect_status_code request_buffering response_buffering", NULL},
     {KONG_SCHEMA_DEFAULT, "filter_chains", NULL},
     {0},
 };

@@ -157,7 +157,16 @@ void kong_regex_pool_finish(struct kong_regex_pool *pool)
         regexp_unref(pool->v[i]->rex);
     vec_finish(pool);
     json_decref(pool->positions);
+    json_decref(pool->kept);
     arena_finish(&pool->memory);
+}
+
+json_t *kong_regex_pool_keep(struct kong_regex_pool *pool, json_t *value)
+{
+    if (pool->kept == NULL)
+        pool->kept = json_array();
+    (void)json_array_append_new(pool->kept, value);
+    return value;
 }
 
 void *kong_regex_pool_alloc(struct kong_regex_pool *pool, size_t size)

@@ -37,6 +37,7 @@ struct kong_regex {
 struct kong_regex_pool {
     struct arena memory;
     json_t *positions; /* in v, by source */
+    json_t *kept;      /* see kong_regex_pool_keep() */
     VEC_OF(struct kong_regex *);
 };
 
@@ -45,6 +46,9 @@ void kong_regex_pool_finish(struct kong_regex_pool *pool);
 void *kong_regex_pool_alloc(struct kong_regex_pool *pool, size_t size);
 struct str kong_regex_pool_printf(struct kong_regex_pool *pool, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Takes ownership of value until the pool is finished, and returns it. */
+json_t *kong_regex_pool_keep(struct kong_regex_pool *pool, json_t *value);
 
 /* These return NULL if the result does not compile. */
 const struct kong_regex *kong_regex_get(struct kong_regex_pool *pool, struct str source);

@@ -163,6 +163,8 @@ void kong_consumers_add_route(struct kong_consumers *c, struct kong_target *t)
         c->limits_by_credential = true;
     else
         c->limits_by_consumer = true;
+    if (json_object_get(t->route, "rateWindows") != NULL) /* no credential can replace them */
+        seconds = 0;
     const bool is_first = c->routes++ == 0;
     c->only_route = is_first ? t->source : NULL;
     c->only_service = is_first || c->only_service == service ? service : NULL;

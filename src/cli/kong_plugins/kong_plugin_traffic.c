@@ -9,7 +9,7 @@
 #include "cli/kong_plugins/kong_json_schema.h"
 #include "codec/json/json.h"
 #include "model/policies.h"
-#include "model/rate.h"
+#include "model/rate_limits.h"
 
 enum { TEXT_SIZE = 2048 };
 
@@ -29,27 +29,34 @@ static void set_limit_by(struct kong_target *t, const json_t *config, const char
     } else if (strcmp(by, "header") == 0 && header != NULL) {
         (void)json_object_set_new(t->route, "limitBy", json_sprintf("header:%s", header));
     } else if (strcmp(by, "service") == 0) {
+        t->limits_by_service = true;
         (void)json_object_set_new(t->route, "limitBy", json_string("route"));
     } else if (strcmp(by, "ip") != 0) {
         kong_target_close(t, where, "limit_by %s cannot be translated", by);
     }
 }
 
-/* Keeps the shortest window in *ret. Another one is redundant if that limit cannot exhaust it. */
-static bool add_window(struct kong_plugin_traffic_limit *ret, json_int_t requests,
-                       json_int_t seconds)
+struct windows {
+    size_t n;
+    struct kong_plugin_traffic_limit v[RATE_LIMITS_WINDOWS_MAX];
+};
+
+/* A window is redundant if the first one cannot exhaust it. */
+static bool add_window(struct windows *all, json_int_t requests, json_int_t seconds)
 {
-    if (requests <= 0 || seconds <= 0)
+    const struct kong_plugin_traffic_limit *first = &all->v[0];
+    if (requests <= 0 || seconds <= 0 || seconds > 366 * S_PER_DAY)
         return false;
-    if (ret->requests == 0) {
-        *ret = (struct kong_plugin_traffic_limit){requests, seconds};
+    if (all->n > 0 && seconds >= first->seconds &&
+        requests / ((seconds + first->seconds - 1) / first->seconds) >= first->requests)
         return true;
-    }
-    return seconds >= ret->seconds &&
-           requests / ((seconds + ret->seconds - 1) / ret->seconds) >= ret->requests;
+    if (all->n == RATE_LIMITS_WINDOWS_MAX || requests > RATE_REQUESTS_MAX)
+        return false;
+    all->v[all->n++] = (struct kong_plugin_traffic_limit){requests, seconds};
+    return true;
 }
 
-bool kong_plugin_traffic_limit(const json_t *config, struct kong_plugin_traffic_limit *ret)
+static bool read_windows(const json_t *config, struct windows *ret)
 {
     static const struct {
         const char *name;
@@ -63,18 +70,24 @@ bool kong_plugin_traffic_limit(const json_t *config, struct kong_plugin_traffic_
     const json_t *limits = json_object_get(config, "limit"); /* rate-limiting-advanced */
     const json_t *sizes = json_object_get(config, "window_size");
     bool ok = json_array_size(limits) == json_array_size(sizes);
-    *ret = (struct kong_plugin_traffic_limit){0};
+    *ret = (struct windows){0};
     for (size_t i = 0; ok && i < json_array_size(limits); i++) {
-        const json_int_t seconds = json_integer_value(json_array_get(sizes, i));
-        ok = seconds <= INT32_MAX &&
-             add_window(ret, json_integer_value(json_array_get(limits, i)), seconds);
+        ok = add_window(ret, json_integer_value(json_array_get(limits, i)),
+                        json_integer_value(json_array_get(sizes, i)));
     }
     for (size_t i = 0; ok && i < ARRAY_LEN(windows); i++) {
         if (json_is_number(json_object_get(config, windows[i].name)))
             ok = add_window(ret, kong_json_number(config, windows[i].name, 0), windows[i].seconds);
     }
-    return ok && ret->requests > 0 && ret->requests <= RATE_REQUESTS_MAX &&
-           ret->seconds <= S_PER_DAY;
+    return ok && ret->n > 0;
+}
+
+bool kong_plugin_traffic_limit(const json_t *config, struct kong_plugin_traffic_limit *ret)
+{
+    struct windows all;
+    const bool ok = read_windows(config, &all);
+    *ret = all.v[0];
+    return ok && all.n == 1 && ret->seconds <= S_PER_DAY;
 }
 
 void kong_plugin_traffic_set_limit(json_t *route, struct kong_plugin_traffic_limit limit)
@@ -88,14 +101,30 @@ void kong_plugin_traffic_set_limit(json_t *route, struct kong_plugin_traffic_lim
 void kong_plugin_traffic_rate(struct kong_target *t, const json_t *config, const char *where)
 {
     struct kong_plugin_traffic_limit limit;
-    if (t->rate_seconds > 0 || !kong_plugin_traffic_limit(config, &limit)) {
-        kong_target_close(t, where,
-                          "a route supports one limit, of at most %d requests and one day",
-                          RATE_REQUESTS_MAX);
+    struct windows all;
+    if (t->rate_seconds > 0) {
+        kong_target_close(t, where, "a route supports one rate-limiting plugin");
         return;
     }
-    t->rate_seconds = limit.seconds;
-    kong_plugin_traffic_set_limit(t->route, limit);
+    if (!read_windows(config, &all)) {
+        kong_target_close(t, where,
+                          "a limit needs 1 to %d windows, of at most %d requests and one year",
+                          RATE_LIMITS_WINDOWS_MAX, RATE_REQUESTS_MAX);
+        return;
+    }
+    t->rate_seconds = all.v[0].seconds;
+    t->rate_windows = json_array();
+    for (size_t i = 0; i < all.n; i++) {
+        (void)json_array_append_new(
+            t->rate_windows,
+            json_sprintf("%lld/%llds", (long long)all.v[i].requests, (long long)all.v[i].seconds));
+    }
+    if (kong_plugin_traffic_limit(config, &limit))
+        kong_plugin_traffic_set_limit(t->route, limit);
+    else
+        (void)json_object_set(t->route, "rateWindows", t->rate_windows);
+    if (!json_is_true(json_object_get(config, "hide_client_headers")))
+        (void)json_object_set_new(t->route, "rateHeaders", json_string("kong"));
     set_limit_by(t, config, where);
 }
 
@@ -251,7 +280,8 @@ static void report_set_semantics(const struct kong_target *t, const json_t *conf
 /* Converts "/api/$(uri_captures['id'])" to "/api/{id}". */
 static void set_path(struct kong_target *t, const char *uri, const char *where)
 {
-    static const char *const marks[] = {"$(uri_captures[\"", "$(uri_captures['", "$(uri_captures."};
+    static const char *const marks[] = {"$(uri_captures[\"", "$(uri_captures['", "$(uri_captures.",
+                                        "$(uri_captures["};
     char path[TEXT_SIZE];
     size_t n = 0;
     const bool is_plain = strpbrk(uri, "{}?") == NULL;

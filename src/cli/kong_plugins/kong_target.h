@@ -13,8 +13,10 @@ struct kong_target {
     json_t *policies; /* of the DGate route */
     const char *name; /* of the DGate route */
     struct kong_report *report;
-    const json_t *rate_plugin; /* the plugin that set rateLimit */
-    json_int_t rate_seconds;   /* period of that limit; 0: there is none */
+    const json_t *rate_plugin; /* the plugin that set rateLimit or rateWindows */
+    json_t *rate_windows;      /* its windows, as in rateWindows; the caller frees them */
+    json_int_t rate_seconds;   /* period of the first one; 0: there is none */
+    bool limits_by_service;    /* Kong has one counter for each service */
     bool limits_by_credential; /* Kong counts each credential of a consumer separately */
     bool has_callers;          /* the route needs the credentials collection */
     bool has_auth;

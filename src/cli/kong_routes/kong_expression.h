@@ -10,4 +10,9 @@
  * matches the expression meets these conditions. */
 json_t *kong_expression_bounds(struct str expression);
 
+/* Returns a new list of alternatives that together match the same requests, or NULL if the
+ * expression is not of a supported form. Each has those members, and "when". strips is the route's
+ * strip_path, which needs a path that matches from the start. */
+json_t *kong_expression_alternatives(struct str expression, bool strips);
+
 #endif

@@ -1,11 +1,18 @@
 #include "cli/kong_routes/kong_namespace.h"
 
+#include <inttypes.h>
+
 #include "base/mem.h"
 #include "cli/kong_file/kong_json.h"
+#include "cli/kong_routes/kong_choices.h"
 #include "cli/kong_routes/kong_names.h"
 #include "cli/kong_routes/kong_path_variants.h"
+#include "cli/kong_routes/kong_region.h"
 #include "codec/json/json.h"
-#include "model/fields.h"
+#include "model/route_match.h"
+
+/* Paths per route. With 30 methods, that stays within the limit for routes with conditions. */
+enum { PATHS_MAX = 128 };
 
 struct builder {
     struct kong_regex_pool *pool;
@@ -57,41 +64,57 @@ static json_t *add_copy(const struct builder *s, struct kong_route *source, unsi
     }
     if (is_closed)
         kong_namespace_close(route);
-    source->copies++;
+    if (source->copies == NULL)
+        source->copies = json_array();
+    (void)json_array_append(source->copies, route);
     return route;
 }
 
 static bool can_add_path(const json_t *route)
 {
-    return route != NULL && json_array_size(json_object_get(route, "paths")) < FIELDS_LIST_MAX;
+    return route != NULL && json_array_size(json_object_get(route, "paths")) < PATHS_MAX;
+}
+
+/* Returns false if the claim must be closed. */
+static bool find_target(const struct builder *s, const struct kong_claim *c,
+                        struct kong_route_target *ret)
+{
+    if (c->form != NULL) {
+        *ret = (struct kong_route_target){c->form->strips, c->form->rewrite};
+        return true;
+    }
+    if (!kong_route_target(c->route, c->rule, c->pattern, s->pool, ret)) {
+        kong_report_unsupported(
+            s->report, c->route->where,
+            "replace.uri uses a capture that the path does not have; %s is closed (503)",
+            c->pattern->text.p);
+        ret->rewrite = (struct str){0};
+        return false;
+    }
+    const struct kong_pattern *own = c->rule->path.pattern;
+    const struct kong_regex *last = own->v[own->n - 1].regex;
+    if (c->route->strips && last != NULL && last->head != NULL && !c->rule->path.matches_rest) {
+        kong_report_differs(s->report, c->route->where,
+                            "strip_path removes the whole segment in which the expression ends");
+    }
+    return true;
 }
 
 static void add_path(const struct builder *s, const struct kong_claim *c, unsigned methods)
 {
     struct kong_route_target target = {.strips = c->route->strips};
-    bool is_closed = c->is_closed;
-    if (!is_closed && !kong_route_target(c->route, c->rule, c->pattern, s->pool, &target)) {
-        kong_report_unsupported(
-            s->report, c->route->where,
-            "replace.uri uses a capture that is not a whole segment of the path; %s "
-            "is closed (503)",
-            c->pattern->text.p);
-        target.rewrite = (struct str){0};
-        is_closed = true;
-    }
-    const struct kong_pattern *own = c->rule->path.pattern;
-    const struct kong_regex *last = own->v[own->n - 1].regex;
-    if (!is_closed && c->route->strips && last != NULL && last->head != NULL &&
-        !c->rule->path.matches_rest) {
-        kong_report_differs(s->report, c->route->where,
-                            "strip_path removes the whole segment in which the expression ends");
-    }
-    const struct str group =
-        kong_regex_pool_printf(s->pool, "%s%x %d %d %.*s", kong_file_key(c->route, "").text,
-                               methods, is_closed, target.strips, STR_ARG(target.rewrite));
+    const bool is_closed = c->is_closed || !find_target(s, c, &target);
+    const struct str group = kong_regex_pool_printf(
+        s->pool, "%s%x %d %d %s %" PRIx64 " %.*s", kong_file_key(c->route, "").text, methods,
+        is_closed, target.strips, c->order != NULL ? c->order : "", route_match_digest(c->when),
+        STR_ARG(target.rewrite));
     json_t *route = json_object_get(s->groups, group.p);
     if (!can_add_path(route)) {
         route = add_copy(s, c->route, methods, &target, is_closed);
+        if (c->when != NULL)
+            (void)json_object_set(route, "when", c->when);
+        if (c->order != NULL)
+            (void)json_object_set_new(route, "order", json_string(c->order));
         (void)json_object_set_nocheck(s->groups, group.p, route);
     }
     (void)json_array_append_new(json_object_get(route, "paths"),
@@ -103,6 +126,7 @@ static void add_path(const struct builder *s, const struct kong_claim *c, unsign
 /* The claim that gets each method of a pattern. The last one is for unlisted methods. */
 struct owners {
     const struct kong_claim *of[KONG_METHODS_NAMES + 1];
+    bool has_conditions; /* some claim has them, so kong_choices.h applies instead */
 };
 
 static bool is_live(const struct kong_claim *c)
@@ -123,6 +147,7 @@ static void find_owners(const struct kong_claims *claims, struct owners *owners,
         if (position == NULL)
             (void)json_object_set_new_nocheck(positions, c->pattern->key.p,
                                               json_integer((json_int_t)i));
+        owners[first[i]].has_conditions = owners[first[i]].has_conditions || c->when != NULL;
         for (size_t k = 0; k <= KONG_METHODS_NAMES; k++) {
             const struct kong_claim **owner = &owners[first[i]].of[k];
             if ((c->methods >> k & 1) != 0 &&
@@ -151,6 +176,21 @@ static void add_claim(const struct builder *s, const struct kong_claim *c,
         add_path(s, c, KONG_METHODS_HEAD);
 }
 
+/* Adds all claims of the pattern whose first claim is at. */
+static void add_choices(const struct builder *s, const struct kong_claims *claims,
+                        const size_t *first, size_t at)
+{
+    struct kong_claims choices = {0};
+    for (size_t i = at; i < claims->n; i++) {
+        if (first[i] == at && is_live(&claims->v[i]))
+            vec_push(&choices, claims->v[i]);
+    }
+    kong_choices_resolve(&choices, s->pool, s->report);
+    for (size_t i = choices.n; i > 0; i--)
+        add_path(s, &choices.v[i - 1], choices.v[i - 1].methods);
+    vec_finish(&choices);
+}
+
 /* --- other spellings --- */
 
 /* Takes ownership of patterns, whose format is described in
@@ -167,11 +207,14 @@ static void add_spellings(const struct builder *s, json_t *patterns, const char 
     json_object_foreach(patterns, key, entry)
     {
         const unsigned methods = (unsigned)json_integer_value(json_array_get(entry, 1));
-        const char *group = kong_regex_pool_printf(s->pool, "%x", methods).p;
+        const bool is_regex = key[0] == '~';
+        const char *group = kong_regex_pool_printf(s->pool, "%x %d", methods, is_regex).p;
         json_t *route = json_object_get(by_methods, group);
         if (!can_add_path(route)) {
             route = add_route(s, kong_names_reserve(s->names, name), methods);
             (void)json_object_set_nocheck(by_methods, group, route);
+            if (is_regex)
+                (void)json_object_set_new(route, "order", json_string("0"));
             (void)json_object_set_new(route, "policies",
                                       json_pack("{s:o}", "respond", create_response(error)));
         }
@@ -181,37 +224,48 @@ static void add_spellings(const struct builder *s, json_t *patterns, const char 
     json_decref(patterns);
 }
 
-json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names, const json_t *method_names,
-                              struct kong_regex_pool *pool, struct kong_report *report)
+static json_t *with_more(json_t *patterns, json_t *more)
 {
+    (void)json_object_update_new(patterns, more);
+    return patterns;
+}
+
+json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names, json_t *named,
+                              const struct kong_route_context *context)
+{
+    struct kong_regex_pool *pool = context->pool;
     const struct builder s = {.pool = pool,
-                              .report = report,
+                              .report = context->report,
                               .names = names,
-                              .method_names = method_names,
+                              .method_names = context->method_names,
                               .routes = json_array(),
                               .groups = json_object(),
-                              .named = json_object()};
-    kong_priority_resolve(claims, pool, report);
+                              .named = named};
+    json_t *slashes = json_object();
+    json_t *encodings = json_object();
+    kong_region_resolve(claims, pool, s.report, slashes, encodings);
+    kong_choices_assign_orders(claims, pool);
     struct owners *owners = mem_calloc(claims->n + 1, sizeof(*owners));
     size_t *first = mem_calloc(claims->n + 1, sizeof(*first));
     find_owners(claims, owners, first);
     for (size_t i = 0; i < claims->n; i++) {
         const struct kong_claim *c = &claims->v[i];
-        if (is_live(c))
+        if (is_live(c) && !owners[first[i]].has_conditions)
             add_claim(&s, c, &owners[first[i]]);
+        else if (is_live(c) && first[i] == i)
+            add_choices(&s, claims, first, i);
     }
-    add_spellings(&s, kong_path_variants_slashes(claims, pool), "repeated-slashes",
-                  "path has repeated slashes",
+    add_spellings(&s, with_more(kong_path_variants_slashes(claims, pool), slashes),
+                  "repeated-slashes", "path has repeated slashes",
                   "Kong merges slashes, so paths such as //admin get 503 where they could bypass a "
                   "guard. Set proxy.merge_slashes to serve them");
-    add_spellings(&s, kong_path_variants_encodings(claims, pool), "encoded-characters",
-                  "path has percent-encoded characters",
+    add_spellings(&s, with_more(kong_path_variants_encodings(claims, pool), encodings),
+                  "encoded-characters", "path has percent-encoded characters",
                   "Kong decodes paths and its \\d and \\w match Unicode, so paths such as "
                   "/users/jos%C3%A9 get 503 where they could bypass a guard. Write [^/]+ to serve "
                   "them, or [0-9] for ASCII only");
     free(owners);
     free(first);
     json_decref(s.groups);
-    json_decref(s.named);
     return s.routes;
 }

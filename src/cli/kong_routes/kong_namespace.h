@@ -5,11 +5,11 @@
 
 #include "cli/kong_routes/kong_priority.h"
 
-/* Returns a new list of routes without a namespace; no two share a pattern and a method. One Kong
- * route can become several, whose extra names are reserved in names
- * (cli/kong_routes/kong_names.h). */
-json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names, const json_t *method_names,
-                              struct kong_regex_pool *pool, struct kong_report *report);
+/* Returns a new list of routes without a namespace; no two conflict. One Kong route can become
+ * several, whose extra names are reserved in names (cli/kong_routes/kong_names.h). named has, as
+ * keys, the Kong routes whose own name the namespace already uses. */
+json_t *kong_namespace_routes(struct kong_claims *claims, json_t *names, json_t *named,
+                              const struct kong_route_context *context);
 
 /* Makes a route with these fields respond with 503. */
 void kong_namespace_close(json_t *fields);

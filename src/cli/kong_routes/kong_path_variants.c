@@ -102,9 +102,8 @@ static bool matches_encoded(struct kong_regex_pool *pool, const struct kong_rege
     return takes;
 }
 
-/* Returns an expression that also matches the segments which r matches only after decoding: r
- * itself if there are none, NULL if it would be too long. */
-static const struct kong_regex *widen(struct kong_regex_pool *pool, const struct kong_regex *r)
+const struct kong_regex *kong_path_variants_widen(struct kong_regex_pool *pool,
+                                                  const struct kong_regex *r)
 {
     struct buf out;
     struct buf more;
@@ -143,7 +142,8 @@ static void add_encoded_at(json_t *all, const struct kong_claim *c, struct kong_
     const struct kong_pattern *p = c->pattern;
     const struct kong_regex *original = p->v[at].regex;
     struct kong_segment v[KONG_PATTERN_SEGMENTS_MAX];
-    const struct kong_regex *wide = original != NULL ? widen(pool, original) : NULL;
+    const struct kong_regex *wide =
+        original != NULL ? kong_path_variants_widen(pool, original) : NULL;
     if (wide == original)
         return;
     memcpy(v, p->v, p->n * sizeof(v[0]));
@@ -151,7 +151,7 @@ static void add_encoded_at(json_t *all, const struct kong_claim *c, struct kong_
     bool fits = v[at].regex != NULL;
     for (size_t i = at + 1; fits && i < p->n; i++) {
         if (v[i].regex != NULL)
-            fits = (v[i].regex = widen(pool, v[i].regex)) != NULL;
+            fits = (v[i].regex = kong_path_variants_widen(pool, v[i].regex)) != NULL;
     }
     if (fits && add(all, c, kong_pattern_create(pool, v, p->n, p->end)))
         return;

@@ -12,4 +12,9 @@ json_t *kong_path_variants_slashes(const struct kong_claims *claims, struct kong
 json_t *kong_path_variants_encodings(const struct kong_claims *claims,
                                      struct kong_regex_pool *pool);
 
+/* Returns an expression that also matches the text which r matches only after decoding: r itself if
+ * there is none, NULL if it would be too long. */
+const struct kong_regex *kong_path_variants_widen(struct kong_regex_pool *pool,
+                                                  const struct kong_regex *r);
+
 #endif

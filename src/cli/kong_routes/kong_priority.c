@@ -1,11 +1,13 @@
 /* Each pair of overlapping claims, including added ones, is resolved once. Afterwards the claim
  * that the router picks for a request has the highest priority, has the same guards as that one, or
- * is closed. */
+ * is closed. kong_choices.c orders the claims that have the same pattern and different conditions. */
 #include "cli/kong_routes/kong_priority.h"
 
 #include <inttypes.h>
 
 #include "cli/kong_paths/kong_trie.h"
+#include "cli/kong_routes/kong_when.h"
+#include "model/route_match.h"
 
 /* Limits for one namespace: a base, plus an amount per pattern. */
 enum { STEPS_BASE = 2000000, STEPS_EACH = 500, ADDED_BASE = 500, ADDED_EACH = 10 };
@@ -27,6 +29,7 @@ void kong_priority_add(struct kong_claims *claims, struct kong_route *route)
         const struct kong_claim claim = {.route = route,
                                          .rule = rule,
                                          .pattern = rule->path.pattern,
+                                         .when = route->when,
                                          .methods = route->methods,
                                          .is_closed = route->is_closed || rule->is_closed,
                                          .is_dormant =
@@ -76,8 +79,9 @@ static const struct kong_rule *origin_of(const struct kong_rule *rule)
 static void add_claim(struct resolver *r, struct kong_claim c, const struct kong_pattern *pattern)
 {
     const struct str key = kong_regex_pool_printf(
-        r->pool, "%s%" PRIx64 " %d %d %s", kong_file_key(origin_of(c.rule), "").text, c.rule->rank,
-        c.rule->promoted != NULL, c.is_closed, pattern->key.p);
+        r->pool, "%s%" PRIx64 " %d %d %" PRIx64 " %s", kong_file_key(origin_of(c.rule), "").text,
+        c.rule->rank, c.rule->promoted != NULL, c.is_closed, route_match_digest(c.when),
+        pattern->key.p);
     const unsigned existing = (unsigned)json_integer_value(json_object_get(r->added, key.p));
     if ((c.methods & ~existing) == 0)
         return;
@@ -126,14 +130,7 @@ static void enforce(struct resolver *r, size_t winner_at, size_t loser_at, unsig
     if (kong_pattern_compare(winner.pattern, loser.pattern) <= 0 ||
         (winner.is_closed && loser.is_closed) || add_shared(r, winner, loser.pattern))
         return;
-    if (loses_guard) {
-        close_claim(r, &r->claims->v[loser_at],
-                    "no pattern separates its requests from those of route ", winner.route->name);
-    } else if (!loser.is_closed) {
-        kong_report_differs(r->report, loser.route->where,
-                            "%s can take requests that Kong gives to route %s",
-                            loser.pattern->text.p, winner.route->name);
-    }
+    r->claims->v[winner_at].needs_expression = true;
 }
 
 /* A GET route also serves HEAD here. In Kong it does not. */
@@ -160,7 +157,8 @@ static void report_tie(const struct resolver *r, const struct kong_claim *winner
     if (!is_original(winner) || !is_original(loser) ||
         winner->route->source == loser->route->source)
         return;
-    if (str_eq(winner->pattern->key, loser->pattern->key)) {
+    if (str_eq(winner->pattern->key, loser->pattern->key) &&
+        kong_when_implies(loser->when, winner->when)) {
         const bool is_whole = (loser->methods & ~winner->methods) == 0;
         kong_report_unsupported(r->report, loser->route->where,
                                 "route %s has the same path and method; skipped%s",
@@ -195,22 +193,21 @@ static void promote(struct resolver *r, size_t high_at, size_t low_at)
     rule->rank = high.rule->rank;
     low.rule = rule;
     low.methods &= high.methods;
-    if (!add_shared(r, low, high.pattern)) {
-        close_claim(r, &r->claims->v[high_at],
-                    "no pattern separates its requests from those of route ", low.route->name);
-    }
+    if (high.when != NULL)
+        low.when = kong_regex_pool_keep(r->pool, kong_when_merge(low.when, high.when));
+    if (!add_shared(r, low, high.pattern))
+        r->claims->v[high_at].needs_expression = true;
 }
 
-/* Warns if the assumed order serves requests that the strict order, or Kong before 3.3, guards. */
-static void report_strict_order(const struct resolver *r, const struct kong_claim *high,
-                                const struct kong_claim *low)
+void kong_priority_report_orders(struct kong_report *report, const struct kong_claim *high,
+                                 const struct kong_claim *low)
 {
     const bool is_disputed = low->rule->strict_rank > high->rule->strict_rank ||
                              (low->rule->route_rank > high->rule->route_rank &&
                               low->rule->route_rank > high->rule->rank);
     if (high->rule->strict_rank != 0 && is_disputed && high->rule->promoted == NULL &&
         low->rule->promoted == NULL && kong_priority_loses_guard(low, high)) {
-        kong_report_differs(r->report, high->route->where,
+        kong_report_differs(report, high->route->where,
                             "it takes requests from the guarded route %s, as in Kong's default "
                             "order; if your Kong uses another order, import with --route-order",
                             low->route->name);
@@ -235,11 +232,12 @@ static void resolve_overlap(struct resolver *r, size_t high_at, size_t low_at)
     const unsigned methods = high->methods & low->methods;
     const bool is_disputed = low->rule->other_rank > high->rule->other_rank;
     if (!is_disputed)
-        report_strict_order(r, high, low);
+        kong_priority_report_orders(r->report, high, low);
     /* A guard that the other order may need must be resolved against the remaining claims. */
     const bool is_covered = methods == low->methods &&
                             (!is_disputed || strictness_of(low) == KONG_ROUTE_OPEN) &&
-                            kong_pattern_covers(high->pattern, low->pattern);
+                            kong_pattern_covers(high->pattern, low->pattern) &&
+                            kong_when_implies(low->when, high->when);
     if (is_disputed)
         promote(r, high_at, low_at); /* high and low are no longer valid */
     if (is_covered)
@@ -248,7 +246,7 @@ static void resolve_overlap(struct resolver *r, size_t high_at, size_t low_at)
         enforce(r, high_at, low_at, methods);
 }
 
-static unsigned served_methods(const struct kong_claim *c)
+unsigned kong_priority_served_methods(const struct kong_claim *c)
 {
     return c->methods | ((c->methods & KONG_METHODS_GET) != 0 ? KONG_METHODS_HEAD : 0);
 }
@@ -261,10 +259,10 @@ static void activate(struct resolver *r, size_t at, const struct kong_claim *oth
         (c->route != other->route || (c->route->strips && !c->rule->is_closed)) &&
         (kong_priority_loses_guard(c, other) ||
          ((c->methods & other->methods) != 0 && kong_priority_compare(c, other) > 0));
-    const bool is_outranked = (c->methods & ~other->methods) == 0 &&
-                              kong_priority_compare(c, other) < 0 &&
-                              c->rule->other_rank <= other->rule->other_rank &&
-                              c->rule->old_rank <= other->rule->old_rank;
+    const bool is_outranked =
+        (c->methods & ~other->methods) == 0 && kong_priority_compare(c, other) < 0 &&
+        c->rule->other_rank <= other->rule->other_rank &&
+        c->rule->old_rank <= other->rule->old_rank && kong_when_implies(c->when, other->when);
     if (is_rival && !is_outranked) {
         c->is_dormant = false;
         vec_push(&r->queue, at);
@@ -276,8 +274,8 @@ static void resolve_pair(struct resolver *r, size_t a_at, size_t b_at)
     const struct kong_claim a = r->claims->v[a_at];
     const struct kong_claim b = r->claims->v[b_at];
     if (a.rule == b.rule || b.is_shadowed || (a.is_dormant && b.is_dormant) ||
-        (served_methods(&a) & served_methods(&b)) == 0 ||
-        !kong_pattern_overlaps(a.pattern, b.pattern))
+        (kong_priority_served_methods(&a) & kong_priority_served_methods(&b)) == 0 ||
+        kong_when_excludes(a.when, b.when) || !kong_pattern_overlaps(a.pattern, b.pattern))
         return;
     if (a.is_dormant || b.is_dormant) {
         activate(r, a.is_dormant ? a_at : b_at, a.is_dormant ? &b : &a);

@@ -2,7 +2,7 @@
  *
  * Kong ranks routes by their conditions; DGate takes the most specific pattern. Where the two
  * disagree, Kong's winner gets the shared requests as a pattern of its own. If no pattern can
- * express them and the winner has a guard, the loser's pattern is closed. */
+ * express them, the winner needs an expression (kong_region.h). */
 #ifndef CLI_KONG_ROUTES_KONG_PRIORITY_H
 #define CLI_KONG_ROUTES_KONG_PRIORITY_H
 
@@ -13,12 +13,17 @@ struct kong_claim {
     struct kong_route *route;
     const struct kong_rule *rule;
     const struct kong_pattern *pattern; /* the rule's, or a part of it */
+    /* Not NULL for an expression. Its pattern then has only a text and a key. */
+    const struct kong_whole_form *form;
+    json_t *when;      /* the route's, or more */
+    const char *order; /* set by kong_choices_assign_orders(); NULL: it needs none */
     unsigned methods;
     bool is_closed;
     bool is_dormant;   /* an optional pattern that no other route would take */
     bool is_shadowed;  /* a claim of higher priority has all its requests */
     bool is_contested; /* it has a guard that an overlapping claim lacks */
     bool is_indexed;
+    bool needs_expression; /* no pattern can give it all its requests */
 };
 
 struct kong_claims {
@@ -38,5 +43,12 @@ int kong_priority_compare(const struct kong_claim *a, const struct kong_claim *b
 
 /* Returns true if a guard is lost when substitute serves a request that belongs to owner. */
 bool kong_priority_loses_guard(const struct kong_claim *owner, const struct kong_claim *substitute);
+
+/* Notes it if the assumed order serves requests that another order of Kong guards. */
+void kong_priority_report_orders(struct kong_report *report, const struct kong_claim *high,
+                                 const struct kong_claim *low);
+
+/* Returns the claim's methods, and HEAD with GET. */
+unsigned kong_priority_served_methods(const struct kong_claim *c);
 
 #endif

@@ -7,14 +7,15 @@
 #include "cli/kong_file/kong_schema.h"
 #include "cli/kong_routes/kong_expression.h"
 #include "cli/kong_routes/kong_hosts.h"
+#include "cli/kong_routes/kong_when.h"
 #include "codec/json/json.h"
 
 enum { TEMPLATE_MAX = 2048, LENGTH_MAX = 0x7FFFF, HEADERS_MAX = 255 };
 
-/* Segments that a wide parameter may span. Its patterns can all overlap, so a large file gets 1. */
-enum { WIDE_SEGMENTS_MAX = 4, WIDE_ROUTES_MAX = 300 };
-
 #define RANK_UNKNOWN UINT64_MAX
+/* An expression outranks all other routes; its priority has 46 bits. */
+#define RANK_EXPRESSION (UINT64_C(0xFF) << 56)
+#define PRIORITY_MAX    ((UINT64_C(1) << 46) - 1)
 
 struct reader {
     struct kong_route *route;
@@ -23,6 +24,7 @@ struct reader {
     struct kong_report *report;
     json_t *conditions; /* paths, hosts and methods as lists */
     bool is_rank_known;
+    bool is_expression;  /* conditions has an alternative of the route's expression */
     uint64_t paths_rank; /* of all paths together */
 };
 
@@ -96,6 +98,12 @@ static uint64_t rank_path(const struct reader *r, struct str path, bool is_regex
  * kong/router/transform.lua), so plain hosts and regular expressions come first. */
 static void set_ranks(const struct reader *r, struct kong_rule *rule, uint64_t strict)
 {
+    if (r->is_expression && strict != RANK_UNKNOWN) {
+        const json_int_t priority = kong_json_number(r->route->source, "priority", 0);
+        rule->rank = RANK_EXPRESSION | clamp(priority > 0 ? (uint64_t)priority : 0, PRIORITY_MAX);
+        rule->other_rank = rule->rank;
+        return;
+    }
     const uint64_t weight = strict >> 61;
     const uint64_t plain = strict >> 60 & 1;
     const uint64_t headers = strict >> 52 & HEADERS_MAX;
@@ -139,71 +147,6 @@ static void push_rules(const struct reader *r, struct kong_rule rule, struct kon
     vec_finish(paths);
 }
 
-#define WIDE_PARAMETER ">\\S+)"
-
-/* Adds the paths in which the wide parameter at offset chosen has that many segments, and each
- * other one has one. Returns false if they have no pattern. */
-static bool add_narrowed(const struct reader *r, struct kong_rule rule, struct str regex,
-                         size_t chosen, size_t segments)
-{
-    const struct str wide = STR(WIDE_PARAMETER);
-    struct kong_paths paths = {0};
-    struct buf text;
-    bool ok = true;
-    buf_init(&text, 2 * regex.len + segments * sizeof("/[^/]+"));
-    for (size_t at = 0; ok && at < regex.len;) {
-        const bool is_wide = str_starts(str_skip(regex, at), wide);
-        ok = buf_add(&text, is_wide ? STR(">[^/]+") : str_slice(regex, at, at + 1));
-        for (size_t i = 1; ok && at == chosen && i < segments; i++)
-            ok = buf_add(&text, STR("/[^/]+"));
-        ok = ok && (!is_wide || buf_add(&text, STR(")")));
-        at += is_wide ? wide.len : 1;
-    }
-    ok = ok && kong_path_add(r->pool, &paths,
-                             kong_regex_pool_printf(r->pool, "%s", buf_cstr(&text)), true);
-    buf_finish(&text);
-    push_rules(r, rule, &paths);
-    return ok;
-}
-
-static struct kong_rule one_rank_lower(struct kong_rule rule)
-{
-    return (struct kong_rule){
-        .rank = rule.rank - 1, .other_rank = rule.other_rank - 1, .old_rank = rule.old_rank};
-}
-
-/* Older Insomnia versions write a path parameter as "(?<id>\S+)", which also matches slashes. The
- * route gets the paths with one segment per parameter and, one rank lower, those in which one
- * parameter has a few. The others are closed where another route would serve them. Returns false
- * if the expression is not of that kind. */
-static bool add_wide_parameters(const struct reader *r, struct kong_rule rule, struct str regex)
-{
-    const struct str wide = STR(WIDE_PARAMETER);
-    const bool is_small = json_array_size(kong_file_list(r->file, "routes")) <= WIDE_ROUTES_MAX;
-    const size_t segments_max = is_small ? WIDE_SEGMENTS_MAX : 1;
-    struct kong_paths paths = {0};
-    if (!str_contains(regex, wide) || !add_narrowed(r, rule, regex, SIZE_MAX, 1))
-        return false;
-    rule = one_rank_lower(rule);
-    for (size_t at = 0; at < regex.len; at++) {
-        for (size_t n = 2; n <= segments_max && str_starts(str_skip(regex, at), wide); n++)
-            (void)add_narrowed(r, rule, regex, at, n);
-    }
-    kong_path_add_cover(r->pool, &paths, regex, true);
-    for (size_t i = 0; i < paths.n; i++)
-        paths.v[i].is_optional = true;
-    kong_report_unsupported(
-        r->report, r->route->where,
-        "path %.*s: each parameter matches one segment%s; the rest of %s is closed (503) where a "
-        "route of lower priority would serve it. Write [^/]+ for \\S+",
-        STR_ARG(regex), is_small ? ", or one of them up to four" : "",
-        paths.v[paths.n - 1].pattern->text.p);
-    rule = one_rank_lower(rule);
-    rule.is_closed = true;
-    push_rules(r, rule, &paths);
-    return true;
-}
-
 static void add_path(const struct reader *r, struct kong_rule rule, struct str path, bool is_regex)
 {
     struct kong_paths paths = {0};
@@ -217,14 +160,20 @@ static void add_path(const struct reader *r, struct kong_rule rule, struct str p
     else if (rule.strict_rank != 0)
         rule.route_rank = whole.rank;
     const bool is_added = placeholder.len == 0 && kong_path_add(r->pool, &paths, path, is_regex);
-    if (!is_added && is_known && is_regex && add_wide_parameters(r, rule, path))
-        return;
-    rule.is_closed = !is_added;
-    if (rule.is_closed) {
+    struct kong_whole_source *source = kong_regex_pool_alloc(r->pool, sizeof(*source));
+    struct kong_whole unused;
+    *source = (struct kong_whole_source){.text = path, .is_regex = is_regex};
+    source->lacks_pattern = !is_added && is_regex && placeholder.len == 0 &&
+                            kong_whole_convert(r->pool, source, r->route->strips, &unused);
+    rule.source = source;
+    rule.is_closed = !is_added && !source->lacks_pattern;
+    if (!is_added) {
         const bool is_cut = placeholder.len > 0 && !is_regex;
         kong_path_add_cover(r->pool, &paths,
                             is_cut ? str_slice(path, 0, (size_t)(placeholder.p - path.p)) : path,
                             is_regex);
+    }
+    if (rule.is_closed) {
         kong_report_unsupported(
             r->report, r->route->where, "path %.*s: %s; %s is closed (503)", STR_ARG(path),
             placeholder.len > 0 ? "contains a placeholder" : "no equivalent pattern exists",
@@ -350,15 +299,33 @@ static void read_snis(const struct reader *r)
     json_decref(others);
 }
 
+static void read_headers(const struct reader *r)
+{
+    const json_t *headers = json_object_get(r->route->source, "headers");
+    const bool lowers_regexes = r->file->order != KONG_FILE_ORDER_TRADITIONAL;
+    r->route->when = json_object_get(r->conditions, "when");
+    if (kong_json_is_empty(headers) || r->is_expression)
+        return;
+    r->route->when = kong_regex_pool_keep(r->pool, kong_when_read_headers(headers, lowers_regexes));
+    if (r->route->when == NULL) {
+        close_route(r,
+                    "headers: expected at most 16 end-to-end headers, each with a list of "
+                    "valid values without placeholders",
+                    STR(""));
+    }
+}
+
 static void check_unsupported(const struct reader *r)
 {
-    static const char *const unsupported[] = {"expression", "headers", "sources", "destinations"};
+    static const char *const unsupported[] = {"sources", "destinations"};
     const json_t *route = r->route->source;
     const json_t *protocols = json_object_get(route, "protocols");
     for (size_t i = 0; i < ARRAY_LEN(unsupported); i++) {
         if (has(route, unsupported[i]))
             close_route(r, "a route cannot match on ", str_of(unsupported[i]));
     }
+    if (has(route, "expression") && !r->is_expression)
+        close_route(r, "a route cannot match on this expression", STR(""));
     if (json_array_size(protocols) > 0 && !kong_json_contains(protocols, "http") &&
         !kong_json_contains(protocols, "grpc") && !kong_json_contains(protocols, "ws")) {
         close_route(
@@ -390,27 +357,33 @@ static json_t *read_conditions(struct reader *r)
     return conditions;
 }
 
-void kong_route_read(struct kong_route *route, const struct kong_file *f, json_t *method_names,
-                     struct kong_regex_pool *pool, struct kong_report *report)
+void kong_route_read(struct kong_route *route, json_t *alternative,
+                     const struct kong_route_context *c)
 {
     const json_t *source = route->source;
-    struct reader r = {.route = route, .file = f, .pool = pool, .report = report};
+    struct reader r = {.route = route,
+                       .file = c->file,
+                       .pool = c->pool,
+                       .report = c->report,
+                       .is_expression = alternative != NULL};
     route->hosts = json_object();
     route->fields = json_object();
-    route->is_closed = kong_file_is_invalid(f, source);
+    route->is_closed = kong_file_is_invalid(c->file, source);
     route->strips = !json_is_false(json_object_get(source, "strip_path"));
-    r.is_rank_known =
-        !has(source, "expression") && !(route->is_closed && kong_schema_may_hide_condition(source));
-    r.conditions = read_conditions(&r);
+    r.is_rank_known = (r.is_expression || !has(source, "expression")) &&
+                      !(route->is_closed && kong_schema_may_hide_condition(source));
+    /* The rules point into the conditions. */
+    r.conditions = kong_regex_pool_keep(c->pool, r.is_expression ? json_incref(alternative)
+                                                                 : read_conditions(&r));
     r.paths_rank = rank_all_paths(&r);
     check_unsupported(&r);
     read_paths(&r);
-    read_methods(&r, method_names);
+    read_methods(&r, c->method_names);
+    read_headers(&r);
     read_hosts(&r, json_object_get(r.conditions, "hosts"));
     read_snis(&r);
     if (json_is_true(json_object_get(source, "preserve_host")))
         (void)json_object_set_new(route->fields, "preserveHost", json_true());
-    json_decref(r.conditions);
 }
 
 void kong_route_finish(struct kong_route *r)
@@ -418,6 +391,7 @@ void kong_route_finish(struct kong_route *r)
     json_decref(r->hosts);
     json_decref(r->fields);
     json_decref(r->guards);
+    json_decref(r->copies);
     vec_finish(&r->rules);
 }
 
@@ -431,7 +405,8 @@ static bool copy_member(json_t *to, const json_t *from, const char *key)
 
 void kong_route_classify(struct kong_route *r)
 {
-    static const char *const limits[] = {"rateLimit", "ratePeriod", "limitBy", "maxRequestBody"};
+    static const char *const limits[] = {"rateLimit", "ratePeriod", "rateWindows", "limitBy",
+                                         "maxRequestBody"};
     static const char *const guards[] = {"access", "respond", "redirect"};
     const json_t *policies = json_object_get(r->fields, "policies");
     r->guards = json_object();
@@ -450,7 +425,7 @@ void kong_route_classify(struct kong_route *r)
 
 /* --- upstream paths --- */
 
-static struct str own_template(const struct kong_route *r)
+struct str kong_route_template(const struct kong_route *r)
 {
     const json_t *rewrite = json_object_get(json_object_get(r->fields, "policies"), "rewrite");
     return json_text_str(json_object_get(rewrite, "path"));
@@ -476,7 +451,7 @@ static bool strips_alike(const struct kong_rule *rule, const struct kong_pattern
 bool kong_route_needs_rest(const struct kong_route *r, const struct kong_rule *rule,
                            const struct kong_pattern *p)
 {
-    if (own_template(r).len > 0)
+    if (kong_route_template(r).len > 0)
         return rule->path.rest_name.len > 0;
     return r->strips && !rule->path.matches_rest && !is_root(rule->path.pattern) &&
            !strips_alike(rule, p);
@@ -530,9 +505,9 @@ bool kong_route_target(const struct kong_route *r, const struct kong_rule *rule,
                        struct kong_route_target *ret)
 {
     *ret = (struct kong_route_target){0};
-    if (own_template(r).len > 0) {
+    if (kong_route_template(r).len > 0) {
         ret->strips = r->strips;
-        return fill_template(pool, rule, p, own_template(r), &ret->rewrite);
+        return fill_template(pool, rule, p, kong_route_template(r), &ret->rewrite);
     }
     if (!r->strips)
         return true;

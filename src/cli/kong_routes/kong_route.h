@@ -4,6 +4,7 @@
 
 #include "cli/kong_file/kong_file.h"
 #include "cli/kong_paths/kong_path.h"
+#include "cli/kong_paths/kong_whole.h"
 #include "cli/kong_routes/kong_methods.h"
 
 enum kong_route_strictness {
@@ -15,7 +16,8 @@ enum kong_route_strictness {
 
 /* One pattern of a route. Kong ranks each path by itself; the higher rank wins. */
 struct kong_rule {
-    struct kong_path path;
+    struct kong_path path; /* a superset if the source lacks a pattern, or the rule is closed */
+    const struct kong_whole_source *source; /* shared by the consecutive rules of one path */
     uint64_t rank;
     uint64_t other_rank; /* in a second order that Kong may use; guards hold in both */
     uint64_t old_rank;   /* in the traditional router, if that may be in use; else 0 */
@@ -32,6 +34,7 @@ struct kong_route {
     const char *name;
     const char *where; /* location for the report */
     json_t *hosts;     /* an object of lower-case host patterns; empty: all hosts */
+    json_t *when;      /* cli/kong_routes/kong_when.h; the pool owns it */
     unsigned methods;
     struct {
         VEC_OF(struct kong_rule);
@@ -44,17 +47,26 @@ struct kong_route {
     bool is_closed;
     bool is_optional; /* all its patterns are optional, as in struct kong_path */
     bool has_callers;
-    size_t copies; /* number of DGate routes that serve it */
+    json_t *copies; /* the DGate routes that serve it; NULL: none */
+};
+
+struct kong_route_context {
+    const struct kong_file *file;
+    json_t *method_names;
+    struct kong_regex_pool *pool;
+    struct kong_report *report;
 };
 
 /* Reads the conditions of r->source. r->name and r->where must be set, and the rest zeroed.
- * New methods are added to method_names (kong_methods.h). */
-void kong_route_read(struct kong_route *r, const struct kong_file *f, json_t *method_names,
-                     struct kong_regex_pool *pool, struct kong_report *report);
+ * alternative is one of its expression (kong_expression.h), or NULL. New methods are added to method_names (kong_methods.h). */
+void kong_route_read(struct kong_route *r, json_t *alternative, const struct kong_route_context *c);
 void kong_route_finish(struct kong_route *r);
 
 /* Sets guards and strictness, once plugins have added their fields. */
 void kong_route_classify(struct kong_route *r);
+
+/* Returns the route's rewrite.path, which may be empty. */
+struct str kong_route_template(const struct kong_route *r);
 
 /* Returns true if the upstream path for p, a part of the rule's pattern, needs a template with
  * "{*}". */

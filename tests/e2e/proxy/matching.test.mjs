@@ -100,7 +100,8 @@ test('precedence: path, method, headers, query, cookies, order, name', async () 
         ['p2', '/p/*', { when: { headers: one }, order: '10' }, 'outranked_by_order'],
         ['p1', '/p/*', { when: { headers: one }, order: '9' }, 'outranked_by_order'],
         ['p0a', '/p/*', { when: { headers: { B: '1' } } }, 'outranked_by_name'],
-        ['p0b', '/p/*', { when: { headers: one } }],
+        ['p0b', '/p/*', { when: { headers: one } }, 'outranked_by_conditions'],
+        ['p00', '/p/*', { when: { headers: { A: { regex: '.*' } } } }],
     ];
     const headers = { ...two, Cookie: 'A=1; B=1' };
     for (const [name, path, more] of [...ladder].reverse()) await add(name, path, more);
