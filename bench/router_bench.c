@@ -1,6 +1,8 @@
-/* Router benchmark: lookup time with many routes. Not part of any build:  gcc -std=gnu17
- * -D_GNU_SOURCE -O2 -Isrc bench/router_bench.c src/route/[a-z]*.c src/codec/char_class.c
- * src/base/[a-z]*.c -lpcre2-8 -o build/router_bench build/router_bench */
+/* Router benchmark: lookup time with many routes. Not part of any build. After make:
+ *
+ *     gcc -std=gnu17 -D_GNU_SOURCE -O2 -Isrc bench/router_bench.c -o build/router_bench \
+ *         $(printf 'build/release/libdgate_%s.a ' route model codec base) -lpcre2-8 -ljansson
+ */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -56,7 +56,10 @@ function Address({ value }: { value: Fields }) {
     const hosts = domains.items.flatMap(d => stringsOf(d.patterns));
     if (hosts.length === 0 && namespace !== 'default' && namespaces.items.length > 1)
         return <p class="fault bad" role="status">Unreachable: namespace {namespace} has no <a href="#/domain/new">domain</a>.</p>;
-    const path = examplePath(stringsOf(value.paths)[0] ?? '/');
+    const [pattern = '/'] = stringsOf(value.paths);
+    if (value.hosts || value.when || pattern.startsWith('~'))
+        return <p>Served at <span class="mono">{pattern}</span>{value.hosts ? ` on ${stringsOf(value.hosts).join(', ')}` : ''}{value.when ? ', if its conditions hold' : ''}</p>;
+    const path = examplePath(pattern);
     const host = hosts.length === 0 ? location.hostname : hosts.find(h => /^[\w-]+(\.[\w-]+)*$/.test(h));
     if (host === undefined) return <p>Served at <span class="mono">{path}</span> on {hosts.join(', ')}</p>;
     const { port, tlsPort } = ports.value;

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import type { Fields, Json, Problem } from './api.js';
+import { ConditionsField } from './conditions.js';
 import { canBeDisabled, REDACTED, labelOf, shapeOf, type Schema } from './schema.js';
 import { duration } from './format.js';
 
@@ -264,6 +265,7 @@ function GroupField(p: FieldProps) {
 }
 
 function Field(p: FieldProps) {
+    if (p.path === `when.${p.name}`) return <ConditionsField label={labelOf(p.name)} value={p.value} set={p.set} readonly={p.readonly} errors={p.problems.filter(e => isWithin(e.path, p.path))} />;
     const shape = shapeOf(p.schema);
     const Shape = shape === 'flag' ? CheckboxField : shape === 'list' ? ListField : shape === 'entries' ? EntriesField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
     return <Shape {...p} />;

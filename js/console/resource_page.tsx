@@ -82,6 +82,7 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         if (!isNew && kind.name === 'route') fields.listeners ??= [];
         const schemaFields = (all: Fields) => Object.fromEntries(Object.entries(all).filter(([name]) => schema?.properties?.[name] !== undefined));
         if (!isNew && kind.name === 'service') Object.assign(fields, { retryBudget: 0, retryBudgetMin: 10, ...fields }); // likewise
+        if (!isNew && kind.name === 'route') Object.assign(fields, { hosts: [], when: {}, order: '', ...fields }); // likewise
         // Use PATCH to keep a redacted secret: the patch omits it.
         const usePatch = !isNew && Object.values(fields).includes(REDACTED);
         const body = usePatch ? mergePatch(schemaFields(withoutEmpty(JSON.parse(stored.current))), schemaFields(fields)) : schemaFields(fields);

@@ -66,7 +66,7 @@ export function mergePatch(before: Fields, after: Fields): Fields {
 }
 
 // Fields that hold the user's own JSON, in which an empty value has a meaning.
-const VERBATIM = ['moduleOptions', 'optionsSchema', 'schema'];
+const VERBATIM = ['moduleOptions', 'optionsSchema', 'schema', 'when'];
 
 /** Drops empty fields for the API. Empty sections stay, because their presence may enable them. */
 export function withoutEmpty(fields: Fields): Fields {

@@ -62,16 +62,18 @@ const WORDS = ['a', 'ab', 'api', 'admin', '7', '42', 'v1', 'a.b'];
 const SEGMENTS = ['\\d+', '[a-z]+', '[^/]+', '(?<id>\\w+)', '(a|api)', 'v\\d', 'a.b', '\\d*', 'a[a-z]*'];
 const ENDINGS = ['', '', '', '$', '$', '/?$', '/.*', '(/.*)?$', '/.+', '(/|$)(.*)', '/'];
 const HOSTS = ['a.example', 'b.example', 'x.a.example', '*.example', '*.a.example', 'a.*', 'x.*'];
+const HEADERS = [{ 'x-v': ['2'] }, { 'x-v': ['3'] }, { 'x-v': ['2', '3'] }, { 'x-w': ['1'] }, { 'x-v': ['2'], 'x-w': ['1'] }];
 const METHODS = ['GET', 'HEAD', 'POST', 'MOVE'];
 
-// level 0: prefixes, hosts and methods; 1: also regular expressions; 2: also what cannot be translated.
+// level 0: prefixes, hosts, methods and headers; 1: regular expressions instead of headers; 2: both, also expressions
+// that span segments, and priorities that overflow.
 export function generator(seed, level) {
     const below = random(seed);
     const pick = (list) => list[below(list.length)];
     const several = (max, make) => [...new Set(Array.from({ length: 1 + below(max) }, make))];
     const join = (max, make) => Array.from({ length: 1 + below(max) }, (_, i) => `/${make().replace('<id>', `<id${i}>`)}`).join('');
     const path = () => {
-        if (level === 2 && below(10) === 0) return `~/${pick(WORDS)}${pick(['/.*/admin', '.*7$', '(?!/a)', '/[a-z/]+$'])}`;
+        if (level === 2 && below(5) === 0) return `~/${pick(WORDS)}${pick(['/.*/admin', '.*7$', '(?!/a)', '/[a-z/]+$'])}`;
         if (level > 0 && below(5) < 2) return `~${join(3, () => (below(2) ? pick(SEGMENTS) : pick(WORDS).replace('.', '\\.')))}${pick(ENDINGS)}`;
         return below(6) === 0 ? '/' : join(2, () => pick(WORDS)) + pick(['', '', '/']);
     };
@@ -81,7 +83,7 @@ export function generator(seed, level) {
         regex_priority: level === 2 ? pick([0, 1, 2, 0, 1, 2, -1, 3000]) : below(3),
         ...(below(10) > 0 ? { paths: several(2, path), ...(below(3) === 0 && { hosts: several(2, () => pick(HOSTS)) }) } : { hosts: [pick(HOSTS)] }),
         ...(below(3) === 0 && { methods: several(2, () => pick(METHODS)) }),
-        ...(level === 2 && below(10) === 0 && { headers: { 'x-v': ['2'] } }),
+        ...(level !== 1 && below(3) === 0 && { headers: pick(HEADERS) }),
     });
     // Half of the requests start like a path of the file, since random ones rarely get deep.
     const request = (routes) => {
@@ -93,7 +95,7 @@ export function generator(seed, level) {
             method: pick([...METHODS, 'GET', 'PROPFIND']),
             host: pick(['a.example', 'b.example', 'x.a.example', 'y.a.example', 'x.example', 'a.test', 'x.test', 'other.test']),
             path: text === '' || below(6) === 0 ? `${text}/` : text,
-            headers: below(2) ? { 'x-v': '2' } : {},
+            headers: { ...(below(3) > 0 && { 'x-v': pick(['2', '2', '3']) }), ...(below(2) && { 'x-w': '1' }) },
         };
     };
     return { below, route, request };

@@ -65,7 +65,6 @@ test('an imported shop works as it did in Kong', (t) => {
             'plugin prometheus: built in: the admin API serves /metrics',
             'plugin response-transformer: add.headers also replaces existing values',
             'route item: plugin request-transformer: add.headers also replaces existing values',
-            'service orders: plugin rate-limiting: it applies to several routes, and each gets the full limit',
         ]);
         assert.equal(imported.status, 0);
         const applied = spawnSync(CLI, ['--admin', gateway.adminUrl, '-y', 'apply', '-f', '-'], { encoding: 'utf8', input: imported.stdout });
@@ -128,6 +127,7 @@ plugins:
         routes: [{
             name: 'r', paths: ['/a/*', '/u/{p2:[0-9]+}/**', '/b/**'], methods: ['*'], stripPath: true, service: 's',
             rateLimit: 100, ratePeriod: '3600s', maxRequestBody: 2097152, namespace: 'example.com',
+            rateHeaders: 'kong', hosts: [], when: {}, rateWindows: [], sharedLimits: [],
             policies: {
                 access: { allow: ['10.0.0.0/8'] }, cors: { origins: ['https://a.example'], credentials: true, maxAge: '3600s' }, cache: { ttl: '60s' },
             },
@@ -146,7 +146,7 @@ services:
       - { name: own, paths: [/o], plugins: [{ name: my-auth-thing }] }
       - { name: lua, paths: [/l], plugins: [{ name: pre-function, config: { access: ["kong.response.exit(401)"] } }] }
       - { name: late, paths: [/late], plugins: [{ name: post-function, config: { access: [], log: ["kong.log(1)"] } }] }
-      - { name: chosen, paths: [/c], headers: { X-A: [b] } }
+      - { name: chosen, paths: [/c], sources: [{ port: 1 }] }
       - { name: twin, paths: [/t] }
   - { name: db, protocol: tcp, host: db, port: 5432, routes: [{ name: db, protocols: [tcp] }] }
 plugins:
@@ -162,7 +162,7 @@ vaults: [{ name: env, prefix: e }]
         'route own: plugin my-auth-thing: DGate has no equivalent; until then the route responds with 503',
         'route lua: plugin pre-function: port the Lua code to a module with requestModifier; until then the route responds with 503',
         'plugin post-function: port the Lua code to a module',
-        'route chosen: a route cannot match on headers',
+        'route chosen: a route cannot match on sources',
         'route chosen is closed: it responds with 503',
         'route twin: route tokens has the same path and method; skipped',
         'service db: protocol tcp: only HTTP is supported',

@@ -25,10 +25,12 @@ const admits = (route, key) => route.plugins.every(({ name }) => (name === 'key-
 async function compare(kong, seed, level, order, seen) {
     const { below, route, request } = generator(seed, level);
     const routes = Array.from({ length: 2 + below(7) }, (_, i) => ({ ...route(`r${i}`), plugins: GUARDS[below(GUARDS.length - (level < 2 ? 1 : 0))] }));
-    const imported = await kong.load({ consumers: CONSUMERS, services: routes.map((r) => ({ name: r.name, url: `${kong.upstream}/${r.name}`, routes: [r] })) },
+    // A limit for all hosts puts all routes into one namespace.
+    const plugins = seed % 2 === 0 ? [] : [{ name: 'rate-limiting', config: { second: 100000 } }];
+    const imported = await kong.load({ consumers: CONSUMERS, services: routes.map((r) => ({ name: r.name, url: `${kong.upstream}/${r.name}`, routes: [r] })), plugins },
         order === 'strict' ? '--route-order strict ' : '');
     const about = `seed ${seed}, ${order}: ${JSON.stringify(routes)}\n${imported.stderr}`;
-    if (level === 0 && !/same path and method/.test(imported.stderr)) assert.equal(imported.status, 0, about);
+    if (level === 0 && !/same path and method|settings decide/.test(imported.stderr)) assert.equal(imported.status, 0, about);
     assert.ok(imported.stdout.length < 300000, `the output has ${imported.stdout.length} bytes; ${about}`);
     seen.exact += imported.status === 0 ? 1 : 0;
     for (let i = 0; i < REQUESTS; i++) {
@@ -46,7 +48,7 @@ async function compare(kong, seed, level, order, seen) {
             seen.rejected++;
         } else if (imported.status === 0 && !imported.stderr.includes('can take requests') && q.method !== 'HEAD' && !q.path.includes('//')) {
             // Where an overflow in Kong decides between two routes, the guarded one gets the requests that match both.
-            const isPromoted = (e) => level === 2 && order === 'original' && e.route.plugins.length > 0 && imported.stderr.includes(`route ${e.route.name} depends on Kong's settings; route ${e.route.name} gets`);
+            const isPromoted = (e) => level !== 1 && order === 'original' && e.route.plugins.length > 0 && imported.stderr.includes(`route ${e.route.name} depends on Kong's settings; route ${e.route.name} gets`);
             checkServed([...expected, ...matches(routes, q).filter(isPromoted)], key, { status: response.status, name, path }, message);
             seen.served += name === undefined ? 0 : 1;
         }

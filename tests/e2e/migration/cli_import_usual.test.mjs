@@ -107,15 +107,15 @@ test("the paths of decK, Insomnia and the ingress controller are served, with th
     }
 }));
 
-test('a parameter that spans segments serves up to four, and keeps its guard', () => withKong(async ({ upstream, load, send }) => {
+test('a parameter that spans segments serves any number, and keeps its guard', () => withKong(async ({ upstream, load, send }) => {
     const tracks = { name: 'tracks', paths: ['~/tracks/(?<a>\\S+)/parts/(?<b>\\S+)$'], strip_path: false, plugins: [{ name: 'key-auth' }] };
     const file = (...routes) => ({ consumers: [{ username: 'a', keyauth_credentials: [{ key: 'k' }] }], services: [{ name: 's', url: upstream, routes }] });
     const statuses = () => Promise.all(['/tracks/1/parts/2?apikey=k', '/tracks/1/parts/2', '/tracks/1/2/3/4/5/parts/3', '/tracks/1/name', '/tracks/1/2/3/4/parts/5?apikey=k', '/tracks/1/parts/2/3?apikey=k', '/tracks/1/2/parts/3'].map(async (path) => (await send(path)).status));
     const sibling = { name: 'name', paths: ['~/tracks/(?<a>[^/]+)/name$'] };
-    assert.match((await load(file(tracks, sibling))).stderr, /each parameter matches one segment/);
-    assert.deepEqual(await statuses(), [200, 401, 404, 200, 200, 200, 401]);
+    assert.equal((await load(file(tracks, sibling))).status, 0);
+    assert.deepEqual(await statuses(), [200, 401, 401, 200, 200, 200, 401]);
     await load(file(tracks, sibling, { name: 'rest', paths: ['/'] }));
-    assert.deepEqual(await statuses(), [200, 401, 503, 200, 200, 200, 401]);
+    assert.deepEqual(await statuses(), [200, 401, 401, 200, 200, 200, 401]);
 }));
 
 test('routes keep methods such as PROPFIND, with their guards', () => withKong(async ({ upstream, load, send }) => {
