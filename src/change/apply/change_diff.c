@@ -191,10 +191,29 @@ static bool on_member(void *user, struct str key)
     return true;
 }
 
+static bool has_resource_in(const struct change_target *t, struct str ns)
+{
+    for (size_t i = 0; i < t->n; i++) {
+        struct model_ref ref = {0};
+        if (model_key_parse(change_target_key(t->v[i]), &ref) && str_eq(ref.ns, ns))
+            return true;
+    }
+    return false;
+}
+
+/* Files may use the namespace "default" without declaring it. */
+static bool on_set_member(void *user, struct str key)
+{
+    const struct prune *p = user;
+    if (str_eq(key, STR("namespace\0\0default")) && has_resource_in(p->target, STR("default")))
+        return true;
+    return on_member(user, key);
+}
+
 void change_diff_prune(struct change_differences *d, struct change_target *t)
 {
     struct prune p = {d, t};
-    change_set_each(d->read, d->set, on_member, &p);
+    change_set_each(d->read, d->set, on_set_member, &p);
 }
 
 static bool on_stored(void *user, struct str key, struct str value)

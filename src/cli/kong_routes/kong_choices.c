@@ -101,7 +101,8 @@ static void add_above(struct resolver *r, const struct kong_claim *c)
 {
     const size_t lower = r->out->n;
     add_with_methods(r, c);
-    for (size_t i = 0; i < lower; i++) {
+    /* Without conditions, it has already taken its methods from the others. */
+    for (size_t i = 0; c->when != NULL && i < lower; i++) {
         struct kong_claim *other = &r->out->v[i];
         if ((c->methods & kong_priority_served_methods(other)) == 0 ||
             !kong_when_outnumbers(other->when, c->when) || kong_when_excludes(c->when, other->when))
