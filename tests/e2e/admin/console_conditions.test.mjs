@@ -17,11 +17,13 @@ test('the route form shows, changes and removes conditions', { skip: missing }, 
         };
         page.setDefaultTimeout(60000);
         await page.goto(`${gateway.adminUrl}/ui/#/route/default/r`);
+        await page.getByText('More settings').click();
         assert.equal(await page.getByLabel('Headers: value 1', { exact: true }).inputValue(), '1\n2');
         await page.getByLabel('Cookies: name 1').fill('beta');
         await page.getByLabel('Cookies: test 1').selectOption('absent');
         assert.deepEqual((await save((r) => r.when.cookies)).when, { headers, cookies: { beta: { present: false } } });
         await page.reload();
+        await page.getByText('More settings').click();
         for (const name of ['A', 'B', 'beta', 'a.example']) await page.getByRole('button', { name: `Remove ${name}`, exact: true }).click();
         assert.equal((await save((r) => r.when === undefined)).hosts, undefined);
     } finally {
