@@ -40,10 +40,8 @@ const onlyFor = (r: Fields): string => joined([...(r.hosts ?? []) as string[], .
 
 /** The columns of each kind, apart from name and statistics. */
 const columnsOf: Record<string, Column<Fields>[]> = {
-    route: [textColumn('paths', 'Paths', 1), textColumn('methods', 'Methods', 2), { id: 'target', label: 'Target', minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target }],
-    service: [{ id: 'urls', label: 'URLs', minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono cut">{upstreamsOf(r)}</span> }],
     route: [textColumn('paths', 'Paths', 1), textColumn('methods', 'Methods', 2), { id: 'only', label: 'Only for', minor: 2, sortKey: onlyFor, cell: r => <span class="cut">{onlyFor(r)}</span> }, { id: 'target', label: 'Target', minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target }],
-    service: [textColumn('urls', 'URLs', 1)],
+    service: [{ id: 'urls', label: 'URLs', minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono cut">{upstreamsOf(r)}</span> }],
     module: [textColumn('moduleType', 'Language', 1)],
     domain: [textColumn('patterns', 'Hosts'), { id: 'priority', label: 'Priority', number: true, minor: 1, sortKey: r => Number(r.priority), cell: r => String(r.priority ?? 0) }],
     listener: [

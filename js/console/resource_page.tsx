@@ -135,7 +135,7 @@ export function ResourceFields({ kind, r, readonly }: { kind: Kind; r: ReturnTyp
     const others = Object.keys(r.schema!.properties ?? {}).filter(n => !kind.primaryFields.includes(n) && !OMITTED_FIELDS.includes(n) && (r.isNew || (n !== 'namespace' && n !== 'name')));
     const isOpen = others.some(n => problems.some(p => p.path === n || p.path.startsWith(`${n}.`) || p.path.startsWith(`${n}[`)));
     const set = others.filter(n => { const v = value[n] as Json; return n !== 'namespace' && v !== undefined && v !== false && v !== 0 && v !== '' && !(Array.isArray(v) && v.length === 0); });
-    const common = { schema: r.schema!, value, set: r.setValue, problems, offers: suggest, readonly };
+    const common = { schema: r.schema!, value, set: r.setValue, problems, suggest, readonly };
     return (
         <>
             <SchemaFields {...common} only={n => kind.primaryFields.includes(n) && !OMITTED_FIELDS.includes(n) && (r.isNew || n !== 'name')} />
