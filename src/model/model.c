@@ -10,6 +10,7 @@
 #include "codec/json/json.h"
 #include "model/fields.h"
 #include "model/module_options.h"
+#include "model/rate_limits.h"
 #include "model/route_match.h"
 
 static const char *const kind_names[MODEL_ALL_COUNT] = {
@@ -145,6 +146,8 @@ void model_inherit_omitted(struct model_resource *r, const struct model_resource
     }
     if (r->kind == MODEL_ROUTE)
         r->route.match.digest = route_match_digest(r->route.match.when);
+    if (r->kind == MODEL_ROUTE)
+        rate_limits_drop_unused(&r->route);
 }
 
 bool model_field_was_omitted(const struct model_resource *r, const char *name)

@@ -159,7 +159,7 @@ bool rate_limits_check_route(const struct model_resource *r, const char *base,
     }
     if (rates->shared.n > RATE_LIMITS_USED_MAX)
         report(&reading, "sharedLimits", "must have at most %d names", RATE_LIMITS_USED_MAX);
-    if (r->was_stored) /* it may have inherited fields that lost their effect */
+    if (r->was_stored)
         return !reading.failed;
     if (rates->headers != RATE_LIMITS_HEADERS_OFF && !has_rate && rates->shared.n == 0) {
         report(&reading, "rateHeaders",
@@ -172,6 +172,14 @@ bool rate_limits_check_route(const struct model_resource *r, const char *base,
         report(&reading, "limitIpv6Prefix", "has no effect unless limitBy is client or caller");
     }
     return !reading.failed;
+}
+
+void rate_limits_drop_unused(struct model_route *route)
+{
+    const bool is_limited =
+        route->rate_limit > 0 || route->rates.windows.n > 0 || route->max_concurrent > 0;
+    if (!is_limited || !counts_addresses(str_of(route->limit_by)))
+        route->rates.ipv6_prefix = 0;
 }
 
 /* --- named limits --- */

@@ -41,6 +41,10 @@ enum err_code rate_limits_check_name(struct str text, struct err *e);
 bool rate_limits_check_route(const struct model_resource *r, const char *base,
                              struct model_problems *problems) __attribute__((warn_unused_result));
 
+/* Resets an inherited limitIpv6Prefix that has lost its effect, so that the route stays valid
+ * input. */
+void rate_limits_drop_unused(struct model_route *route);
+
 /* One entry of a namespace's rateLimits. */
 struct rate_limits_named {
     struct rate windows[RATE_LIMITS_WINDOWS_MAX];

@@ -162,8 +162,22 @@ test('a PUT that omits the new fields keeps them, and the CLI sets and clears th
     const patched = await cli(gateway.adminUrl, 'route patch kept "rateWindows=2/2d,9/30d burst 3" sharedLimits= rateHeaders=standard');
     assert.equal(patched.status, 0, patched.stderr);
     assert.deepEqual(remaining(await get('/kept')), { 'route-2d': 1, 'route-30d': 2 });
-    await route('kept', { rateWindows: [] });
+    assert.equal((await route('kept', { rateWindows: [] })).limitIpv6Prefix, undefined);
     assert.deepEqual(await statuses(3, '/kept'), [200, 200, 200]);
+});
+
+test('an export applies unchanged, and a rollback restores a limit with its routes', async () => {
+    const exported = await cli(gateway.adminUrl, 'export');
+    assert.match(exported.stdout, /rateLimits/);
+    const applied = await cli(gateway.adminUrl, 'apply -f -', { input: exported.stdout });
+    assert.match(applied.stdout + applied.stderr, /0 to create, 0 to change/);
+    await define({ undone: { windows: ['1/1d'] } });
+    const { etag } = (await gateway.admin('PUT', '/api/v1/route', fields('undone', { sharedLimits: ['undone'] }))).headers;
+    await route('undone', { sharedLimits: [] });
+    await define({ undone: null });
+    const rolledBack = await cli(gateway.adminUrl, `rollback --to ${etag.match(/\d+/)[0]} --yes`);
+    assert.equal(rolledBack.status, 0, rolledBack.stderr);
+    assert.deepEqual(await statuses(2, '/undone'), [200, 429]);
 });
 
 test('wrong values are rejected with their field', async () => {
