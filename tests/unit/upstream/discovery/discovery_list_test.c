@@ -26,8 +26,8 @@ static void test_subset_is_the_same_in_any_order(void **state)
 {
     (void)state;
     enum { COUNT = 400 };
-    struct node_endpoint forward[COUNT];
-    struct node_endpoint backward[COUNT];
+    static struct node_endpoint forward[COUNT];
+    static struct node_endpoint backward[COUNT];
     struct discovery_list a = {0};
     struct discovery_list b = {0};
     for (size_t i = 0; i < COUNT; i++)
