@@ -169,10 +169,11 @@ static void check_backups(struct rules *r, const struct model_service *s)
 {
     const struct model_strings *backups = &s->upstream.backup_urls;
     const size_t max = FIELDS_LIST_MAX - (s->urls.n > 0 ? s->urls.n : 1);
-    if (backups->n > max)
+    if (backups->n > max) {
         report(r, "backupUrls",
                "must have at most %zu elements: a service has at most %d endpoints", max,
                FIELDS_LIST_MAX);
+    }
     for (size_t i = 0; i < backups->n; i++) {
         char field[TEXT_SIZE];
         (void)snprintf(field, sizeof(field), "backupUrls[%zu]", i);
