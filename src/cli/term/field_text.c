@@ -93,7 +93,8 @@ static bool add_default(struct buf *b, const struct fields_field *f)
 
 bool field_text_describe(struct buf *b, const struct fields_field *f)
 {
-    const bool required = (f->flags & FIELDS_REQUIRED) != 0 && (f->flags & FIELDS_NS) == 0;
+    const bool required =
+        (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED || f->required_unless != NULL;
     bool ok = buf_addf(b, "%s%s", required ? "required: " : "", f->doc);
     if (f->type == FIELDS_ENUM)
         return ok && buf_add(b, STR(" (")) && add_words(b, f) && add_default(b, f) &&
