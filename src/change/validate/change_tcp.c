@@ -41,7 +41,9 @@ static struct entry *find(const struct hmap *table, struct str key)
 static struct entry *add(struct hmap *table, struct str key)
 {
     struct entry *e = mem_alloc(sizeof(*e) + key.len);
-    hmap_add(table, &e->node, (struct str){memcpy(e->key, key.p, key.len), key.len});
+    if (key.len > 0)
+        memcpy(e->key, key.p, key.len);
+    hmap_add(table, &e->node, (struct str){e->key, key.len});
     return e;
 }
 
