@@ -299,8 +299,8 @@ static const struct fields_field service_fields[] = {
      .max = TEXT_MAX,
      .check = service_url_check,
      .doc = "upstream URLs (http, https, h2c, ws, wss, tcp, tls or unix); a URL's path is "
-            "prepended to the request path; a URL listed twice gets twice the traffic; required "
-            "without discover"},
+            "prepended to the request path; a URL listed twice gets twice the traffic; omit it "
+            "with discover"},
     NS_FIELD(service.ns),
     {.name = "balance",
      .type = FIELDS_ENUM,
@@ -516,7 +516,7 @@ static const struct fields_field route_fields[] = {
      .max = TEXT_MAX,
      .check = checks_route_path,
      .doc = "path patterns: /literal, {name}, {name:regex}, a trailing * or **; or ~REGEX for "
-            "the whole path; required, except on tcp and tls listeners"},
+            "the whole path; omit it on tcp and tls listeners"},
     {.name = "methods",
      .type = FIELDS_STRINGS,
      .flags = FIELDS_UNIQUE | FIELDS_UPPER,
@@ -525,7 +525,7 @@ static const struct fields_field route_fields[] = {
      .max = MODEL_NAME_MAX,
      .exclusive = "*",
      .check = checks_method,
-     .doc = "HTTP methods such as GET or PROPFIND, or \"*\" alone for all; required with paths"},
+     .doc = "HTTP methods such as GET or PROPFIND, or \"*\" alone for all; only with paths"},
     {.name = "hosts",
      .type = FIELDS_STRINGS,
      .output = FIELDS_OMIT_EMPTY,

@@ -68,12 +68,12 @@ static json_t *default_of(const struct fields_field *f)
 
 static json_t *field_row(enum model_kind kind, const struct fields_field *f)
 {
-    return json_pack("{s:s, s:s, s:s?, s:s, s:b, s:I, s:I, s:o, s:o, s:s}", "kind",
-                     model_kind_name(kind), "name", f->name, "alias", f->standard, "type",
-                     field_types[f->type], "required",
-                     (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED, "min",
-                     (json_int_t)f->min, "max", (json_int_t)f->max, "choices", choices_of(f),
-                     "default", default_of(f), "help", f->doc);
+    return json_pack(
+        "{s:s, s:s, s:s?, s:s, s:b, s:I, s:I, s:o, s:o, s:s}", "kind", model_kind_name(kind),
+        "name", f->name, "alias", f->standard, "type", field_types[f->type], "required",
+        (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED || f->required_unless != NULL,
+        "min", (json_int_t)f->min, "max", (json_int_t)f->max, "choices", choices_of(f), "default",
+        default_of(f), "help", f->doc);
 }
 
 static json_t *policy_row(const struct policies_field *f)
