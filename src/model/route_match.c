@@ -52,11 +52,19 @@ static bool is_host_name(struct str name)
     return label > 0;
 }
 
-enum err_code route_match_check_host(struct str text, struct err *e)
+/* ip_address_parse() also accepts spaces, brackets and a port, which no request's host has. */
+static bool is_ipv6_address(struct str text)
 {
     struct ip_address address;
+    const size_t colon = str_index(text, ':', 0);
+    return colon < text.len && str_index(text, ':', colon + 1) < text.len && text.p[0] != '[' &&
+           str_trim(text).len == text.len && ip_address_parse(text, &address);
+}
+
+enum err_code route_match_check_host(struct str text, struct err *e)
+{
     if (is_host_name(str_starts(text, STR("*.")) ? str_skip(text, 2) : text) ||
-        ip_address_parse(text, &address))
+        is_ipv6_address(text))
         return ERR_OK;
     return err_set(e, ERR_INVALID,
                    "must be a host such as api.example.com, a wildcard such as *.example.com or "

@@ -40,13 +40,14 @@ static bool is_whole(enum regexp_mode mode)
     return mode != REGEXP_SEARCH && mode != REGEXP_COUNTED;
 }
 
-/* Paths are bytes: forbids \C, and stops the source from enabling UTF or UCP mode. */
+/* Paths are bytes: forbids \C, and stops the source from enabling UTF or UCP mode. A decoded query
+ * value may have line breaks, which "." must match, or "%0A" would evade a condition. */
 static uint32_t compile_options(enum regexp_mode mode)
 {
     uint32_t common =
         PCRE2_NEVER_BACKSLASH_C | PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_DOLLAR_ENDONLY;
     if (is_whole(mode)) {
-        return common | PCRE2_ANCHORED | PCRE2_ENDANCHORED |
+        return common | PCRE2_ANCHORED | PCRE2_ENDANCHORED | PCRE2_DOTALL |
                (mode == REGEXP_WHOLE_NOCASE ? PCRE2_CASELESS : 0);
     }
     return common | PCRE2_CASELESS | (mode == REGEXP_COUNTED ? PCRE2_AUTO_CALLOUT : 0);

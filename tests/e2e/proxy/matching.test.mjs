@@ -89,6 +89,13 @@ test('conditions: exact, lists, case, regular expressions, presence', async () =
     assert.equal(head['x-route'], 'beta');
 });
 
+test('a line break in a query value does not evade an expression', async () => {
+    await add('open', '/nl');
+    await add('guarded', '/nl', { when: { query: { q: { regex: '.*admin.*' } } } });
+    assert.equal(await winner('/nl?q=%0Aadmin%0D%0A'), 'guarded');
+    assert.equal(await winner('/nl?q=%0Auser'), 'open');
+});
+
 test('precedence: path, method, headers, query, cookies, order, name', async () => {
     const [one, two] = [{ A: '1' }, { A: '1', B: '1' }];
     const ladder = [
@@ -214,7 +221,7 @@ test('a PUT that omits the fields keeps them; empty values, PATCH and edit remov
 
 test('wrong values and conflicts are rejected with their field', async () => {
     const rows = [
-        ...['a.example:80', '*', 'a.*', '*example', 'a..b', 'a.example.', 'é.example', ''].map((host) => [{ hosts: [host] }, 'hosts[0]']),
+        ...['a.example:80', '10.0.0.1:80', '[::1]', '[::1]:80', ' ::1', '*', 'a.*', '*example', 'a..b', 'a.example.', 'é.example', ''].map((host) => [{ hosts: [host] }, 'hosts[0]']),
         [{ when: 'x' }, 'when'],
         [{ when: { header: {} } }, 'when.header', 'unknown_field'],
         [{ when: { headers: ['A'] } }, 'when.headers'],
