@@ -2,8 +2,11 @@
  * control characters:
  *
  *   rateLimit, maxConcurrent   NAMESPACE \0 ROUTE
- *   rateWindows                NAMESPACE \0 ROUTE \0 PERIOD
- *   a named limit              NAMESPACE \0 \0 NAME \0 PERIOD
+ *   rateWindows                NAMESPACE \0 ROUTE \0 PERIOD \0 FILL
+ *   a named limit              NAMESPACE \0 \0 NAME \0 PERIOD \0 FILL
+ *
+ * FILL is the time in which an empty bucket fills. A bucket stores when it is full again, so one
+ * that outlived a change to a shorter FILL would reject everything until the difference has passed.
  *
  * Nodes of different releases must agree on scopes. */
 #include "catalog/catalog_limits.h"
@@ -58,6 +61,13 @@ static struct catalog_limits_quota quota_of(const struct rate *rate, int64_t sco
     };
 }
 
+/* Rounds down. Without a burst of its own it is the period, whatever the number of requests. */
+static unsigned long long fill_ms_of(const struct catalog_limits_quota *q)
+{
+    const uint64_t scaled_s = (uint64_t)q->period_s * q->rate.burst;
+    return scaled_s / q->requests * MS_PER_S + scaled_s % q->requests * MS_PER_S / q->requests;
+}
+
 /* Appends the period in its largest whole unit: "route-1m". */
 static struct str name_of(const char *prefix, uint32_t period_s)
 {
@@ -87,7 +97,8 @@ static void add_own_windows(struct catalog_limits *l, const struct model_route *
         assert(rc == ERR_OK); /* decoding checked it */
         struct catalog_limits_window w = {
             .key = l->key, .quota = quota_of(&rate, route->rate_scope, route->rate_block)};
-        w.scope = format("%s%c%s%c%u", route->ns, 0, route->name, 0, w.quota.period_s);
+        w.scope = format("%s%c%s%c%u%c%llu", route->ns, 0, route->name, 0, w.quota.period_s, 0,
+                         fill_ms_of(&w.quota));
         w.name = name_of("route", w.quota.period_s);
         vec_push(&l->windows, w);
     }
@@ -129,7 +140,8 @@ static void add_shared_windows(struct catalog_limits *l, const char *ns, const c
             .is_shared = true,
         };
         w.key.header.p = mem_dup(w.key.header.p, w.key.header.len);
-        w.scope = format("%s%c%c%s%c%u", ns, 0, 0, name, 0, w.quota.period_s);
+        w.scope = format("%s%c%c%s%c%u%c%llu", ns, 0, 0, name, 0, w.quota.period_s, 0,
+                         fill_ms_of(&w.quota));
         w.name = name_of(name, w.quota.period_s);
         vec_push(&l->windows, w);
     }

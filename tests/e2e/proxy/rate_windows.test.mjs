@@ -204,3 +204,20 @@ test('wrong values are rejected with their field', async () => {
     ])
         assertError(await gateway.admin('PUT', '/api/v1/namespace', { name: 'wrong', rateLimits: { a: limit } }), invalid(`rateLimits.a.${path}`, code));
 });
+
+test('a changed window keeps its used fraction, but a smaller burst locks nobody out', async () => {
+    for (const [name, set] of [
+        ['resized', (window) => route('resized', { rateWindows: [window] })],
+        ['resized-shared', async (window) => {
+            await define({ resized: { windows: [window] } });
+            await route('resized-shared', { sharedLimits: ['resized'] });
+        }],
+    ]) {
+        await set('2/300d');
+        assert.deepEqual(await statuses(1, `/${name}`), [200]);
+        await set('4/300d');
+        assert.deepEqual(await statuses(3, `/${name}`), [200, 200, 429]);
+        await set('1000/300d burst 2');
+        assert.deepEqual(await statuses(3, `/${name}`), [200, 200, 429]);
+    }
+});
