@@ -10,6 +10,7 @@ import { all, majority, minority, order, whileDown } from './faults.mjs';
 import { allHealthy, eventually } from './nodes.mjs';
 
 const REMOVED = 'this node was removed from the cluster';
+const KEYS_MAX = 16; // of a key file
 const hasSnapshot = (node) => existsSync(`${node.config.storage.dir}.snapshot`);
 const clusterFilesOf = (node) => readdirSync(join(node.config.storage.dir, 'cluster'));
 const backupsOf = (node) => readdirSync(node.config.storage.dir).filter((name) => name.startsWith('discarded-'));
@@ -47,7 +48,7 @@ const restore = (nodes, { keys }) => whileDown([nodes[0]], async () => {
         [REMOVED]: wipeClusterDirectory,
         'from another cluster': wipeClusterDirectory,
         'skips a minor version': wipeClusterDirectory,
-        'the store is encrypted with the key': () => (node.keys = [...keys]),
+        'the store is encrypted with the key': () => (node.keys = keys.filter((key, i) => i < KEYS_MAX - 1 || node.log.includes(key.id))),
     };
     await node.killAll();
     await changeSecret(other);
