@@ -203,11 +203,12 @@ static void check_name(struct reader *d, struct str name, json_t *earlier)
 {
     const char *other = NULL;
     json_t *unused = NULL;
-    if (!model_name_valid(name, ROUTE_MATCH_NAME_MAX))
+    if (!model_name_valid(name, ROUTE_MATCH_NAME_MAX)) {
         report(d, NULL, "a name must have 1 to %d bytes and no control characters",
                ROUTE_MATCH_NAME_MAX);
-    else if (d->source != ROUTE_MATCH_QUERY && !http_head_is_token(name))
+    } else if (d->source != ROUTE_MATCH_QUERY && !http_head_is_token(name)) {
         report(d, NULL, "a name may have letters, digits and !#$%%&'*+-.^_`|~ only");
+    }
     if (d->source != ROUTE_MATCH_HEADERS)
         return;
     if (str_eq_nocase(name, STR("host")))

@@ -300,11 +300,11 @@ static void fill_namespace(struct import *m, const char *ns, const json_t *own,
         (void)json_object_clear(m->present);
     }
     json_t *routes = kong_namespace_routes(&claims, m->route_names, m->named, &context);
-    json_array_foreach(routes, i, value)
-    {
+    for (i = 0; i < json_array_size(routes); i++) {
+        json_t *route = json_array_get(routes, i);
         if (hosts != NULL)
-            (void)json_object_set(value, "hosts", hosts);
-        add(m, "routes", ns, json_incref(value));
+            (void)json_object_set(route, "hosts", hosts);
+        add(m, "routes", ns, json_incref(route));
     }
     add_dependencies(m, ns, &claims);
     json_decref(routes);

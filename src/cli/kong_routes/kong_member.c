@@ -70,10 +70,10 @@ bool kong_member_may_match(const struct kong_member *m, const struct kong_patter
 
 /* --- other orders of Kong --- */
 
-static bool takes_guarded_head(const struct kong_claim *own, const struct kong_claim *other)
+static bool takes_guarded_head(const struct kong_claim *member, const struct kong_claim *other)
 {
-    return (own->methods & (KONG_METHODS_GET | KONG_METHODS_HEAD)) == KONG_METHODS_GET &&
-           (other->methods & KONG_METHODS_HEAD) != 0 && kong_priority_loses_guard(other, own);
+    return (member->methods & (KONG_METHODS_GET | KONG_METHODS_HEAD)) == KONG_METHODS_GET &&
+           (other->methods & KONG_METHODS_HEAD) != 0 && kong_priority_loses_guard(other, member);
 }
 
 static bool is_disputed(const struct kong_claim *high, const struct kong_claim *low)
@@ -83,10 +83,10 @@ static bool is_disputed(const struct kong_claim *high, const struct kong_claim *
             low->rule->old_rank > high->rule->old_rank);
 }
 
-bool kong_member_may_yield(const struct kong_claim *own, const struct kong_claim *other)
+bool kong_member_may_yield(const struct kong_claim *member, const struct kong_claim *other)
 {
-    return kong_priority_compare(other, own) > 0 || is_disputed(own, other) ||
-           takes_guarded_head(own, other);
+    return kong_priority_compare(other, member) > 0 || is_disputed(member, other) ||
+           takes_guarded_head(member, other);
 }
 
 void kong_member_meet(struct kong_member *m, const struct kong_claim *other,

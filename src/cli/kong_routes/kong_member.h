@@ -33,7 +33,7 @@ void kong_member_init(struct kong_member *m, const struct kong_claim *first,
 bool kong_member_may_match(const struct kong_member *m, const struct kong_pattern *p);
 
 /* Returns true if other must get some requests that match both. */
-bool kong_member_may_yield(const struct kong_claim *own, const struct kong_claim *other);
+bool kong_member_may_yield(const struct kong_claim *member, const struct kong_claim *other);
 
 /* Records an overlapping claim. */
 void kong_member_meet(struct kong_member *m, const struct kong_claim *other,
