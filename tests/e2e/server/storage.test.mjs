@@ -88,6 +88,7 @@ const FORMATS = {
     4: ['route/default/limited', { rateLimit: 100, rateScope: 'cluster', rateBlock: 20 }],
     5: ['domain/team/main', { patternTiers: [0, 1], certRestricted: true }],
     6: ['route/default/objects', { rawPath: true, methods: ['PROPFIND'] }],
+    7: ['route/default/beta', { listeners: ['partners'], rateWindows: ['10/1s'] }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
