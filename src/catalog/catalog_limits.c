@@ -87,7 +87,9 @@ static void add_own_windows(struct catalog_limits *l, const struct model_route *
             .quota = quota_of(&rate, route->rate_scope, route->rate_block),
             .scope = {mem_dup(l->scope.p, l->scope.len), l->scope.len},
             .name = format("route"),
-            .is_rate_limit = true,
+            .period_ns = rate.period_ns,
+            .rate_scope = route->rate_scope,
+            .rate_block = route->rate_block,
         };
         vec_push(&l->windows, w);
     }
@@ -138,6 +140,9 @@ static void add_shared_windows(struct catalog_limits *l, const char *ns, const c
             .key = key_of(limit->limit_by, limit->ipv6_prefix),
             .quota = quota_of(&limit->windows[i], limit->scope, limit->block),
             .is_shared = true,
+            .period_ns = limit->uses_credential_rate ? limit->windows[i].period_ns : 0,
+            .rate_scope = limit->scope,
+            .rate_block = limit->block,
         };
         w.key.header.p = mem_dup(w.key.header.p, w.key.header.len);
         w.scope = format("%s%c%c%s%c%u%c%llu", ns, 0, 0, name, 0, w.quota.period_s, 0,
@@ -165,11 +170,11 @@ void catalog_limits_set_namespace(struct catalog_limits *l, const struct model_r
     }
 }
 
-struct catalog_limits_quota catalog_limits_quota_with(const struct model_route *route,
+struct catalog_limits_quota catalog_limits_quota_with(const struct catalog_limits_window *w,
                                                       int64_t requests)
 {
-    const struct rate rate = {requests, route->rate_period_ns, 0};
-    return quota_of(&rate, route->rate_scope, route->rate_block);
+    const struct rate rate = {requests, w->period_ns, 0};
+    return quota_of(&rate, w->rate_scope, w->rate_block);
 }
 
 void catalog_limits_destroy(struct catalog_limits *l)

@@ -38,7 +38,10 @@ struct catalog_limits_window {
     struct str scope; /* the window's part of each key; owned */
     struct str name;  /* for the RateLimit header; owned */
     bool is_shared;
-    bool is_rate_limit; /* from the field rateLimit, which a credential may override */
+    /* For a window whose requests a credential may replace: its period, rateScope and rateBlock. */
+    int64_t period_ns; /* 0: no credential does */
+    int64_t rate_scope;
+    int64_t rate_block;
 };
 
 struct catalog_limits {
@@ -60,8 +63,8 @@ struct catalog_limits *catalog_limits_create(const struct model_route *route);
 void catalog_limits_set_namespace(struct catalog_limits *l, const struct model_route *route,
                                   const struct model_namespace *ns);
 
-/* Returns the quota of the route's rateLimit with another number of requests. */
-struct catalog_limits_quota catalog_limits_quota_with(const struct model_route *route,
+/* Returns the quota of a window that has period_ns, with a credential's number of requests. */
+struct catalog_limits_quota catalog_limits_quota_with(const struct catalog_limits_window *w,
                                                       int64_t requests);
 void catalog_limits_destroy(struct catalog_limits *l);
 

@@ -215,7 +215,8 @@ static const struct fields_field namespace_fields[] = {
      .shape = &rate_limits_shape,
      .since = 7,
      .doc = "rate limits that routes share through sharedLimits, by name; each has windows, and "
-            "optionally limitBy, rateScope, rateBlock and limitIpv6Prefix; omitted: unchanged"},
+            "optionally limitBy, rateScope, rateBlock, limitIpv6Prefix and credentialRate; "
+            "omitted: unchanged"},
     TAGS_FIELD(namespace.tags),
 };
 

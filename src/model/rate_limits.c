@@ -227,12 +227,20 @@ static json_t *read_prefix(struct reading *r, const char *name, json_t *value)
     return read_int(r, name, value, RATE_LIMITS_IPV6_BITS);
 }
 
+static json_t *read_flag(struct reading *r, const char *name, json_t *value)
+{
+    bool flag = false;
+    if (!scalar_bool(value, r->is_loose, &flag))
+        report(r, name, "must be true or false");
+    return json_boolean(flag);
+}
+
 static const struct member {
     const char *name;
     json_t *(*read)(struct reading *r, const char *name, json_t *value);
 } members[] = {
     {"windows", read_windows}, {"limitBy", read_limit_by},       {"rateScope", read_scope},
-    {"rateBlock", read_block}, {"limitIpv6Prefix", read_prefix},
+    {"rateBlock", read_block}, {"limitIpv6Prefix", read_prefix}, {"credentialRate", read_flag},
 };
 
 static void read_member(struct reading *r, struct str key, json_t *value, json_t *limit)
@@ -250,7 +258,8 @@ static void read_member(struct reading *r, struct str key, json_t *value, json_t
     }
     (void)snprintf(quoted, sizeof(quoted), "%.*s", STR_ARG(utf8_cut(key, QUOTED_MAX)));
     report(r, quoted,
-           "unknown field; valid fields: windows, limitBy, rateScope, rateBlock, limitIpv6Prefix");
+           "unknown field; valid fields: windows, limitBy, rateScope, rateBlock, limitIpv6Prefix, "
+           "credentialRate");
     model_problems_set_code(r->problems, MODEL_PROBLEM_UNKNOWN_FIELD);
 }
 
@@ -263,6 +272,7 @@ static struct rate_limits_named options_of(const json_t *limit)
         .scope = str_eq(scope, STR("cluster")) ? RATE_CLUSTER : RATE_NODE,
         .block = json_integer_value(json_object_get(limit, "rateBlock")),
         .ipv6_prefix = json_integer_value(json_object_get(limit, "limitIpv6Prefix")),
+        .uses_credential_rate = json_is_true(json_object_get(limit, "credentialRate")),
     };
 }
 
@@ -287,6 +297,9 @@ static json_t *read_limit(struct reading *r, json_t *given)
         report(r, "rateBlock", "has no effect without rateScope cluster");
     if (n.ipv6_prefix > 0 && !counts_addresses(n.limit_by))
         report(r, "limitIpv6Prefix", "has no effect unless limitBy is client or caller");
+    if (n.uses_credential_rate && (!str_eq(n.limit_by, STR(MODEL_LIMIT_BY_CALLER)) ||
+                                   json_array_size(json_object_get(limit, "windows")) > 1))
+        report(r, "credentialRate", "needs limitBy caller and a single window");
     return limit;
 }
 
@@ -329,6 +342,7 @@ static json_t *limits_schema(void)
         RATE_LIMITS_WINDOWS_MAX, "limitBy", "type", "string", "rateScope", "enum", "node",
         "cluster", "rateBlock", "type", "integer", "minimum", 0, "maximum", RATE_REQUESTS_MAX,
         "limitIpv6Prefix", "type", "integer", "minimum", 0, "maximum", RATE_LIMITS_IPV6_BITS);
+    (void)json_object_set_new(fields, "credentialRate", json_pack("{s:s}", "type", "boolean"));
     return json_pack("{s:s, s:{s:s, s:o, s:[s]}}", "type", "object", "additionalProperties", "type",
                      "object", "properties", fields, "required", "windows");
 }

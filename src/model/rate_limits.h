@@ -53,6 +53,7 @@ struct rate_limits_named {
     enum rate_scope scope;
     int64_t block;
     int64_t ipv6_prefix;
+    bool uses_credential_rate; /* a credential's rateLimit replaces the requests of its window */
 };
 
 /* Returns false if ns (may be NULL) has no valid limit of that name. */

@@ -136,13 +136,13 @@ static void add_plugins(struct import *m, struct kong_route *r, json_t *policies
         kong_identity_apply(&t);
     r->has_callers = t.has_callers;
     r->is_closed = r->is_closed || t.is_closed || m->file->is_invalid;
+    if (!r->is_closed && t.has_callers)
+        kong_consumers_add_route(&m->callers, &t);
     if (!r->is_closed)
         kong_limits_add(&m->limits, r, &t);
     json_decref(t.rate_windows);
     if (r->is_closed)
         return;
-    if (t.has_callers)
-        kong_consumers_add_route(&m->callers, &t);
     if (json_object_get(json_object_get(policies, "auth"), "optional") != NULL) {
         kong_report_differs(m->report, r->where,
                             "anonymous: upstreams get no X-Anonymous-Consumer; requests without a "

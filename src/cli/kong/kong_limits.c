@@ -14,9 +14,8 @@ struct kong_limits_counter {
     const json_t *plugin;
     json_t *scope; /* the name of its route or service; NULL: it is global */
     json_t *windows;
-    json_t *limit_by; /* NULL: the client */
-    /* A consumer's own limit replaces it, which needs the rateLimit of each route. */
-    bool is_replaceable;
+    json_t *limit_by;    /* NULL: the client */
+    bool is_replaceable; /* by a consumer's own limit */
     bool is_visited;
     uint64_t group;
     VEC_OF(const struct kong_route *);
@@ -64,7 +63,8 @@ void kong_limits_add(struct kong_limits *l, const struct kong_route *r, const st
     if (c->limit_by == NULL)
         c->limit_by = json_incref(json_object_get(t->route, "limitBy"));
     c->is_replaceable = c->is_replaceable || (t->has_callers && t->callers->limit_seconds > 0 &&
-                                              json_object_get(t->route, "rateLimit") != NULL);
+                                              json_object_get(t->route, "rateLimit") != NULL &&
+                                              str_eq(json_text_str(c->limit_by), STR("caller")));
     vec_push(c, r);
 }
 
@@ -77,7 +77,7 @@ bool kong_limits_visit(struct kong_limits *l, const struct kong_route *r, uint64
     const bool has_other = c->is_visited && c->group != group;
     c->is_visited = true;
     c->group = group;
-    return has_other && !c->is_replaceable;
+    return has_other;
 }
 
 /* --- named limits --- */
@@ -130,10 +130,10 @@ static bool use_named(json_t *limits, const char *name, json_t *limit, json_t *r
 static const char *share(const struct sharing *s, const struct kong_limits_counter *c,
                          const json_t *routes)
 {
-    if (c->is_replaceable)
-        return "consumers have limits of their own, so each of its routes gets the full limit";
     const char *name = reserve_name(s, json_string_value(c->scope));
     json_t *limit = json_pack("{s:O, s:O*}", "windows", c->windows, "limitBy", c->limit_by);
+    if (c->is_replaceable)
+        (void)json_object_set_new(limit, "credentialRate", json_true());
     const json_t *first = limits_of(s, json_array_get(routes, 0));
     const char *why = NULL;
     for (size_t i = 0; i < json_array_size(routes); i++) {

@@ -120,8 +120,10 @@ void kong_consumers_init(struct kong_consumers *c, const struct kong_file *f,
     {
         struct kong_plugin_traffic_limit limit;
         if (c->limit_seconds == 0 && json_object_get(plugin, "consumer") != NULL &&
-            affects_requests(c, plugin) && read_limit(c, plugin, &limit))
+            affects_requests(c, plugin) && read_limit(c, plugin, &limit)) {
             c->limit_seconds = limit.seconds;
+            c->limit_plugin = plugin;
+        }
     }
 }
 
@@ -156,6 +158,9 @@ void kong_consumers_add_route(struct kong_consumers *c, struct kong_target *t)
         kong_plugin_traffic_set_limit(
             t->route, (struct kong_plugin_traffic_limit){RATE_REQUESTS_MAX, seconds});
         (void)json_object_set_new(t->route, "limitBy", json_string("caller"));
+        t->rate_plugin = c->limit_plugin;
+        t->rate_windows =
+            json_pack("[o]", json_sprintf("%d/%llds", RATE_REQUESTS_MAX, (long long)seconds));
     }
     if (!str_eq(json_text_str(json_object_get(t->route, "limitBy")), STR("caller")))
         seconds = 0;
@@ -166,6 +171,7 @@ void kong_consumers_add_route(struct kong_consumers *c, struct kong_target *t)
     if (json_object_get(t->route, "rateWindows") != NULL) /* no credential can replace them */
         seconds = 0;
     const bool is_first = c->routes++ == 0;
+    c->only_plugin = is_first || c->only_plugin == t->rate_plugin ? t->rate_plugin : NULL;
     c->only_route = is_first ? t->source : NULL;
     c->only_service = is_first || c->only_service == service ? service : NULL;
     c->rate_seconds = is_first || c->rate_seconds == seconds ? seconds : 0;
@@ -198,8 +204,10 @@ static bool apply_plugins(const struct kong_consumers *c, const json_t *consumer
                        kong_file_name(plugin));
         if (json_object_get(data, "rateLimit") == NULL && can_enforce(c, plugin, &limit)) {
             (void)json_object_set_new(data, "rateLimit", json_integer(limit.requests));
-            kong_report_differs(c->report, where,
-                                "it counts in the ratePeriod of each route with limitBy: caller");
+            if (c->only_plugin == NULL) {
+                kong_report_differs(c->report, where,
+                                    "it has a counter for each rate limit that it replaces");
+            }
         } else {
             kong_report_unsupported(c->report, where, "policies cannot differ per caller");
             ok = false;

@@ -12,12 +12,14 @@
 struct kong_consumers {
     const struct kong_file *file;
     struct kong_report *report;
-    json_t *restricted;       /* addresses of consumers whose group has a plugin */
-    json_int_t limit_seconds; /* period of the first consumer rate limit; 0: there is none */
+    json_t *restricted;         /* addresses of consumers whose group has a plugin */
+    json_int_t limit_seconds;   /* period of the first consumer rate limit; 0: there is none */
+    const json_t *limit_plugin; /* that limit */
     /* Summary of the served routes that accept credentials: */
     size_t routes;
     const json_t *only_route; /* NULL: there are several */
     const json_t *only_service;
+    const json_t *only_plugin; /* of their rate limits */
     json_int_t rate_seconds;   /* their common per-caller rate period; 0: there is none */
     bool limits_by_consumer;   /* some route counts the credentials of a consumer together */
     bool limits_by_credential; /* some route counts them separately */

@@ -262,10 +262,9 @@ static struct bucket *create_bucket(struct proxy_request *r, const struct catalo
     struct bucket *b = arena_alloc(a, sizeof(*b));
     if (b == NULL || (r->route->limits->headers != 0 && !arena_copy(a, w->name, &b->status.name)))
         return NULL;
-    const bool is_overridden = w->is_rate_limit && r->caller != NULL && r->caller->rate_limit > 0;
+    const bool is_overridden = w->period_ns > 0 && r->caller != NULL && r->caller->rate_limit > 0;
     const struct catalog_limits_quota quota =
-        is_overridden ? catalog_limits_quota_with(r->route->model, r->caller->rate_limit)
-                      : w->quota;
+        is_overridden ? catalog_limits_quota_with(w, r->caller->rate_limit) : w->quota;
     const struct cluster_rates_subject s = {.ns = str_of(r->route->model->ns),
                                             .scope = w->scope,
                                             .identity = identity_of(r, &w->key, space),

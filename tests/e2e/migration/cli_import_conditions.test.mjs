@@ -113,3 +113,17 @@ test('a limit keeps its windows, and one counter for all its routes and hosts', 
     await load(kong, routes);
     assert.deepEqual(await statuses([['/a'], ['/b', b], ['/b']]), [200, 200, 404]);
 }));
+
+test("a consumer's own limit has one counter for all routes, with or without a global limit", () => withKong(async (kong) => {
+    const routes = [{ name: 'a', paths: ['/a'], plugins: [KEY_AUTH] }, { name: 'b', paths: ['/b'], hosts: ['b.example'], plugins: [KEY_AUTH] }];
+    const rounds = [[{ day: 3 }, [limit({ day: 1 })], [200, 429, 429, 429]], [{ hour: 3 }, [], [200, 200, 200, 200]]];
+    for (const [own, plugins, others] of rounds) {
+        const { stderr } = await load(kong, routes, { plugins, consumers: [{ ...CONSUMERS[0], plugins: [limit(own)] }, CONSUMERS[1]] });
+        assert.doesNotMatch(stderr, /rate-limiting/);
+        for (const [apikey, expected] of [['ada', [200, 200, 200, 429]], ['bob', others]]) {
+            const statuses = [];
+            for (const path of ['/a', '/b', '/a', '/b']) statuses.push((await kong.send(path, { headers: { apikey, Host: 'b.example' } })).status);
+            assert.deepEqual(statuses, expected, apikey);
+        }
+    }
+}));

@@ -200,6 +200,9 @@ test('wrong values are rejected with their field', async () => {
         [{ windows, limitBy: 'ip' }, 'limitBy'],
         [{ windows, rateScope: 'all' }, 'rateScope'],
         [{ windows, rateBlock: 5 }, 'rateBlock'],
+        [{ windows, credentialRate: true }, 'credentialRate'],
+        [{ windows, limitBy: 'caller', credentialRate: 3 }, 'credentialRate'],
+        [{ windows: ['1/1s', '5/1m'], limitBy: 'caller', credentialRate: true }, 'credentialRate'],
         [{ windows, burst: 5 }, 'burst', 'unknown_field'],
     ])
         assertError(await gateway.admin('PUT', '/api/v1/namespace', { name: 'wrong', rateLimits: { a: limit } }), invalid(`rateLimits.a.${path}`, code));
