@@ -24,12 +24,13 @@ import * as namespaces from './scenarios/namespaces.mjs';
 import * as policies from './scenarios/policies.mjs';
 import * as programs from './scenarios/programs.mjs';
 import * as proxy from './scenarios/proxy.mjs';
+import * as scale from './scenarios/scale.mjs';
 import * as size from './scenarios/size.mjs';
 import * as files from './scenarios/static_files.mjs';
 import * as tcp from './scenarios/tcp.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, files, size, tcp, tls, changes, listeners, discovery, modules, programs, dev, namespaces, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, tcp, tls, changes, listeners, discovery, modules, programs, dev, namespaces, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

@@ -59,6 +59,37 @@ static void add_item(json_t *object, const struct change_part *e, enum change_lo
         (void)json_object_set_new(object, "after", model_encode(e->resource, MODEL_TO_LOG));
 }
 
+/* Appends the member "items". One item is parsed at a time, and the first that does not fit ends
+ * the attempt. */
+static bool write_items(struct buf *out, const struct change_part *parts, size_t n,
+                        enum change_log_detail detail)
+{
+    bool fits = buf_add(out, STR(",\"items\":["));
+    bool is_first = true;
+    for (size_t i = 0; fits && i < n && detail != CHANGE_LOG_LEAST; i++) {
+        if (parts[i].same)
+            continue;
+        json_t *item = json_object();
+        add_item(item, &parts[i], detail);
+        fits = (is_first || buf_add(out, STR(","))) && json_text_write(out, item);
+        is_first = false;
+        json_decref(item);
+    }
+    return fits && buf_add(out, STR("]"));
+}
+
+/* Appends the member "omitted", if any, and the closing brace. */
+static bool write_end(struct buf *out, enum change_log_detail detail)
+{
+    static const char *const ends[] = {
+        [CHANGE_LOG_LEAST] = ",\"omitted\":[\"before\",\"after\",\"items\"]}",
+        [CHANGE_LOG_BRIEF] = ",\"omitted\":[\"before\",\"after\"]}",
+        [CHANGE_LOG_AFTER] = ",\"omitted\":[\"before\"]}",
+        [CHANGE_LOG_FULL] = "}",
+    };
+    return buf_add(out, str_of(ends[detail]));
+}
+
 bool change_log_write(struct buf *out, const struct change_log_head *head,
                       const struct change_part *parts, size_t n, enum change_log_detail detail)
 {
@@ -79,29 +110,18 @@ bool change_log_write(struct buf *out, const struct change_log_head *head,
     set_str(object, "source", head->source);
     if (head->set.len > 0)
         set_str(object, "set", head->set);
-    if (written == 1) {
+    if (written == 1)
         add_item(object, first, detail);
-    } else {
-        json_t *items = json_array();
+    else
         set_str(object, "command", STR("apply"));
-        for (size_t i = 0; i < n; i++) {
-            if (parts[i].same || detail == CHANGE_LOG_LEAST)
-                continue;
-            json_t *item = json_object();
-            add_item(item, &parts[i], detail);
-            (void)json_array_append_new(items, item);
-        }
-        (void)json_object_set_new(object, "items", items);
-    }
-    if (detail == CHANGE_LOG_AFTER)
-        (void)json_object_set_new(object, "omitted", json_pack("[s]", "before"));
-    if (detail == CHANGE_LOG_LEAST)
-        (void)json_object_set_new(object, "omitted",
-                                  json_pack("[s, s, s]", "before", "after", "items"));
-    if (detail == CHANGE_LOG_BRIEF)
-        (void)json_object_set_new(object, "omitted", json_pack("[s, s]", "before", "after"));
+    const size_t len = out->len;
     bool fits = json_text_write(out, object);
     json_decref(object);
+    if (fits)
+        out->len--; /* reopens the object */
+    fits = fits && (written == 1 || write_items(out, parts, n, detail)) && write_end(out, detail);
+    if (!fits)
+        out->len = len;
     return fits;
 }
 

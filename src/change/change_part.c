@@ -61,7 +61,8 @@ bool change_part_init(struct change_part *e, const struct change_item *item)
     };
     json_t **policies = put ? policies_of(item->resource) : NULL;
     e->inherits_policies = policies != NULL && *policies == NULL;
-    e->key.p = buf_take(&key, &e->key.len);
+    e->key = (struct str){mem_dup(buf_str(&key).p, key.len), key.len};
+    buf_finish(&key);
     e->ref = put ? ref : ref_in(e->key, &ref);
     struct model_ref collection = {
         .kind = MODEL_COLLECTION, .ns = e->ref.ns, .name = e->ref.collection};

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "base/vec.h"
 #include "io/ipc.h"
 
@@ -103,21 +104,45 @@ static bool has_first_part(struct store_write *w, struct str key)
     return store_write_get(w, STORE_META, (struct str){first, key.len + STORE_U64_SIZE}, &value);
 }
 
-enum err_code staged_read(struct store_write *w, struct str key, struct staged *ret, struct err *e)
+/* Sets the other members from s->bytes. Returns false if they are malformed. */
+static bool parse(struct staged *s)
 {
     struct ops ops = {0};
     struct guards guards = {0};
+    struct ipc_reader in = {.rest = buf_str(&s->bytes)};
+    size_t ops_end = 0;
     bool ok = true;
+    while (ok && in.rest.len > 0) {
+        const size_t before = ops.n;
+        ok = read_record(&in, &ops, &guards);
+        if (ops.n > before)
+            ops_end = s->bytes.len - in.rest.len;
+    }
+    *s = (struct staged){ops.v, ops.n, guards.v, guards.n, s->bytes, ops_end};
+    return ok && ops.n > 0;
+}
+
+enum err_code staged_read(struct store_write *w, struct str key, struct staged *ret, struct err *e)
+{
     *ret = (struct staged){0};
     buf_init(&ret->bytes, STAGE_BYTES_MAX);
     if (has_first_part(w, key))
         store_write_each(w, STORE_META, key, add_part, &ret->bytes);
-    struct ipc_reader in = {.rest = buf_str(&ret->bytes)};
-    while (ok && in.rest.len > 0)
-        ok = read_record(&in, &ops, &guards);
-    *ret = (struct staged){ops.v, ops.n, guards.v, guards.n, ret->bytes};
-    return ok && ops.n > 0 ? ERR_OK
-                           : err_set(e, ERR_INVALID, "the change has no staged parts to commit");
+    return parse(ret) ? ERR_OK
+                      : err_set(e, ERR_INVALID, "the change has no staged parts to commit");
+}
+
+void staged_drop_guards(struct staged *s)
+{
+    if (s->guard_count == 0)
+        return;
+    const size_t len = s->ops_end;
+    free(s->ops);
+    free(s->guards);
+    char *bytes = mem_resize(buf_take(&s->bytes, NULL), len, 1);
+    s->bytes = (struct buf){.base = bytes, .len = len, .cap = len, .max = len};
+    const bool ok = parse(s);
+    assert(ok);
 }
 
 void staged_finish(struct staged *s)

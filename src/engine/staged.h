@@ -33,11 +33,16 @@ struct staged {
     struct engine_guard *guards;
     size_t guard_count;
     struct buf bytes; /* backing storage of ops and guards */
+    size_t ops_end;   /* the bytes from here on have only guards */
 };
 
 /* Reads a stage. Returns INVALID if it is missing or corrupt. Finish *ret in either case. */
 enum err_code staged_read(struct store_write *w, struct str key, struct staged *ret, struct err *e)
     __attribute__((warn_unused_result));
+
+/* Frees the guards, which are a third of a large stage. The operations move. */
+void staged_drop_guards(struct staged *s);
+
 void staged_finish(struct staged *s);
 
 #endif

@@ -171,6 +171,7 @@ enum err_code state_machine_execute(struct state_machine *r, const struct engine
         ret->result.revision = 0;
     if (ret->result.revision != 0 || !admit(r->w, p, ret))
         return ERR_OK; /* a duplicate that is already committed, or not admitted */
+    staged_drop_guards(&ret->staged);
     struct history h = {0};
     r->revision++;
     enum err_code code = write_ops(r, p->ops, p->op_count, &h, e);

@@ -79,7 +79,13 @@ static enum err_code record_format(struct state_machine *r, const struct engine_
     size_t removed = 0;
     enum err_code code = ERR_OK;
     buf_init(&key, STORE_KEY_MAX);
-    if (!buf_add(&key, STR("needs\0")) || !buf_add(&key, op->key))
+    const bool fits = buf_add(&key, STR("needs\0")) && buf_add(&key, op->key);
+    /* Finding the new format reads what all resources need, so it must be rare. */
+    if (fits && (!newer || op->format < r->format) &&
+        (op->type == ENGINE_DELETE_PREFIX ||
+         store_write_get_number(r->w, buf_str(&key)) >= r->format))
+        r->format_may_fall = true;
+    if (!fits)
         code = err_set(e, ERR_INVALID, "a key of the change is too long");
     else if (newer)
         code = store_put_number(r->w, buf_str(&key), op->format, e);
@@ -90,7 +96,6 @@ static enum err_code record_format(struct state_machine *r, const struct engine_
     buf_finish(&key);
     if (newer && op->format > r->format)
         r->format = op->format;
-    r->format_may_fall = r->format_may_fall || !newer || op->format < r->format;
     return code == ERR_NOT_FOUND ? ERR_OK : code;
 }
 

@@ -22,6 +22,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -36,6 +37,7 @@
 enum {
     BEGIN_ATTEMPTS = 3,
     FULL_DISK_BYTES = 1024 * 1024,
+    LARGE_WRITE_KEYS = 20 * 1000, /* see release_page_buffers() */
 };
 
 static_assert(STORE_READERS_BYTES / 64 > STORE_READERS_MAX,
@@ -45,6 +47,12 @@ static const char *const TABLE_NAMES[] = {
 #define X(name, text) [STORE_##name] = (text),
     STORE_TABLES(X)
 #undef X
+};
+
+/* Identifies the files that LMDB has open; 0: missing. */
+struct files {
+    ino_t data;
+    ino_t lock;
 };
 
 struct store {
@@ -57,6 +65,8 @@ struct store {
     MDB_dbi tables[STORE_TABLE_COUNT];
     size_t open_txns; /* open transactions */
     int broken;       /* 0, MDB_PANIC or MDB_MAP_RESIZED: recover before the next transaction */
+    struct files files;
+    bool holds_page_buffers; /* of a large write */
     /* writer of a view: descriptor for store_view_has_external_readers(); else -1 */
     int external_fd;
     struct store_read *pinned; /* pins pages for external readers */
@@ -76,6 +86,7 @@ struct store_read {
 struct store_write {
     struct store *store;
     MDB_txn *txn;
+    size_t keys;          /* written or deleted */
     enum err_code failed; /* the error of the first failed operation */
 };
 
@@ -206,6 +217,19 @@ static int open_lmdb(const struct store *s, MDB_env **env, MDB_txn **txn)
     return rc;
 }
 
+static ino_t inode_of(const struct store *s, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    const int len = snprintf(path, sizeof(path), "%s/%s", s->path, name);
+    return len > 0 && (size_t)len < sizeof(path) && stat(path, &st) == 0 ? st.st_ino : 0;
+}
+
+static struct files files_of(const struct store *s)
+{
+    return (struct files){inode_of(s, "data.mdb"), inode_of(s, "lock.mdb")};
+}
+
 /* Opens s->env. Leaves it unchanged on failure. */
 static enum err_code open_env(struct store *s, struct err *e)
 {
@@ -239,6 +263,8 @@ static enum err_code open_env(struct store *s, struct err *e)
         return code;
     }
     s->env = env;
+    if (write)
+        s->files = files_of(s);
     return ERR_OK;
 }
 
@@ -402,6 +428,24 @@ static enum err_code enter(struct store *s, struct err *e)
     return code;
 }
 
+/* LMDB keeps the buffer of every page that a transaction has changed until the environment is
+ * closed. So the store reopens it after a large write, unless its files were removed or replaced.
+ * No transaction may be open. */
+static void release_page_buffers(struct store *s)
+{
+    struct err e = {0};
+    const struct files now = files_of(s);
+    s->holds_page_buffers = false;
+    if (now.data == 0 || now.lock == 0 || now.data != s->files.data || now.lock != s->files.lock)
+        return;
+    mdb_env_close(s->env);
+    s->env = NULL;
+    if (open_env(s, &e) == ERR_OK)
+        return;
+    log_warn("store", "%s", e.msg);
+    s->broken = MDB_PANIC; /* the next transaction tries again */
+}
+
 /* Unregisters a transaction. rc is the last LMDB result. */
 static void leave(struct store *s, int rc)
 {
@@ -410,6 +454,8 @@ static void leave(struct store *s, int rc)
     s->open_txns--;
     if (rc == MDB_PANIC || rc == MDB_MAP_RESIZED)
         s->broken = rc;
+    if (s->holds_page_buffers && s->open_txns == 0 && s->broken == 0)
+        release_page_buffers(s);
     (void)pthread_mutex_unlock(&s->mutex);
 }
 
@@ -714,6 +760,7 @@ enum err_code store_put(struct store_write *w, enum store_table t, struct str ke
         return code;
     MDB_val k = val_of(key);
     MDB_val v = val_of(value);
+    w->keys++;
     int rc = mdb_put(w->txn, w->store->tables[t], &k, &v, 0);
     return rc == 0 ? ERR_OK : fail_write(w, rc, "cannot write", e);
 }
@@ -737,6 +784,7 @@ enum err_code store_delete(struct store_write *w, enum store_table t, struct str
     if (code != ERR_OK)
         return code;
     MDB_val k = val_of(key);
+    w->keys++;
     int rc = mdb_del(w->txn, w->store->tables[t], &k, NULL);
     if (rc == MDB_NOTFOUND)
         return err_set(e, ERR_NOT_FOUND, "store %s: no such key in table %s", w->store->dir,
@@ -766,8 +814,21 @@ enum err_code store_delete_range(struct store_write *w, enum store_table t, stru
     }
     if (rc != 0 && rc != MDB_NOTFOUND)
         return fail_write(w, rc, "cannot delete", e);
+    w->keys += n;
     *removed = n;
     return ERR_OK;
+}
+
+static void end_write(struct store_write *w, int rc)
+{
+    struct store *s = w->store;
+    if (w->keys >= LARGE_WRITE_KEYS) {
+        (void)pthread_mutex_lock(&s->mutex);
+        s->holds_page_buffers = true;
+        (void)pthread_mutex_unlock(&s->mutex);
+    }
+    leave(s, rc);
+    free(w);
 }
 
 enum err_code store_write_commit(struct store_write *w, struct err *e)
@@ -780,8 +841,7 @@ enum err_code store_write_commit(struct store_write *w, struct err *e)
     }
     int rc = mdb_txn_commit(w->txn);
     enum err_code code = rc == 0 ? ERR_OK : fail(s, rc, "cannot commit", e);
-    leave(s, rc);
-    free(w);
+    end_write(w, rc);
     return code;
 }
 
@@ -790,8 +850,7 @@ void store_write_abort(struct store_write *w)
     if (w == NULL)
         return;
     mdb_txn_abort(w->txn);
-    leave(w->store, 0);
-    free(w);
+    end_write(w, 0);
 }
 
 uint64_t store_value_revision(struct str value)

@@ -27,7 +27,9 @@ struct apply {
     struct change_apply_request request; /* with owned strings */
     struct model_problems problems;
     struct err rejection; /* ends the request; usually an authorization failure */
-    json_t *plan;
+    struct change_target_lists lists;
+    json_t *plan;       /* without "changes" until the end */
+    struct buf changes; /* their text */
     bool planned;
     uint64_t set_revision;
     struct change_differences differences;
@@ -45,10 +47,24 @@ static struct str copy(struct str s)
     return (struct str){mem_dup(s.p, s.len), s.len};
 }
 
+static void add_changes(struct apply *a)
+{
+    json_t *changes = change_diff_parse_changes(buf_str(&a->changes));
+    const json_int_t updates = json_integer_value(json_object_get(a->plan, "update"));
+    (void)json_array_extend(changes, a->storage);
+    (void)json_object_set_new(a->plan, "update",
+                              json_integer(updates + (json_int_t)json_array_size(a->storage)));
+    (void)json_object_set_new(a->plan, "changes", changes);
+}
+
 static void end(struct apply *a, const struct err *error, const struct model_problems *warnings)
 {
     static const struct model_problems none;
     const bool shown = error == NULL || error->code == ERR_OK || error->code == ERR_CHANGED;
+    change_target_lists_finish(&a->lists);
+    if (shown && a->plan != NULL)
+        add_changes(a);
+    buf_finish(&a->changes);
     const struct change_apply_result result = {
         .error = error != NULL ? *error : (struct err){0},
         .problems = &a->problems,
@@ -167,7 +183,7 @@ static void compare_lists(struct apply *a, struct change_differences *d,
 {
     struct change_target t;
     const struct str ns = a->request.default_ns;
-    change_target_init(&t, d->read, a->request.lists, ns.len > 0 ? ns.p : NULL, change_authz_listed,
+    change_target_init(&t, d->read, &a->lists, ns.len > 0 ? ns.p : NULL, change_authz_listed,
                        access, &a->problems);
     if (a->rejection.code == ERR_OK)
         check_prune(a, &t);
@@ -187,7 +203,7 @@ static void compare_whole(struct apply *a, struct change_differences *d)
     json_decref(a->storage);
     a->storage = NULL;
     d->is_whole = true;
-    change_target_init_whole(&t, d->read, a->request.lists, &a->problems);
+    change_target_init_whole(&t, d->read, &a->lists, &a->problems);
     check_prune(a, &t);
     if (a->problems.n == 0)
         change_members_init(&a->members, d->read, json_object_get(a->request.lists, "members"), &t,
@@ -200,14 +216,6 @@ static void compare_whole(struct apply *a, struct change_differences *d)
         change_diff_prune_whole(d, &t);
     }
     change_target_finish(&t);
-}
-
-static void describe_storage(const struct apply *a)
-{
-    const json_int_t updates = json_integer_value(json_object_get(a->plan, "update"));
-    (void)json_array_extend(json_object_get(a->plan, "changes"), a->storage);
-    (void)json_object_set_new(a->plan, "update",
-                              json_integer(updates + (json_int_t)json_array_size(a->storage)));
 }
 
 /* Compares, authorizes and describes. Returns false on problems or a rejection. */
@@ -230,8 +238,8 @@ static bool make_plan(struct apply *a, struct change_differences *d)
     json_decref(a->plan);
     a->revision = state_revision(d->read);
     a->last_change = change_log_last(d->read);
-    a->plan = change_diff_describe(d, a->revision);
-    describe_storage(a);
+    buf_finish(&a->changes);
+    a->plan = change_diff_describe(d, a->revision, &a->changes);
     return true;
 }
 
@@ -307,6 +315,7 @@ void change_apply(struct change_sink *sink, struct store *store,
     *a = (struct apply){
         .sink = sink, .store = store, .request = *request, .done = done, .user = user};
     a->request.lists = json_incref(request->lists);
+    change_target_lists_init(&a->lists, a->request.lists);
     a->request.roles = json_incref(request->roles);
     a->request.ns = copy(request->ns);
     a->request.source = copy(request->source);

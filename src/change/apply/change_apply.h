@@ -11,7 +11,8 @@
 
 enum { CHANGE_APPLY_PLAN_SIZE = 17 };
 
-/* Strings are copied; references are taken to lists and roles. */
+/* Strings are copied; references are taken to lists and roles. The entries of the lists are
+ * replaced by null. */
 struct change_apply_request {
     /* Without lists, the request is a rollback: */
     uint64_t undo; /* revert that change; if 0: */

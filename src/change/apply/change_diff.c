@@ -1,5 +1,6 @@
 #include "change/apply/change_diff.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,13 @@
 #include "store/store.h"
 
 enum { TEXT_MAX = 64 * 1024 * 1024 };
+
+static const char *const ACTIONS[CHANGE_DIFF_ACTIONS] = {
+    [CHANGE_DIFF_CREATE] = "create",
+    [CHANGE_DIFF_UPDATE] = "update",
+    [CHANGE_DIFF_DELETE] = "delete",
+    [CHANGE_DIFF_JOIN] = "join",
+};
 
 static void set_str(json_t *object, const char *key, struct str value)
 {
@@ -37,11 +45,12 @@ static json_t *describe_last(struct change_differences *d, uint64_t revision)
 
 /* --- one difference --- */
 
-static json_t *describe(struct change_differences *d, const char *action,
+static json_t *describe(struct change_differences *d, enum change_diff_action action,
                         const struct model_ref *ref, uint64_t revision)
 {
     json_t *description = json_object();
-    set_str(description, "action", str_of(action));
+    d->counts[action]++;
+    set_str(description, "action", str_of(ACTIONS[action]));
     set_str(description, "resource", str_of(model_kind_name(ref->kind)));
     set_str(description, "namespace", ref->kind == MODEL_NAMESPACE ? ref->name : ref->ns);
     if (ref->kind == MODEL_DOCUMENT)
@@ -57,14 +66,21 @@ bool change_diff_is_too_large(const struct change_differences *d)
     return d->memory_max > 0 && d->memory > d->memory_max;
 }
 
+/* Takes ownership of description, and keeps only its text, which is a tenth of the size. */
 static void add(struct change_differences *d, struct change_item item, struct str key,
                 json_t *description)
 {
+    struct buf text;
+    buf_init(&text, SIZE_MAX / 4);
+    const bool fits = json_text_write(&text, description);
+    assert(fits);
+    json_decref(description);
     struct change_diff difference = {.item = item,
                                      .path = mem_strdup(item.path),
                                      .key = mem_dup(key.p, key.len),
                                      .key_len = key.len,
-                                     .description = description};
+                                     .description = mem_strdup(buf_cstr(&text))};
+    buf_finish(&text);
     difference.item.path = difference.path;
     vec_push(d, difference);
 }
@@ -102,6 +118,18 @@ static bool is_same(struct model_resource *wanted, struct model_resource *stored
     return same;
 }
 
+/* An empty object takes a fifth of a route's memory. */
+static void share_empty_policies(struct change_differences *d, struct model_resource *r)
+{
+    json_t **slot = policies_of(r);
+    if (slot == NULL || *slot == NULL || json_object_size(*slot) > 0)
+        return;
+    if (d->no_policies == NULL)
+        d->no_policies = json_object();
+    json_decref(*slot);
+    *slot = json_incref(d->no_policies);
+}
+
 /* Returns true if the resource differs, and then takes ownership of it. */
 static bool compare(struct change_differences *d, struct str key, struct model_resource *wanted,
                     const char *path, struct str wanted_set)
@@ -115,12 +143,15 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
     char *set = change_set_of(d->read, key, &joined);
     policies_inherit_omitted(wanted, stored);
     model_inherit_omitted(wanted, stored);
+    share_empty_policies(d, wanted);
     const bool same = is_same(wanted, stored);
     const bool joins = (d->set.len > 0 || d->is_whole) && !str_eq(str_of(set), wanted_set);
     d->has_new_members = d->has_new_members || joins;
     if (!same || joins) {
         const struct model_ref ref = model_ref_of(wanted);
-        const char *action = revision == 0 ? "create" : same ? "join" : "update";
+        const enum change_diff_action action = revision == 0 ? CHANGE_DIFF_CREATE
+                                               : same        ? CHANGE_DIFF_JOIN
+                                                             : CHANGE_DIFF_UPDATE;
         json_t *description = describe(d, action, &ref, revision);
         if (joins && set != NULL)
             set_str(description, "from", str_of(set));
@@ -164,7 +195,7 @@ static void add_delete(struct change_differences *d, struct str key)
     const uint64_t revision = store_value_revision(value);
     d->memory += change_memory_of(value);
     add(d, (struct change_item){.command = CHANGE_DELETE, .path = "", .revision = revision}, key,
-        describe(d, "delete", &ref, revision));
+        describe(d, CHANGE_DIFF_DELETE, &ref, revision));
 }
 
 void change_diff_add(struct change_differences *d, struct str key, struct model_resource *wanted,
@@ -248,7 +279,7 @@ static uint64_t add_hash(uint64_t hash, const struct change_diff *one)
     json_t *after = r != NULL ? model_encode(r, MODEL_TO_LOG) : json_null();
     buf_init(&text, TEXT_MAX);
     (void)!buf_addf(&text, "%" PRIx64 " ", hash);
-    (void)!json_text_write(&text, one->description);
+    (void)!buf_add(&text, str_of(one->description));
     (void)!json_text_write(&text, after);
     hash = str_hash(buf_str(&text));
     buf_finish(&text);
@@ -256,32 +287,42 @@ static uint64_t add_hash(uint64_t hash, const struct change_diff *one)
     return hash;
 }
 
-json_t *change_diff_describe(struct change_differences *d, uint64_t revision)
+json_t *change_diff_describe(struct change_differences *d, uint64_t revision, struct buf *changes)
 {
-    static const char *const actions[] = {"create", "update", "delete", "join"};
-    json_int_t counts[ARRAY_LEN(actions)] = {0};
-    json_t *changes = json_array();
     uint64_t hash = str_hash(d->set);
     char plan[CHANGE_APPLY_PLAN_SIZE];
     if (d->n > 0)
         qsort(d->v, d->n, sizeof(d->v[0]), compare_keys);
+    buf_init(changes, SIZE_MAX / 4);
     for (size_t i = 0; i < d->n; i++) {
-        json_t *one = d->v[i].description;
-        const struct str action = json_text_str(json_object_get(one, "action"));
-        hash = add_hash(hash, &d->v[i]);
-        (void)json_array_append(changes, one);
-        for (size_t k = 0; k < ARRAY_LEN(actions); k++)
-            counts[k] += str_eq(action, str_of(actions[k]));
+        struct change_diff *one = &d->v[i];
+        hash = add_hash(hash, one);
+        const bool fits = buf_add(changes, str_of(one->description)) && buf_add(changes, STR("\n"));
+        assert(fits);
+        free(one->description);
+        one->description = NULL;
     }
     (void)snprintf(plan, sizeof(plan), "%016" PRIx64, hash);
     json_t *all = json_pack("{s:s}", "plan", plan);
     if (d->set.len > 0)
         set_str(all, "set", d->set);
     (void)json_object_set_new(all, "revision", json_integer((json_int_t)revision));
-    for (size_t k = 0; k < ARRAY_LEN(actions); k++)
-        (void)json_object_set_new(all, actions[k], json_integer(counts[k]));
+    for (size_t k = 0; k < CHANGE_DIFF_ACTIONS; k++)
+        (void)json_object_set_new(all, ACTIONS[k], json_integer((json_int_t)d->counts[k]));
     (void)json_object_set_new(all, "unchanged", json_integer((json_int_t)d->unchanged));
-    (void)json_object_set_new(all, "changes", changes);
+    return all;
+}
+
+json_t *change_diff_parse_changes(struct str changes)
+{
+    json_t *all = json_array();
+    while (changes.len > 0) {
+        const size_t end = str_index(changes, '\n', 0);
+        /* A changed module source may contain a NUL, which json_text_parse() rejects. */
+        json_t *one = json_loadb(changes.p, end, JSON_ALLOW_NUL, NULL);
+        (void)json_array_append_new(all, one != NULL ? one : json_null());
+        changes = str_skip(changes, end + 1);
+    }
     return all;
 }
 
@@ -289,9 +330,11 @@ void change_diff_finish(struct change_differences *d)
 {
     for (size_t i = 0; i < d->n; i++) {
         model_destroy(d->v[i].item.resource);
-        json_decref(d->v[i].description);
+        free(d->v[i].description);
         free(d->v[i].key);
         free(d->v[i].path);
     }
+    json_decref(d->no_policies);
+    d->no_policies = NULL;
     vec_finish(d);
 }

@@ -10,7 +10,15 @@ struct change_diff {
     char *path;              /* owns item.path */
     char *key;               /* store key */
     size_t key_len;
-    json_t *description; /* an element of "changes" in struct change_apply_result */
+    char *description; /* the JSON text of an element of "changes" in struct change_apply_result */
+};
+
+enum change_diff_action {
+    CHANGE_DIFF_CREATE,
+    CHANGE_DIFF_UPDATE,
+    CHANGE_DIFF_DELETE,
+    CHANGE_DIFF_JOIN,
+    CHANGE_DIFF_ACTIONS,
 };
 
 struct change_differences {
@@ -19,7 +27,9 @@ struct change_differences {
     struct str set;             /* borrowed */
     bool is_whole;              /* each target item specifies its own set, or none */
     bool has_new_members;       /* a resource joins the set */
+    size_t counts[CHANGE_DIFF_ACTIONS];
     size_t unchanged;
+    json_t *no_policies; /* an empty object that the resources without policies share */
     struct change_visibility visibility_cache;
     size_t memory;     /* of the stored and former values involved, once parsed */
     size_t memory_max; /* above it the comparison stops and the result is invalid; 0: no limit */
@@ -42,8 +52,12 @@ void change_diff_prune(struct change_differences *d, struct change_target *t);
 /* Adds a deletion for every resource that is not in t. */
 void change_diff_prune_whole(struct change_differences *d, struct change_target *t);
 
-/* Returns a new plan object (struct change_apply_result) for the state at that revision. */
-json_t *change_diff_describe(struct change_differences *d, uint64_t revision);
+/* Returns a new plan object (struct change_apply_result) for the state at that revision, without
+ * "changes". Moves their text into *changes, which the caller finishes. */
+json_t *change_diff_describe(struct change_differences *d, uint64_t revision, struct buf *changes);
+
+/* Returns those changes as a new array. */
+json_t *change_diff_parse_changes(struct str changes);
 
 void change_diff_finish(struct change_differences *d);
 

@@ -1,5 +1,6 @@
 #include "change/apply/change_target.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -94,7 +95,9 @@ static void add(struct reader *d, struct model_resource *r, const char *path,
     buf_init(&key, STORE_KEY_MAX);
     const bool fits = model_key(&key, &ref);
     *item = (struct change_target_item){.resource = r, .path = mem_strdup(path)};
-    item->key = buf_take(&key, &item->key_len);
+    item->key = mem_dup(buf_str(&key).p, key.len);
+    item->key_len = key.len;
+    buf_finish(&key);
     vec_push(d->target, item);
     struct hmap_node *duplicate = hmap_get(&d->target->keys, change_target_key(item));
     if (!fits) {
@@ -193,36 +196,83 @@ static void read_stored(struct reader *d, enum model_kind kind, json_t *given, c
     add(d, r, path, NULL);
 }
 
-static void read_lists(struct reader *d, const json_t *lists, enum model_kind end,
+void change_target_lists_init(struct change_target_lists *l, json_t *json)
+{
+    *l = (struct change_target_lists){.json = json};
+    buf_init(&l->text, SIZE_MAX / 4); /* the parsed lists are larger */
+}
+
+void change_target_lists_finish(struct change_target_lists *l)
+{
+    buf_finish(&l->text);
+}
+
+static json_t *list_of(const struct change_target_lists *l, enum model_kind kind,
+                       char name[LIST_NAME_SIZE])
+{
+    (void)snprintf(name, LIST_NAME_SIZE, "%ss", model_kind_name(kind));
+    return json_object_get(l->json, name);
+}
+
+/* Frees all entries before any is decoded. Otherwise the resources would fragment the heap. */
+static void pack(struct change_target_lists *l, enum model_kind end)
+{
+    for (enum model_kind kind = 0; kind < end; kind++) {
+        char name[LIST_NAME_SIZE];
+        json_t *list = list_of(l, kind, name);
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            const bool fits =
+                json_text_write(&l->text, json_array_get(list, i)) && buf_add(&l->text, STR("\n"));
+            assert(fits);
+            (void)json_array_set_new(list, i, json_null());
+        }
+    }
+    l->is_packed = true;
+}
+
+/* Consumes the next entry of packed lists, and returns it as a new value. */
+static json_t *next_entry(struct str *rest)
+{
+    const size_t end = str_index(*rest, '\n', 0);
+    json_t *entry = json_text_parse(str_slice(*rest, 0, end), NULL);
+    *rest = str_skip(*rest, end + 1);
+    return entry;
+}
+
+static void read_lists(struct reader *d, struct change_target_lists *lists, enum model_kind end,
                        void (*read_one)(struct reader *d, enum model_kind kind, json_t *given,
                                         const char *path))
 {
+    if (!lists->is_packed)
+        pack(lists, end);
+    struct str rest = buf_str(&lists->text);
     *d->target = (struct change_target){0};
     hmap_init(&d->target->keys);
     for (enum model_kind kind = 0; kind < end; kind++) {
         char name[LIST_NAME_SIZE];
-        (void)snprintf(name, sizeof(name), "%ss", model_kind_name(kind));
-        const json_t *list = json_object_get(lists, name);
+        const json_t *list = list_of(lists, kind, name);
         if (list != NULL && !json_is_array(list) && !json_is_null(list))
             change_check_problem(d->problems, name, "", "expected a list");
         for (size_t i = 0; i < json_array_size(list) && !d->is_rejected; i++) {
             char path[PATH_SIZE];
             (void)snprintf(path, sizeof(path), "%s[%zu]", name, i);
-            read_one(d, kind, json_array_get(list, i), path);
+            json_t *entry = next_entry(&rest);
+            read_one(d, kind, entry, path);
+            json_decref(entry);
         }
     }
 }
 
-void change_target_init(struct change_target *t, struct store_read *read, const json_t *lists,
-                        const char *default_ns, change_target_allow_fn allow, void *user,
-                        struct model_problems *problems)
+void change_target_init(struct change_target *t, struct store_read *read,
+                        struct change_target_lists *lists, const char *default_ns,
+                        change_target_allow_fn allow, void *user, struct model_problems *problems)
 {
     struct reader d = {t, read, default_ns, problems, allow, user, false};
     read_lists(&d, lists, MODEL_KIND_COUNT, read_entry);
 }
 
-void change_target_init_whole(struct change_target *t, struct store_read *read, const json_t *lists,
-                              struct model_problems *problems)
+void change_target_init_whole(struct change_target *t, struct store_read *read,
+                              struct change_target_lists *lists, struct model_problems *problems)
 {
     struct reader d = {.target = t, .read = read, .problems = problems};
     read_lists(&d, lists, MODEL_ALL_COUNT, read_stored);

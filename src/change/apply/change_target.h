@@ -21,18 +21,29 @@ struct change_target {
     struct hmap keys;
 };
 
+/* An apply's lists. Parsed JSON takes ten times the memory of its text, so the first reading
+ * replaces all entries by null and keeps their text. Each reading parses one entry at a time. */
+struct change_target_lists {
+    json_t *json;    /* borrowed */
+    struct buf text; /* one line per entry */
+    bool is_packed;
+};
+
+void change_target_lists_init(struct change_target_lists *l, json_t *json);
+void change_target_lists_finish(struct change_target_lists *l);
+
 /* Authorizes a resource before it is looked up in the store. Returning false stops the reading. */
 typedef bool (*change_target_allow_fn)(void *user, const struct model_ref *ref);
 
 /* Decodes the lists and reports errors in problems. Omitted secrets are filled in from the
  * store. */
-void change_target_init(struct change_target *t, struct store_read *read, const json_t *lists,
-                        const char *default_ns, change_target_allow_fn allow, void *user,
-                        struct model_problems *problems);
+void change_target_init(struct change_target *t, struct store_read *read,
+                        struct change_target_lists *lists, const char *default_ns,
+                        change_target_allow_fn allow, void *user, struct model_problems *problems);
 
 /* Decodes lists of all kinds, including accounts, in store form. */
-void change_target_init_whole(struct change_target *t, struct store_read *read, const json_t *lists,
-                              struct model_problems *problems);
+void change_target_init_whole(struct change_target *t, struct store_read *read,
+                              struct change_target_lists *lists, struct model_problems *problems);
 void change_target_finish(struct change_target *t);
 
 struct str change_target_key(const struct change_target_item *item);

@@ -64,6 +64,7 @@ struct change_sink {
     struct change_options options;
     struct validation_cache *facts;
     struct change_claims *claims;
+    struct route_index *routes;
     struct change_locks *locks;
     struct change_reader *reader;
     struct store_shares *shares;
@@ -142,6 +143,14 @@ static void drop_plan(struct change *c)
     c->schema = NULL;
     c->plan = NULL;
     c->view = NULL;
+}
+
+/* Frees the request early, to make room for the response. Its locks must be released. */
+static void drop_request(struct change *c)
+{
+    drop_plan(c);
+    change_parts_finish(&c->parts);
+    c->parts = (struct change_parts){.v = NULL};
 }
 
 static void on_begin(struct loop_task *t)
@@ -333,8 +342,8 @@ static void check(struct change *c)
     struct change_sink *s = c->sink;
     struct err *e = &c->result.error;
     drop_plan(c);
-    if (change_view_create(s->store, c->parts.v, c->parts.n, s->options.default_namespace, &c->view,
-                           e) != ERR_OK ||
+    if (change_view_create(s->store, s->routes, c->parts.v, c->parts.n,
+                           s->options.default_namespace, &c->view, e) != ERR_OK ||
         change_precondition_items(&c->parts, &c->result) != ERR_OK ||
         change_precondition_set(&c->parts, c->set, c->set_revision,
                                 change_view_set_revision(c->view, str_of(c->set)), e) != ERR_OK)
@@ -354,6 +363,7 @@ static void check(struct change *c)
         (void)make_plan(c);
     }
     change_view_end_snapshot(c->view);
+    validation_cache_trim(s->facts);
 }
 
 /* Nothing differs: only waits until the workers serve the stored resources. */
@@ -507,6 +517,7 @@ static void serve(struct change *c)
     if (is_put(c))
         c->result.stored = model_encode(c->parts.v[0].resource, MODEL_TO_API);
     change_locks_release(c->sink->locks, &c->locks);
+    drop_request(c);
     host->when_served(host->user, c->result.revision, on_served, c);
 }
 
@@ -521,6 +532,10 @@ static void end(struct change *c)
     ilist_remove(&c->node);
     fair_pool_remove(&c->pending);
     fair_pool_remove(&c->memory);
+    if (c->dry_run) {
+        change_locks_release(s->locks, &c->locks);
+        drop_request(c);
+    }
     c->done(c->user, &c->result);
     change_locks_release(s->locks, &c->locks); /* after done, so that a retried restore goes next */
     change_free(c);
@@ -540,6 +555,7 @@ struct change_sink *change_create(struct loop *loop, struct store *store, struct
     s->options = *options;
     s->facts = validation_cache_create();
     s->claims = change_claims_create();
+    s->routes = route_index_create(loop, store);
     s->locks = change_locks_create(loop);
     s->reader = change_reader_create(loop);
     s->shares = store_shares_create();
@@ -563,6 +579,7 @@ void change_destroy(struct change_sink *s)
     store_shares_destroy(s->shares);
     validation_cache_destroy(s->facts);
     change_claims_destroy(s->claims);
+    route_index_destroy(s->routes);
     fair_pool_finish(&s->pending);
     fair_pool_finish(&s->memory);
     free(s);
@@ -586,6 +603,7 @@ void change_on_applied(struct change_sink *s, const struct engine_applied *appli
         if (applied->keys[i].table == STORE_RESOURCES)
             validation_cache_evict(s->facts, applied->keys[i].key);
     change_claims_on_applied(s->claims, applied);
+    route_index_on_applied(s->routes, applied);
     s->host.publish(s->host.user, applied);
 }
 

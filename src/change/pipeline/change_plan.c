@@ -20,17 +20,15 @@
 #include "engine/staged.h"
 #include "store/store_encryption.h"
 
-/* One part's operations: its own, deleting a deleted namespace's module storage, and its set
- * membership. */
-enum { STEP_OPS = 3, STEP_KEYS = 2, VALUE_MAX = STAGED_PART_MAX - 2 * STORE_KEY_MAX };
+enum { VALUE_MAX = STAGED_PART_MAX - 2 * STORE_KEY_MAX, SMALL_VALUE = 4096 };
 /* A module with its compiled form. Its operation spans several staged parts. */
 enum { MODULE_VALUE_MAX = 32 * 1024 * 1024 };
 
+/* Owns the bytes of one part's operations. Each member may be empty. */
 struct step {
-    struct engine_op ops[STEP_OPS];
-    size_t n;
-    char *value;                /* owns the value of ops[0] */
-    struct buf keys[STEP_KEYS]; /* keys of the other operations */
+    char *value;
+    struct str storage_key; /* of a deleted namespace's module storage */
+    struct str member_key;  /* of its set membership */
 };
 
 struct ops {
@@ -45,12 +43,14 @@ struct parts {
 
 struct change_plan {
     struct change_plan_input in;
-    struct step *steps; /* one per part */
+    struct step *steps;    /* one per part; NULL once staged */
+    uint32_t *value_sizes; /* one per part */
     struct buf set_key;
     struct buf set_value; /* value of each membership: the set's name as JSON */
     bool members_change;
     bool is_logged; /* false: only an idempotency record is written */
-    struct ops ops;
+    bool is_empty;  /* there is nothing to write */
+    struct ops ops; /* like guards, empty once staged */
     struct {
         VEC_OF(struct str);
     } ciphertexts; /* values of ops; owned */
@@ -81,6 +81,14 @@ static enum err_code too_large(const struct change_part *part, struct err *e)
                    value_max(part));
 }
 
+/* Finishes b and returns its text without the spare capacity. */
+static struct str take_exact(struct buf *b)
+{
+    const struct str text = {mem_dup(buf_str(b).p, b->len), b->len};
+    buf_finish(b);
+    return text;
+}
+
 static bool make_value(const struct change_part *part, struct step *s, struct str *ret)
 {
     struct buf text;
@@ -89,20 +97,21 @@ static bool make_value(const struct change_part *part, struct step *s, struct st
     bool fits = json_text_write(&text, json);
     json_decref(json);
     if (fits) {
-        s->value = buf_take(&text, &ret->len);
+        ret->len = text.len;
+        s->value =
+            text.len < SMALL_VALUE ? mem_dup(buf_str(&text).p, text.len) : buf_take(&text, NULL);
         ret->p = s->value;
     }
     buf_finish(&text);
     return fits;
 }
 
-static void add_op(struct step *s, struct engine_op op)
+static void add_op(struct change_plan *p, struct engine_op op)
 {
-    assert(s->n < STEP_OPS);
-    s->ops[s->n++] = op;
+    vec_push(&p->ops, op);
 }
 
-static bool add_own_op(const struct change_part *part, struct step *s)
+static bool add_own_op(struct change_plan *p, const struct change_part *part, struct step *s)
 {
     struct engine_op op = {.table = part->table, .key = part->key};
     if (part->command == CHANGE_PUT) {
@@ -110,22 +119,26 @@ static bool add_own_op(const struct change_part *part, struct step *s)
         op.format = model_encode_format(part->resource);
         if (!make_value(part, s, &op.value))
             return false;
+        p->value_sizes[part - p->in.parts] = (uint32_t)op.value.len;
     } else {
         op.type = part->range ? ENGINE_DELETE_PREFIX : ENGINE_DELETE;
     }
-    add_op(s, op);
+    add_op(p, op);
     return true;
 }
 
 /* Deletes the module storage of a deleted namespace. */
-static void add_storage_op(const struct change_part *part, struct step *s)
+static void add_storage_op(struct change_plan *p, const struct change_part *part, struct step *s)
 {
-    struct buf *key = &s->keys[0];
-    buf_init(key, STORE_KEY_MAX);
+    struct buf key;
+    buf_init(&key, STORE_KEY_MAX);
     if (change_part_is(part, CHANGE_DELETE, MODEL_NAMESPACE) &&
-        kv_value_key(key, part->ref.name, STR("")))
-        add_op(s, (struct engine_op){
-                      .type = ENGINE_DELETE_PREFIX, .table = STORE_ENTRIES, .key = buf_str(key)});
+        kv_value_key(&key, part->ref.name, STR(""))) {
+        s->storage_key = take_exact(&key);
+        add_op(p, (struct engine_op){
+                      .type = ENGINE_DELETE_PREFIX, .table = STORE_ENTRIES, .key = s->storage_key});
+    }
+    buf_finish(&key);
 }
 
 /* Returns true if the request adds the part to the set. */
@@ -137,18 +150,19 @@ static bool is_joining(const struct change_plan *p, const struct change_part *pa
 
 static void add_member_op(struct change_plan *p, const struct change_part *part, struct step *s)
 {
-    struct buf *key = &s->keys[1];
-    buf_init(key, STORE_KEY_MAX);
+    struct buf key;
+    buf_init(&key, STORE_KEY_MAX);
     const bool leaves = p->in.set.len > 0 && part->command == CHANGE_DELETE && !part->range;
     if (!leaves && !is_joining(p, part))
         return;
-    const bool fits = change_set_member_key(key, part->key);
+    const bool fits = change_set_member_key(&key, part->key);
     assert(fits);
+    s->member_key = take_exact(&key);
     p->members_change = true;
     if (!leaves) { /* the commit engine removes the membership of a deleted resource */
-        add_op(s, (struct engine_op){.type = ENGINE_PUT,
+        add_op(p, (struct engine_op){.type = ENGINE_PUT,
                                      .table = STORE_RESOURCES,
-                                     .key = buf_str(key),
+                                     .key = s->member_key,
                                      .value = buf_str(&p->set_value)});
     }
 }
@@ -157,12 +171,10 @@ static enum err_code make_step(struct change_plan *p, size_t i, struct err *e)
 {
     const struct change_part *part = &p->in.parts[i];
     struct step *s = &p->steps[i];
-    if (!part->same && !add_own_op(part, s))
+    if (!part->same && !add_own_op(p, part, s))
         return too_large(part, e);
-    add_storage_op(part, s);
+    add_storage_op(p, part, s);
     add_member_op(p, part, s);
-    for (size_t k = 0; k < s->n; k++)
-        vec_push(&p->ops, s->ops[k]);
     return ERR_OK;
 }
 
@@ -215,7 +227,7 @@ static void collect_guards(struct change_plan *p)
         vec_push(&p->guards, p->in.guards[i]);
     for (size_t i = 0; i < p->in.n; i++) {
         const struct change_part *e = &p->in.parts[i];
-        const struct str member = buf_str(&p->steps[i].keys[1]);
+        const struct str member = p->steps[i].member_key;
         if (!e->range && !e->same)
             guard(p, e->table, e->key, e->revision);
         if (member.len > 0)
@@ -306,6 +318,20 @@ static bool add_large_op(struct change_plan *p, const struct engine_op *op)
     return ok;
 }
 
+/* Frees the operations and guards. Staged parts have their own copies. */
+static void drop_unstaged(struct change_plan *p)
+{
+    vec_finish(&p->ops);
+    vec_finish(&p->guards);
+    for (size_t i = 0; p->steps != NULL && i < p->in.n; i++) {
+        free(p->steps[i].value);
+        str_free(p->steps[i].storage_key);
+        str_free(p->steps[i].member_key);
+    }
+    free(p->steps);
+    p->steps = NULL;
+}
+
 static void make_parts(struct change_plan *p)
 {
     size_t bytes = 0;
@@ -322,6 +348,7 @@ static void make_parts(struct change_plan *p)
         const struct engine_guard *g = &p->guards.v[i];
         ok = ok && (staged_add_guard(part(p, false), g) || staged_add_guard(part(p, true), g));
     }
+    drop_unstaged(p);
     const bool small = bytes < ENGINE_BYTES_MAX / 2;
     ok = ok && write_log(p, STAGED_PART_MAX, small ? CHANGE_LOG_FULL : CHANGE_LOG_BRIEF,
                          CHANGE_LOG_LEAST);
@@ -350,6 +377,7 @@ enum err_code change_plan_create(const struct change_plan_input *input, struct c
     if (input->set.len > 0)
         init_set_keys(p);
     p->steps = mem_calloc(input->n > 0 ? input->n : 1, sizeof(p->steps[0]));
+    p->value_sizes = mem_calloc(input->n + 1, sizeof(p->value_sizes[0]));
     for (size_t i = 0; i < input->n && code == ERR_OK; i++)
         code = make_step(p, i, e);
     if (code == ERR_OK) {
@@ -361,7 +389,8 @@ enum err_code change_plan_create(const struct change_plan_input *input, struct c
         return code;
     }
     collect_guards(p);
-    if (p->ops.n > 0 && !try_single_proposal(p))
+    p->is_empty = p->ops.n == 0;
+    if (!p->is_empty && !try_single_proposal(p))
         make_parts(p);
     *ret = p;
     return ERR_OK;
@@ -371,23 +400,17 @@ void change_plan_destroy(struct change_plan *p)
 {
     if (p == NULL)
         return;
-    for (size_t i = 0; i < p->in.n; i++) {
-        free(p->steps[i].value);
-        for (size_t k = 0; k < STEP_KEYS; k++)
-            buf_finish(&p->steps[i].keys[k]);
-    }
+    drop_unstaged(p);
     for (size_t i = 0; i < p->parts.n; i++)
         buf_finish(&p->parts.v[i]);
     for (size_t i = 0; i < p->ciphertexts.n; i++)
         str_free(p->ciphertexts.v[i]);
     vec_finish(&p->ciphertexts);
-    free(p->steps);
+    free(p->value_sizes);
     free(p->log);
     free(p->part_keys);
     buf_finish(&p->set_key);
     buf_finish(&p->set_value);
-    vec_finish(&p->ops);
-    vec_finish(&p->guards);
     vec_finish(&p->parts);
     vec_finish(&p->part_ops);
     free(p);
@@ -402,12 +425,12 @@ const struct change_plan_input *change_plan_input_of(const struct change_plan *p
 
 size_t change_plan_value_size(const struct change_plan *p, size_t i)
 {
-    return p->steps[i].value != NULL ? p->steps[i].ops[0].value.len : 0;
+    return p->value_sizes[i];
 }
 
 size_t change_plan_count(const struct change_plan *p)
 {
-    return p->ops.n > 0 ? p->parts.n + 1 : 0;
+    return p->is_empty ? 0 : p->parts.n + 1;
 }
 
 /* Builds a proposal that writes or deletes staged parts. It has its own id. */
@@ -424,6 +447,8 @@ const struct engine_proposal *change_plan_get(struct change_plan *p, size_t i)
 {
     struct engine_op op = {.table = STORE_META};
     p->part_ops.n = 0;
+    if (i > 0)
+        buf_finish(&p->parts.v[i - 1]);
     if (i < p->parts.n) {
         op.type = ENGINE_PUT;
         op.key = staged_part_key(str_of(p->id), i, p->part_keys[i]);

@@ -42,7 +42,7 @@ size_t change_plan_value_size(const struct change_plan *p, size_t i);
 /* Returns the number of proposals; 0 if there is nothing to write. */
 size_t change_plan_count(const struct change_plan *p);
 
-/* Returns proposal i, borrowed until the next call. */
+/* Returns proposal i, borrowed until the next call. Frees the previous one, so i must not fall. */
 const struct engine_proposal *change_plan_get(struct change_plan *p, size_t i);
 
 /* Returns the proposal that deletes the first n staged parts of an abandoned change, or NULL if n

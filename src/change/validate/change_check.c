@@ -1,6 +1,6 @@
 /* Each part is first checked on its own. The checks that involve routes (duplicate paths, users of
- * services and modules, imports) need all routes of a namespace, which are walked once per
- * namespace. */
+ * services and modules, imports) run once per namespace, on the routes that the route index
+ * finds. */
 #include "change/validate/change_check.h"
 
 #include <stdarg.h>
@@ -29,13 +29,15 @@ enum {
     PATH_MAX_BYTES = 512,
 };
 
-/* A path of a route that the request puts. */
+/* A path of a route that the request puts, with one of its hosts. */
 struct path_node {
-    struct hmap_node node;  /* by canonical path; the first of its chain is in the map */
-    struct path_node *next; /* with the same canonical path */
+    struct hmap_node node;  /* by term; the first of its chain is in the map */
+    struct path_node *next; /* with the same term */
     const struct change_part *part;
-    size_t index; /* in paths */
-    char *canonical;
+    uint32_t term;   /* route_index_match_term() */
+    uint32_t index;  /* in paths */
+    uint32_t host;   /* index in hosts; 0 without hosts */
+    char *canonical; /* owned by the node of the first host */
 };
 
 /* The resources that still use a deleted resource. */
@@ -62,7 +64,9 @@ struct check {
     bool deletes;      /* some part is a deletion, or may change a collection that policies use */
     bool puts_modules; /* some part puts a module */
     bool deletes_modules;
-    struct hmap paths; /* of the request's routes in the namespace being walked */
+    /* In the namespace being checked: */
+    struct hmap paths;              /* of the request's routes */
+    struct route_index_terms terms; /* of the stored routes that the request affects */
 };
 
 void change_check_problem(struct model_problems *problems, const char *path, const char *field,
@@ -363,7 +367,7 @@ static bool methods_overlap(const struct model_route *a, const struct model_rout
 static void report_same_path(struct check *c, const struct path_node *p, const char *other)
 {
     char field[32];
-    (void)snprintf(field, sizeof(field), "paths[%zu]", p->index);
+    (void)snprintf(field, sizeof(field), "paths[%zu]", (size_t)p->index);
     CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_ROUTE_CONFLICT, p->part->path, field,
                             "%s already has the same path and method: %s", other,
                             p->part->resource->route.paths.v[p->index]);
@@ -372,39 +376,93 @@ static void report_same_path(struct check *c, const struct path_node *p, const c
 static void report_duplicate_path(struct check *c, const struct path_node *p, size_t first)
 {
     char field[32];
-    (void)snprintf(field, sizeof(field), "paths[%zu]", p->index);
+    (void)snprintf(field, sizeof(field), "paths[%zu]", (size_t)p->index);
     change_check_problem(c->problems, p->part->path, field,
                          "matches the same requests as paths[%zu]", first);
 }
 
-/* Adds a path, and compares it with those of other routes of the request. */
-static void add_path(struct check *c, const struct change_part *e, size_t index)
+/* A route without hosts counts as having one, which is empty. */
+static size_t host_count(const struct model_route *r)
 {
-    struct path_pattern *pattern = NULL;
-    if (path_pattern_create(str_of(e->resource->route.paths.v[index]), &pattern, NULL) != ERR_OK)
-        return; /* already reported */
-    struct str canonical = path_pattern_canonical(pattern);
-    struct path_node *p = mem_alloc(sizeof(*p));
-    p->part = e;
-    p->index = index;
-    p->canonical = mem_dup(canonical.p, canonical.len);
-    canonical.p = p->canonical;
-    path_pattern_unref(pattern);
+    return r->match.hosts.n > 0 ? r->match.hosts.n : 1;
+}
 
-    struct hmap_node *n = hmap_get(&c->paths, canonical);
-    if (n == NULL) {
-        hmap_add(&c->paths, &p->node, canonical);
+static struct str host_at(const struct model_route *r, size_t i)
+{
+    return r->match.hosts.n > 0 ? str_of(r->match.hosts.v[i]) : STR("");
+}
+
+/* Returns the index of a's first host that b has too, or SIZE_MAX. */
+static size_t first_common_host(const struct model_route *a, const struct model_route *b)
+{
+    for (size_t i = 0; i < host_count(a); i++) {
+        for (size_t k = 0; k < host_count(b); k++) {
+            if (str_eq_nocase(host_at(a, i), host_at(b, k)))
+                return i;
+        }
+    }
+    return SIZE_MAX;
+}
+
+/* Returns true if p conflicts with that path and host of other. Routes meet once for each common
+ * host, and only the first counts. */
+static bool conflicts(const struct path_node *p, const struct model_route *other, const char *path,
+                      size_t host)
+{
+    const struct model_route *own = &p->part->resource->route;
+    return strcmp(p->canonical, path) == 0 && methods_overlap(own, other) &&
+           str_eq_nocase(host_at(own, p->host), host_at(other, host)) &&
+           first_common_host(other, own) == host;
+}
+
+static struct path_node *find_paths(const struct check *c, uint32_t term)
+{
+    struct hmap_node *n = hmap_get(&c->paths, (struct str){(const char *)&term, sizeof(term)});
+    return n != NULL ? container_of(n, struct path_node, node) : NULL;
+}
+
+/* Adds a node, and compares it with those of the request's other paths. */
+static void add_node(struct check *c, struct path_node *p)
+{
+    struct path_node *first = find_paths(c, p->term);
+    if (first == NULL) {
+        hmap_add(&c->paths, &p->node, (struct str){(const char *)&p->term, sizeof(p->term)});
+        vec_push(&c->terms, p->term);
         return;
     }
-    struct path_node *first = container_of(n, struct path_node, node);
     for (struct path_node *q = first; q != NULL; q = q->next) {
-        if (q->part == e)
+        if (q->part != p->part) {
+            if (conflicts(q, &p->part->resource->route, p->canonical, p->host))
+                report_same_path(c, p, q->part->label.p);
+        } else if (p->host == 0 && q->host == 0 && strcmp(p->canonical, q->canonical) == 0) {
             report_duplicate_path(c, p, q->index);
-        else if (methods_overlap(&q->part->resource->route, &e->resource->route))
-            report_same_path(c, p, q->part->label.p);
+        }
     }
     p->next = first->next;
     first->next = p;
+}
+
+static void add_path(struct check *c, const struct change_part *e, size_t index)
+{
+    const struct model_route *r = &e->resource->route;
+    struct path_pattern *pattern = NULL;
+    if (path_pattern_create(str_of(r->paths.v[index]), &pattern, NULL) != ERR_OK)
+        return; /* already reported */
+    const struct str path = path_pattern_canonical(pattern);
+    char *canonical = mem_dup(path.p, path.len);
+    /* A route with more entries is already reported. */
+    const size_t hosts = host_count(r) * r->paths.n <= CHANGE_MATCH_ENTRIES_MAX ? host_count(r) : 1;
+    size_t i = 0;
+    do {
+        struct path_node *p = mem_alloc(sizeof(*p));
+        *p = (struct path_node){.part = e,
+                                .term = route_index_match_term(e->ref.ns, r, path, host_at(r, i)),
+                                .index = (uint32_t)index,
+                                .host = (uint32_t)i,
+                                .canonical = canonical};
+        add_node(c, p);
+    } while (++i < hosts);
+    path_pattern_unref(pattern);
 }
 
 static void drop_paths(struct check *c)
@@ -415,26 +473,33 @@ static void drop_paths(struct check *c)
         struct path_node *next = NULL;
         for (struct path_node *p = container_of(n, struct path_node, node); p != NULL; p = next) {
             next = p->next;
-            free(p->canonical);
+            if (p->host == 0)
+                free(p->canonical);
             free(p);
         }
     }
     hmap_finish(&c->paths);
 }
 
+static void compare_path(struct check *c, const struct model_route *r, const char *path,
+                         size_t host)
+{
+    const struct model_ref ref = ref_to(MODEL_ROUTE, str_of(r->ns), r->name);
+    const uint32_t term = route_index_match_term(ref.ns, r, str_of(path), host_at(r, host));
+    for (const struct path_node *p = find_paths(c, term); p != NULL; p = p->next) {
+        char other[MODEL_LABEL_SIZE];
+        if (!conflicts(p, r, path, host))
+            continue;
+        model_ref_label(&ref, other);
+        report_same_path(c, p, other);
+    }
+}
+
 static void compare_paths(struct check *c, const struct validation_cache_route *r)
 {
     for (size_t i = 0; i < r->canonical.n; i++) {
-        struct hmap_node *n = hmap_get(&c->paths, str_of(r->canonical.v[i]));
-        struct path_node *p = n != NULL ? container_of(n, struct path_node, node) : NULL;
-        for (; p != NULL; p = p->next) {
-            char other[MODEL_LABEL_SIZE];
-            struct model_ref ref = ref_to(MODEL_ROUTE, str_of(r->route->ns), r->route->name);
-            if (!methods_overlap(&p->part->resource->route, r->route))
-                continue;
-            model_ref_label(&ref, other);
-            report_same_path(c, p, other);
-        }
+        for (size_t k = 0; k < host_count(r->route); k++)
+            compare_path(c, r->route, r->canonical.v[i], k);
     }
 }
 
@@ -552,19 +617,30 @@ static bool on_route(void *user, const struct change_view_item *item)
     return true;
 }
 
+/* Returns true if checking e needs the routes that reference it. */
+static bool concerns_users(const struct change_part *e)
+{
+    return e->ref.kind == MODEL_MODULE || e->ref.kind == MODEL_COLLECTION ||
+           change_part_is(e, CHANGE_DELETE, MODEL_SERVICE) ||
+           change_part_is(e, CHANGE_DELETE, MODEL_SECRET);
+}
+
 static void check_routes_of(struct check *c, struct str ns)
 {
-    struct model_ref scope = {.kind = MODEL_ROUTE, .ns = ns};
     hmap_init(&c->paths);
     for (size_t i = 0; i < c->n; i++) {
         const struct change_part *e = &c->parts[i];
-        if (!change_part_is(e, CHANGE_PUT, MODEL_ROUTE) || e->is_duplicate ||
-            !str_eq(e->ref.ns, ns))
+        if (e->is_duplicate || !str_eq(e->ref.ns, ns))
+            continue;
+        if (concerns_users(e))
+            route_index_add_users(&c->terms, ns, e->ref.kind, e->ref.name);
+        if (!change_part_is(e, CHANGE_PUT, MODEL_ROUTE))
             continue;
         for (size_t j = 0; j < e->resource->route.paths.n; j++)
             add_path(c, e, j);
     }
-    change_view_each(c->view, &scope, on_route, c);
+    change_view_each_route(c->view, ns, &c->terms, on_route, c);
+    vec_finish(&c->terms);
     if (c->deletes)
         record_namespace_uses(c, ns);
     if (c->deletes_modules)
@@ -577,10 +653,7 @@ static void check_routes_of(struct check *c, struct str ns)
 /* Returns true if checking e needs the routes of its namespace. */
 static bool concerns_routes(const struct change_part *e)
 {
-    return e->ref.kind == MODEL_MODULE || e->ref.kind == MODEL_COLLECTION ||
-           change_part_is(e, CHANGE_PUT, MODEL_ROUTE) ||
-           change_part_is(e, CHANGE_DELETE, MODEL_SERVICE) ||
-           change_part_is(e, CHANGE_DELETE, MODEL_SECRET);
+    return concerns_users(e) || change_part_is(e, CHANGE_PUT, MODEL_ROUTE);
 }
 
 static void add_namespace(struct check *c, struct str ns)

@@ -170,8 +170,10 @@ static void check_namespace(struct check *c, struct str ns)
         return;
     (void)add(&c->namespaces, ns);
     c->policies = change_policies_of(c->request->view, ns);
-    change_view_each(c->request->view, &(struct model_ref){.kind = MODEL_ROUTE, .ns = ns}, on_route,
-                     c);
+    struct route_index_terms terms = {0};
+    route_index_add_pathless(&terms, ns);
+    change_view_each_route(c->request->view, ns, &terms, on_route, c);
+    vec_finish(&terms);
     json_decref(c->policies);
     clear(&c->claims);
 }

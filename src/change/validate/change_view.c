@@ -11,6 +11,7 @@
 /* A guard's identity, to avoid duplicates. */
 struct seen {
     struct hmap_node node; /* by bytes: type, table, key */
+    size_t index;          /* in guards */
     char bytes[];
 };
 
@@ -20,6 +21,7 @@ struct guards {
 
 struct change_view {
     struct store_read *read;
+    struct route_index *routes;
     uint64_t revision;
     struct change_part *parts;
     size_t n;
@@ -56,8 +58,9 @@ static void read_before(struct change_view *v, struct change_part *e)
         e->same = e->command == CHANGE_PUT && model_equal(e->resource, e->before);
 }
 
-enum err_code change_view_create(struct store *store, struct change_part *parts, size_t n,
-                                 bool default_namespace, struct change_view **ret, struct err *e)
+enum err_code change_view_create(struct store *store, struct route_index *routes,
+                                 struct change_part *parts, size_t n, bool default_namespace,
+                                 struct change_view **ret, struct err *e)
 {
     struct store_read *read = NULL;
     struct str value = {0};
@@ -66,6 +69,7 @@ enum err_code change_view_create(struct store *store, struct change_part *parts,
         return code;
     struct change_view *v = mem_alloc(sizeof(*v));
     v->read = read;
+    v->routes = routes;
     v->parts = parts;
     v->n = n;
     v->default_namespace = default_namespace;
@@ -118,10 +122,15 @@ static void add_guard(struct change_view *v, enum engine_guard_type type, enum s
     s->bytes[1] = (char)table;
     memcpy(s->bytes + 2, key.p, key.len);
     struct str all = {s->bytes, 2 + key.len};
-    if (hmap_get(&v->seen, all) != NULL) {
+    struct hmap_node *known = hmap_get(&v->seen, all);
+    if (known != NULL) { /* of two range guards, the older one is stricter */
+        struct engine_guard *first = &v->guards.v[container_of(known, struct seen, node)->index];
+        if (type == ENGINE_GUARD_RANGE && revision < first->revision)
+            first->revision = revision;
         free(s);
         return;
     }
+    s->index = v->guards.n;
     hmap_add(&v->seen, &s->node, all);
     struct engine_guard g = {
         .type = type, .table = table, .key = {s->bytes + 2, key.len}, .revision = revision};
@@ -217,6 +226,19 @@ static bool scope_prefix(const struct model_ref *scope, struct buf *out)
     return model_key(out, &prefix);
 }
 
+/* Visits the resources under prefix that the request puts. */
+static void each_part(struct walk *w, enum store_table table, struct str prefix)
+{
+    for (size_t i = 0; i < w->view->n && !w->stopped; i++) {
+        const struct change_part *e = &w->view->parts[i];
+        if (e->is_duplicate || e->command != CHANGE_PUT || e->table != table ||
+            !str_starts(e->key, prefix))
+            continue;
+        struct change_view_item item = {.part = e, .key = e->key};
+        w->stopped = !w->fn(w->user, &item);
+    }
+}
+
 void change_view_each(struct change_view *v, const struct model_ref *scope, change_view_fn fn,
                       void *user)
 {
@@ -228,14 +250,28 @@ void change_view_each(struct change_view *v, const struct model_ref *scope, chan
     if (scope_prefix(scope, &prefix)) {
         add_guard(v, ENGINE_GUARD_RANGE, table, buf_str(&prefix), v->revision);
         store_each(v->read, table, buf_str(&prefix), STR(""), on_stored, &w);
-        for (size_t i = 0; i < v->n && !w.stopped; i++) {
-            const struct change_part *e = &v->parts[i];
-            if (e->is_duplicate || e->command != CHANGE_PUT || e->table != table ||
-                !str_starts(e->key, buf_str(&prefix)))
-                continue;
-            struct change_view_item item = {.part = e, .key = e->key};
-            w.stopped = !fn(user, &item);
+        each_part(&w, table, buf_str(&prefix));
+    }
+    buf_finish(&prefix);
+}
+
+void change_view_each_route(struct change_view *v, struct str ns,
+                            const struct route_index_terms *terms, change_view_fn fn, void *user)
+{
+    struct buf prefix;
+    struct walk w = {.view = v, .fn = fn, .user = user};
+    buf_init(&prefix, STORE_KEY_MAX);
+    if (scope_prefix(&(struct model_ref){.kind = MODEL_ROUTE, .ns = ns}, &prefix)) {
+        struct route_index_keys keys;
+        const uint64_t indexed = route_index_find(v->routes, v->read, ns, terms, &keys);
+        change_view_guard_range(v, buf_str(&prefix), indexed < v->revision ? indexed : v->revision);
+        for (size_t i = 0; i < keys.n && !w.stopped; i++) {
+            struct str value = {0};
+            if (store_get(v->read, STORE_RESOURCES, keys.v[i], &value))
+                (void)on_stored(&w, keys.v[i], value);
         }
+        vec_finish(&keys);
+        each_part(&w, STORE_RESOURCES, buf_str(&prefix));
     }
     buf_finish(&prefix);
 }

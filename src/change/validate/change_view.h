@@ -5,13 +5,15 @@
 #define CHANGE_VALIDATE_CHANGE_VIEW_H
 
 #include "change/change_part.h"
+#include "change/validate/route_index.h"
 
 struct change_view;
 
 /* Sets the snapshot members of the n parts, which must outlive the view. default_namespace: that
  * namespace exists without being stored. */
-enum err_code change_view_create(struct store *store, struct change_part *parts, size_t n,
-                                 bool default_namespace, struct change_view **ret, struct err *e)
+enum err_code change_view_create(struct store *store, struct route_index *routes,
+                                 struct change_part *parts, size_t n, bool default_namespace,
+                                 struct change_view **ret, struct err *e)
     __attribute__((warn_unused_result));
 void change_view_destroy(struct change_view *v);
 
@@ -44,6 +46,11 @@ struct change_view_item {
 typedef bool (*change_view_fn)(void *user, const struct change_view_item *item);
 void change_view_each(struct change_view *v, const struct model_ref *scope, change_view_fn fn,
                       void *user);
+
+/* Like change_view_each() for the routes of ns, but skips most stored routes that have none of the
+ * terms. It visits all routes that the request puts there. */
+void change_view_each_route(struct change_view *v, struct str ns,
+                            const struct route_index_terms *terms, change_view_fn fn, void *user);
 
 /* Returns the snapshot, for reads without a guard. */
 struct store_read *change_view_read(const struct change_view *v);

@@ -41,10 +41,30 @@ static bool on_route(void *user, const struct change_view_item *item)
     return true;
 }
 
+/* Collects all routes of ns on the listener. */
 static void collect(struct walk *w, struct str ns)
 {
-    change_view_each(w->request->view, &(struct model_ref){.kind = MODEL_ROUTE, .ns = ns}, on_route,
-                     w);
+    struct route_index_terms terms = {0};
+    route_index_add_users(&terms, ns, MODEL_LISTENER, str_of(w->listener));
+    change_view_each_route(w->request->view, ns, &terms, on_route, w);
+    vec_finish(&terms);
+}
+
+/* Collects the routes of ns on the listener that the request puts, or that may conflict with a
+ * route that it puts into another namespace. */
+static void collect_rivals(struct walk *w, struct str ns)
+{
+    const struct change_hosts_request *r = w->request;
+    struct route_index_terms terms = {0};
+    for (size_t i = 0; i < r->n; i++) {
+        const struct change_part *part = &r->parts[i];
+        if (change_part_is(part, CHANGE_PUT, MODEL_ROUTE) && !part->same &&
+            !str_eq(part->ref.ns, ns) &&
+            model_listener_has_route(w->listener, &part->resource->route))
+            route_index_add_conflicts(&terms, ns, &part->resource->route);
+    }
+    change_view_each_route(r->view, ns, &terms, on_route, w);
+    vec_finish(&terms);
 }
 
 static bool on_namespace(void *user, const struct change_view_item *item)
@@ -181,12 +201,18 @@ static void report(const struct walk *w, const struct change_part *listener, con
                             other->ns, w->listener);
 }
 
-/* Compares n equal paths. Stored routes can newly conflict only if the listener was for "*". */
+/* Stored routes can newly conflict only if the listener was for "*". */
+static bool merges_tables(const struct change_part *listener)
+{
+    return listener != NULL && listener->before != NULL &&
+           model_listener_is_open(&listener->before->listener);
+}
+
+/* Compares n equal paths. */
 static void check_group(const struct walk *w, const struct change_part *listener,
                         const struct path *v, size_t n)
 {
-    const bool merges = listener != NULL && listener->before != NULL &&
-                        model_listener_is_open(&listener->before->listener);
+    const bool merges = merges_tables(listener);
     for (size_t i = 0; i < n; i++) {
         const struct member *m = v[i].member;
         for (size_t k = 0; k < n && (merges || (m->part != NULL && !m->part->same)); k++) {
@@ -204,8 +230,12 @@ void listener_routes_check_conflicts(const struct change_hosts_request *r,
 {
     struct walk w = {.request = r, .facts = facts, .listener = l->name};
     struct paths all = {0};
-    for (size_t i = 0; i < l->namespaces.n; i++)
-        collect(&w, str_of(l->namespaces.v[i]));
+    for (size_t i = 0; i < l->namespaces.n; i++) {
+        if (merges_tables(part))
+            collect(&w, str_of(l->namespaces.v[i]));
+        else
+            collect_rivals(&w, str_of(l->namespaces.v[i]));
+    }
     for (size_t i = 0; i < w.n; i++)
         add_paths(&all, &w.v[i]);
     if (all.n > 0)

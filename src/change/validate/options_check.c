@@ -158,8 +158,17 @@ static void collect_namespace(struct options_check *c, struct change_view *v, st
     c->has_changed_module = false;
     change_view_each(v, &(struct model_ref){.kind = MODEL_MODULE, .ns = ns}, on_module, c);
     c->end = c->batches.n;
+    struct route_index_terms users = {0};
+    for (size_t i = c->first; i < c->end; i++) {
+        const struct batch *b = c->batches.v[i];
+        if (b->part != NULL)
+            route_index_add_users(&users, ns, MODEL_MODULE, str_of(b->module));
+        if (b->part != NULL && b->version_of[0] != '\0')
+            route_index_add_users(&users, ns, MODEL_MODULE, str_of(b->version_of));
+    }
     if (c->end > c->first)
-        change_view_each(v, &(struct model_ref){.kind = MODEL_ROUTE, .ns = ns}, on_route, c);
+        change_view_each_route(v, ns, &users, on_route, c);
+    vec_finish(&users);
 }
 
 static bool needs_check(const struct change_part *e)

@@ -10,6 +10,8 @@
 #include "route/path_pattern.h"
 #include "store/store.h"
 
+enum { FACTS_MAX = 10 * 1000 }; /* about 13 MiB of routes */
+
 struct fact {
     struct hmap_node node; /* by key, which follows */
     uint64_t revision;
@@ -60,6 +62,14 @@ void validation_cache_clear(struct validation_cache *f)
     struct hmap_node *n = NULL;
     while ((n = hmap_any(&f->facts)) != NULL)
         drop(f, container_of(n, struct fact, node));
+}
+
+void validation_cache_trim(struct validation_cache *f)
+{
+    if (f->facts.count <= FACTS_MAX)
+        return;
+    validation_cache_clear(f);
+    hmap_finish(&f->facts);
 }
 
 void validation_cache_destroy(struct validation_cache *f)

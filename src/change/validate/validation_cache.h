@@ -1,5 +1,5 @@
-/* Validation cache: facts about stored routes and modules, cached by revision so that a namespace
- * with thousands of routes is not decoded for every change. Used by change/ and dgate-runtime. */
+/* Validation cache: facts about stored routes and modules, cached by revision so that the
+ * users of a module are not decoded for every change. Used by change/ and dgate-runtime. */
 #ifndef CHANGE_VALIDATE_VALIDATION_CACHE_H
 #define CHANGE_VALIDATE_VALIDATION_CACHE_H
 
@@ -13,6 +13,9 @@ void validation_cache_destroy(struct validation_cache *f);
 /* Evict one key, or everything. Needed only to save memory. */
 void validation_cache_evict(struct validation_cache *f, struct str key);
 void validation_cache_clear(struct validation_cache *f);
+
+/* Evicts everything if the cache is over its limit. Call it after each validation. */
+void validation_cache_trim(struct validation_cache *f);
 
 struct validation_cache_route {
     const struct model_route *route;

@@ -449,6 +449,44 @@ static void test_numbers(void **state)
     assert_true(str_eq(store_value_json(STR("short")), STR("")));
 }
 
+enum { LARGE_WRITE = 25 * 1000 };
+
+static void write_many(struct store *s, struct str value)
+{
+    struct store_write *w = NULL;
+    assert_int_equal(store_write_begin(s, &w, NULL), ERR_OK);
+    for (uint64_t i = 0; i < LARGE_WRITE; i++) {
+        char key[STORE_U64_SIZE];
+        store_u64_key(i, key);
+        assert_int_equal(store_put(w, STORE_LOG, (struct str){key, sizeof(key)}, value, NULL),
+                         ERR_OK);
+    }
+    assert_int_equal(store_write_commit(w, NULL), ERR_OK);
+}
+
+/* The store reopens its environment after a large write, but not under an open snapshot, and not if
+ * that would create a new, empty store. */
+static void test_large_writes(void **state)
+{
+    struct fixture *f = *state;
+    const struct str first = STR("\0\0\0\0\0\0\0\0");
+    struct store_read *r = NULL;
+    struct str value = {0};
+    write_many(f->store, STR("1"));
+    assert_int_equal(store_read_begin(f->store, &r, NULL), ERR_OK);
+    write_many(f->store, STR("2"));
+    assert_true(has_value(f->store, STORE_LOG, first, STR("2")));
+    assert_true(store_get(r, STORE_LOG, first, &value) && str_eq(value, STR("1")));
+    store_read_end(r);
+    assert_true(has_value(f->store, STORE_LOG, first, STR("2")));
+
+    char path[STORE_TEMP_SIZE + 16];
+    (void)snprintf(path, sizeof(path), "%s/data.mdb", f->dir);
+    assert_int_equal(unlink(path), 0);
+    write_many(f->store, STR("3"));
+    assert_true(has_value(f->store, STORE_LOG, first, STR("3")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -465,6 +503,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_other_processes_read, setup, teardown),
         cmocka_unit_test_setup_teardown(test_threads_read_while_one_writes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_copy, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_large_writes, setup, teardown),
         cmocka_unit_test(test_numbers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
