@@ -168,7 +168,7 @@ static void resize(struct route_index *x, size_t size)
     const size_t old_size = x->size;
     x->buckets = mem_calloc(size, sizeof(struct posting *));
     x->size = size;
-    for (size_t i = 0; i < old_size; i++) {
+    for (size_t i = 0; old != NULL && i < old_size; i++) {
         for (struct posting *p = old[i], *next = NULL; p != NULL; p = next) {
             next = p->next;
             link_posting(x, p);
