@@ -7,11 +7,13 @@
 
 #include "catalog/catalog.h"
 #include "policies/policy_table.h"
+#include "policies/static/static_flight.h"
 #include "policies/static/static_path.h"
 #include "policies/static/static_response.h"
 #include "policies/static/static_types.h"
 #include "policies/static/static_worker.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
 
 struct static_request {
@@ -20,7 +22,9 @@ struct static_request {
     struct str name;                 /* that is being looked for */
     struct str key;                  /* of name, in the cache */
     struct static_file_encodings encodings;
-    uint64_t asked_ms; /* when the job was started */
+    struct static_flight flight;
+    uint64_t asked_ms; /* when the search for name began */
+    bool is_follower;  /* waits, or has just waited, for another request's lookup */
     bool is_renamed;   /* a policy or module changed the last segment of the path */
     bool is_download;  /* counted in the worker's downloads */
 };
@@ -40,7 +44,9 @@ static void destroy(void *config)
 static void finish(struct proxy_request *r, void *state)
 {
     struct static_request *s = state;
-    static_worker_of(r->proxy)->downloads -= s->is_download;
+    struct static_worker *w = static_worker_of(r->proxy);
+    w->downloads -= s->is_download;
+    static_flight_leave(&w->flights, &s->flight);
     static_file_unref(s->cached);
     static_job_release(s->response.job);
 }
@@ -68,10 +74,10 @@ static enum proxy_action fail(struct proxy_request *r, const struct static_confi
 static bool has_same_route(const struct proxy_request *r, struct str path)
 {
     const struct http_head *head = r->down->request;
-    const struct router *router = catalog_router(r->proxy->catalog, head->host);
+    const struct catalog_namespace *ns = proxy_listener_namespace(r);
     const struct router_request request = {.head = head, .method = head->method, .path = path};
     struct router_match m;
-    return router != NULL && router_select(router, &request, &m) == ROUTER_FOUND &&
+    return ns != NULL && router_select(ns->router, &request, &m) == ROUTER_FOUND &&
            m.target == r->route;
 }
 
@@ -118,16 +124,22 @@ static bool make_key(struct static_request *s, struct arena *a)
     return true;
 }
 
-static enum proxy_action look_up(struct proxy_request *r, struct static_request *s)
+/* Serves the file from the cache, or waits for a lookup. A request follows only one other: a
+ * missing or large file is not in the cache afterwards. */
+static enum proxy_action fetch(struct proxy_request *r, struct static_request *s)
 {
     const struct static_config *c = s->response.config;
-    if (!make_key(s, &r->down->arena))
-        return proxy_error_out_of_memory(r);
-    s->asked_ms = loop_now_ms(r->proxy->loop);
-    s->cached = static_cache_get(&static_worker_of(r->proxy)->cache, s->key, s->asked_ms);
+    struct static_worker *w = static_worker_of(r->proxy);
+    s->cached = static_cache_get(&w->cache, s->key, s->asked_ms);
     if (s->cached != NULL) {
         proxy_request_count(r, PROXY_COUNTER_STATIC_MEMORY);
         return serve(r, s, s->cached);
+    }
+    s->is_follower =
+        !s->is_follower && static_flight_follow(&w->flights, &s->flight, r, s->key, s->asked_ms);
+    if (s->is_follower) {
+        static_response_await_disk(r);
+        return PROXY_SUSPEND;
     }
     if (s->response.job == NULL) {
         struct thread_queue *queue = static_worker_queue(r->proxy, c->dir_index);
@@ -135,9 +147,19 @@ static enum proxy_action look_up(struct proxy_request *r, struct static_request 
             return fail(r, c, strerrordesc_np(errno));
         s->response.job = static_job_create(r, queue, &c->site);
     }
+    s->asked_ms = loop_now_ms(r->proxy->loop);
+    static_flight_lead(&w->flights, &s->flight, s->key, s->asked_ms + c->revalidate_ms);
     static_job_open(s->response.job, s->name, &s->encodings);
     static_response_await_disk(r);
     return PROXY_SUSPEND;
+}
+
+static enum proxy_action look_up(struct proxy_request *r, struct static_request *s)
+{
+    if (!make_key(s, &r->down->arena))
+        return proxy_error_out_of_memory(r);
+    s->asked_ms = loop_now_ms(r->proxy->loop);
+    return fetch(r, s);
 }
 
 static enum proxy_action give_up(struct proxy_request *r)
@@ -149,14 +171,19 @@ static enum proxy_action give_up(struct proxy_request *r)
 }
 
 /* A missing script or image must not get the page of a single-page application with status 200. A
- * browser that navigates to such a path asks for HTML. */
+ * browser that navigates to such a path asks for HTML. Clients of well-known URIs (RFC 8615) take
+ * any 200 for the document. */
 static bool wants_fallback(const struct proxy_request *r, struct static_request *s)
 {
     const struct static_config *c = s->response.config;
     if (c->fallback.len == 0 || s->response.is_fallback)
         return false;
+    if (c->fallback_status != 200)
+        return true;
+    if (str_starts(r->path, STR("/.well-known/")) || str_starts(s->name, STR(".well-known/")))
+        return false;
     const struct str type = static_types_find(c->types, s->name);
-    if (c->fallback_status != 200 || type.len == 0 || static_types_is_html(type))
+    if (type.len == 0 || static_types_is_html(type))
         return true;
     const struct http_header *accept =
         http_head_find_name(&r->down->request->headers, STR("Accept"));
@@ -192,13 +219,20 @@ static enum proxy_action on_found(struct proxy_request *r, struct static_request
 static enum proxy_action await_lookup(struct proxy_request *r, struct static_request *s)
 {
     const struct static_config *c = s->response.config;
-    if (static_job_is_busy(s->response.job))
-        return r->timer_fired ? fail(r, c, "the file system does not respond") : PROXY_SUSPEND;
+    struct static_worker *w = static_worker_of(r->proxy);
+    const bool is_busy =
+        s->is_follower ? static_flight_is_waiting(&s->flight) : static_job_is_busy(s->response.job);
+    if (is_busy && !r->timer_fired)
+        return PROXY_SUSPEND;
+    static_flight_leave(&w->flights, &s->flight);
+    if (is_busy)
+        return fail(r, c, "the file system does not respond");
     proxy_request_timer_clear(r);
+    if (s->is_follower)
+        return fetch(r, s);
     const struct static_file_result *result = static_job_result(s->response.job);
     /* An entry borrows from c, but no request finds it after c is gone. */
-    static_cache_put(&static_worker_of(r->proxy)->cache, s->key, result->file, s->asked_ms,
-                     c->revalidate_ms);
+    static_cache_put(&w->cache, s->key, result->file, s->asked_ms, c->revalidate_ms);
     switch (result->status) {
     case STATIC_FILE_FOUND:
         return on_found(r, s, result->file);

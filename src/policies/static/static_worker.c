@@ -23,6 +23,7 @@ void static_worker_destroy(void *state)
     free(w->queues);
     static_private_destroy(w->private);
     static_cache_finish(&w->cache);
+    hmap_finish(&w->flights);
     free(w);
 }
 

@@ -9,6 +9,7 @@
 struct static_worker {
     bool is_started;
     struct static_cache cache;
+    struct hmap flights; /* the lookups that requests can wait for (static_flight.h) */
     struct static_private *private;
     struct thread_queue **queues; /* by index in proxy.static_dirs; NULL until used */
     size_t queue_count;

@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { brotliCompressSync, gunzipSync, gzipSync } from 'node:zlib';
 import { assertError, coded } from '../lib/errors.mjs';
-import { Gateway, until, withUpstream } from '../lib/gateway.mjs';
+import { freePort, Gateway, request, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { LISTENER_PORTS } from '../lib/listeners.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { Site } from '../lib/static_site.mjs';
 
@@ -20,7 +21,7 @@ const site = new Site({
     'digits.txt': '0123456789', 'a b+ü.TXT': 'odd', '@team/x.txt': 'team', 'model.xyz': 'x', 'large.bin': LARGE, 'large.txt': SCRIPT.repeat(100),
     'app.js': SCRIPT, 'app.js.gz': gzipSync(SCRIPT), 'app.js.br': brotliCompressSync(SCRIPT), 'orphan.js.gz': gzipSync('x'),
 });
-const gateway = new Gateway({ workers: 1, proxy: { static_dirs: [`default:${site.dir}`], enable_h2c: true, global_headers: { 'X-Global': 'yes' } } });
+const gateway = new Gateway({ workers: 1, proxy: { static_dirs: [`default:${site.dir}`], listener_ports: LISTENER_PORTS, enable_h2c: true, global_headers: { 'X-Global': 'yes' } } });
 const route = (name, options, more = {}) => gateway.put('route', {
     name, paths: [`/${name}`, `/${name}/**`], methods: ['*'], stripPath: true, ...more, policies: { static: { root: site.dir, ...options }, ...more.policies },
 });
@@ -79,6 +80,7 @@ test('the fallback serves pages of an application, but not its missing assets', 
     const page = await get('/spa/view/readme.md', { Accept: 'text/html,*/*' });
     assert.deepEqual([page.text, page.headers.vary, page.headers['content-type']], ['home', 'Accept', 'text/html; charset=utf-8']);
     assertError(await get('/spa/.env'), coded('file_not_found'));
+    assertError(await get('/spa/.well-known/openid-configuration'), coded('file_not_found'));
     await route('errors', { fallback: '/404.html', fallbackStatus: 404 });
     assert.deepEqual(await brief('/errors/x.png', { 'If-None-Match': '*', Range: 'bytes=0-0' }), [404, 'lost']);
     await route('broken', { fallback: '/none.html' });
@@ -179,6 +181,16 @@ test('another spelling of a path does not get around the route that guards it', 
     for (const path of ['/s//@team/x.txt', '/s/@team%2Fx.txt', '/s/%2F@team/x.txt']) assertError(await get(path), coded('file_not_found'));
 });
 
+test('on a listener, the routes of that listener decide about another spelling', async () => {
+    const port = await freePort();
+    const file = () => request(`http://127.0.0.1:${port}/inner/%40team/x.txt`);
+    await gateway.put('listener', { name: 'inner', port, protocol: 'http', namespaces: ['default'] });
+    await route('inner', {}, { listeners: ['inner'] });
+    assert.equal((await until('the listener responds', file)).text, 'team');
+    await gateway.put('route', { name: 'inner-closed', listeners: ['inner'], paths: ['/inner/@team/**'], methods: ['*'], policies: { respond: { status: 403 } } });
+    assert.equal((await file()).headers.location, '/inner/@team/x.txt');
+});
+
 test('modules run first, and a service or requestHandler gets what is not a file', () => withUpstream((req, res) => res.end(`${req.method} ${req.url}`), async (url) => {
     await gateway.put('service', { name: 'api', urls: [url] });
     await route('mixed', {}, { service: 'api' });
@@ -250,3 +262,26 @@ test('small files come from memory until they are revalidated', async () => {
         return ['memory', 'disk', 'not_found'].every((result) => all[`result="${result}"`] > 0);
     });
 });
+
+test('concurrent requests share one read, and survive the reset of the first', (t) => withGateway({ workers: 1, proxy: gateway.config.proxy }, async (own) => {
+    await own.put('route', { name: 'all', paths: ['/**'], methods: ['GET'], policies: { static: { root: site.dir, fallback: '/index.html', revalidate: '1h' } } });
+    const session = http2.connect(own.proxyUrl);
+    t.after(() => session.destroy());
+    await once(session, 'connect');
+    const read = async (path) => Buffer.concat(await session.request({ ':path': path }).toArray());
+    const readMany = async (path, count, expected) => {
+        for (const body of await Promise.all(Array.from({ length: count }, () => read(path)))) assert.ok(body.equals(Buffer.from(expected)), path);
+    };
+    await readMany('/digits.txt', 20, '0123456789');
+    await readMany('/orders/7', 20, 'home');
+    const count = async (result) => (await metrics(own)).value('dgate_static_requests_total', `result="${result}"`);
+    await until('all requests are counted', async () => (await count('memory')) + (await count('disk')) === 40);
+    assert.equal(await count('disk'), 2);
+
+    const first = session.request({ ':path': '/app.js' }).on('error', () => {});
+    const others = readMany('/app.js', 5, SCRIPT);
+    first.close(http2.constants.NGHTTP2_CANCEL);
+    await others;
+    await readMany('/large.bin', 3, LARGE);
+    session.close();
+}));
