@@ -361,6 +361,12 @@ bool catalog_listeners_has_port(const struct catalog_listeners *ls, uint16_t por
     return port_find(ls, port) != NULL;
 }
 
+bool catalog_listeners_is_stream_port(const struct catalog_listeners *ls, uint16_t port)
+{
+    const struct port *p = port_find(ls, port);
+    return p != NULL && (p->protocol == MODEL_LISTENER_TCP || p->protocol == MODEL_LISTENER_TLS);
+}
+
 void catalog_listeners_each_port(const struct catalog_listeners *ls, catalog_listeners_port_fn fn,
                                  void *user)
 {

@@ -35,6 +35,9 @@ void catalog_listeners_watch(struct catalog_listeners *ls, void (*changed)(void 
 
 bool catalog_listeners_has_port(const struct catalog_listeners *ls, uint16_t port);
 
+/* Returns true if the port has tcp or tls listeners. */
+bool catalog_listeners_is_stream_port(const struct catalog_listeners *ls, uint16_t port);
+
 typedef void (*catalog_listeners_port_fn)(void *user, uint16_t port,
                                           enum model_listener_protocol protocol);
 void catalog_listeners_each_port(const struct catalog_listeners *ls, catalog_listeners_port_fn fn,

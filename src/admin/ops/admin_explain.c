@@ -84,7 +84,7 @@ static bool put_route(void *user, struct str key, struct str value)
     const bool is_served =
         r != NULL && (j->listener != NULL ? model_listener_has_route(j->listener, &r->route)
                                           : r->route.listeners.n == 0);
-    if (is_served && route_explain_has_path(&r->route, j->input->path)) {
+    if (is_served && (r->route.paths.n == 0 || route_explain_has_path(&r->route, j->input->path))) {
         vec_push(j, &r->route);
         catalog_put(j->catalog, r);
     } else {
@@ -197,6 +197,31 @@ static json_t *explain(const struct job *j, const struct router *router, const c
     return out;
 }
 
+/* For a tcp or tls listener. Returns NULL if the caller may not read the winner. */
+static json_t *explain_stream(const struct job *j, const char *ns)
+{
+    const struct http_head *head = &j->input->head;
+    struct catalog_listeners_stream found;
+    const bool matches = catalog_listeners_find_stream(catalog_listeners_of(j->catalog),
+                                                       j->input->port, head->host, &found);
+    const struct model_route *winner = matches ? found.route->model : NULL;
+    ns = matches ? winner->ns : ns;
+    if (!may_read(j, str_of(ns)))
+        return NULL;
+    json_t *out = create_result(j, matches ? "matched" : "no_route", STR("CONNECT"));
+    (void)json_object_set_new(out, "namespace", json_string(ns));
+    if (!matches)
+        return out;
+    const char *detail = winner->match.hosts.n > 0
+                             ? "it has the most specific host for this SNI name"
+                             : "it takes the connections that no route's hosts match";
+    (void)json_object_set_new(out, "route",
+                              json_pack("{s:s, s:s, s:s, s:s, s:s, s:{}}", "namespace", ns, "name",
+                                        winner->name, "pattern", "", "reason", "selected", "detail",
+                                        detail, "params"));
+    return out;
+}
+
 /* Returns NULL if the caller may not read the namespace of the result. */
 static json_t *explain_listener(struct job *j)
 {
@@ -218,6 +243,8 @@ static json_t *explain_listener(struct job *j)
         return NULL;
     for (size_t i = 0; i < model->namespaces.n; i++)
         load(j, MODEL_ROUTE, str_of(is_open ? name : model->namespaces.v[i]), put_route);
+    if (!model_listener_is_http(model))
+        return explain_stream(j, name);
     return explain(j, catalog_listeners_router(all, j->input->port, head->host), name);
 }
 
@@ -229,7 +256,10 @@ static json_t *explain_host(struct job *j)
     load(j, MODEL_DOMAIN, STR(""), put_any);
     load(j, MODEL_ROUTE, STR("default"), put_first); /* the fallback depends on having one */
     load(j, MODEL_LISTENER, STR(""), put_any);
-    if (catalog_listeners_has_port(catalog_listeners_of(j->catalog), j->input->port))
+    const struct catalog_listeners *all = catalog_listeners_of(j->catalog);
+    if (j->input->is_stream && !catalog_listeners_is_stream_port(all, j->input->port))
+        return create_result(j, "no_route", STR("CONNECT"));
+    if (catalog_listeners_has_port(all, j->input->port))
         return explain_listener(j);
     struct catalog_namespace *ns = catalog_find_namespace(j->catalog, head->host);
     if (ns == NULL) {

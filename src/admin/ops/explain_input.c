@@ -31,8 +31,10 @@ static void read_url(struct explain_input *in, struct str text, unsigned path_fl
     const size_t query = str_index(text, '?', 0);
     const size_t slash = authority < query ? str_index(text, '/', authority) : query;
     const size_t end = slash < query ? slash : query;
+    in->is_stream = str_starts_nocase(text, STR("tcp:")) || str_starts_nocase(text, STR("tls:"));
     if (url_parse(str_slice(text, 0, end), &url, NULL) != ERR_OK || str_has_control(text) ||
-        !(str_starts_nocase(text, STR("http")) || str_starts_nocase(text, STR("ws")))) {
+        !(in->is_stream || str_starts_nocase(text, STR("http")) ||
+          str_starts_nocase(text, STR("ws")))) {
         model_problems_add(problems, "url",
                            "expected a URL such as https://api.example.com/users?page=2");
         return;

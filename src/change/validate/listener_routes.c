@@ -77,13 +77,18 @@ static bool on_namespace(void *user, const struct change_view_item *item)
 
 /* --- routes that would lose their listener --- */
 
+static bool fits_protocol(const struct model_listener *l, const struct model_route *route)
+{
+    return model_listener_is_http(l) == (route->paths.n > 0) &&
+           (l->protocol != MODEL_LISTENER_TCP || route->match.hosts.n == 0);
+}
+
 /* Collects the routes that before serves and after, which may be NULL, cannot. */
 static void collect_lost(struct walk *w, const struct model_listener *before,
                          const struct model_listener *after)
 {
-    const bool keeps_kind =
-        after != NULL && model_listener_is_http(after) == model_listener_is_http(before);
-    if (keeps_kind && model_listener_is_open(after))
+    const bool keeps_protocol = after != NULL && after->protocol == before->protocol;
+    if (keeps_protocol && model_listener_is_open(after))
         return;
     if (model_listener_is_open(before)) {
         collect(w, STR("default")); /* it exists without being stored */
@@ -92,13 +97,14 @@ static void collect_lost(struct walk *w, const struct model_listener *before,
     }
     for (size_t i = 0; i < before->namespaces.n && !model_listener_is_open(before); i++) {
         const struct str ns = str_of(before->namespaces.v[i]);
-        if (!keeps_kind || !model_listener_admits(after, ns))
+        if (!keeps_protocol || !model_listener_admits(after, ns))
             collect(w, ns);
     }
     size_t kept = 0;
     for (size_t i = 0; i < w->n; i++) {
-        if (w->v[i].part == NULL &&
-            (!keeps_kind || !model_listener_admits(after, str_of(w->v[i].route->ns))))
+        const struct model_route *route = w->v[i].route;
+        if (w->v[i].part == NULL && (after == NULL || !fits_protocol(after, route) ||
+                                     !model_listener_admits(after, str_of(route->ns))))
             w->v[kept++] = w->v[i];
     }
     w->n = kept;
@@ -119,10 +125,9 @@ void listener_routes_check_users(const struct change_hosts_request *r,
                                  part->label.p, w.v[0].route->ns, w.v[0].route->name);
         if (w.n > 1)
             (void)snprintf(text + len, sizeof(text) - (size_t)len, " and %zu more", w.n - 1);
-        const char *field = after == NULL ? ""
-                            : model_listener_is_http(after) != model_listener_is_http(before)
-                                ? "protocol"
-                                : "namespaces";
+        const char *field = "";
+        if (after != NULL)
+            field = fits_protocol(after, w.v[0].route) ? "namespaces" : "protocol";
         if (after == NULL && r->n == 1) {
             (void)err_set_reason(&r->result->error, ERR_REASON_IN_USE, "%s", text);
         } else {

@@ -21,6 +21,7 @@ struct tcp_server {
     const struct http_server_options *options;
     tcp_server_fn on_connection;
     void *user;
+    struct protected_listener own; /* without a port */
     struct ilist connections;
     struct tcp_server_stats stats;
     struct tls_failures tls_failures;
@@ -52,7 +53,6 @@ static void release(struct tcp_server_conn *c, const char *error, bool abort)
         s->options->gate.leave(s->options->gate.user, c->ticket);
     tcp_relay_finish(&c->relay, abort);
     timeout_finish(&c->timer);
-    protected_listener_finish(&c->own);
     ilist_remove(&c->node);
     free(c);
     s->stats.connections--;
@@ -215,18 +215,16 @@ const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c
     return c->relay.sides[TCP_RELAY_CLIENT].wire.tls->client_ca;
 }
 
-const struct protected_listener *tcp_server_own_address(struct tcp_server_conn *c)
+const struct protected_listener *tcp_server_own_address(struct tcp_server_conn *c, uint16_t port)
 {
-    union resolver_address local = {0};
-    socklen_t len = sizeof(local);
-    char text[INET6_ADDRSTRLEN];
-    if (c->own.port == 0 && getsockname(wire_of(c)->sock.fd, &local.any, &len) == 0) {
-        resolver_address_host(&local, text);
-        c->own.port = c->port;
-        c->own.reason = "the route's own listener";
-        protected_listener_add(&c->own, str_of(text));
-    }
+    c->own = c->server->own;
+    c->own.port = port;
     return &c->own;
+}
+
+void tcp_server_add_host(struct tcp_server *s, struct str host)
+{
+    protected_listener_add(&s->own, host);
 }
 
 static void on_relay_end(struct tcp_relay *r, const char *error)
@@ -310,10 +308,17 @@ struct tcp_server *tcp_server_create(struct loop *loop, struct http_server *http
     s->options = http_server_share(http, &s->stats.connections);
     s->on_connection = on_connection;
     s->user = user;
+    s->own.reason = "the route's own listener, or another tcp or tls listener of this gateway";
     s->drained.run = on_drained;
     s->relays.loop = loop;
     ilist_init(&s->connections);
     return s;
+}
+
+void tcp_server_abort(struct tcp_server *s)
+{
+    ilist_for_each_safe (n, next, &s->connections)
+        tcp_server_close(container_of(n, struct tcp_server_conn, node), "shutting down");
 }
 
 void tcp_server_destroy(struct tcp_server *s)
@@ -321,11 +326,11 @@ void tcp_server_destroy(struct tcp_server *s)
     if (s == NULL)
         return;
     s->on_drained = NULL;
-    ilist_for_each_safe (n, next, &s->connections)
-        tcp_server_close(container_of(n, struct tcp_server_conn, node), "shutting down");
+    tcp_server_abort(s);
     (void)http_server_share(s->http, NULL);
     loop_unschedule(&s->drained);
     buf_pool_finish(&s->relays.pool);
+    protected_listener_finish(&s->own);
     free(s);
 }
 

@@ -33,9 +33,9 @@ struct tcp_server_conn {
 
     struct ilist_node node;
     struct tcp_server *server;
-    struct timeout timer; /* until it is relayed */
-    struct protected_listener own;
-    uint32_t ticket; /* from the gate */
+    struct timeout timer;          /* until it is relayed */
+    struct protected_listener own; /* borrows the server's addresses */
+    uint32_t ticket;               /* from the gate */
     bool admitted;
     uint8_t step;
 };
@@ -60,6 +60,12 @@ struct tcp_server_stats {
 struct tcp_server *tcp_server_create(struct loop *loop, struct http_server *http,
                                      tcp_server_fn on_connection, void *user);
 
+/* Adds an address that the listeners are bound to. Call it before the first connection. */
+void tcp_server_add_host(struct tcp_server *s, struct str host);
+
+/* Resets every connection. */
+void tcp_server_abort(struct tcp_server *s);
+
 /* Resets every connection and frees s, which may be NULL. */
 void tcp_server_destroy(struct tcp_server *s);
 
@@ -81,8 +87,9 @@ void tcp_server_terminate(struct tcp_server_conn *c);
 /* After on_secure: returns the CA that the client was verified against, or NULL. */
 const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c);
 
-/* Returns the address that c came to, so that it is not relayed there. It lives as long as c. */
-const struct protected_listener *tcp_server_own_address(struct tcp_server_conn *c);
+/* Returns the server's addresses with that port, so that c is not relayed there. The result lives as
+ * long as c. */
+const struct protected_listener *tcp_server_own_address(struct tcp_server_conn *c, uint16_t port);
 
 /* Takes the upstream's connection, and relays until both sides have ended. */
 void tcp_server_relay(struct tcp_server_conn *c, struct http_wire *upstream, uint64_t idle_ms);

@@ -119,6 +119,8 @@ static bool put_url(const struct proxy_request *r, struct cache_key *key)
                 put(key, r->down->request->authority) && put(key, client_ip_host(r)) &&
                 put(key, r->upstream_host) && put(key, r->path) && put(key, r->upstream_path) &&
                 put_number(key, r->has_query) && put(key, r->query);
+    /* The upstream gets a listener's port in X-Forwarded-Port. */
+    fits = fits && put_number(key, r->down->listener_port);
     /* Services with the same URLs may differ in their client certificate or server name. */
     fits =
         fits && put(key, str_of(r->service_model->ns)) && put(key, str_of(r->service_model->name));

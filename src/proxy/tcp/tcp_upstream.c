@@ -2,6 +2,7 @@
 
 #include "base/container.h"
 #include "base/time_units.h"
+#include "catalog/catalog_listeners.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "http/client/raw_connect.h"
@@ -88,9 +89,12 @@ static void attempt(struct tcp_session *s)
     r->step = PROXY_ATTEMPT;
     r->times.attempt_ns = proxy_request_now(r);
     proxy_balancer_begin(r);
-    s->connecting = raw_connect_start(
-        r->proxy->client, &request,
-        request.port == s->conn->port ? tcp_server_own_address(s->conn) : NULL, on_connect, s);
+    /* A loop among TCP routes would let one client use up all connections. */
+    const bool may_loop =
+        catalog_listeners_is_stream_port(catalog_listeners_of(r->proxy->catalog), request.port);
+    const struct protected_listener *deny =
+        may_loop ? tcp_server_own_address(s->conn, request.port) : NULL;
+    s->connecting = raw_connect_start(r->proxy->client, &request, deny, on_connect, s);
 }
 
 void tcp_upstream_start(struct tcp_session *s)

@@ -16,6 +16,7 @@
 #include "node/node_counts.h"
 #include "node/node_segment.h"
 #include "server/supervisor/crash_log.h"
+#include "server/worker/worker.h"
 
 enum {
     LATE_MS = 500, /* CPU time is measured once the heartbeat is this old */
@@ -34,10 +35,16 @@ static void on_drain_timeout(struct timeout *t)
     struct process_slot *k = container_of(t, struct process_slot, grace);
     if (k->old == NULL)
         return;
+    if (k->is_aborting) {
+        child_signal(k->old->child, SIGKILL);
+        return;
+    }
     log_warn("server",
              "%s (process %d) was replaced %" PRIu64 " ms ago: closing its remaining connections",
              k->name, (int)child_pid(k->old->child), k->shared->drain_ms);
-    child_signal(k->old->child, SIGKILL);
+    k->is_aborting = true;
+    child_signal(k->old->child, k->role == LAUNCH_WORKER ? WORKER_SIGNAL_ABORT : SIGKILL);
+    timeout_set(&k->grace, WORKER_ABORT_MS);
 }
 
 void process_slot_init(struct process_slot *k, struct process_slot_shared *shared,
@@ -157,11 +164,12 @@ static void on_replaced_exit(struct process_slot *k, int64_t status, int signum)
         process_slot_start(k);
 }
 
-/* Logs a crash during shutdown. SIGKILL, SIGTERM and SIGINT are expected then. */
+/* Logs a crash during shutdown. The signals that stop a process are expected then. */
 static void log_shutdown_crash(const struct process_slot *k, int signum)
 {
     char how[64];
-    if (signum == 0 || signum == SIGKILL || signum == SIGTERM || signum == SIGINT)
+    if (signum == 0 || signum == SIGKILL || signum == SIGTERM || signum == SIGINT ||
+        signum == WORKER_SIGNAL_ABORT)
         return;
     describe_exit(how, 0, signum);
     log_error("server", "%s ended with %s", k->name, how);
@@ -249,6 +257,7 @@ void process_slot_start(struct process_slot *k)
 static void start_draining(struct process_slot *k, struct process_slot_process *p)
 {
     k->old = p;
+    k->is_aborting = false;
     timeout_set(&k->grace, k->shared->drain_ms);
 }
 

@@ -66,6 +66,7 @@ struct process_slot {
     struct timeout grace;                                 /* drain timeout of old */
     uint64_t deaths[PROCESS_SLOT_IMMEDIATE_RESTARTS + 1]; /* times in ms, newest first */
     uint64_t backoff_ms;
+    bool is_aborting; /* old got WORKER_SIGNAL_ABORT */
 };
 
 void process_slot_init(struct process_slot *k, struct process_slot_shared *shared,

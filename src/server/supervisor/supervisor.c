@@ -43,6 +43,7 @@
 #include "server/supervisor/self_signed.h"
 #include "server/supervisor/systemd_notify.h"
 #include "server/supervisor/upgrade_check.h"
+#include "server/worker/worker.h"
 
 enum { WATCH_MS = 50, START_WATCH_MS = 5 };
 
@@ -63,6 +64,7 @@ struct supervisor {
     struct timeout grace;
     struct readiness *ready; /* NULL: --ready cannot find this server */
     bool announced;
+    bool is_aborting;   /* the grace period has expired */
     bool reconfiguring; /* the service manager was sent RELOADING=1 */
     int status;
 };
@@ -140,10 +142,17 @@ static void kill_all(struct supervisor *sv)
 static void on_grace_timeout(struct timeout *t)
 {
     struct supervisor *sv = container_of(t, struct supervisor, grace);
+    if (sv->is_aborting) {
+        kill_all(sv);
+        return;
+    }
     log_warn("server",
              "the grace period of %" PRId64 " ms has expired: aborting requests in flight",
              sv->launch.config->limits.shutdown_grace_ms);
-    kill_all(sv);
+    sv->is_aborting = true;
+    signal_all(sv, LAUNCH_WORKER, WORKER_SIGNAL_ABORT);
+    signal_all(sv, LAUNCH_CONTROL, SIGKILL);
+    timeout_set(&sv->grace, WORKER_ABORT_MS);
 }
 
 static void on_stop_signal(void *user, int signum)

@@ -281,6 +281,17 @@ static void on_shutdown_delay(struct timeout *t)
     timeout_set(&w->drain, RETIRE_IDLE_MS);
 }
 
+/* Resets the TCP connections, so that a truncated stream does not look complete, and logs them. */
+static void on_abort(void *user, int signum)
+{
+    (void)signum;
+    struct worker *w = user;
+    tcp_server_abort(w->tcp);
+    publish_counters(w);
+    line_writer_destroy(w->access_log);
+    _exit(EXIT_SUCCESS);
+}
+
 static void on_term(void *user, int signum)
 {
     (void)signum;
@@ -457,6 +468,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     timeout_init(&w.shutdown_delay, w.loop, on_shutdown_delay);
     w.term = signals_watch(w.loop, SIGTERM, on_term, &w);
     w.retire = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
+    struct signals *abort_signal = signals_watch(w.loop, WORKER_SIGNAL_ABORT, on_abort, &w);
     w.reopen = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
     open_http(&w);
     worker_scripts_open(&w);
@@ -464,6 +476,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     worker_tcp_open(&w);
     open_replica(&w);
     loop_run(w.loop);
+    signals_stop(abort_signal);
     finish(&w);
     return EXIT_SUCCESS;
 }

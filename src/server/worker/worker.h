@@ -4,6 +4,12 @@
 
 #include "process/launch.h"
 
+/* Tells a worker that its time to drain is over. Versions without a handler die of this signal. */
+#define WORKER_SIGNAL_ABORT SIGALRM
+
+/* The time from that signal until SIGKILL. */
+enum { WORKER_ABORT_MS = 1000 };
+
 /* Runs until SIGTERM or LAUNCH_SIGNAL_RETIRE, drains, and returns the exit status. */
 int worker_run(struct launch *l, const struct launch_child *identity);
 

@@ -1,5 +1,6 @@
 #include "server/worker/worker_tcp.h"
 
+#include "config/config.h"
 #include "http/tcp/tcp_server.h"
 #include "node/proxy_stats.h"
 #include "proxy/tcp/tcp_proxy.h"
@@ -18,6 +19,9 @@ static void on_connection(void *user, struct tcp_server_conn *c)
 void worker_tcp_open(struct worker *w)
 {
     w->tcp = tcp_server_create(w->loop, w->http, on_connection, w);
+    const struct model_strings *hosts = &w->launch->config->proxy.hosts;
+    for (size_t i = 0; i < hosts->n; i++)
+        tcp_server_add_host(w->tcp, str_of(hosts->v[i]));
 }
 
 void worker_tcp_add_stats(const struct worker *w, struct proxy_stats *p,

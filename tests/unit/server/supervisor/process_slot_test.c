@@ -125,6 +125,23 @@ static void test_replacement_dies_or_is_aborted(void **state)
     fake_supervisor_finish(&w);
 }
 
+/* A stopped process acts on no signal but SIGKILL. */
+static void test_worker_that_does_not_abort_is_killed(void **state)
+{
+    (void)state;
+    struct fake_supervisor w;
+    struct process_slot *k = serving_worker(&w);
+    w.shared.drain_ms = 1;
+    child_signal(k->now->child, SIGSTOP);
+    process_slot_replace(k);
+    until(process_slot_serves(k->next));
+    assert_true(process_slot_advance(k));
+    assert_non_null(k->old);
+    until(k->old == NULL);
+    assert_true(k->is_aborting);
+    fake_supervisor_finish(&w);
+}
+
 /* If the current worker dies, the replacement takes over, even if it is not serving yet. */
 static void test_worker_dies_while_replacement_starts(void **state)
 {
@@ -223,6 +240,7 @@ int main(int argc, char **argv)
 #define T(name) cmocka_unit_test_setup_teardown(name, peer_loop_setup, peer_loop_teardown)
         T(test_restart_after_death),
         T(test_back_off),
+        T(test_worker_that_does_not_abort_is_killed),
         T(test_a_worker_is_replaced),
         T(test_drain_timeout),
         T(test_replacement_dies_or_is_aborted),
