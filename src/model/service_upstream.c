@@ -9,6 +9,7 @@
 #include "codec/http/http_head.h"
 #include "codec/ip_address.h"
 #include "codec/url.h"
+#include "model/service_url.h"
 
 enum { LABEL_MAX = 63, PATH_SIZE = 4096, TEXT_SIZE = 256 };
 
@@ -212,14 +213,26 @@ static void check_draining(struct rules *r, const struct model_service *s)
     }
 }
 
-static void check_sticky(struct rules *r, const struct model_sticky *c)
+static bool is_tcp_only(const struct model_service *s)
 {
+    const char *scheme = service_upstream_scheme(s);
+    for (size_t i = 0; i < s->urls.n; i++)
+        if (!service_url_is_tcp(str_of(s->urls.v[i])))
+            return false;
+    return s->urls.n > 0 || strcmp(scheme, "tcp") == 0 || strcmp(scheme, "tls") == 0;
+}
+
+static void check_sticky(struct rules *r, const struct model_service *s)
+{
+    const struct model_sticky *c = &s->upstream.sticky;
     if (c->cookie[0] == '\0') {
         if (c->max_age_ns != 0 || c->path[0] != '\0' || c->domain[0] != '\0' ||
             c->same_site != SERVICE_UPSTREAM_LAX || c->salt[0] != '\0')
             report(r, "sticky.cookie", "is required: the other fields of sticky need a cookie");
         return;
     }
+    if (is_tcp_only(s))
+        report(r, "sticky.cookie", "has no effect on TCP connections: use the hash balancer");
     /* Browsers discard such a cookie otherwise (RFC 6265bis section 4.1.3.2). */
     if (!str_starts_nocase(str_of(c->cookie), STR("__Host-")))
         return;
@@ -257,7 +270,7 @@ bool service_upstream_check(const struct model_service *s, const char *base,
     check_discovery(&r, s);
     check_backups(&r, s);
     check_draining(&r, s);
-    check_sticky(&r, &s->upstream.sticky);
+    check_sticky(&r, s);
     check_grpc_health(&r, s);
     check_connect_health(&r, s);
     return !r.broken;

@@ -156,6 +156,7 @@ test('wrong settings are rejected with their field', async () => {
         ['slowStart', { urls, slowStart: '-1s' }],
         ['sticky.cookie', { urls, sticky: { cookie: 'a b' } }],
         ['sticky.cookie', { urls, sticky: { maxAge: '1h' } }],
+        ['sticky.cookie', { urls: ['tcp://127.0.0.1:2'], sticky: { cookie: 'pin' } }],
         ['sticky.path', { urls, sticky: { cookie: 'pin', path: '/; Secure' } }],
         ['sticky.domain', { urls, sticky: { cookie: '__Host-pin', domain: 'example.com' } }],
         ['healthGrpc', { urls, healthGrpc: true, healthPath: '/' }],
