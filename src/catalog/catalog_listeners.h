@@ -1,7 +1,7 @@
 /* Catalog listeners: the listeners by port and host, and the routes that are attached to them.
  *
- * A listener that names its namespaces has one table for all their routes. It serves a host unless a
- * domain gives that host to a namespace that it does not name. A listener for "*" has a table for
+ * A listener that names its namespaces has one table for all their routes. It serves a host unless
+ * a domain gives that host to a namespace that it does not name. A listener for "*" has a table for
  * each namespace, and the domains select one as they do on proxy.port.
  *
  * Hosts have no port or brackets, and may be empty. All results are borrowed until the next update
@@ -57,8 +57,8 @@ struct certificate *catalog_listeners_certificate(const struct catalog_listener 
 struct tls_client_ca *catalog_listeners_client_ca(const struct catalog_listeners *ls, uint16_t port,
                                                   struct str host);
 
-/* Returns true if the listener and the host's domain have different client CAs. A handshake verifies
- * only one, so the host must not be served. */
+/* Returns true if the listener and the host's domain have different client CAs. A handshake
+ * verifies only one, so the host must not be served. */
 bool catalog_listeners_has_ca_conflict(const struct catalog_listener *l, struct str host);
 
 /* Returns the HTTP routes for host, or NULL if no namespace serves it there. */

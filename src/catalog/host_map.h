@@ -9,8 +9,8 @@
 /* Returns true if value a wins over b for the same host. */
 typedef bool (*host_map_precedes_fn)(const void *a, const void *b);
 
-/* Add or remove value under each of hosts; an empty list stands for any host. A zeroed map is empty,
- * and an empty one holds no memory. */
+/* Add or remove value under each of hosts; an empty list stands for any host. A zeroed map is
+ * empty, and an empty one holds no memory. */
 void host_map_add(struct hmap *m, const struct model_strings *hosts, void *value,
                   host_map_precedes_fn precedes);
 void host_map_remove(struct hmap *m, const struct model_strings *hosts, const void *value);

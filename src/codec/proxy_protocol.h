@@ -1,6 +1,6 @@
-/* PROXY protocol parser and writer, versions 1 and 2 (haproxy.org, "The PROXY protocol", sections 2.1 and
- * 2.2). A load balancer sends this header at the start of a connection to pass on the client
- * address. Does no I/O. */
+/* PROXY protocol parser and writer, versions 1 and 2 (haproxy.org, "The PROXY protocol", sections
+ * 2.1 and 2.2). A load balancer sends this header at the start of a connection to pass on the
+ * client address. Does no I/O. */
 #ifndef CODEC_PROXY_PROTOCOL_H
 #define CODEC_PROXY_PROTOCOL_H
 

@@ -65,9 +65,9 @@ enum url_path_flags {
 enum url_path_error url_path_normalize(struct str raw, unsigned flags, struct arena *a,
                                        struct str *ret) __attribute__((warn_unused_result));
 
-/* Returns true if a normalized path has a "." or ".." segment for servers that decode "%2F" or "%5C"
- * first or strip ";" parameters: "/a/..%2Fb", "/a/..;/b". Such a server would serve a different path than
- * the one that was routed. */
+/* Returns true if a normalized path has a "." or ".." segment for servers that decode "%2F" or
+ * "%5C" first or strip ";" parameters: "/a/..%2Fb", "/a/..;/b". Such a server would serve a
+ * different path than the one that was routed. */
 bool url_path_has_hidden_dot_segment(struct str path);
 
 /* Appends s percent-decoded. With plus, "+" becomes a space. Invalid escapes are copied unchanged.

@@ -70,8 +70,8 @@ struct exchange_reset {
     /* Client side: a pooled connection failed before any response byte arrived. The peer probably
      * closed it as idle, so an idempotent request may be retried without counting a failure. */
     bool stale;
-    /* Client side: a graceful GOAWAY left the request out, but accepted earlier ones. The peer makes
-     * progress, so a retry on the next connection is no failure. Implies unsent. */
+    /* Client side: a graceful GOAWAY left the request out, but accepted earlier ones. The peer
+     * makes progress, so a retry on the next connection is no failure. Implies unsent. */
     bool left_out;
     /* Client side: the request or the gateway may be the cause. Do not count it against the peer's
      * health. */

@@ -48,8 +48,8 @@ struct policies_field {
     /* SECTION: the script compiler turns it into the module at policies_module(). At most one
      * row has this flag. */
     bool is_compiled;
-    /* SECTION of a policy: what it does on a TCP route. It needs HTTP unless works_on_tcp. If such a
-     * route inherits a guard that needs HTTP, it is closed. */
+    /* SECTION of a policy: what it does on a TCP route. It needs HTTP unless works_on_tcp. If such
+     * a route inherits a guard that needs HTTP, it is closed. */
     bool works_on_tcp;
     bool is_http_guard;
     /* The value of an omitted field, written as a user would; ", " separates the items of a list.

@@ -2,8 +2,8 @@
  * (server/supervisor/port_broker.h).
  *
  * A channel is a pair of datagram sockets that outlives every process but the supervisor. A request
- * is an array of uint16_t ports, and carries a new socket for its one reply. So the supervisor keeps
- * no state per child, and a request survives its upgrade. The format must stay compatible.
+ * is an array of uint16_t ports, and carries a new socket for its one reply. So the supervisor
+ * keeps no state per child, and a request survives its upgrade. The format must stay compatible.
  *
  * - Control sends all ports that must be open. The reply has a struct port_channel_result for each.
  * - A worker sends one port. The reply carries its sockets, or none if it is not open. */

@@ -26,8 +26,8 @@ struct str path_pattern_canonical(const struct path_pattern *p);
 /* Returns the source text, borrowed from p. */
 struct str path_pattern_text(const struct path_pattern *p);
 
-/* Returns true for "~REGEX". Its parts are its literal prefix, if any, one REGEX for the whole path,
- * and a GROUP for each number and name of a capture group. */
+/* Returns true for "~REGEX". Its parts are its literal prefix, if any, one REGEX for the whole
+ * path, and a GROUP for each number and name of a capture group. */
 bool path_pattern_is_regex(const struct path_pattern *p);
 
 /* Returns true if p ends with a wildcard. */

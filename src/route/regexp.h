@@ -45,8 +45,8 @@ uint32_t regexp_group_count(const struct regexp *r);
  * The name is borrowed from r. */
 struct str regexp_group_name(const struct regexp *r, uint32_t i, uint32_t *group);
 
-/* Returns what a group (from 1) captured; empty if it took no part. Requires REGEXP_GROUPS, and that
- * the last match of r was a successful one with this subject. */
+/* Returns what a group (from 1) captured; empty if it took no part. Requires REGEXP_GROUPS, and
+ * that the last match of r was a successful one with this subject. */
 struct str regexp_group(const struct regexp *r, struct str subject, uint32_t group);
 
 /* Writes a text that every whole match of a valid source begins with, except for case in

@@ -1,6 +1,6 @@
-/* Each entry is indexed by its rarest condition. A key is the hash of a source, a name, and the text
- * that a value must begin with, all in lower case. A lookup hashes the request's values, and tests
- * only the entries that it finds. The index is rebuilt by the first lookup after a change. */
+/* Each entry is indexed by its rarest condition. A key is the hash of a source, a name, and the
+ * text that a value must begin with, all in lower case. A lookup hashes the request's values, and
+ * tests only the entries that it finds. The index is rebuilt by the first lookup after a change. */
 #include "route/route_choices.h"
 
 #include "base/mem.h"

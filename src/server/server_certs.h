@@ -27,7 +27,8 @@ typedef json_t *(*server_certs_challenge_fn)(void *user, struct str name);
 void server_certs_follow(struct server_certs *i, const struct catalog *catalog,
                          server_certs_challenge_fn find_challenge, void *user);
 
-/* Returns the context for http_server_options.tls, or NULL if i is NULL. The first call creates it. */
+/* Returns the context for http_server_options.tls, or NULL if i is NULL. The first call creates
+ * it. */
 struct tls_context *server_certs_context(struct server_certs *i);
 
 #endif

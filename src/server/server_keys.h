@@ -20,8 +20,8 @@ uint32_t server_keys_fingerprint(const struct config *c);
 enum err_code server_keys_attach(const struct config *c, struct store *s, struct err *e)
     __attribute__((warn_unused_result));
 
-/* The same check for the store at path, which may be NULL and is not changed. Other errors are left to the
- * control process. */
+/* The same check for the store at path, which may be NULL and is not changed. Other errors are left
+ * to the control process. */
 enum err_code server_keys_check(const struct config *c, const char *path, struct err *e)
     __attribute__((warn_unused_result));
 

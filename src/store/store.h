@@ -72,8 +72,8 @@ struct store *store_of_write(struct store_write *w);
 uint64_t store_format(struct store_read *r);
 
 /* Writes a consistent, durable copy into the existing directory dir. Returns CONFLICT if dir
- * already has a store. A failure leaves no copy. The copy of an encrypted store omits the free pages,
- * which may hold old plaintext. */
+ * already has a store. A failure leaves no copy. The copy of an encrypted store omits the free
+ * pages, which may hold old plaintext. */
 enum err_code store_copy(struct store *s, const char *dir, struct err *e)
     __attribute__((warn_unused_result));
 

@@ -382,7 +382,8 @@ static void cleanup(struct admin_request *rq)
 
 static const struct admin_request_hooks hooks = {.on_writable = on_writable, .cleanup = cleanup};
 
-/* An event id has no position for other nodes, so a reconnecting reader gets only their new lines. */
+/* An event id has no position for other nodes, so a reconnecting reader gets only their new
+ * lines. */
 static void poll_other_nodes(struct admin_request *rq, struct admin_events *e, size_t limit)
 {
     if (e->is_local || rq->admin->options.cluster.query == NULL)

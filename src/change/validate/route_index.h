@@ -25,7 +25,8 @@ struct route_index_terms {
 uint32_t route_index_match_term(struct str ns, const struct model_route *route, struct str path,
                                 struct str host);
 
-/* Adds the terms of the routes of ns that may conflict with route, which may be in any namespace. */
+/* Adds the terms of the routes of ns that may conflict with route, which may be in any
+ * namespace. */
 void route_index_add_conflicts(struct route_index_terms *terms, struct str ns,
                                const struct model_route *route);
 

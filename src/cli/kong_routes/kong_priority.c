@@ -1,6 +1,7 @@
 /* Each pair of overlapping claims, including added ones, is resolved once. Afterwards the claim
  * that the router picks for a request has the highest priority, has the same guards as that one, or
- * is closed. kong_choices.c orders the claims that have the same pattern and different conditions. */
+ * is closed. kong_choices.c orders the claims that have the same pattern and different
+ * conditions. */
 #include "cli/kong_routes/kong_priority.h"
 
 #include <inttypes.h>

@@ -58,7 +58,8 @@ struct kong_route_context {
 };
 
 /* Reads the conditions of r->source. r->name and r->where must be set, and the rest zeroed.
- * alternative is one of its expression (kong_expression.h), or NULL. New methods are added to method_names (kong_methods.h). */
+ * alternative is one of its expression (kong_expression.h), or NULL. New methods are added to
+ * method_names (kong_methods.h). */
 void kong_route_read(struct kong_route *r, json_t *alternative, const struct kong_route_context *c);
 void kong_route_finish(struct kong_route *r);
 

@@ -87,8 +87,8 @@ void tcp_server_terminate(struct tcp_server_conn *c);
 /* After on_secure: returns the CA that the client was verified against, or NULL. */
 const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c);
 
-/* Returns the server's addresses with that port, so that c is not relayed there. The result lives as
- * long as c. */
+/* Returns the server's addresses with that port, so that c is not relayed there. The result lives
+ * as long as c. */
 const struct protected_listener *tcp_server_own_address(struct tcp_server_conn *c, uint16_t port);
 
 /* Takes the upstream's connection, and relays until both sides have ended. */

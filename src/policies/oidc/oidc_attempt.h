@@ -5,8 +5,8 @@
 
 #include "policies/oidc/oidc_response.h"
 
-/* Add the Set-Cookie headers that store or delete the attempt of the request's flow. Return false at
- * the arena's limit. */
+/* Add the Set-Cookie headers that store or delete the attempt of the request's flow. Return false
+ * at the arena's limit. */
 bool oidc_attempt_add(struct proxy_request *r, struct oidc_response *a)
     __attribute__((warn_unused_result));
 bool oidc_attempt_delete(struct proxy_request *r, struct oidc_response *a)

@@ -1,5 +1,6 @@
 /* OIDC logout: deletes the session, and sends the browser to the provider (OpenID Connect
- * RP-Initiated Logout 1.0). Without that, the next page load would silently log the user in again. */
+ * RP-Initiated Logout 1.0). Without that, the next page load would silently log the user in
+ * again. */
 #ifndef POLICIES_OIDC_OIDC_LOGOUT_H
 #define POLICIES_OIDC_OIDC_LOGOUT_H
 

@@ -10,8 +10,8 @@ enum proxy_action proxy_match_path(struct proxy_request *r);
 /* Step NAMESPACE: selects the namespace by host. */
 enum proxy_action proxy_match_namespace(struct proxy_request *r);
 
-/* Step MATCH: selects the route by host, path, method and conditions. From here on, the request holds references to
- * its route and service. */
+/* Step MATCH: selects the route by host, path, method and conditions. From here on, the request
+ * holds references to its route and service. */
 enum proxy_action proxy_match_route(struct proxy_request *r);
 
 #endif

@@ -1,8 +1,8 @@
 /* TCP session: one client connection on a tcp or tls listener, as the proxy sees it.
  *
- * It carries a struct proxy_request without a body or a response. So limits, IP filtering, backends,
- * load balancing, passive health checks, statistics and the access log are those of HTTP routes. It
- * does not run through the pipeline: this folder calls the steps that apply. Internal to
+ * It carries a struct proxy_request without a body or a response. So limits, IP filtering,
+ * backends, load balancing, passive health checks, statistics and the access log are those of HTTP
+ * routes. It does not run through the pipeline: this folder calls the steps that apply. Internal to
  * proxy/tcp/. */
 #ifndef PROXY_TCP_TCP_SESSION_H
 #define PROXY_TCP_TCP_SESSION_H

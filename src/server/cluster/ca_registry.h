@@ -1,8 +1,9 @@
 /* CA registry: the etcd keys through which the nodes share and rotate the cluster CA. The values
  * are JSON objects. Every node can read all of them, so none is secret. Under "/dgate/NAME/ca/":
  *
- *   state         "phase" (ca_rotation.h); "trust": the CA bundle; "ca": the CA that issues; "next":
- *                 its successor, in the phase "trust"; "retired": fingerprints of former CAs
+ *   state         "phase" (ca_rotation.h); "trust": the CA bundle; "ca": the CA that issues;
+ *                 "next": its successor, in the phase "trust"; "retired": fingerprints of former
+ *                 CAs
  *   request       a rotation is due
  *   node/NAME     a node's record. "applied": the revision of state that it has applied; "problem".
  *                 A voting node adds its "certificate", and "key": the fingerprint of the CA whose

@@ -15,7 +15,8 @@ struct cluster;
 enum err_code cluster_start_prepare(struct cluster *c, struct err *e)
     __attribute__((warn_unused_result));
 
-/* For a node that is not admitted: sets *ret to whether it creates a cluster. May wait for others. */
+/* For a node that is not admitted: sets *ret to whether it creates a cluster. May wait for
+ * others. */
 enum err_code cluster_start_elect(struct cluster *c, bool *ret, struct err *e)
     __attribute__((warn_unused_result));
 

@@ -22,7 +22,8 @@ void cluster_status_announce(const struct cluster *c, struct engine *g);
 /* Returns the number of live nodes, at least 1. */
 uint32_t cluster_status_nodes(const struct engine *g);
 
-/* Returns true if this node's state or name is not the cluster's, so that it must get no traffic. */
+/* Returns true if this node's state or name is not the cluster's, so that it must get no
+ * traffic. */
 bool cluster_status_is_excluded(const struct cluster *c, const struct engine *g);
 
 /* Appends the cluster metrics. Returns false if out is full. */

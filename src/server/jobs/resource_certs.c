@@ -1,6 +1,6 @@
 /* Resource certificates: watches the certificate, key and CA files that the domains and services of
- * proxy.init_resources name. When they change, it writes only those fields into the stored resource,
- * from where workers and other nodes get them. */
+ * proxy.init_resources name. When they change, it writes only those fields into the stored
+ * resource, from where workers and other nodes get them. */
 #include <stdlib.h>
 #include <string.h>
 

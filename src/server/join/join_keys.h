@@ -1,5 +1,6 @@
-/* Encryption keys in a join: a server names its keys, and a member rejects it if it lacks the active
- * one. This only gives an early error; without the key the server could not load the state. */
+/* Encryption keys in a join: a server names its keys, and a member rejects it if it lacks the
+ * active one. This only gives an early error; without the key the server could not load the
+ * state. */
 #ifndef SERVER_JOIN_JOIN_KEYS_H
 #define SERVER_JOIN_JOIN_KEYS_H
 

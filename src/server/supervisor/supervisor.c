@@ -282,7 +282,8 @@ static void announce(struct supervisor *sv)
     systemd_notify_ready(text);
 }
 
-/* The active key must not change while a process may lack the new one, or a reload may roll back. */
+/* The active key must not change while a process may lack the new one, or a reload may roll
+ * back. */
 static void publish_settled_keys(struct supervisor *sv)
 {
     const struct reconfigure *r = &sv->reconfigure;

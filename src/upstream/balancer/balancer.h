@@ -47,7 +47,8 @@ struct balancer {
 /* balance is an enum model_balance. */
 const struct balancer_type *balancer_type_of(int64_t balance);
 
-/* count is 0 to BALANCE_MAX. The weights are 1 to INT32_MAX; NULL: all are 1. Nothing is borrowed. */
+/* count is 0 to BALANCE_MAX. The weights are 1 to INT32_MAX; NULL: all are 1. Nothing is
+ * borrowed. */
 struct balancer *balancer_create(const struct balancer_type *type, const struct str *urls,
                                  const int64_t *weights, size_t count);
 

@@ -74,7 +74,8 @@ static size_t allowance_of(const struct watched *w, size_t current)
     return allowed > current ? allowed : current;
 }
 
-/* Fills r with as many endpoints as fit into that many blocks, and with the most important error. */
+/* Fills r with as many endpoints as fit into that many blocks, and with the most important
+ * error. */
 static void build_record(const struct watched *w, size_t blocks, struct node_endpoints_record *r)
 {
     const size_t room = (blocks - 1) * NODE_ENDPOINTS_PER_BLOCK;

@@ -1,7 +1,7 @@
 /* Active health checks: the control process probes every URL of each service that has a healthPath
- * or healthGrpc, once per node. It writes the results to shared memory, where the workers read them. It follows
- * service changes and removes the records of URLs that no service uses. It also begins the slow
- * start of URLs that are added to a service.
+ * or healthGrpc, once per node. It writes the results to shared memory, where the workers read
+ * them. It follows service changes and removes the records of URLs that no service uses. It also
+ * begins the slow start of URLs that are added to a service.
  *
  * The last result of a URL survives a restart of the control process, which resumes from it. */
 #ifndef UPSTREAM_HEALTH_HEALTH_CHECKS_H

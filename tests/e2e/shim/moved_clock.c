@@ -1,5 +1,5 @@
-/* A shim before libc whose wall clock a test moves while the program runs. The file DGATE_SHIM_CLOCK
- * has the offset in seconds, as a 32-bit integer in the machine's byte order. With
+/* A shim before libc whose wall clock a test moves while the program runs. The file
+ * DGATE_SHIM_CLOCK has the offset in seconds, as a 32-bit integer in the machine's byte order. With
  * DGATE_SHIM_SUSPEND, the boot clock moves too, as if the machine had been suspended.
  *
  * cc -shared -fPIC moved_clock.c -o moved_clock.so -ldl
