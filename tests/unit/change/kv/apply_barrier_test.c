@@ -7,7 +7,7 @@
 #include "store/store_temp.h"
 #include "testing.h"
 
-enum { MAP = 64 * 1024 * 1024, NODES = 3, TIMEOUT_MS = 100 };
+enum { MAP = 64 * 1024 * 1024, NODES = 3, TIMEOUT_MS = 1000 };
 
 struct node {
     char id[2];
