@@ -128,7 +128,7 @@ static bool read_predicate(struct parser *p, struct predicate *ret)
     static const char *const ops[] = {"==", "^=", "=^", "~", "contains"};
     size_t open = consume(p, "any(") ? 1 : 0;
     ret->lowers = consume(p, "lower(");
-    open += (ret->lowers ? 1 : 0) + (consume(p, "any(") ? 1 : 0);
+    open += (ret->lowers ? 1U : 0U) + (consume(p, "any(") ? 1U : 0U);
     size_t len = 0;
     while (len < p->text.len && (isalnum((unsigned char)p->text.p[len]) || p->text.p[len] == '.' ||
                                  p->text.p[len] == '_'))

@@ -14,7 +14,7 @@ static void test_over_all_workers(void **state)
     uint32_t tickets[4];
     assert_int_equal(node_segment_create(&size, &fd, &node, &e), ERR_OK);
     (void)close(fd);
-    struct conn_limit gates[2] = {{node, 0, 2}, {node, 1, 2}};
+    struct conn_limit gates[2] = {{node, 0, 2, 0}, {node, 1, 2, 0}};
     struct http_server_gate a = conn_limit_for_server(&gates[0]);
     struct http_server_gate b = conn_limit_for_server(&gates[1]);
     assert_true(a.enter(a.user, "192.0.2.1", &tickets[0]));
