@@ -54,7 +54,8 @@ static uint64_t read_clock(void)
 
 static void assert_about(uint64_t ms, int64_t expected)
 {
-    assert_in_range(ms, (uint64_t)expected, (uint64_t)expected + 60000);
+    /* The clock is a sum of times that are each rounded down to milliseconds. */
+    assert_in_range(ms, (uint64_t)expected - 2, (uint64_t)expected + 60000);
 }
 
 static void test_setting_the_wall_clock_changes_nothing(void **state)

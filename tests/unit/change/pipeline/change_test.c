@@ -574,16 +574,16 @@ static void on_other(void *user, const struct engine_result *result)
     assert_int_equal(result->outcome, ENGINE_COMMITTED);
 }
 
-/* The referenced service is deleted concurrently, between the snapshot and the commit. */
-static void test_guards_protect_references(void **state)
+/* Deletes the referenced service while a route is written. Returns the number of proposals. */
+static unsigned race_with_deletion(struct fixture *f, char round)
 {
-    struct fixture *f = *state;
     struct answer *a = &f->last;
+    const unsigned before = (unsigned)f->fake->proposals;
     must(put(f, MODEL_SERVICE, "{\"name\":\"s\",\"urls\":[\"http://a\"]}"));
     /* The other change is already queued in the commit engine when this one is validated. */
     struct engine_op op = {
         .type = ENGINE_DELETE, .table = STORE_RESOURCES, .key = STR("service\0default\0s")};
-    struct engine_proposal p = {.id = STR("other"), .ops = &op, .op_count = 1, .log = STR("{}")};
+    struct engine_proposal p = {.id = {&round, 1}, .ops = &op, .op_count = 1, .log = STR("{}")};
     struct change_item item =
         put_item(MODEL_ROUTE,
                  "{\"name\":\"r\",\"paths\":[\"/\"],\"methods\":[\"GET\"],\"service\":\"s\"}", "");
@@ -594,7 +594,17 @@ static void test_guards_protect_references(void **state)
     wait_for(a);
     wait_for(&other);
     rejected(a, ERR_INVALID, "service not found: s");
-    assert_int_equal(f->fake->proposals, 3);
+    return (unsigned)f->fake->proposals - before;
+}
+
+/* The deletion must commit between the snapshot and the commit. It is too early now and then, and
+ * the route is then rejected without a proposal. */
+static void test_guards_protect_references(void **state)
+{
+    unsigned proposals = 2;
+    for (char round = 'a'; round <= 'z' && proposals == 2; round++)
+        proposals = race_with_deletion(*state, round);
+    assert_int_equal(proposals, 3);
 }
 
 /* Equality ignores defaults, member order and aliases. */

@@ -49,7 +49,7 @@ static void test_details(void **state)
     json_decref(input);
     input = model_schema(MODEL_ROUTE, MODEL_SCHEMA_INPUT);
     assert_false(requires(input, "paths")); /* TCP routes have none */
-    assert_false(requires(input, "name")); /* it comes from the URL path */
+    assert_false(requires(input, "name"));  /* it comes from the URL path */
     assert_true(json_is_false(json_object_get(input, "additionalProperties")));
     assert_null(property(input, "strip_path"));
     json_decref(input);

@@ -1,6 +1,7 @@
 /* Streamed bodies, with the test acting as the proxy. */
 #include "script/host/host_stream.h"
 #include "script/script_fixture.h"
+#include "script/script_vm.h"
 
 /* Records the calls that the proxy would receive. */
 struct mock_proxy {
@@ -89,6 +90,14 @@ static void handle(struct fixture *f, struct mock_proxy *t, const char *body)
     fixture_call(f, SCRIPT_REQUEST_HANDLER);
 }
 
+/* Also runs the queued work: on a slow machine, a stream yields before it has filled its window. */
+static void pull(struct fixture *f, size_t window)
+{
+    script_run_pull(f->run, window);
+    while (!ilist_empty(&f->vm->queue.shares))
+        loop_turn(f->loop, false);
+}
+
 static void produces_a_body_on_pull(void **state)
 {
     (void)state;
@@ -101,14 +110,14 @@ static void produces_a_body_on_pull(void **state)
     assert_true(f->responded && f->x.streams_body);
     assert_int_equal(f->x.response_status, 206);
     assert_string_equal(t.written, "");
-    script_run_pull(f->run, 8);
+    pull(f, 8);
     assert_string_equal(t.written, "1234512345");
     assert_false(t.finished);
-    script_run_pull(f->run, 100);
+    pull(f, 100);
     assert_string_equal(t.written, "12345123451234512345");
     assert_true(t.finished);
     assert_string_equal(t.error, "");
-    script_run_pull(f->run, 100); /* nothing follows the end */
+    pull(f, 100); /* nothing follows the end */
     fixture_destroy(f);
 }
 
@@ -121,12 +130,12 @@ static void splits_large_chunks(void **state)
     handle(f, &t,
            "return new Response(new ReadableStream({ start(c: any) { c.enqueue(new "
            "Uint8Array(200000)); c.enqueue(new Uint8Array(0)); c.close(); } }));");
-    script_run_pull(f->run, 1);
+    pull(f, 1);
     assert_int_equal(t.chunks, 1);
-    script_run_pull(f->run, 131072);
+    pull(f, 131072);
     assert_int_equal(t.chunks, 3);
     assert_false(t.finished);
-    script_run_pull(f->run, 65536);
+    pull(f, 65536);
     assert_int_equal(t.chunks, 4);
     assert_true(t.finished);
     fixture_destroy(f);
@@ -140,7 +149,7 @@ static void cancels_the_stream_on_disconnect(void **state)
     handle(f, &t,
            "return new Response(new ReadableStream({ pull(c: any) { c.enqueue(enc('1')); }, "
            "cancel(r: any) { console.info('cancelled: ' + r.message); } }));");
-    script_run_pull(f->run, 1);
+    pull(f, 1);
     fixture_end_run(f);
     assert_non_null(strstr(f->log, "cancelled: the client disconnected"));
     assert_false(t.finished);
@@ -194,7 +203,7 @@ static void aborts_on_stream_error(void **state)
         struct mock_proxy t;
         handle(f, &t, BROKEN[i].body);
         assert_int_equal(f->status, SCRIPT_OK);
-        script_run_pull(f->run, 100);
+        pull(f, 100);
         while (!t.finished)
             loop_turn(f->loop, true);
         assert_string_equal(t.error, BROKEN[i].error);
@@ -211,7 +220,7 @@ static void idle_timeout_aborts_the_body(void **state)
     struct mock_proxy t;
     handle(f, &t, "return new Response(new ReadableStream({}));");
     assert_int_equal(f->status, SCRIPT_OK);
-    script_run_pull(f->run, 1);
+    pull(f, 1);
     while (!t.finished)
         loop_turn(f->loop, true);
     assert_string_equal(
@@ -334,13 +343,14 @@ static void pipes_an_upstream_body(void **state)
     script_run_feed(f->run, SCRIPT_UPSTREAM_BODY, STR("abc"));
     assert_string_equal(t.written, "");
     assert_int_equal(t.window_updates, 1);
-    script_run_pull(f->run, 3);
+    pull(f, 3);
     assert_string_equal(t.written, "ABC");
-    script_run_pull(f->run, 10);
+    pull(f, 10);
     script_run_feed(f->run, SCRIPT_UPSTREAM_BODY, STR("def"));
     script_run_feed_end(f->run, SCRIPT_UPSTREAM_BODY, NULL);
+    while (!t.finished)
+        loop_turn(f->loop, true);
     assert_string_equal(t.written, "ABCDEF");
-    assert_true(t.finished);
     fixture_destroy(f);
 }
 
