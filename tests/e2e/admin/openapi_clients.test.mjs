@@ -49,8 +49,8 @@ test('openapi-typescript and openapi-fetch', async () => {
     node('node_modules/openapi-typescript/bin/cli.js', join(dir, 'openapi.json'), '-o', join(dir, 'api.d.ts'));
     verify(await run('fetch', `import createClient from 'openapi-fetch';
 import type { components, paths } from './api.js';
-// @ts-expect-error: urls are required
-export const none: components['schemas']['ServiceInput'] = {};
+// @ts-expect-error: patterns are required
+export const none: components['schemas']['DomainInput'] = {};
 // @ts-expect-error: a number
 export const wrong: components['schemas']['RouteInput'] = { paths: ['/'], methods: ['GET'], rateLimit: 'x' };
 export async function main(baseUrl: string) {
@@ -72,7 +72,7 @@ export async function main(baseUrl: string) {
 
 test('@hey-api/openapi-ts', async () => {
     node('node_modules/@hey-api/openapi-ts/bin/index.cjs', '-i', join(dir, 'openapi.json'), '-o', join(dir, 'hey'));
-    verify(await run('hey_main', `import { deleteService, getService, listService, putService } from './hey';
+    verify(await run('hey_main', `import { deleteService, getService, listService, putDomain, putService } from './hey';
 import { client } from './hey/client.gen';
 export async function main(baseUrl: string) {
     client.setConfig({ baseUrl });
@@ -85,8 +85,8 @@ export async function main(baseUrl: string) {
     await deleteService(at('a'));
     await deleteService(at('b'));
     const gone = await getService(at('a'));
-    // @ts-expect-error: urls are required
-    void (() => putService({ ...at('d'), body: {} }));
+    // @ts-expect-error: patterns are required
+    void (() => putDomain({ ...at('d'), body: {} }));
     return { created: made.data?.data.urls[0], found: list.data?.data.length, refused: (refused.error as { error: string }).error, gone: gone.response.status === 404 };
 }
 `));

@@ -118,7 +118,7 @@ test('a regular expression that takes too long', async () => {
     assert.deepEqual((await events.next('end')).data, { reason: 'grep takes too long: simplify the pattern' });
 });
 
-test('the crash log of a killed worker, and a restarted control process', () => withGateway({ workers: 1 }, async (own) => {
+test('the crash log of a killed worker, and a restarted control process', () => withGateway({ workers: 1, limits: { module_cpu_ms: 2000 } }, async (own) => {
     await own.module('greet', 'export const requestHandler = (ctx: any) => { console.log("last words"); ctx.response().send("x"); };');
     await own.put('route', { name: 'first', paths: ['/first'], methods: ['GET'], modules: ['greet'] });
     await own.proxy('/first');
