@@ -807,7 +807,7 @@ test('files that cannot be loaded are failures of their own', async () => {
 test('a file that costs the compiler does not fail the next', async () => {
     const test = 'import { it } from "dgate/test"; it("runs", () => undefined);';
     const files = {
-        'a.test.ts': `${test}\nexport const a: any = [${'0,'.repeat(230000)}];`,
+        'a.test.ts': `${test}\nexport const a: any = [${'0,'.repeat(600000)}];`,
         'b.test.ts': test,
         'c.yaml': 'version: v1\nlimits:\n  compiler_memory_mb: 128\n',
     };
