@@ -228,11 +228,25 @@ static void recycle(struct script_vm *vm)
         end_old(vm);
 }
 
+/* Calls that were queued before a recycle are innocent, so the old instance waits for them, but
+ * briefly. */
+static bool awaits_queue(struct script_vm *vm)
+{
+    enum { WAIT_MS = 500 };
+    bool is_queued = false;
+    if (vm->old == NULL)
+        return false;
+    hmap_for_each (n, &vm->old->realms) {
+        is_queued = is_queued || container_of(n, struct realm, node)->share.count > 0;
+    }
+    return is_queued && vm->old->queue_waits++ < WAIT_MS / RETRY_MS;
+}
+
 static void on_recycle_task(struct loop_task *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, recycle_task);
     const bool old_is_done = vm->old != NULL && (vm->end_old || ilist_empty(&vm->old->programs));
-    if (is_releasing(vm) && (vm->recycle_requested || old_is_done)) {
+    if ((vm->recycle_requested || old_is_done) && (is_releasing(vm) || awaits_queue(vm))) {
         timeout_set(&vm->retry, RETRY_MS);
         return;
     }

@@ -22,6 +22,7 @@ struct js_engine {
     struct ilist retired;           /* realms that get no new programs (realm_retire()) */
     struct ilist programs;          /* programs created in this instance */
     uint32_t slice_us;              /* current watchdog interval */
+    uint32_t queue_waits;           /* retries of its end while it had queued work */
 };
 
 /* Returns the instance for new programs, and creates it if necessary. */
