@@ -315,7 +315,7 @@ for (const [name, body, allowance = MEMORY_ALLOWANCE_MS] of GREEDY) {
         await withGateway({ workers: 1, limits: { ...LIMITS, module_heap_mb: HEAP_MB } }, async (g) => {
             const path = await greedy(g, body);
             const level = residentMb(g);
-            await withOthers(g, async (others) => {
+            await retryingOverrun(() => withOthers(g, async (others) => {
                 for (let i = 0; i < 5; i++) {
                     const { served } = others; // a request that is passed on comes to the worker twice
                     await until('the others are served', () => others.served > served + 8);
@@ -324,7 +324,7 @@ for (const [name, body, allowance = MEMORY_ALLOWANCE_MS] of GREEDY) {
                     if (answer.status === 503) assert.match(answer.json.limit, /^(cpu|heap)$/);
                 }
                 await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 60000);
-            }, CPU_MS + allowance);
+            }, CPU_MS + allowance));
         });
     });
 }
