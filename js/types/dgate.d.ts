@@ -305,6 +305,16 @@ interface DGateRoute {
     readonly rateHeaders: "off" | "standard" | "legacy" | "both" | "kong";
     /** The maximum request body size in bytes; 0: the service's limit. */
     readonly maxRequestBody: number;
+    /** A short description of the operation; "": none. */
+    readonly summary: string;
+    readonly description: string;
+    /** The descriptions of its parameters. Absent if there are none. */
+    readonly parameters?: readonly {
+        readonly name: string;
+        readonly in: "path" | "query" | "header" | "cookie";
+        readonly description?: string;
+        readonly required?: boolean;
+    }[];
     readonly tags: readonly string[];
     /** The same as name. */
     getName(): string;

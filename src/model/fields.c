@@ -13,6 +13,7 @@
 #include "model/rate.h"
 #include "model/rate_limits.h"
 #include "model/route_match.h"
+#include "model/route_parameters.h"
 #include "model/service_sharing.h"
 #include "model/service_upstream.h"
 #include "model/service_url.h"
@@ -733,6 +734,28 @@ static const struct fields_field route_fields[] = {
                    "route policies; a section replaces the namespace's section, and false "
                    "disables it"),
     POLICY_MODULE_FIELD(route.policy_module),
+    {.name = "summary",
+     .type = FIELDS_STRING,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.docs.summary),
+     .max = ROUTE_PARAMETERS_SUMMARY_MAX,
+     .since = 8,
+     .doc = "short description of the route's operation"},
+    {.name = "description",
+     .type = FIELDS_STRING,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.docs.description),
+     .max = ROUTE_PARAMETERS_DESCRIPTION_MAX,
+     .since = 8,
+     .doc = "long description of the route's operation"},
+    {.name = "parameters",
+     .type = FIELDS_JSON,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(route.docs.parameters),
+     .shape = &route_parameters_shape,
+     .since = 8,
+     .doc = "parameter descriptions: a list of {name, in, description, required}, where in is "
+            "path, query, header or cookie; only the validate policy checks requests"},
     TAGS_FIELD(route.tags),
 };
 

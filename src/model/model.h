@@ -258,6 +258,13 @@ struct model_route_rates {
     int64_t ipv6_prefix;         /* 0: the server's */
 };
 
+/* A route's documentation, for people and for MCP tools. It has no effect on requests. */
+struct model_route_docs {
+    char *summary;
+    char *description;
+    json_t *parameters; /* see model/route_parameters.h; NULL: none */
+};
+
 struct model_route {
     char *name;
     char *ns;
@@ -282,6 +289,7 @@ struct model_route {
     int64_t max_concurrent; /* 0: no limit */
     char *limit_by;         /* limit key: "client" or "", "route", "caller", "header:NAME" */
     struct model_route_rates rates;
+    struct model_route_docs docs;
     json_t *policies; /* as in a namespace */
     json_t *policy_module;
     struct model_strings tags;

@@ -38,7 +38,8 @@ static const struct property_case PROPERTIES[] = {
      "\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
      "\"rateBurst\":0,\"rateWindows\":[],\"rateScope\":\"node\",\"rateBlock\":0,"
      "\"maxConcurrent\":0,\"limitBy\":\"\",\"limitIpv6Prefix\":0,\"sharedLimits\":[],"
-     "\"rateHeaders\":\"off\",\"maxRequestBody\":0,\"tags\":[]}"},
+     "\"rateHeaders\":\"off\",\"maxRequestBody\":0,\"summary\":\"\",\"description\":\"\","
+     "\"tags\":[]}"},
     {"[ctx.route().getName(), ctx.service().name, ctx.service().retries, ctx.service().urls, "
      "ctx.namespace()]",
      "[\"api\",\"backend\",2,[\"http://127.0.0.1:1\"],{\"name\":\"default\"}]"},
