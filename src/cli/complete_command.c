@@ -144,7 +144,7 @@ static void offer_values(struct completion *c, const struct fields_field *f)
 /* Offers the values of the option that precedes the word. */
 static void offer_option_values(struct completion *c, const struct usage_option *o)
 {
-    static const char *const formats[] = {"table", "json", "yaml", "name"};
+    static const char *const formats[] = {"table", "wide", "json", "yaml", "name"};
     static const char *const levels[] = {"debug", "info", "warn", "error"};
     const struct str name = str_skip(str_of(o->name), 2);
     const struct fields_field *f =

@@ -4,8 +4,22 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "cli/term/table.h"
 
-enum { CONTEXT, ADMIN, AUTH, NAMESPACE, OUTPUT, FOLLOW, VERBOSE, YES, HELP, VERSION, COUNT };
+enum {
+    CONTEXT,
+    ADMIN,
+    AUTH,
+    NAMESPACE,
+    ALL_NAMESPACES,
+    OUTPUT,
+    FOLLOW,
+    VERBOSE,
+    YES,
+    HELP,
+    VERSION,
+    COUNT
+};
 
 static const struct usage_option OPTIONS[] = {
     [CONTEXT] = {"--context", "-C", "NAME",
@@ -16,9 +30,10 @@ static const struct usage_option OPTIONS[] = {
     [AUTH] = {"--auth", "-a", "USER[:PASSWORD]",
               "credentials (default: $DGATE_ADMIN_AUTH); prompts for an omitted password"},
     [NAMESPACE] = {"--namespace", "-n", "NAME", "namespace to use; '*' lists all namespaces"},
-    [OUTPUT] =
-        {"--output", "-o", "FORMAT",
-         "output format: table, json, yaml or name (default: table on a terminal, else json)"},
+    [ALL_NAMESPACES] = {"--all-namespaces", "-A", NULL, "same as --namespace '*'"},
+    [OUTPUT] = {"--output", "-o", "FORMAT",
+                "output format: table, wide (a table with all columns), json, yaml or name "
+                "(default: table on a terminal, else json)"},
     [FOLLOW] = {"--follow", "-f", NULL, "follow redirects (default: $DGATE_FOLLOW_REDIRECTS)"},
     [VERBOSE] = {"--verbose", "-V", NULL, "log each request to standard error"},
     [YES] = {"--yes", "-y", NULL, "skip confirmation prompts"},
@@ -39,16 +54,20 @@ static bool parse_format(struct global_options *g, const struct arguments *a)
         const char *name;
         enum global_options_format format;
     } formats[] = {{"table", GLOBAL_OPTIONS_TABLE},
+                   {"wide", GLOBAL_OPTIONS_TABLE},
                    {"json", GLOBAL_OPTIONS_JSON},
                    {"yaml", GLOBAL_OPTIONS_YAML},
                    {"name", GLOBAL_OPTIONS_NAME}};
     for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
         if (strcmp(a->value, formats[i].name) == 0) {
             g->format = formats[i].format;
+            if (strcmp(a->value, "wide") == 0)
+                table_set_wide();
             return true;
         }
     }
-    (void)arguments_usage_error(a, "--output must be table, json, yaml or name, not %s", a->value);
+    (void)arguments_usage_error(a, "--output must be table, wide, json, yaml or name, not %s",
+                                a->value);
     return false;
 }
 
@@ -67,6 +86,9 @@ static int store_option(struct global_options *g, const struct arguments *a, int
         break;
     case NAMESPACE:
         g->ns = a->value;
+        break;
+    case ALL_NAMESPACES:
+        g->ns = "*";
         break;
     case OUTPUT:
         return parse_format(g, a) ? ARGUMENTS_END : ARGUMENTS_BAD;

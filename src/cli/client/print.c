@@ -163,6 +163,41 @@ static void add_cell(struct table *t, const struct fields_field *f, const json_t
     buf_finish(&text);
 }
 
+static bool is_listed(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(name, *names) != 0)
+        names++;
+    return *names != NULL;
+}
+
+/* Ranks a column by its heading. */
+static enum table_role role_of(const char *name)
+{
+    static const char *const names[] = {"name", "id", "namespace", "collection", "node", NULL};
+    static const char *const texts[] = {"paths",   "patterns", "urls",   "url", "reason",
+                                        "problem", "error",    "detail", NULL};
+    static const char *const major[] = {"methods", "service", "port",   "protocol",
+                                        "roles",   "state",   "status", NULL};
+    static const char *const minor[] = {
+        "policies", "summary", "description",   "parameters", "moduleOptions", "cert", "clientCa",
+        "tlsCa",    "tlsCert", "optionsSchema", NULL};
+    if (is_listed(name, names))
+        return TABLE_NAME;
+    if (is_listed(name, texts))
+        return TABLE_TEXT;
+    if (is_listed(name, major))
+        return TABLE_MAJOR;
+    return is_listed(name, minor) ? TABLE_MINOR : TABLE_NORMAL;
+}
+
+/* The first column always identifies the row. */
+static void add_heading(struct table *t, size_t column, const char *name)
+{
+    table_add(t, str_of(name));
+    if (column > 0)
+        table_set_role(t, column, role_of(name));
+}
+
 static void print_table(enum model_kind kind, const json_t *list)
 {
     const struct fields_table fields = fields_of(kind);
@@ -182,7 +217,7 @@ static void print_table(enum model_kind kind, const json_t *list)
             columns[n++] = &fields.v[k];
     struct table *t = table_create(n);
     for (size_t k = 0; k < n; k++)
-        table_add(t, str_of(columns[k]->name));
+        add_heading(t, k, columns[k]->name);
     json_array_foreach(list, i, resource)
     {
         for (size_t k = 0; k < n; k++)
@@ -227,7 +262,7 @@ void print_rows(enum global_options_format format, const json_t *list)
         return;
     }
     struct table *t = table_create(json_object_size(json_array_get(list, 0)));
-    json_object_foreach(json_array_get(list, 0), key, value) table_add(t, str_of(key));
+    json_object_foreach(json_array_get(list, 0), key, value) add_heading(t, i++, key);
     json_array_foreach(list, i, row)
     {
         json_object_foreach(row, key, value) add_value(t, value);

@@ -32,14 +32,18 @@ static struct str state_of(const json_t *member)
 void cluster_table_print(const json_t *status)
 {
     static const char *const headings[] = {"NODE", "ROLE", "ADDRESS", "VERSION", "STATE"};
+    static const enum table_role roles[] = {TABLE_NAME, TABLE_MAJOR, TABLE_NORMAL, TABLE_MINOR,
+                                            TABLE_TEXT};
     const json_t *members = json_object_get(status, "members");
     if (members == NULL) {
         diag_note("this server is not in a cluster: cluster.enabled is not set");
         return;
     }
     struct table *t = table_create(ARRAY_LEN(headings));
-    for (size_t i = 0; i < ARRAY_LEN(headings); i++)
+    for (size_t i = 0; i < ARRAY_LEN(headings); i++) {
         table_add(t, str_of(headings[i]));
+        table_set_role(t, i, roles[i]);
+    }
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
         table_add(t, text_of(m, "id"));

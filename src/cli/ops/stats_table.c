@@ -35,9 +35,14 @@ struct table *stats_table_create(uint64_t seconds)
         "ERRORS",   "ACTIVE",  "MEAN",
         "P50",      "P99",     "P99.9",
         "UPSTREAM", "MODULES", seconds > 0 ? "SENT/S" : "SENT"};
+    static const enum table_role roles[COLUMNS] = {
+        TABLE_NAME,  TABLE_NAME,  TABLE_MAJOR, TABLE_MAJOR,  TABLE_NORMAL, TABLE_MINOR,
+        TABLE_MAJOR, TABLE_MAJOR, TABLE_MINOR, TABLE_NORMAL, TABLE_MINOR,  TABLE_MINOR};
     struct table *t = table_create(COLUMNS);
-    for (size_t i = 0; i < COLUMNS; i++)
+    for (size_t i = 0; i < COLUMNS; i++) {
         table_add(t, str_of(headings[i]));
+        table_set_role(t, i, roles[i]);
+    }
     return t;
 }
 

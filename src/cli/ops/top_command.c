@@ -52,6 +52,7 @@ static void print_table(const struct view *v, const json_t *data)
     (void)snprintf(list, sizeof(list), "%ss", v->kind);
     stats_table_add(t, "server", json_object_get(data, "server"), v->seconds);
     stats_table_add_all(t, v->kind, json_object_get(data, list), v->seconds);
+    table_set_quiet(t);
     table_print(t, terminal_width());
     table_destroy(t);
 }

@@ -117,8 +117,10 @@ static void print_routes(const json_t *data)
     if (!json_is_object(winner) && json_array_size(others) == 0)
         return;
     struct table *t = table_create(ARRAY_LEN(headings));
-    for (size_t i = 0; i < ARRAY_LEN(headings); i++)
+    for (size_t i = 0; i < ARRAY_LEN(headings); i++) {
         table_add(t, str_of(headings[i]));
+        table_set_role(t, i, i == 0 ? TABLE_NAME : TABLE_TEXT);
+    }
     if (json_is_object(winner))
         add_row(t, winner, "wins");
     for (size_t i = 0; i < json_array_size(others); i++) {
@@ -127,7 +129,7 @@ static void print_routes(const json_t *data)
                 str_starts(member(route, "reason"), STR("outranked")) ? "loses" : "no match");
     }
     (void)putchar('\n');
-    table_print(t, SIZE_MAX);
+    table_print(t, terminal_width());
     table_destroy(t);
     if (omitted > 0)
         (void)printf("%lld more routes have this path\n", (long long)omitted);

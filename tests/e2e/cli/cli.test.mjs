@@ -114,7 +114,7 @@ const DGATE2 = [
     ['module create --name flags --namespace two --file hi.ts', 0, { name: 'flags', namespace: 'two', payload: BASE64 }],
     ['route create --name flags --namespace two --paths /flags --methods GET,POST --modules flags --strip-path', 0, { stripPath: true, methods: ['GET', 'POST'] }],
     ['route create flags -n two --paths=/flags --methods=GET --modules=flags --strip_path=false --tags a', 0, { stripPath: false }],
-    ['-o xml namespace list', 2, /--output must be table, json, yaml or name, not xml/],
+    ['-o xml namespace list', 2, /--output must be table, wide, json, yaml or name, not xml/],
 ];
 
 const MORE = [
