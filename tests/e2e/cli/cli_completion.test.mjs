@@ -50,7 +50,7 @@ test('completion candidates', async () => {
         ['document get -c ', ['notes']],
         ['module create m -f ', [':files']],
         ['module create m payload@=', [':files']],
-        ['-o ', ['table', 'json', 'yaml', 'name']],
+        ['-o ', ['table', 'wide', 'json', 'yaml', 'name']],
         ['context ', ['ls', 'use', 'add', 'rm']],
         ['logs ', ['greet']],
         ['logs --level ', ['debug', 'info', 'warn', 'error']],
