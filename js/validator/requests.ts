@@ -7,9 +7,13 @@ import addFormats from "ajv-formats";
 import guard from "dgate-guard";
 import { makeAjv } from "./dialects";
 
-interface Section {
-    body?: unknown;
-    query?: unknown;
+const PARTS = ["body", "query", "path", "headers", "cookies"] as const;
+type Part = (typeof PARTS)[number];
+
+interface Section extends Partial<Record<Part, unknown>> {
+    separators?: Record<string, string>;
+    bodyOptional?: boolean;
+    otherTypes?: string[];
     status?: number;
 }
 
@@ -24,17 +28,36 @@ const OPTIONS: Options = {
     logger: false,
     validateSchema: false,
     multipleOfPrecision: 9,
+    inlineRefs: 8, // keywords; a larger schema would be compiled again at each reference
     code: { source: true },
 };
 
-type Part = "body" | "query";
+// Every parsed object inherits these, so a schema that names one needs the slower test for presence.
+const INHERITED = /"(?:constructor|valueOf|toString|toLocaleString|hasOwnProperty|isPrototypeOf|propertyIsEnumerable)"/;
+
+// Finds what could never match: a separator without a schema, and a header name in upper case.
+function checkNames(section: Section): Problem[] {
+    const problems: Problem[] = [];
+    for (const key of Object.keys(section.separators ?? {})) {
+        const part = key.slice(0, key.indexOf(".")) as Part;
+        const path = `policies.validate.separators.${key}`;
+        if (section[part] === undefined) problems.push({ path, text: `has no effect without ${part}` });
+        else if (part === "headers" && key !== key.toLowerCase()) problems.push({ path, text: "must be in lower case" });
+    }
+    const headers = section.headers as { properties?: object; required?: unknown } | null | undefined;
+    const required: unknown[] = Array.isArray(headers?.required) ? headers.required : [];
+    const wrong = [...Object.keys(headers?.properties ?? {}), ...required.map(String)].find((name) => name !== name.toLowerCase());
+    if (wrong !== undefined) problems.push({ path: "policies.validate.headers", text: `${wrong} must be in lower case` });
+    return problems;
+}
 
 function checkCode(part: Part, schema: unknown): string | Problem[] {
     const path = `policies.validate.${part}`;
     if (typeof schema !== "boolean" && (typeof schema !== "object" || schema === null || Array.isArray(schema)))
         return [{ path, text: "must be a JSON Schema: an object, true or false" }];
     try {
-        const ajv = makeAjv(schema, { ...OPTIONS, ...(part === "query" && { coerceTypes: "array" }) });
+        const ownProperties = INHERITED.test(JSON.stringify(schema));
+        const ajv = makeAjv(schema, { ...OPTIONS, ownProperties, ...(part !== "body" && { coerceTypes: "array" }) });
         addFormats(ajv);
         if (ajv.validateSchema(schema) !== true)
             return (ajv.errors ?? []).slice(0, 1).map((e) => ({ path, text: `${e.instancePath} ${e.message ?? "is invalid"}`.trim() }));
@@ -48,9 +71,11 @@ function checkCode(part: Part, schema: unknown): string | Problem[] {
 
 // Returns a result in the module compiler's format (src/script/compiler/compiler.h).
 export function compileRequests(section: Section): object {
-    const problems: Problem[] = [];
-    const checks = [`status:${section.status ?? 400}`];
-    for (const part of ["body", "query"] as const) {
+    const problems = checkNames(section);
+    const { status = 400, separators, bodyOptional } = section;
+    const otherTypes = section.otherTypes?.map((type) => type.toLowerCase());
+    const checks = [`...${JSON.stringify({ status, separators, bodyOptional, otherTypes })}`];
+    for (const part of PARTS) {
         if (section[part] === undefined) continue;
         const code = checkCode(part, section[part]);
         if (typeof code === "string") checks.push(`${part}:guard.load(${code})`);

@@ -110,6 +110,7 @@ struct admin_request {
     bool is_restore;  /* a restore: the body is excluded from the shared quotas */
     bool changing;    /* a change or other asynchronous work is pending */
     bool is_put;      /* the change is a PUT */
+    bool is_dry_run;  /* the change is only validated: the path begins with /api/v1/dry-run/ */
     struct buf query; /* the decoded parameter values, concatenated */
     size_t param_end[ADMIN_REQUEST_PARAMS];
     struct model_strings unknown; /* the first few unknown parameter names */

@@ -13,6 +13,7 @@
 #include "cli/apply/diff_command.h"
 #include "cli/apply/export_command.h"
 #include "cli/apply/history_command.h"
+#include "cli/apply/plan_command.h"
 #include "cli/apply/restore_command.h"
 #include "cli/apply/revert_command.h"
 #include "cli/apply/rollback_command.h"
@@ -30,20 +31,35 @@
 #include "cli/ops/top_command.h"
 #include "cli/ops/version_command.h"
 
-const struct command *const command_table[] = {&apply_command,         &diff_command,
-                                               &export_command,        &import_command,
-                                               &history_command,       &revert_command,
-                                               &rollback_command,      &backup_command,
-                                               &restore_command,       &dev_command,
-                                               &logs_command,          &events_command,
-                                               &stats_command,         &top_command,
-                                               &login_command,         &logout_command,
-                                               &context_command,       &change_password_command,
-                                               &status_command,        &cluster_command,
-                                               &encryption_command,    &health_command,
-                                               &version_command,       &completion_command,
-                                               &schema_command,        &credential_command,
-                                               &hash_password_command, NULL};
+const struct command *const command_table[] = {&apply_command,
+                                               &diff_command,
+                                               &plan_command,
+                                               &export_command,
+                                               &import_command,
+                                               &history_command,
+                                               &revert_command,
+                                               &rollback_command,
+                                               &backup_command,
+                                               &restore_command,
+                                               &dev_command,
+                                               &logs_command,
+                                               &events_command,
+                                               &stats_command,
+                                               &top_command,
+                                               &login_command,
+                                               &logout_command,
+                                               &context_command,
+                                               &change_password_command,
+                                               &status_command,
+                                               &cluster_command,
+                                               &encryption_command,
+                                               &health_command,
+                                               &version_command,
+                                               &completion_command,
+                                               &schema_command,
+                                               &credential_command,
+                                               &hash_password_command,
+                                               NULL};
 
 const struct command *command_table_find(const char *name)
 {

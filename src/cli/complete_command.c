@@ -13,6 +13,7 @@
 #include "cli/client/resource_path.h"
 #include "cli/command_table.h"
 #include "cli/kind_usage.h"
+#include "cli/kubectl_words.h"
 #include "cli/ops/events_command.h"
 #include "cli/ops/logs_command.h"
 #include "cli/resource/action_table.h"
@@ -32,6 +33,7 @@ struct completion {
     const struct action *action;
     const struct usage *usage; /* of the action or command; NULL: none */
     bool is_first;             /* only options precede the word */
+    bool wants_kind;           /* an action came first */
     size_t operands;           /* count between the action or command and the word */
     const char *collection;
 };
@@ -188,10 +190,15 @@ static void offer_fields(const struct completion *c)
     }
 }
 
-static void offer_first_words(const struct completion *c)
+static void offer_kinds(const struct completion *c)
 {
     for (enum model_kind kind = 0; kind < MODEL_ALL_COUNT; kind++)
         offer(c, str_of(model_kind_name(kind)), kind_names_summary(kind));
+}
+
+static void offer_first_words(const struct completion *c)
+{
+    offer_kinds(c);
     for (size_t i = 0; command_table[i] != NULL; i++)
         offer(c, str_of(strrchr(command_table[i]->usage->program, ' ') + 1),
               command_table[i]->usage->summary);
@@ -264,6 +271,20 @@ static const char *next_word(struct completion *c, char ***args)
     return **args != NULL ? *(*args)++ : NULL;
 }
 
+/* Reads the kind in "get routes". The options are those of list, and the operands are names. */
+static void read_kind_after(struct completion *c, const char *verb, char ***args)
+{
+    const char *word = next_word(c, args);
+    const bool is_get = strcmp(verb, "get") == 0 || strcmp(verb, "describe") == 0;
+    c->wants_kind = word == NULL;
+    if (word == NULL || !kind_names_parse(str_of(word), &c->kind))
+        return;
+    c->kind_usage = kind_usage_create(c->kind);
+    c->action = action_table_find_for(is_get ? "get" : verb, c->kind);
+    if (c->action != NULL)
+        c->usage = kind_usage_action(c->kind_usage, is_get ? action_table_find("list") : c->action);
+}
+
 /* Parses the preceding words to find the context of the word to complete. */
 static void read_line(struct completion *c, char **args)
 {
@@ -281,6 +302,8 @@ static void read_line(struct completion *c, char **args)
             c->usage = kind_usage_action(c->kind_usage, c->action);
     } else if (command != NULL) {
         c->usage = command->usage;
+    } else if (kubectl_words_is_verb(first)) {
+        read_kind_after(c, first, &args);
     }
     if (c->usage != NULL)
         read_rest(c, args);
@@ -299,6 +322,8 @@ static void complete(struct completion *c, const char *before)
         offer_options(c, &global_options_usage);
     } else if (c->is_first) {
         offer_first_words(c);
+    } else if (c->wants_kind) {
+        offer_kinds(c);
     } else if (c->action != NULL) {
         offer_operands(c);
     } else if (c->usage == context_command.usage) {

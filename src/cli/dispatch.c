@@ -8,12 +8,13 @@
 #include "cli/command_table.h"
 #include "cli/complete_command.h"
 #include "cli/kind_usage.h"
+#include "cli/kubectl_words.h"
 #include "cli/resource/action_table.h"
 #include "cli/term/diag.h"
 #include "cli/term/kind_names.h"
 #include "model/suggestion.h"
 
-enum { COMMANDS_MAX = 32 };
+enum { COMMANDS_MAX = 48 };
 
 /* Top-level help: global options, kinds and commands. */
 struct top {
@@ -30,7 +31,8 @@ static void top_init(struct top *t)
             .synopsis = "[OPTION]... KIND ACTION [NAME] [FIELD=VALUE]... | COMMAND",
             .summary = "command-line client for the DGate admin API",
             .text = "Manages the resources of a DGate gateway. The global options below may also "
-                    "follow the action or command.",
+                    "follow the action or command. As in kubectl, the action may come first: get "
+                    "routes, delete route/NAME.",
             .options = global_options_usage.options,
             .option_count = global_options_usage.option_count,
             .commands = t->commands,
@@ -117,20 +119,16 @@ static enum exit_status run_kind(struct global_options *g, enum model_kind kind,
     return status;
 }
 
-/* Reports an unknown command. next is the following word, or NULL. */
-static enum exit_status report_unknown_command(const char *word, const char *next)
+static enum exit_status report_unknown_command(const char *word)
 {
     struct suggestion n;
-    enum model_kind kind = MODEL_ALL_COUNT;
     suggestion_init(&n, str_of(word));
     for (enum model_kind k = 0; k < MODEL_ALL_COUNT; k++)
         suggestion_offer(&n, model_kind_name(k));
     for (size_t i = 0; command_table[i] != NULL; i++)
         suggestion_offer(&n, strrchr(command_table[i]->usage->program, ' ') + 1);
-    const bool is_kind = next != NULL && kind_names_parse(str_of(next), &kind);
-    if (action_table_find(word) != NULL) {
-        (void)diag_usage("the kind comes first: dgate-cli %s %s",
-                         is_kind ? model_kind_name(kind) : "KIND", word);
+    if (kubectl_words_is_verb(word)) {
+        (void)diag_usage("%s needs a kind, such as route: dgate-cli %s KIND", word, word);
     } else if (n.best != NULL) {
         (void)diag_usage("unknown command %s; did you mean %s?", word, n.best);
     } else {
@@ -140,11 +138,28 @@ static enum exit_status report_unknown_command(const char *word, const char *nex
     return EXIT_STATUS_USAGE;
 }
 
+/* args begins with the kind or command. */
+static enum exit_status run_words(struct global_options *g, char **args, bool wants_help)
+{
+    enum model_kind kind = 0;
+    if (kind_names_parse(str_of(*args), &kind)) {
+        char help[] = "help";
+        char *help_args[] = {help, args[1], NULL};
+        return run_kind(g, kind, wants_help ? help_args : args + 1);
+    }
+    const struct command *command = command_table_find(*args);
+    if (command == NULL)
+        return report_unknown_command(*args);
+    if (!wants_help)
+        return command->run(g, args + 1);
+    usage_print(command->usage, stdout);
+    return EXIT_STATUS_OK;
+}
+
 enum exit_status dispatch_run(char **args)
 {
     struct global_options g = {0};
     struct arguments a;
-    enum model_kind kind = 0;
     if (*args != NULL && strcmp(*args, "--describe") == 0) /* for tools/manual.mjs */
         return describe();
     if (*args != NULL && strcmp(*args, "--complete") == 0) /* for dgate-cli completion */
@@ -161,16 +176,8 @@ enum exit_status dispatch_run(char **args)
         return global_options_print_info(option, NULL) ? EXIT_STATUS_OK : EXIT_STATUS_USAGE;
     if (option == GLOBAL_OPTIONS_HELP || *args == NULL)
         return print_help();
-    if (kind_names_parse(str_of(*args), &kind)) {
-        char help[] = "help";
-        char *help_args[] = {help, args[1], NULL};
-        return run_kind(&g, kind, wants_help ? help_args : args + 1);
-    }
-    const struct command *command = command_table_find(*args);
-    if (command == NULL)
-        return report_unknown_command(args[0], args[1]);
-    if (!wants_help)
-        return command->run(&g, args + 1);
-    usage_print(command->usage, stdout);
-    return EXIT_STATUS_OK;
+    struct kubectl_words words = {0};
+    const enum exit_status status = run_words(&g, kubectl_words_rewrite(&words, args), wants_help);
+    kubectl_words_finish(&words);
+    return status;
 }

@@ -94,10 +94,22 @@ static void add_action_options(struct kind_usage *u, struct options *to, unsigne
             ? "read the module source from FILE (- for standard input)"
             : "read the resource from a YAML or JSON file (- for standard input)"};
     const struct usage_option all = {"--all", NULL, NULL, "select all documents in the collection"};
+    const struct usage_option dry_run = {"--dry-run", NULL, NULL,
+                                         "have the server validate the change, and change nothing"};
+    const struct usage_option tag = {
+        "--tag", "-l", "TAG",
+        "list only resources with this tag, or with !TAG without it; may be repeated"};
+    const struct usage_option selector = {"--selector", NULL, "TAG", "same as --tag"};
     if ((flags & ACTION_FILE) != 0)
         vec_push(to, file);
     if ((flags & ACTION_ALL) != 0 && u->kind == MODEL_DOCUMENT)
         vec_push(to, all);
+    if ((flags & ACTION_DRY_RUN) != 0)
+        vec_push(to, dry_run);
+    if ((flags & ACTION_TAGS) != 0 && u->kind != MODEL_DOCUMENT) {
+        vec_push(to, tag);
+        vec_push(to, selector);
+    }
 }
 
 static void add_action(struct kind_usage *u, const struct action *a)

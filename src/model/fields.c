@@ -1232,3 +1232,21 @@ json_t *fields_reset_value(const struct fields_field *f)
         return json_integer(f->default_int);
     return json_null();
 }
+
+bool fields_is_empty(const struct fields_field *f, const struct model_resource *r)
+{
+    const void *slot = (const char *)r + f->offset;
+    if (f->type == FIELDS_STRINGS)
+        return ((const struct model_strings *)slot)->n == 0;
+    if (f->type == FIELDS_INTS)
+        return ((const struct model_ints *)slot)->n == 0;
+    if (f->type == FIELDS_JSON || f->type == FIELDS_ROLES)
+        return *(json_t *const *)slot == NULL;
+    if (f->type == FIELDS_POLICIES)
+        return json_object_size(*(json_t *const *)slot) == 0;
+    if (f->type == FIELDS_BOOL)
+        return *(const bool *)slot == (f->default_int != 0);
+    if (f->type == FIELDS_INT || f->type == FIELDS_DURATION || f->type == FIELDS_ENUM)
+        return *(const int64_t *)slot == f->default_int;
+    return f->type == FIELDS_STRING && str_of(*(char *const *)slot).len == 0;
+}

@@ -125,6 +125,9 @@ json_t *fields_reset_value(const struct fields_field *f);
 /* Returns true if f is required in this input, which may use any spelling. */
 bool fields_is_required_in(const struct fields_field *f, json_t *input);
 
+/* Returns true if the field of r is empty or has its default. */
+bool fields_is_empty(const struct fields_field *f, const struct model_resource *r);
+
 /* Returns the canonical text of an ENUM value. */
 const char *fields_choice_text(const struct fields_field *f, int64_t value);
 

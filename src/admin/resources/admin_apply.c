@@ -25,6 +25,7 @@ struct options {
     bool prune;
     bool allow_empty;
     bool take_over;
+    bool exact;
 };
 
 /* --- parsing the body --- */
@@ -105,6 +106,7 @@ static bool read_option(struct options *o, const char *name, const json_t *value
         {"allowEmpty", "allow_empty", &o->allow_empty, NULL},
         {"takeOver", "take_over", &o->take_over, NULL},
         {"adopt", "adopt", &o->take_over, NULL},
+        {"exact", "exact", &o->exact, NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (strcmp(name, known[i].name) != 0 && strcmp(name, known[i].alias) != 0)
@@ -139,10 +141,10 @@ static bool is_list(struct str name)
 
 static void report_unknown_key(const char *path, const char *name, struct model_problems *problems)
 {
-    static const char *const known[] = {"set",         "plan",      "prune",     "allowEmpty",
-                                        "takeOver",    "adopt",     "resources", "namespaces",
-                                        "domains",     "services",  "routes",    "modules",
-                                        "collections", "documents", "secrets",   "listeners"};
+    static const char *const known[] = {
+        "set",         "plan",       "prune",   "allowEmpty", "takeOver", "adopt",
+        "resources",   "namespaces", "domains", "services",   "routes",   "modules",
+        "collections", "documents",  "secrets", "listeners",  "exact"};
     const struct str shown = utf8_cut(str_of(name), SHOWN_MAX);
     struct suggestion n;
     suggestion_init(&n, str_of(name));
@@ -235,6 +237,7 @@ static void start(struct admin_request *rq, json_t *lists, const struct options 
         .prune = o->prune,
         .allow_empty = o->allow_empty,
         .adopt = o->take_over,
+        .exact = o->exact,
         .plan = o->plan,
         .dry_run = only_plan,
         .source = STR("admin"),

@@ -29,6 +29,9 @@ static void reply(struct admin_request *rq, const struct change_result *result)
         admin_response_problems(rq, &result->problems);
     } else if (result->error.code != ERR_OK) {
         admin_response_err(rq, &result->error);
+    } else if (rq->is_put && rq->is_dry_run) {
+        admin_response_with_warnings(rq, result->created ? 201 : 200, json_incref(result->stored),
+                                     &result->warnings);
     } else if (rq->is_put) {
         json_t *stored = json_copy(result->stored);
         if (rq->secret != NULL)
@@ -63,6 +66,7 @@ static void run(struct admin_request *rq, struct change_item item)
         .source = STR("admin"),
         .roles = rq->roles,
         .idempotency = rq->idempotency,
+        .dry_run = rq->is_dry_run,
     };
     request.idempotency.is_secret = rq->secret != NULL;
     rq->is_put = item.command == CHANGE_PUT;

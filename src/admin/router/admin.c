@@ -264,7 +264,10 @@ static bool split_path(struct admin_request *rq, struct str rest)
 
 static const struct endpoint *find_resource(struct admin_request *rq, struct str path)
 {
-    struct str prefix = STR("/api/v1/");
+    /* A dry run has its own path, because an older node would ignore a parameter and write. */
+    const struct str dry_run = STR("/api/v1/dry-run/");
+    rq->is_dry_run = str_starts(path, dry_run);
+    const struct str prefix = rq->is_dry_run ? dry_run : STR("/api/v1/");
     const struct endpoint *v = namespaced_endpoints;
     size_t n = ARRAY_LEN(namespaced_endpoints);
     if (!str_starts(path, prefix) || !split_path(rq, str_skip(path, prefix.len)))
@@ -511,7 +514,7 @@ static void dispatch(struct admin_request *rq, const struct endpoint *e)
             admin_consistency_read(rq, run);
         else if (!admin_consistency_change(rq, e->changes_nothing))
             return;
-        else if (e->idempotent)
+        else if (e->idempotent && !rq->is_dry_run)
             admin_idempotency_start(rq, run);
         else if (e->changes_nothing || e->needs_no_quorum)
             admin_request_start(rq, run, true);

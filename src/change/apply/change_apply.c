@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "change/apply/change_authz.h"
 #include "change/apply/change_members.h"
+#include "change/apply/change_omitted.h"
 #include "change/apply/change_rollback.h"
 #include "change/apply/change_storage.h"
 #include "change/change_log.h"
@@ -57,21 +58,32 @@ static void add_changes(struct apply *a)
     (void)json_object_set_new(a->plan, "changes", changes);
 }
 
+static void copy_problems(struct model_problems *to, const struct model_problems *from)
+{
+    for (size_t i = 0; i < from->n; i++)
+        model_problems_add_as(to, from->v[i].code, from->v[i].path, "%s", from->v[i].text);
+}
+
 static void end(struct apply *a, const struct err *error, const struct model_problems *warnings)
 {
-    static const struct model_problems none;
+    struct model_problems all_warnings = {0};
     const bool shown = error == NULL || error->code == ERR_OK || error->code == ERR_CHANGED;
     change_target_lists_finish(&a->lists);
     if (shown && a->plan != NULL)
         add_changes(a);
     buf_finish(&a->changes);
+    if (shown && a->request.plan.len == 0) /* otherwise the plan's response had the warning */
+        change_omitted_warn(a->plan, &all_warnings);
+    if (warnings != NULL)
+        copy_problems(&all_warnings, warnings);
     const struct change_apply_result result = {
         .error = error != NULL ? *error : (struct err){0},
         .problems = &a->problems,
-        .warnings = warnings != NULL ? warnings : &none,
+        .warnings = &all_warnings,
         .plan = shown ? a->plan : NULL,
     };
     a->done(a->user, &result);
+    model_problems_finish(&all_warnings);
     model_problems_finish(&a->problems);
     change_members_finish(&a->members);
     json_decref(a->storage);
@@ -125,13 +137,6 @@ static bool is_out_of_date(const struct apply *a, const struct change_result *re
     return moved;
 }
 
-static void take_problems(struct apply *a, const struct model_problems *problems)
-{
-    for (size_t i = 0; i < problems->n; i++)
-        model_problems_add_as(&a->problems, problems->v[i].code, problems->v[i].path, "%s",
-                              problems->v[i].text);
-}
-
 static void on_changed(void *user, const struct change_result *result)
 {
     struct apply *a = user;
@@ -139,7 +144,7 @@ static void on_changed(void *user, const struct change_result *result)
         attempt(a);
         return;
     }
-    take_problems(a, &result->problems);
+    copy_problems(&a->problems, &result->problems);
     if (result->error.code == ERR_OK && !a->request.dry_run)
         (void)json_object_set_new(a->plan, "revision", json_integer((json_int_t)result->revision));
     end(a, &result->error, &result->warnings);
@@ -188,6 +193,8 @@ static void compare_lists(struct apply *a, struct change_differences *d,
     if (a->rejection.code == ERR_OK)
         check_prune(a, &t);
     const bool is_valid = a->problems.n == 0 && a->rejection.code == ERR_OK;
+    d->is_exact = a->request.exact;
+    d->kept = json_array();
     if (is_valid)
         change_diff_compare(d, &t);
     if (is_valid && a->request.prune)

@@ -25,6 +25,7 @@ struct change_apply_request {
     bool prune;            /* delete set members that are not in the lists */
     bool allow_empty;      /* prune even if the lists are empty */
     bool adopt;            /* adopt members of other sets */
+    bool exact;            /* omitted fields get their defaults (change_omitted.h) */
     struct str plan;       /* expected plan hash, else CHANGED; "": any */
     bool dry_run;
     /* The lists are the whole state in store form: with accounts, timestamps and, in "members", set
@@ -52,7 +53,10 @@ struct change_apply_result {
      * the revisions that they replace. "revision" is that of the resulting state. An action is
      * "create", "update", "delete" or "join" (only the membership changes). "from" is the set that
      * the resource leaves. An update's "fields" come from model_diff(). "last" describes the
-     * previous write, from the change log: {"revision", "time", "author", "source", "set"}. */
+     * previous write, from the change log: {"revision", "time", "author", "source", "set"}.
+     *
+     * "kept" lists the resources with fields that only the store has, in the form of changes. It
+     * is absent if there are none, and "moreKept" counts those that it has no space for. */
     json_t *plan;
 };
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "change/apply/change_omitted.h"
 #include "change/change_entry.h"
 #include "change/change_memory.h"
 #include "change/validate/change_set.h"
@@ -13,7 +14,7 @@
 #include "model/policies.h"
 #include "store/store.h"
 
-enum { TEXT_MAX = 64 * 1024 * 1024 };
+enum { TEXT_MAX = 64 * 1024 * 1024, KEPT_MAX = 100 };
 
 static const char *const ACTIONS[CHANGE_DIFF_ACTIONS] = {
     [CHANGE_DIFF_CREATE] = "create",
@@ -45,12 +46,11 @@ static json_t *describe_last(struct change_differences *d, uint64_t revision)
 
 /* --- one difference --- */
 
-static json_t *describe(struct change_differences *d, enum change_diff_action action,
-                        const struct model_ref *ref, uint64_t revision)
+static json_t *describe_as(struct change_differences *d, const char *action,
+                           const struct model_ref *ref, uint64_t revision)
 {
     json_t *description = json_object();
-    d->counts[action]++;
-    set_str(description, "action", str_of(ACTIONS[action]));
+    set_str(description, "action", str_of(action));
     set_str(description, "resource", str_of(model_kind_name(ref->kind)));
     set_str(description, "namespace", ref->kind == MODEL_NAMESPACE ? ref->name : ref->ns);
     if (ref->kind == MODEL_DOCUMENT)
@@ -59,6 +59,13 @@ static json_t *describe(struct change_differences *d, enum change_diff_action ac
     if (revision != 0)
         (void)json_object_set_new(description, "last", describe_last(d, revision));
     return description;
+}
+
+static json_t *describe(struct change_differences *d, enum change_diff_action action,
+                        const struct model_ref *ref, uint64_t revision)
+{
+    d->counts[action]++;
+    return describe_as(d, ACTIONS[action], ref, revision);
 }
 
 bool change_diff_is_too_large(const struct change_differences *d)
@@ -130,6 +137,28 @@ static void share_empty_policies(struct change_differences *d, struct model_reso
     *slot = json_incref(d->no_policies);
 }
 
+/* Fills in the fields that wanted omits, and lists those that come from the store. */
+static void complete(struct change_differences *d, struct model_resource *wanted,
+                     struct model_resource *stored, uint64_t revision)
+{
+    json_t *fields = NULL;
+    if (d->is_exact)
+        change_omitted_reset(wanted);
+    else if (d->kept != NULL)
+        fields = change_omitted_inherit_listed(wanted, stored);
+    else
+        change_omitted_inherit(wanted, stored);
+    if (fields != NULL && json_array_size(d->kept) < KEPT_MAX) {
+        const struct model_ref ref = model_ref_of(wanted);
+        json_t *description = describe_as(d, "keep", &ref, revision);
+        (void)json_object_set(description, "fields", fields);
+        (void)json_array_append_new(d->kept, description);
+    } else if (fields != NULL) {
+        d->more_kept++;
+    }
+    json_decref(fields);
+}
+
 /* Returns true if the resource differs, and then takes ownership of it. */
 static bool compare(struct change_differences *d, struct str key, struct model_resource *wanted,
                     const char *path, struct str wanted_set)
@@ -141,8 +170,7 @@ static bool compare(struct change_differences *d, struct str key, struct model_r
         return false;
     struct model_resource *stored = read_stored(d, wanted->kind, key, &revision);
     char *set = change_set_of(d->read, key, &joined);
-    policies_inherit_omitted(wanted, stored);
-    model_inherit_omitted(wanted, stored);
+    complete(d, wanted, stored, revision);
     share_empty_policies(d, wanted);
     const bool same = is_same(wanted, stored);
     const bool joins = (d->set.len > 0 || d->is_whole) && !str_eq(str_of(set), wanted_set);
@@ -310,6 +338,10 @@ json_t *change_diff_describe(struct change_differences *d, uint64_t revision, st
     for (size_t k = 0; k < CHANGE_DIFF_ACTIONS; k++)
         (void)json_object_set_new(all, ACTIONS[k], json_integer((json_int_t)d->counts[k]));
     (void)json_object_set_new(all, "unchanged", json_integer((json_int_t)d->unchanged));
+    if (json_array_size(d->kept) > 0)
+        (void)json_object_set(all, "kept", d->kept);
+    if (d->more_kept > 0)
+        (void)json_object_set_new(all, "moreKept", json_integer((json_int_t)d->more_kept));
     return all;
 }
 
@@ -336,5 +368,7 @@ void change_diff_finish(struct change_differences *d)
     }
     json_decref(d->no_policies);
     d->no_policies = NULL;
+    json_decref(d->kept);
+    d->kept = NULL;
     vec_finish(d);
 }

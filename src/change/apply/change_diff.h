@@ -27,6 +27,9 @@ struct change_differences {
     struct str set;             /* borrowed */
     bool is_whole;              /* each target item specifies its own set, or none */
     bool has_new_members;       /* a resource joins the set */
+    bool is_exact;              /* omitted fields get their defaults */
+    json_t *kept;               /* the plan's "kept"; NULL: it is not wanted */
+    size_t more_kept;
     size_t counts[CHANGE_DIFF_ACTIONS];
     size_t unchanged;
     json_t *no_policies; /* an empty object that the resources without policies share */

@@ -398,6 +398,8 @@ static void start(struct change *c)
         return;
     c->result.created = !failed && is_put(c) && c->parts.v[0].revision == 0;
     c->at = 0;
+    if (!failed && c->dry_run && is_put(c))
+        c->result.stored = model_encode(c->parts.v[0].resource, MODEL_TO_API);
     if (failed || c->dry_run)
         end(c);
     else if (change_plan_count(c->plan) == 0)

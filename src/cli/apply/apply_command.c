@@ -7,6 +7,7 @@
 static const struct usage_option OPTIONS[] = {
     PLAN_INPUT_OPTIONS,
     PLAN_INPUT_MAX_DELETES,
+    PLAN_INPUT_DRY_RUN,
 };
 
 static const struct usage USAGE = {
@@ -29,7 +30,8 @@ static enum exit_status run(struct global_options *g, char **args)
                                    .plan_path = "/api/v1/plan",
                                    .path = "/api/v1/apply",
                                    .body = in.body,
-                                   .max_deletes = in.max_deletes};
+                                   .max_deletes = in.max_deletes,
+                                   .dry_run = in.dry_run};
         status = plan_run(&r);
     }
     plan_input_finish(&in);

@@ -97,7 +97,7 @@ static void print_entry(const struct columns *w, const json_t *entry)
     print_line(w, revision, json_string_value(json_object_get(entry, "time")), author_of(entry),
                json_string_value(json_object_get(entry, "source")));
     json_array_foreach(json_object_get(entry, "changes"), i, change)
-        plan_text_print_change(change, "", INDENT);
+        plan_text_print_change(change, INDENT);
     if (more > 0)
         (void)printf("%*s%lld more\n", INDENT, "", (long long)more);
 }

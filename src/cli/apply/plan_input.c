@@ -157,6 +157,12 @@ static enum exit_status parse_option(struct plan_input *in, const struct argumen
     case PLAN_INPUT_ALLOW_EMPTY:
         (void)json_object_set_new(in->body, "allowEmpty", json_true());
         return EXIT_STATUS_OK;
+    case PLAN_INPUT_EXACT:
+        (void)json_object_set_new(in->body, "exact", json_true());
+        return EXIT_STATUS_OK;
+    case PLAN_INPUT_ONLY_PLAN:
+        in->dry_run = true;
+        return EXIT_STATUS_OK;
     case PLAN_INPUT_ADOPT:
     case PLAN_INPUT_TAKE_OVER:
         if (in->adopt_option != 0 && in->adopt_option != option)

@@ -15,6 +15,7 @@
         {"--set", NULL, "NAME", "name of the set that owns the applied resources"},                \
         {"--prune", NULL, NULL, "delete resources in the set that are not in the files"},          \
         {"--allow-empty", NULL, NULL, "prune even if the files contain no resources"},             \
+        {"--exact", NULL, NULL, "remove policies and other fields that only the server has"},      \
         {"--adopt", NULL, NULL, "adopt resources that belong to other sets"},                      \
     {                                                                                              \
         "--take-over", NULL, NULL, "same as --adopt"                                               \
@@ -26,13 +27,21 @@
             "without a prompt, fail if more resources would be deleted (default: 10)"              \
     }
 
+#define PLAN_INPUT_DRY_RUN                                                                         \
+    {                                                                                              \
+        "--dry-run", NULL, NULL, "show the plan and change nothing"                                \
+    }
+
 enum plan_input_option {
     PLAN_INPUT_FILE,
     PLAN_INPUT_SET,
     PLAN_INPUT_PRUNE,
     PLAN_INPUT_ALLOW_EMPTY,
+    PLAN_INPUT_EXACT,
     PLAN_INPUT_ADOPT,
     PLAN_INPUT_TAKE_OVER,
+    PLAN_INPUT_DELETES, /* only apply has these two */
+    PLAN_INPUT_ONLY_PLAN,
 };
 
 /* Default for --max-deletes. */
@@ -47,7 +56,8 @@ struct plan_input {
     bool sets_differ;     /* the files name different sets */
     int adopt_option;     /* PLAN_INPUT_ADOPT or PLAN_INPUT_TAKE_OVER once given, else 0 */
     bool help_shown;      /* the help was printed; do nothing else */
-    uint64_t max_deletes; /* set by the option after PLAN_INPUT_OPTIONS, if there is one */
+    bool dry_run;         /* --dry-run */
+    uint64_t max_deletes; /* --max-deletes */
 };
 
 /* Parses args according to u, and reads the files. Reports errors. The caller must finish *in even

@@ -59,15 +59,17 @@ static enum exit_status plan_and_apply(const struct plan_run *r, struct client *
     if (status != EXIT_STATUS_OK)
         return status;
     const json_t *plan = json_object_get(response.json, "data");
-    const bool is_same = plan_text_count(plan) == 0;
+    const bool is_done = r->dry_run || plan_text_count(plan) == 0;
     if (!is_machine_readable(r->globals))
         plan_text_print(plan);
-    else if (is_same)
+    else if (is_done)
         print_value(r->globals->format, plan);
     (void)fflush(stdout);
-    if (!is_same)
+    if (r->dry_run)
+        diag_note("dry run: nothing was changed");
+    if (!is_done)
         status = confirm(r, plan);
-    if (!is_same && status == EXIT_STATUS_OK)
+    if (!is_done && status == EXIT_STATUS_OK)
         status = apply_plan(r, c, ns, plan);
     client_response_finish(&response);
     return status;
@@ -77,7 +79,7 @@ enum exit_status plan_run(const struct plan_run *r)
 {
     struct target t = {0};
     enum exit_status status = target_resolve(r->globals, &t);
-    if (status == EXIT_STATUS_OK)
+    if (status == EXIT_STATUS_OK && !r->dry_run)
         status = target_confirm_change(&t, r->globals);
     if (status == EXIT_STATUS_OK) {
         struct client *c = client_create(&t, r->globals->verbose);

@@ -11,6 +11,7 @@ struct plan_run {
     const char *path;
     json_t *body;         /* the plan is added to it */
     uint64_t max_deletes; /* limit when there is no confirmation prompt */
+    bool dry_run;         /* only shows the plan */
     bool all_namespaces;  /* covers all namespaces, regardless of the context */
 };
 

@@ -11,19 +11,21 @@
 #include "cli/term/field_text.h"
 #include "cli/term/term_escape.h"
 #include "codec/json/json.h"
+#include "model/operations/field_lines.h"
 
 enum { LINE_MAX_BYTES = 64 * 1024, SHOWN_MAX = 200, DETAIL = 4 };
 
-/* The actions of a plan, in counting order. */
+/* Lines of one field's diff. The history shows many changes at once. */
+enum { PLAN_LINES_MAX = 2000, HISTORY_LINES_MAX = 20 };
+
+/* The actions of a plan. It has no count for "keep". */
 static const struct {
     const char *action;
     char mark;
     enum terminal_style style;
 } ACTIONS[] = {
-    {"create", '+', TERMINAL_GREEN},
-    {"update", '~', TERMINAL_BOLD},
-    {"join", '=', TERMINAL_DIM},
-    {"delete", '-', TERMINAL_RED},
+    {"create", '+', TERMINAL_GREEN}, {"update", '~', TERMINAL_BOLD}, {"join", '=', TERMINAL_DIM},
+    {"keep", '!', TERMINAL_BOLD},    {"delete", '-', TERMINAL_RED},
 };
 
 void plan_text_print_line(enum terminal_style style, int indent, const struct buf *line)
@@ -75,10 +77,59 @@ static bool add_value(struct buf *line, const struct fields_field *f, const json
     return ok;
 }
 
-/* Prints "methods: GET -> GET, POST". Sources and secrets show only "changed". */
-static void print_field(const struct fields_field *f, const json_t *field, int indent)
+static void print_text(enum terminal_style style, int indent, struct str text, const char *end)
 {
     struct buf line;
+    buf_init(&line, LINE_MAX_BYTES);
+    if (buf_add(&line, text) && buf_add(&line, str_of(end)))
+        plan_text_print_line(style, indent, &line);
+    buf_finish(&line);
+}
+
+/* Expands tabs, which would be shown as escapes. */
+static void print_diff_line(struct str text, int indent)
+{
+    struct buf line;
+    bool ok = true;
+    enum terminal_style style = TERMINAL_DIM;
+    if (str_starts(text, STR("-")) || str_starts(text, STR("+")))
+        style = text.p[0] == '-' ? TERMINAL_RED : TERMINAL_GREEN;
+    buf_init(&line, LINE_MAX_BYTES);
+    for (size_t i = 0; ok && i < text.len; i++)
+        ok = buf_add(&line, text.p[i] == '\t' ? STR("    ") : str_slice(text, i, i + 1));
+    plan_text_print_line(style, indent, &line);
+    buf_finish(&line);
+}
+
+/* Prints a source, a multi-line text or a nested value as a line diff. Returns false for other
+ * fields. The server sends the lines of values that are too large to send. */
+static bool print_field_lines(const struct fields_field *f, const json_t *field, int indent,
+                              size_t max)
+{
+    json_t *lines = json_incref(json_object_get(field, "lines"));
+    if (lines == NULL && f != NULL)
+        lines = field_lines_diff(f, json_object_get(field, "before"),
+                                 json_object_get(field, "after"), max);
+    const size_t n = json_array_size(lines);
+    if (n > 0)
+        print_text(TERMINAL_PLAIN, indent, str_of(text_of(field, "path")), ":");
+    for (size_t i = 0; i < n; i++) {
+        const bool is_cut = i > max && i + 1 < n;
+        print_diff_line(is_cut ? STR("…") : json_text_str(json_array_get(lines, i)), indent + 2);
+        if (is_cut)
+            break;
+    }
+    json_decref(lines);
+    return n > 0;
+}
+
+/* Prints "methods: GET -> GET, POST". Secrets show only "changed". */
+static void print_field(const struct fields_field *f, const json_t *field, int indent,
+                        size_t max_lines)
+{
+    struct buf line;
+    if (print_field_lines(f, field, indent, max_lines))
+        return;
     const bool is_hidden =
         json_is_true(json_object_get(field, "omitted")) ||
         (f != NULL && (f->type == FIELDS_SOURCE || f->output == FIELDS_REDACTED));
@@ -113,7 +164,7 @@ static void print_ownership_warning(const json_t *change, const char *set, int i
     buf_finish(&line);
 }
 
-void plan_text_print_change(const json_t *change, const char *set, int indent)
+static void print_change(const json_t *change, const char *set, int indent, size_t max_lines)
 {
     struct buf line;
     size_t i = 0;
@@ -134,8 +185,13 @@ void plan_text_print_change(const json_t *change, const char *set, int indent)
     buf_finish(&line);
     json_array_foreach(json_object_get(change, "fields"), k, field) print_field(
         is_known ? fields_find(kind, str_of(text_of(field, "path")), MODEL_FROM_STORE) : NULL,
-        field, indent + DETAIL);
+        field, indent + DETAIL, max_lines);
     print_ownership_warning(change, set, indent + DETAIL);
+}
+
+void plan_text_print_change(const json_t *change, int indent)
+{
+    print_change(change, "", indent, HISTORY_LINES_MAX);
 }
 
 static int64_t count_of(const json_t *plan, const char *action)
@@ -156,7 +212,13 @@ void plan_text_print(const json_t *plan)
     size_t i = 0;
     const json_t *change = NULL;
     json_array_foreach(json_object_get(plan, "changes"), i, change)
-        plan_text_print_change(change, text_of(plan, "set"), 0);
+        print_change(change, text_of(plan, "set"), 0, PLAN_LINES_MAX);
+    if (json_object_get(plan, "kept") != NULL)
+        (void)puts("Only on the server, and kept. With --exact:");
+    json_array_foreach(json_object_get(plan, "kept"), i, change)
+        print_change(change, text_of(plan, "set"), 0, PLAN_LINES_MAX);
+    if (count_of(plan, "moreKept") > 0)
+        (void)printf("! %lld more\n", (long long)count_of(plan, "moreKept"));
     (void)printf("%lld to create, %lld to change, %lld to delete, %lld unchanged",
                  (long long)count_of(plan, "create"), (long long)count_of(plan, "update"),
                  (long long)count_of(plan, "delete"), (long long)count_of(plan, "unchanged"));

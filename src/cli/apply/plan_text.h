@@ -14,9 +14,8 @@ void plan_text_print(const json_t *plan);
 /* Prints a line, indented by indent columns. */
 void plan_text_print_line(enum terminal_style style, int indent, const struct buf *line);
 
-/* Prints one change of a plan or of the history, indented by indent columns. set is the plan's set,
- * or "". */
-void plan_text_print_change(const json_t *change, const char *set, int indent);
+/* Prints one change of the history, indented by indent columns. */
+void plan_text_print_change(const json_t *change, int indent);
 
 /* Returns the number of resources that the plan writes or deletes. */
 int64_t plan_text_count(const json_t *plan);

@@ -10,7 +10,8 @@
 #include "codec/json/json.h"
 #include "config/file_text.h"
 
-enum { ALLOW_EMPTY, DELETES, KEY_FILE, FILE_MAX = 256 * 1024 * 1024, KEYS_MAX = 16 * 1024 };
+enum { ALLOW_EMPTY, DELETES, KEY_FILE, DRY_RUN };
+enum { FILE_MAX = 256 * 1024 * 1024, KEYS_MAX = 16 * 1024 };
 
 static const struct usage_option OPTIONS[] = {
     [ALLOW_EMPTY] = {"--allow-empty", NULL, NULL,
@@ -18,6 +19,7 @@ static const struct usage_option OPTIONS[] = {
     [DELETES] = PLAN_INPUT_MAX_DELETES,
     [KEY_FILE] = {"--key-file", NULL, "FILE",
                   "file with the backup's encryption key, if the server no longer has it"},
+    [DRY_RUN] = PLAN_INPUT_DRY_RUN,
 };
 
 static const struct usage USAGE = {
@@ -64,8 +66,8 @@ static enum exit_status add_keys(json_t *body, const char *path)
     return ok ? EXIT_STATUS_OK : diag_usage("%s: %s", path, e.msg);
 }
 
-static enum exit_status restore(const struct global_options *g, const char *path, bool allow_empty,
-                                uint64_t max_deletes, const char *key_file)
+static enum exit_status restore(struct plan_run r, const char *path, bool allow_empty,
+                                const char *key_file)
 {
     json_t *file = read_backup(path);
     if (file == NULL)
@@ -73,11 +75,7 @@ static enum exit_status restore(const struct global_options *g, const char *path
     json_t *body = json_pack("{s:o}", "file", file);
     if (allow_empty)
         (void)json_object_set_new(body, "allowEmpty", json_true());
-    const struct plan_run r = {.globals = g,
-                               .path = "/api/v1/restore",
-                               .body = body,
-                               .max_deletes = max_deletes,
-                               .all_namespaces = true};
+    r.body = body;
     enum exit_status status = key_file != NULL ? add_keys(body, key_file) : EXIT_STATUS_OK;
     if (status == EXIT_STATUS_OK)
         status = plan_run(&r);
@@ -91,15 +89,19 @@ static enum exit_status run(struct global_options *g, char **args)
     int option = 0;
     bool allow_empty = false;
     const char *key_file = NULL;
-    uint64_t max_deletes = PLAN_INPUT_DELETES_DEFAULT;
+    struct plan_run r = {.globals = g,
+                         .path = "/api/v1/restore",
+                         .max_deletes = PLAN_INPUT_DELETES_DEFAULT,
+                         .all_namespaces = true};
     enum exit_status status = EXIT_STATUS_OK;
     arguments_init(&a, &USAGE, args);
     a.common = &global_options_usage;
     while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0) {
         allow_empty = allow_empty || option == ALLOW_EMPTY;
+        r.dry_run = r.dry_run || option == DRY_RUN;
         if (option == KEY_FILE)
             key_file = a.value;
-        if (option == DELETES && !arguments_number(&a, option, 0, INT64_MAX, &max_deletes))
+        if (option == DELETES && !arguments_number(&a, option, 0, INT64_MAX, &r.max_deletes))
             status = EXIT_STATUS_USAGE;
     }
     const bool help_shown = global_options_print_info(option, &USAGE);
@@ -107,7 +109,7 @@ static enum exit_status run(struct global_options *g, char **args)
         status = option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
     if (status == EXIT_STATUS_OK && !help_shown) {
         status = a.operands.n == 1
-                     ? restore(g, a.operands.v[0], allow_empty, max_deletes, key_file)
+                     ? restore(r, a.operands.v[0], allow_empty, key_file)
                      : diag_usage("missing backup file; usage: dgate-cli restore FILE");
     }
     arguments_finish(&a);

@@ -1,8 +1,11 @@
 #include "cli/apply/revert_command.h"
 
+#include "base/container.h"
 #include "cli/apply/plan_input.h"
 #include "cli/apply/plan_run.h"
 #include "cli/term/diag.h"
+
+static const struct usage_option OPTIONS[] = {PLAN_INPUT_DRY_RUN};
 
 static const struct usage USAGE = {
     .program = "dgate-cli revert",
@@ -10,9 +13,11 @@ static const struct usage USAGE = {
     .summary = "undo one change",
     .text = "Restores the previous state of the resources that the change modified. Fails if any "
             "of them was modified again since. Run dgate-cli history to list the revisions.",
+    .options = OPTIONS,
+    .option_count = ARRAY_LEN(OPTIONS),
 };
 
-static enum exit_status revert(const struct global_options *g, const char *text)
+static enum exit_status revert(const struct global_options *g, const char *text, bool dry_run)
 {
     uint64_t revision = 0;
     if (!str_to_u64(str_of(text), INT64_MAX, &revision) || revision == 0)
@@ -21,7 +26,8 @@ static enum exit_status revert(const struct global_options *g, const char *text)
     const struct plan_run r = {.globals = g,
                                .path = "/api/v1/rollback",
                                .body = body,
-                               .max_deletes = PLAN_INPUT_DELETES_DEFAULT};
+                               .max_deletes = PLAN_INPUT_DELETES_DEFAULT,
+                               .dry_run = dry_run};
     const enum exit_status status = plan_run(&r);
     json_decref(body);
     return status;
@@ -30,13 +36,18 @@ static enum exit_status revert(const struct global_options *g, const char *text)
 static enum exit_status run(struct global_options *g, char **args)
 {
     struct arguments a;
-    bool help_shown = false;
-    enum exit_status status = command_parse(g, &USAGE, args, &a, &help_shown);
-    if (status == EXIT_STATUS_OK)
-        status = command_check_operands(&a, 1);
+    int option = 0;
+    bool dry_run = false;
+    arguments_init(&a, &USAGE, args);
+    a.common = &global_options_usage;
+    while ((option = global_options_next(g, &a)) >= 0)
+        dry_run = true;
+    const bool help_shown = global_options_print_info(option, &USAGE);
+    enum exit_status status =
+        option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
     if (status == EXIT_STATUS_OK && !help_shown) {
         status = a.operands.n == 1
-                     ? revert(g, a.operands.v[0])
+                     ? revert(g, a.operands.v[0], dry_run)
                      : diag_usage("missing revision; usage: dgate-cli revert REVISION");
     }
     arguments_finish(&a);

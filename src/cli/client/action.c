@@ -1,8 +1,14 @@
 #include "cli/client/action.h"
 
 #include "cli/client/resource_path.h"
+#include "cli/term/diag.h"
 
 struct model_ref action_ref(const struct action_call *call)
 {
     return resource_path_ref(call->fields, call->kind);
+}
+
+void action_note_done(const struct action_call *call, const char *label, const char *done)
+{
+    diag_note("%s %s%s", label, done, call->dry_run ? " (dry run)" : "");
 }

@@ -17,6 +17,8 @@ enum {
     ACTION_FILE = 8,     /* takes --file */
     ACTION_ALL = 16,     /* takes --all, for documents */
     ACTION_MUTATES = 32, /* modifies state, so protected contexts prompt */
+    ACTION_DRY_RUN = 64, /* takes --dry-run */
+    ACTION_TAGS = 128,   /* takes --tag */
 };
 
 /* The parsed arguments of an action, and its API client. */
@@ -25,6 +27,8 @@ struct action_call {
     enum model_kind kind;
     json_t *fields;          /* an object */
     bool all;                /* --all */
+    bool dry_run;            /* --dry-run */
+    const json_t *tags;      /* the conditions of --tag; NULL: none */
     const char *source_file; /* --file of a module; NULL: none */
     struct client *client;
 };
@@ -48,5 +52,8 @@ static inline bool action_is_for(const struct action *a, enum model_kind kind)
 
 /* Returns the resource that the call refers to. The strings are borrowed from call->fields. */
 struct model_ref action_ref(const struct action_call *call);
+
+/* Reports a change that succeeded: "route default/users created". */
+void action_note_done(const struct action_call *call, const char *label, const char *done);
 
 #endif

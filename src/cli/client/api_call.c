@@ -116,7 +116,8 @@ enum exit_status api_call_resource(struct client *c, const struct client_request
     struct client_request request = *r;
     struct buf path;
     buf_init(&path, PATH_MAX_BYTES);
-    const bool ok = resource_path_write(&path, ref);
+    const bool ok =
+        r->dry_run ? resource_path_write_dry_run(&path, ref) : resource_path_write(&path, ref);
     request.path = buf_cstr(&path);
     const enum exit_status status =
         ok ? api_call_send(c, &request, ret) : diag_usage("the request URL is too long");

@@ -21,6 +21,7 @@ struct client_request {
     const json_t *body;     /* or NULL */
     const char *if_match;   /* ETag for If-Match, or NULL */
     const char *last_event; /* value of Last-Event-ID, or NULL */
+    bool dry_run;           /* api_call_resource() only: validates the change */
     unsigned expected_s;    /* expected duration; no progress is shown during it */
 };
 

@@ -12,18 +12,28 @@ static bool add_parameter(struct buf *b, char *before, const char *name, struct 
     return buf_addf(b, "%c%s=", mark, name) && url_encode(b, value);
 }
 
-bool resource_path_write(struct buf *b, const struct model_ref *ref)
+static bool write_path(struct buf *b, const char *base, const struct model_ref *ref)
 {
     /* These names go into the query, because clients and proxies resolve dot segments. */
     const bool is_dots = str_eq(ref->name, STR(".")) || str_eq(ref->name, STR(".."));
     const struct str in_query = is_dots ? ref->name : (struct str){0};
     char before = '?';
-    bool ok = buf_addf(b, "/api/v1/%s", model_kind_name(ref->kind));
+    bool ok = buf_addf(b, "%s/%s", base, model_kind_name(ref->kind));
     if (ref->name.len > 0 && !is_dots)
         ok = ok && buf_add(b, STR("/")) && url_encode(b, ref->name);
     return ok && add_parameter(b, &before, resource_path_name_field(ref->kind), in_query) &&
            add_parameter(b, &before, "collection", ref->collection) &&
            add_parameter(b, &before, "namespace", ref->ns);
+}
+
+bool resource_path_write(struct buf *b, const struct model_ref *ref)
+{
+    return write_path(b, "/api/v1", ref);
+}
+
+bool resource_path_write_dry_run(struct buf *b, const struct model_ref *ref)
+{
+    return write_path(b, "/api/v1/dry-run", ref);
 }
 
 const char *resource_path_name_field(enum model_kind kind)

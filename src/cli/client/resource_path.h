@@ -9,6 +9,10 @@
 bool resource_path_write(struct buf *b, const struct model_ref *ref)
     __attribute__((warn_unused_result));
 
+/* The same for a change that the server only validates. */
+bool resource_path_write_dry_run(struct buf *b, const struct model_ref *ref)
+    __attribute__((warn_unused_result));
+
 /* Returns the field that holds the name: "id" for documents. */
 const char *resource_path_name_field(enum model_kind kind);
 

@@ -41,7 +41,7 @@ const struct action *action_table_find_for(const char *name, enum model_kind kin
 
 static enum exit_status run(const struct action *a, struct action_call *call, struct target *t)
 {
-    if ((a->flags & ACTION_MUTATES) != 0) {
+    if ((a->flags & ACTION_MUTATES) != 0 && !call->dry_run) {
         const enum exit_status status = target_confirm_change(t, call->globals);
         if (status != EXIT_STATUS_OK)
             return status;
@@ -64,6 +64,8 @@ enum exit_status action_table_run(const struct action *a, struct global_options 
                                    .kind = kind,
                                    .fields = in.fields,
                                    .all = in.all,
+                                   .dry_run = in.dry_run,
+                                   .tags = in.tags,
                                    .source_file = in.source_file};
         status = run(a, &call, &in.target);
     }

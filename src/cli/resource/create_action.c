@@ -12,7 +12,8 @@ static enum exit_status run(struct action_call *call)
 {
     char label[MODEL_LABEL_SIZE];
     struct client_response response = {0};
-    const struct client_request put = {.method = "PUT", .body = call->fields};
+    const struct client_request put = {
+        .method = "PUT", .body = call->fields, .dry_run = call->dry_run};
     const struct model_ref kind = {.kind = call->kind};
     enum exit_status status = module_bundle_call(call);
     if (status == EXIT_STATUS_OK)
@@ -22,7 +23,7 @@ static enum exit_status run(struct action_call *call)
     const json_t *stored = json_object_get(response.json, "data");
     const struct model_ref ref = resource_path_ref(stored, call->kind);
     model_ref_label(&ref, label);
-    diag_note("%s %s", label, response.status == CREATED ? "created" : "replaced");
+    action_note_done(call, label, response.status == CREATED ? "created" : "replaced");
     const char *token = json_string_value(json_object_get(stored, "token"));
     if (token != NULL && !print_shows_all_fields(call->globals->format))
         diag_note("token (shown only once): %s", token);
@@ -37,6 +38,7 @@ const struct action create_action = {
     .summary = "create or replace a resource",
     .text = "Set a field with --FIELD VALUE, FIELD=VALUE, FIELD:=JSON or FIELD@=FILE. Commas "
             "separate list elements, except inside brackets.",
-    .flags = ACTION_NAME | ACTION_FIELDS | ACTION_REQUIRED | ACTION_FILE | ACTION_MUTATES,
+    .flags = ACTION_NAME | ACTION_FIELDS | ACTION_REQUIRED | ACTION_FILE | ACTION_MUTATES |
+             ACTION_DRY_RUN,
     .run = run,
 };

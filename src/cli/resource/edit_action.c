@@ -94,12 +94,14 @@ static enum exit_status send(const struct edit *e, json_t *after, const json_t *
     const json_t *body = use_put ? after : patch;
     if (e->call->kind == MODEL_DOCUMENT && (body = json_object_get(after, "data")) == NULL)
         return diag_usage("missing data field");
-    const struct client_request request = {
-        .method = use_put ? "PUT" : "PATCH", .body = body, .if_match = e->etag};
+    const struct client_request request = {.method = use_put ? "PUT" : "PATCH",
+                                           .body = body,
+                                           .if_match = e->etag,
+                                           .dry_run = e->call->dry_run};
     const enum exit_status status =
         api_call_resource(e->call->client, &request, &e->ref, &response);
     if (status == EXIT_STATUS_OK)
-        diag_note("%s changed", e->label);
+        action_note_done(e->call, e->label, "changed");
     client_response_finish(&response);
     return status;
 }
@@ -175,6 +177,6 @@ const struct action edit_action = {
     .summary = "edit a resource in your editor",
     .text = "Opens the resource as YAML in $VISUAL, $EDITOR or vi. Saving fails if the resource "
             "was modified concurrently.",
-    .flags = ACTION_NAME | ACTION_MUTATES,
+    .flags = ACTION_NAME | ACTION_MUTATES | ACTION_DRY_RUN,
     .run = run,
 };

@@ -3,6 +3,7 @@
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
 #include "cli/client/resource_path.h"
+#include "cli/resource/tag_filter.h"
 #include "cli/term/diag.h"
 
 enum { PATH_MAX_BYTES = 8192, PAGE = 1000 };
@@ -57,8 +58,10 @@ static enum exit_status run(struct action_call *call)
     const enum exit_status status = call->kind == MODEL_DOCUMENT
                                         ? list_documents(call->client, &ref, list)
                                         : list_others(call->client, &ref, list);
+    json_t *selected = tag_filter_select(call->tags, list);
     if (status == EXIT_STATUS_OK)
-        print_resources(call->globals->format, call->kind, list);
+        print_resources(call->globals->format, call->kind, selected);
+    json_decref(selected);
     json_decref(list);
     return status;
 }
@@ -67,5 +70,6 @@ const struct action list_action = {
     .name = "list",
     .alias = "ls",
     .summary = "list resources",
+    .flags = ACTION_TAGS,
     .run = run,
 };

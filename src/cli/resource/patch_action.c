@@ -28,7 +28,8 @@ static enum exit_status send(struct action_call *call, const json_t *patch)
 {
     char label[MODEL_LABEL_SIZE];
     struct client_response response = {0};
-    const struct client_request request = {.method = "PATCH", .body = patch};
+    const struct client_request request = {
+        .method = "PATCH", .body = patch, .dry_run = call->dry_run};
     struct model_ref ref = action_ref(call);
     const enum exit_status status = api_call_resource(call->client, &request, &ref, &response);
     if (status != EXIT_STATUS_OK)
@@ -36,7 +37,7 @@ static enum exit_status send(struct action_call *call, const json_t *patch)
     const json_t *stored = json_object_get(response.json, "data");
     ref.ns = json_text_str(json_object_get(stored, "namespace"));
     model_ref_label(&ref, label);
-    diag_note("%s patched", label);
+    action_note_done(call, label, "patched");
     print_resource(call->globals->format, call->kind, stored);
     client_response_finish(&response);
     return EXIT_STATUS_OK;
@@ -59,6 +60,6 @@ const struct action patch_action = {
     .name = "patch",
     .summary = "update fields of a resource",
     .text = "Other fields are unchanged. FIELD:=null resets a field to its default.",
-    .flags = ACTION_NAME | ACTION_FIELDS | ACTION_FILE | ACTION_MUTATES,
+    .flags = ACTION_NAME | ACTION_FIELDS | ACTION_FILE | ACTION_MUTATES | ACTION_DRY_RUN,
     .run = run,
 };

@@ -6,6 +6,7 @@
 #include "base/container.h"
 #include "cli/client/resource_path.h"
 #include "cli/resource/field_values.h"
+#include "cli/resource/tag_filter.h"
 #include "cli/term/diag.h"
 #include "cli/term/field_text.h"
 #include "cli/term/password_input.h"
@@ -14,13 +15,16 @@
 #include "codec/json/json.h"
 #include "model/operations/aliases.h"
 
-enum { COLLECTION, FILE_OPTION, ALL };
+enum { COLLECTION, FILE_OPTION, ALL, DRY_RUN, TAG, SELECTOR };
 
 /* Options that have a short form or are not fields. "--FIELD VALUE" needs no table. */
 static const struct usage_option OPTIONS[] = {
     [COLLECTION] = {"--collection", "-c", "NAME", "collection of the documents"},
     [FILE_OPTION] = {"--file", "-f", "FILE", "source of a module, or the whole resource"},
     [ALL] = {"--all", NULL, NULL, "all documents of the collection"},
+    [DRY_RUN] = {"--dry-run", NULL, NULL, "validate only"},
+    [TAG] = {"--tag", "-l", "TAG", "required tag"},
+    [SELECTOR] = {"--selector", NULL, "TAG", "same as --tag"},
 };
 
 struct parser {
@@ -84,6 +88,16 @@ static enum exit_status read_resource_file(struct parser *r, const char *path)
     return status;
 }
 
+static enum exit_status parse_tags(struct parser *r, const char *value)
+{
+    if (r->kind == MODEL_DOCUMENT)
+        return diag_usage("documents have no tags");
+    if ((r->flags & ACTION_TAGS) == 0)
+        return diag_usage("--tag is only valid for list; set a resource's tags with --tags");
+    return tag_filter_add(r->in->tags, str_of(value)) ? EXIT_STATUS_OK
+                                                      : diag_usage("--tag requires a tag");
+}
+
 static enum exit_status parse_option(struct parser *r, int option)
 {
     const enum model_kind kind = r->kind;
@@ -99,6 +113,14 @@ static enum exit_status parse_option(struct parser *r, int option)
         r->in->source_file = kind == MODEL_MODULE ? value : NULL;
         return kind == MODEL_MODULE ? field_values_read(r->in->fields, kind, STR("payload"), value)
                                     : read_resource_file(r, value);
+    case DRY_RUN:
+        if ((r->flags & ACTION_DRY_RUN) == 0)
+            return diag_usage("--dry-run is only valid for create, patch, edit and delete");
+        r->in->dry_run = true;
+        return EXIT_STATUS_OK;
+    case TAG:
+    case SELECTOR:
+        return parse_tags(r, value);
     default:
         if ((r->flags & ACTION_ALL) == 0 || kind != MODEL_DOCUMENT)
             return diag_usage("--all is only valid for document delete");
@@ -225,7 +247,7 @@ enum exit_status resource_input_read(struct resource_input *ret, const struct ac
         .program = usage->program, .options = OPTIONS, .option_count = ARRAY_LEN(OPTIONS)};
     int option = ARGUMENTS_END;
     enum exit_status status = EXIT_STATUS_OK;
-    *ret = (struct resource_input){.fields = json_object()};
+    *ret = (struct resource_input){.fields = json_object(), .tags = json_array()};
     arguments_init(&r.arguments, &accepted, args);
     r.arguments.common = &global_options_usage;
     r.arguments.allow_unknown = true;
@@ -242,6 +264,7 @@ enum exit_status resource_input_read(struct resource_input *ret, const struct ac
 void resource_input_finish(struct resource_input *in)
 {
     json_decref(in->fields);
+    json_decref(in->tags);
     target_finish(&in->target);
-    in->fields = NULL;
+    in->fields = in->tags = NULL;
 }

@@ -9,6 +9,8 @@ struct resource_input {
     json_t *fields;          /* an object */
     const char *source_file; /* --file of a module, borrowed; NULL: none */
     bool all;                /* --all */
+    bool dry_run;            /* --dry-run */
+    json_t *tags;            /* the conditions of --tag (tag_filter.h) */
     bool help_shown;         /* the help was printed; do nothing else */
     struct target target;
 };

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "codec/json/json.h"
+#include "codec/json/text_encoding.h"
 #include "codec/json/yaml.h"
 #include "config/file_text.h"
 
@@ -13,6 +14,7 @@ enum { FILE_MAX = 64 * 1024 * 1024 };
 json_t *value_file_parse(struct str text, struct err *e)
 {
     size_t begin = 0;
+    text = text_encoding_strip_bom(text);
     while (begin < text.len && strchr(" \t\r\n", text.p[begin]) != NULL)
         begin++;
     return str_starts(str_skip(text, begin), STR("{")) ? json_text_parse(text, e)
@@ -26,7 +28,7 @@ json_t *value_file_read(const char *path, struct err *e)
     buf_init(&text, FILE_MAX);
     const enum err_code rc = strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, &text, e)
                                                     : file_text_read_utf8(path, &text, e);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK && text_encoding_check(buf_str(&text), e) == ERR_OK)
         value = value_file_parse(buf_str(&text), e);
     if (value == NULL)
         err_context(e, "%s", path);

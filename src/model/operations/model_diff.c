@@ -3,9 +3,10 @@
 #include "codec/json/json.h"
 #include "model/fields.h"
 #include "model/model.h"
+#include "model/operations/field_lines.h"
 
-/* Values with a larger JSON encoding are omitted. */
-enum { VALUE_MAX = 64 * 1024 };
+/* Values with a larger JSON encoding are omitted, and up to LINES_MAX differing lines stand in. */
+enum { VALUE_MAX = 64 * 1024, LINES_MAX = 200 };
 
 static json_t *value_in(const json_t *all, const struct fields_field *f)
 {
@@ -42,6 +43,9 @@ static json_t *describe(const struct fields_field *f, json_t *before, json_t *af
         set_value(difference, "after", f, after);
     } else {
         (void)json_object_set_new(difference, "omitted", json_true());
+        json_t *lines = field_lines_diff(f, before, after, LINES_MAX);
+        if (lines != NULL)
+            (void)json_object_set_new(difference, "lines", lines);
     }
     return difference;
 }

@@ -19,23 +19,6 @@ static json_t *encode_ints(const struct model_ints *list)
     return array;
 }
 
-static bool is_empty(const struct fields_field *f, const void *slot)
-{
-    if (f->type == FIELDS_STRINGS)
-        return ((const struct model_strings *)slot)->n == 0;
-    if (f->type == FIELDS_INTS)
-        return ((const struct model_ints *)slot)->n == 0;
-    if (f->type == FIELDS_JSON || f->type == FIELDS_ROLES)
-        return *(json_t *const *)slot == NULL;
-    if (f->type == FIELDS_POLICIES)
-        return json_object_size(*(json_t *const *)slot) == 0;
-    if (f->type == FIELDS_BOOL)
-        return *(const bool *)slot == (f->default_int != 0);
-    if (f->type == FIELDS_INT || f->type == FIELDS_DURATION || f->type == FIELDS_ENUM)
-        return *(const int64_t *)slot == f->default_int;
-    return f->type == FIELDS_STRING && str_of(*(char *const *)slot).len == 0;
-}
-
 static json_t *encode_value(const struct fields_field *f, const void *slot)
 {
     switch (f->type) {
@@ -81,7 +64,8 @@ static void set(json_t *object, const char *name, json_t *value)
 }
 
 /* Returns true if the output for target includes the field. */
-static bool is_included(const struct fields_field *f, const void *slot, enum model_target target)
+static bool is_included(const struct fields_field *f, const struct model_resource *r,
+                        enum model_target target)
 {
     const bool to_store = target == MODEL_TO_STORE;
     if (f->output == FIELDS_INPUT_ONLY || (f->output == FIELDS_INTERNAL && !to_store))
@@ -91,7 +75,7 @@ static bool is_included(const struct fields_field *f, const void *slot, enum mod
     /* Omit unused newer fields, so that older releases can read the resource. */
     const bool is_optional = f->output == FIELDS_OMIT_EMPTY || f->output == FIELDS_INTERNAL ||
                              (f->flags & FIELDS_OMIT_UNSET) != 0 || (to_store && f->since != 0);
-    return !is_optional || !is_empty(f, slot);
+    return !is_optional || !fields_is_empty(f, r);
 }
 
 static json_t *encode_source(const char *base64)
@@ -105,14 +89,15 @@ static json_t *encode_source(const char *base64)
 }
 
 /* Returns true if an exported file includes the field. */
-static bool is_in_file(const struct fields_field *f, const void *slot)
+static bool is_in_file(const struct fields_field *f, const struct model_resource *r)
 {
+    const void *slot = (const char *)r + f->offset;
     if (f->output == FIELDS_INTERNAL || f->output == FIELDS_REDACTED ||
         f->output == FIELDS_INPUT_ONLY || f->type == FIELDS_SOURCE ||
         (f->flags & FIELDS_SERVER_SET) != 0)
         return false;
     const bool null = f->type == FIELDS_JSON && json_is_null(*(json_t *const *)slot);
-    return (f->flags & FIELDS_REQUIRED) != 0 || (!null && !is_empty(f, slot));
+    return (f->flags & FIELDS_REQUIRED) != 0 || (!null && !fields_is_empty(f, r));
 }
 
 static json_t *encode_for_file(const struct model_resource *r)
@@ -124,7 +109,7 @@ static json_t *encode_for_file(const struct model_resource *r)
         const void *slot = (const char *)r + f->offset;
         if (f->type == FIELDS_RAW_SOURCE)
             set(object, f->name, encode_source(*(char *const *)slot));
-        else if (is_in_file(f, slot))
+        else if (is_in_file(f, r))
             set(object, f->name, encode_value(f, slot));
     }
     return object;
@@ -139,10 +124,10 @@ json_t *model_encode(const struct model_resource *r, enum model_target target)
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];
         const void *slot = (const char *)r + f->offset;
-        if (!is_included(f, slot, target))
+        if (!is_included(f, r, target))
             continue;
         const bool redacted =
-            f->output == FIELDS_REDACTED && target != MODEL_TO_STORE && !is_empty(f, slot);
+            f->output == FIELDS_REDACTED && target != MODEL_TO_STORE && !fields_is_empty(f, r);
         set(object, f->name, redacted ? json_string(MODEL_REDACTED) : encode_value(f, slot));
     }
     return object;
@@ -201,8 +186,7 @@ uint64_t model_encode_format(const struct model_resource *r)
     const struct fields_table table = fields_of(r->kind);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];
-        const void *slot = (const char *)r + f->offset;
-        if (f->since > format && f->output != FIELDS_INPUT_ONLY && !is_empty(f, slot))
+        if (f->since > format && f->output != FIELDS_INPUT_ONLY && !fields_is_empty(f, r))
             format = f->since;
     }
     if (has_large_source(r) && format < 6)

@@ -16,6 +16,7 @@ enum { BODY_MAX = 1024 * 1024 };
 
 struct respond_config {
     uint16_t status;
+    enum policy_hook phase;
     struct str content_type; /* empty: no body */
     struct buf body;
     uint32_t retry_after_s;
@@ -29,7 +30,10 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     const json_t *text = json_object_get(section, "text");
     const json_t *exempt = json_object_get(section, "unless");
     const int64_t retry_ns = policies_fields_duration_ns(section, "respond.retryAfter");
+    const struct str type = policies_fields_string(section, "respond.contentType");
     (void)scope;
+    c->phase = policies_fields_bool(section, "respond.afterValidation") ? POLICY_CONTENT
+                                                                        : POLICY_EARLY_RESPONSE;
     c->status = (uint16_t)policies_fields_int(section, "respond.status");
     c->retry_after_s = (uint32_t)((retry_ns + NS_PER_S - 1) / NS_PER_S);
     buf_init(&c->body, BODY_MAX);
@@ -37,6 +41,8 @@ static void *create(const json_t *section, const struct policy_scope *scope)
         c->content_type = STR("application/json");
     else if (text != NULL && buf_add(&c->body, json_text_str(text)))
         c->content_type = STR("text/plain; charset=utf-8");
+    if (type.len > 0)
+        c->content_type = type;
     for (size_t i = 0; i < json_array_size(exempt); i++)
         (void)!ip_address_list_add(&c->exempt, json_text_str(json_array_get(exempt, i)));
     return c;
@@ -48,6 +54,12 @@ static void destroy(void *config)
     buf_finish(&c->body);
     ip_address_list_finish(&c->exempt);
     free(c);
+}
+
+static bool uses(const void *config, enum policy_hook hook)
+{
+    const struct respond_config *c = config;
+    return hook == c->phase;
 }
 
 static bool is_exempt(const struct respond_config *c, struct str client)
@@ -84,5 +96,7 @@ const struct policy_type respond_policy = {
     .section = "respond",
     .create = create,
     .destroy = destroy,
+    .uses = uses,
     .phases[POLICY_EARLY_RESPONSE] = respond,
+    .phases[POLICY_CONTENT] = respond,
 };

@@ -24,6 +24,18 @@ static const struct policies_field fields[] = {
      .type = POLICIES_STRING,
      .max = 64 * 1024,
      .doc = "response body, as text"},
+    {.path = "respond.contentType",
+     .type = POLICIES_STRING,
+     .max = 256,
+     .check = policies_checks_header_value,
+     .default_text = "application/json or text/plain",
+     .since = 8,
+     .doc = "Content-Type of the body"},
+    {.path = "respond.afterValidation",
+     .type = POLICIES_BOOL,
+     .since = 8,
+     .doc = "respond in place of the upstream, after rate limits, authentication, validation and "
+            "request modifiers, instead of before them"},
     {.path = "respond.retryAfter",
      .type = POLICIES_DURATION,
      .max = NS_PER_DAY,
@@ -38,8 +50,12 @@ static const struct policies_field fields[] = {
 
 static void check_respond(struct policies_rules *r, const json_t *respond)
 {
-    if (json_object_get(respond, "json") != NULL && json_object_get(respond, "text") != NULL)
+    const bool has_json = json_object_get(respond, "json") != NULL;
+    const bool has_text = json_object_get(respond, "text") != NULL;
+    if (has_json && has_text)
         policies_rules_reject(r, "respond.text", "cannot be combined with json");
+    if (!has_json && !has_text && json_object_get(respond, "contentType") != NULL)
+        policies_rules_reject(r, "respond.contentType", "has no effect without json or text");
 }
 
 const struct policy_schema respond_schema = {

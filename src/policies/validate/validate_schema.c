@@ -1,7 +1,34 @@
 /* Schema of the validate policy: its fields and the rules between them. */
 #include "base/container.h"
+#include "codec/http/http_head.h"
 #include "model/policies_rules.h"
 #include "policies/policy_schemas.h"
+
+static enum err_code check_media_type(struct str text, struct err *e)
+{
+    const size_t slash = str_index(text, '/', 0);
+    if (slash < text.len && http_head_is_token(str_slice(text, 0, slash)) &&
+        http_head_is_token(str_skip(text, slash + 1)))
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "must be a media type without parameters, such as text/csv or image/*");
+}
+
+static enum err_code check_separated(struct str text, struct err *e)
+{
+    static const char *const parts[] = {"query.", "path.", "headers.", "cookies."};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (str_starts(text, str_of(parts[i])) && text.len > strlen(parts[i]))
+            return ERR_OK;
+    }
+    return err_set(e, ERR_INVALID, "must be query.NAME, path.NAME, headers.NAME or cookies.NAME");
+}
+
+static enum err_code check_separator(struct str text, struct err *e)
+{
+    return text.len == 1 ? ERR_OK
+                         : err_set(e, ERR_INVALID, "must be one character, such as a comma");
+}
 
 static const struct policies_field fields[] = {
     {.path = "validate",
@@ -18,6 +45,41 @@ static const struct policies_field fields[] = {
      .max = 1024 * 1024,
      .doc = "schema of the query parameters as an object; values are converted to numbers "
             "and booleans where the schema expects them"},
+    {.path = "validate.path",
+     .type = POLICIES_JSON,
+     .max = 1024 * 1024,
+     .since = 8,
+     .doc = "schema of the path parameters, like query"},
+    {.path = "validate.headers",
+     .type = POLICIES_JSON,
+     .max = 1024 * 1024,
+     .since = 8,
+     .doc = "schema of the headers, like query; names are in lower case"},
+    {.path = "validate.cookies",
+     .type = POLICIES_JSON,
+     .max = 1024 * 1024,
+     .since = 8,
+     .doc = "schema of the cookies, like query"},
+    {.path = "validate.separators",
+     .type = POLICIES_MAP,
+     .max = POLICIES_NAME_MAX,
+     .check = check_separator,
+     .check_name = check_separated,
+     .since = 8,
+     .doc = "parameters whose value is a list, such as query.ids, each with the character that "
+            "separates the elements"},
+    {.path = "validate.bodyOptional",
+     .type = POLICIES_BOOL,
+     .default_text = "true for GET, HEAD, DELETE, OPTIONS and TRACE",
+     .since = 8,
+     .doc = "accept a request without a body"},
+    {.path = "validate.otherTypes",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_NAME_MAX,
+     .check = check_media_type,
+     .default_text = "none",
+     .since = 8,
+     .doc = "media types besides JSON whose bodies pass unchecked, such as text/csv or image/*"},
     {.path = "validate.status",
      .type = POLICIES_INT,
      .min = 400,
@@ -28,8 +90,18 @@ static const struct policies_field fields[] = {
 
 static void check_validate(struct policies_rules *r, const json_t *validate)
 {
-    if (json_object_get(validate, "body") == NULL && json_object_get(validate, "query") == NULL)
-        policies_rules_reject(r, "validate", "needs body or query");
+    static const char *const parts[] = {"body", "query", "path", "headers", "cookies"};
+    bool has_schema = false;
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        has_schema = has_schema || json_object_get(validate, parts[i]) != NULL;
+    if (!has_schema)
+        policies_rules_reject(r, "validate", "needs body, query, path, headers or cookies");
+    if (json_object_get(validate, "body") != NULL)
+        return;
+    if (json_object_get(validate, "bodyOptional") != NULL)
+        policies_rules_reject(r, "validate.bodyOptional", "has no effect without body");
+    if (json_object_get(validate, "otherTypes") != NULL)
+        policies_rules_reject(r, "validate.otherTypes", "has no effect without body");
 }
 
 const struct policy_schema validate_schema = {

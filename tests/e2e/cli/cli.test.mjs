@@ -128,7 +128,7 @@ const MORE = [
     ['document list', 2, /missing collection; use --collection NAME/],
     ['document delete 1 --all -c notes', 2, /--all cannot be used with an id \(1\)/],
     ['route list --file x', 2, /--file is only valid for create/],
-    ['get route users', 2, /the kind comes first: dgate-cli route get/],
+    ['get users-route', 2, /get needs a kind, such as route: dgate-cli get KIND/],
     ['ruote list', 2, /unknown command ruote; did you mean route\?/],
     ['route list --frob', 2, /--frob requires a value/],
     ['namespace create ..', 0, { name: '..' }],

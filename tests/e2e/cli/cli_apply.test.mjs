@@ -34,7 +34,7 @@ test('apply makes the state match the files, and diff reports like diff(1)', () 
     await run('service patch s -n shop retries=4');
     write('m.ts', 'export const requestHandler = () => { 1; };');
     write('shop.yaml', SHOP.replace(/, \{name: old.*\}\]/, ']').replace('secrets', '# secrets'));
-    await expect(run('diff -f shop.yaml --set shop'), 1, /~ module shop\/m\n {4}payload: changed\n~ service shop\/s\n {4}retries: 4 -> 2\n {4}! changed \d+ s ago, outside this set\n0 to create, 2 to change, 0 to delete/);
+    await expect(run('diff -f shop.yaml --set shop'), 1, /~ module shop\/m\n {4}payload:\n {6}@@ -1,1 \+1,1 @@\n {6}-export .*\n {6}\+export .*\n~ service shop\/s\n {4}retries: 4 -> 2\n {4}! changed \d+ s ago, outside this set\n0 to create, 2 to change, 0 to delete/);
     const pruned = await run('diff -f shop.yaml --set shop --prune -o json');
     assert.equal(JSON.parse(pruned.stdout).delete, 2);
     await expect(run('apply -y -f shop.yaml --set shop --prune --max-deletes 1'), 1, /2 resources would be deleted; nothing was changed\n.*--max-deletes 2/);

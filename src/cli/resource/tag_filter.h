@@ -1,0 +1,17 @@
+/* Tag filter: the --tag options of "list". */
+#ifndef CLI_RESOURCE_TAG_FILTER_H
+#define CLI_RESOURCE_TAG_FILTER_H
+
+#include <jansson.h>
+
+#include "base/str.h"
+
+/* Appends the comma-separated conditions of text to the array. A condition is TAG, !TAG or, as in
+ * kubectl, KEY!=VALUE for !KEY=VALUE. Returns false if text has none. */
+bool tag_filter_add(json_t *conditions, struct str text) __attribute__((warn_unused_result));
+
+/* Returns the resources that meet all conditions, as a new array. conditions may be NULL. */
+json_t *tag_filter_select(const json_t *conditions, const json_t *resources)
+    __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,13 @@
+/* Field line diffs: how a module's source, a multi-line text or a nested value changed. */
+#ifndef MODEL_OPERATIONS_FIELD_LINES_H
+#define MODEL_OPERATIONS_FIELD_LINES_H
+
+#include "model/fields.h"
+
+/* Compares two values in their stored form; NULL is an absent value. Returns the new array of
+ * line_diff_create(), with nested values as YAML. Returns NULL for a secret, for values that fit on
+ * one line, and for nested values above 1 MiB. */
+json_t *field_lines_diff(const struct fields_field *f, const json_t *before, const json_t *after,
+                         size_t max_lines) __attribute__((warn_unused_result));
+
+#endif
