@@ -104,6 +104,21 @@ set(DGATE_JS_EXTRA_DEPENDS ${guard})
 dgate_js_bundle(DGATE_JS_OBJECTS validator validator/main.ts ${script} --alias:dgate-guard=${guard})
 set(DGATE_JS_EXTRA_DEPENDS "")
 set(DGATE_JS_GZIP OFF)
+# Shipped modules: js/policies/NAME.ts, compiled like an uploaded module, as js_policy_NAME.
+set(DGATE_JS_POLICY_OBJECTS "")
+file(GLOB DGATE_JS_POLICIES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/js/policies/*.ts)
+foreach(source IN LISTS DGATE_JS_POLICIES)
+    get_filename_component(name ${source} NAME_WE)
+    set(compiled ${DGATE_JS_DIR}/policy_${name}.json)
+    add_custom_command(
+        OUTPUT ${compiled}
+        COMMAND node tools/compile-policy.mjs ${DGATE_JS_DIR}/compiler.js ${source} ${compiled}
+        DEPENDS ${source} ${DGATE_JS_DIR}/compiler.js ${CMAKE_SOURCE_DIR}/tools/compile-policy.mjs
+        WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
+        COMMENT "Compiling js/policies/${name}.ts"
+        VERBATIM)
+    dgate_js_embed(DGATE_JS_POLICY_OBJECTS policy_${name} ${compiled})
+endforeach()
 # A CommonJS module, like the compiler's output. Function names are kept for stack traces. Async
 # functions are lowered to then() calls, which propagate the async context.
 dgate_js_bundle(DGATE_JS_TOOL_OBJECTS tool_test tool/test/index.ts --format=cjs --target=safari16.4 --external:dgate/* --keep-names
@@ -130,7 +145,7 @@ foreach(name hello hono)
     dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_${name}_resources ${CMAKE_SOURCE_DIR}/js/tool/init/${name}.yaml)
 endforeach()
 dgate_js_embed(DGATE_JS_TOOL_OBJECTS init_project ${CMAKE_SOURCE_DIR}/js/tool/init/project.json)
-add_custom_target(dgate_js DEPENDS ${DGATE_JS_OBJECTS} ${DGATE_JS_TOOL_OBJECTS})
+add_custom_target(dgate_js DEPENDS ${DGATE_JS_OBJECTS} ${DGATE_JS_TOOL_OBJECTS} ${DGATE_JS_POLICY_OBJECTS})
 
 # Exported by the library but declared only in its private headers: src/script/jsc/jsc_private.h declares them.
 include(CheckFunctionExists)

@@ -22,6 +22,7 @@ export interface Facts {
     functions: string[]; // top-level bindings with a recognised name
     readsRequestBody: boolean;
     readsResponseBody: boolean;
+    watchesEvents: boolean;
 }
 
 export type Api = "auto" | "dgate1" | "dgate2";
@@ -72,6 +73,7 @@ class Analysis {
     readonly #sleepNames = new Set<string>(); // and those that hold its sleep()
     readonly #callees: ts.Identifier[] = [];
     #readsBodyProperty: Subject[] = [];
+    #namesResponseReader = false;
 
     constructor(
         private readonly file: ts.SourceFile,
@@ -88,6 +90,7 @@ class Analysis {
             functions: [],
             readsRequestBody: false,
             readsResponseBody: false,
+            watchesEvents: false,
         };
     }
 
@@ -112,6 +115,8 @@ class Analysis {
             this.#readsBodyProperty.forEach((s) => this.#reads(s));
             escapes(this.file, this.#bindings).forEach((s) => this.#reads(s));
         }
+        // A module that watches a stream does not want it buffered on a guess.
+        if (this.facts.watchesEvents) this.facts.readsResponseBody = this.#namesResponseReader;
         this.facts.functions.forEach((n) => this.#exports.add(n));
         this.facts.exports = [...this.#exports].filter((n) => !n.includes("\0")); // JSON that C reads has no NUL
         if (this.#exports.has("fetchUpstream") && this.#exports.has("fetchUpstreamUrl"))
@@ -140,6 +145,7 @@ class Analysis {
     #readsBy(e: ts.Expression): void {
         const subject = this.#bindings.subject(e);
         this.#reads(subject === "neither" ? "unknown" : subject);
+        this.#namesResponseReader ||= subject !== "request";
     }
 
     #import(specifier: ts.StringLiteralLike): void {
@@ -248,6 +254,7 @@ class Analysis {
     #property(node: ts.PropertyAccessExpression): void {
         const name = node.name.text;
         if (READERS.has(name)) this.#readsBy(node.expression);
+        if (ts.isCallExpression(node.parent) && node.parent.expression === node) this.#method(name, node.parent);
         if (name === "body" && !isAssigned(node)) this.#readsBodyProperty.push(this.#bodyOf(node.expression));
         if (name === "sleep" && ts.isIdentifier(node.expression) && isBlockingCall(node))
             if (this.#dgateNames.has(node.expression.text)) this.problems.add(node.name.getStart(), NO_SLEEP);
@@ -255,6 +262,12 @@ class Analysis {
         if (node.expression.getText() === "module" && name === "exports") this.#commonJs(node);
         if (node.expression.getText() === "exports") this.#exports.add(name);
         if (node.expression.getText() === "module.exports") this.#exports.add(name);
+    }
+
+    #method(name: string, call: ts.CallExpression): void {
+        const count = call.arguments.length;
+        if (name === "patchJson" || (name === "members" && count === 1) || (name === "retry" && count === 0)) this.#reads("request");
+        if (name === "watchEvents" && count === 1) this.facts.watchesEvents = true;
     }
 
     // While responseModifiers run, ctx.response is the upstream's.

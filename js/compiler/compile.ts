@@ -8,6 +8,7 @@ import { takeSourceMap } from "./bundled";
 import { standardDecorators } from "./decorators";
 import { parserErrors, syntaxErrors } from "./diagnostics";
 import { eraseTypes } from "./erase";
+import { errorFormatsOf } from "./error_formats";
 import { checkedProgram, emitLowered, type Dialect } from "./lowering";
 import { emitJavaScript, type Emitted } from "./modules";
 import { handlersOf, type Handlers } from "./handlers";
@@ -41,6 +42,8 @@ export interface Compiled extends Handlers {
     waits: boolean; // "await" outside of functions
     readsRequestBody: boolean;
     readsResponseBody: boolean;
+    watchesEvents?: true;
+    errorFormats?: unknown[];
 }
 
 export type CompileResult = { ok: true; compiled: Compiled } | { ok: false; problems: Problem[] };
@@ -163,6 +166,7 @@ class Compilation {
         if (this.#survey.returns !== undefined) this.#problems.add(this.#survey.returns.getStart(), RETURN);
         const { api, builtins } = this.request;
         const facts = analyse(this.#file, this.#problems, api ?? "auto", builtins ?? []);
+        const errorFormats = errorFormatsOf(this.#file, facts.exports, this.#problems);
         if (!this.#problems.none()) return this.#refused();
         const emitted = this.#emit(
             facts.functions,
@@ -185,6 +189,8 @@ class Compilation {
                 waits: this.#survey.waits,
                 readsRequestBody: facts.readsRequestBody,
                 readsResponseBody: facts.readsResponseBody,
+                ...(facts.watchesEvents && { watchesEvents: true }),
+                ...(errorFormats !== undefined && { errorFormats }),
             },
         };
     }

@@ -12,6 +12,7 @@ import type { Program } from "./program";
 import { requireResponse } from "./program_handlers";
 import { runScheduled } from "./scheduled";
 import { ScriptContext } from "./script_context";
+import { runEvent } from "./watch_events";
 import { isRequest } from "./web/request";
 import { isFalseResponse, isResponse } from "./web/response";
 
@@ -227,7 +228,7 @@ function conclude(kind: Kind, ctx: Context, value: unknown): Promise<unknown> | 
 }
 
 function isOver(kind: Kind, ctx: Context): boolean {
-    return kind !== Kind.ResponseModifier && Context.hasResponded(ctx);
+    return (kind !== Kind.ResponseModifier && Context.hasResponded(ctx)) || Context.isRetrying(ctx);
 }
 
 const FALSE_RESPONSE =
@@ -236,7 +237,7 @@ const FALSE_RESPONSE =
 // What a function returned: a Response is the answer, or takes the place of the upstream's; a Request is what is forwarded.
 // Gives what is still to be waited for.
 function apply(kind: Kind, ctx: Context, value: unknown): Promise<void> | undefined {
-    if (kind === Kind.FetchUpstream || value === Context.ownResponse(ctx)) return undefined;
+    if (kind === Kind.FetchUpstream || value === Context.ownResponse(ctx) || Context.isRetrying(ctx)) return undefined;
     if (kind === Kind.RequestModifier && isRequest(value)) return Context.forward(ctx, value);
     if (!isResponse(value)) {
         if (isFalseResponse(value)) throw new GatewayError(FALSE_RESPONSE);
@@ -276,6 +277,8 @@ export function run(
     beginCall(handle, program.isTracked);
     if (kind === Kind.Scheduled) return runScheduled(program, handle, call, errorText as string);
     const ctx = contextOf(handle, slot);
+    if (kind === Kind.Event) return runEvent(handle, call, Context.onEventOf(ctx), errorText as string);
+    if (Context.isRetrying(ctx)) Context.restart(ctx);
     if (kind === Kind.ResponseModifier) Context.openUpstream(ctx);
     else Context.discardUpstream(ctx);
     if (kind === Kind.RequestFinished) {
@@ -286,6 +289,7 @@ export function run(
     let error: GatewayError | undefined;
     if (kind === Kind.ErrorHandler) {
         error = new GatewayError(errorText);
+        Object.defineProperty(error, "code", { value: host.errorCode(handle), writable: true, configurable: true });
         Context.discardResponse(ctx); // what a function made before it failed
     }
     try {

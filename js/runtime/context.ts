@@ -13,6 +13,7 @@ import { Request } from "./request";
 import { Response } from "./response";
 import { ScriptContext } from "./script_context";
 import { Upstream } from "./upstream";
+import type { OnEvent } from "./watch_events";
 import { hasBody, moveBody, ownerOf, sourceOf, takeContent } from "./web/body";
 import { pump } from "./web/pump";
 import { ReceivedBody } from "./web/received_body";
@@ -55,6 +56,7 @@ export class Context {
     #caller: unknown;
     #script: ScriptContext | undefined;
     #answered = false; // with a Response that a function returned
+    #isRetrying = false;
 
     constructor(handle: number) {
         this.#handle = handle;
@@ -72,6 +74,21 @@ export class Context {
     // Whether a module has answered.
     static hasResponded(ctx: Context): boolean {
         return ctx.#answered || (ctx.#response !== undefined && ctx.#response.headersSent);
+    }
+
+    static isRetrying(ctx: Context): boolean {
+        return ctx.#isRetrying;
+    }
+
+    // Only the values of set() survive a retry.
+    static restart(ctx: Context): void {
+        ctx.#request = ctx.#response = ctx.#upstream = ctx.#resources = ctx.#script = undefined;
+        ctx.#answered = ctx.#isRetrying = false;
+    }
+
+    // The callback of watchEvents(). Its calls follow the responseModifiers.
+    static onEventOf(ctx: Context): OnEvent {
+        return Upstream.onEventOf(ctx.#upstream as Upstream) as OnEvent;
     }
 
     static discardResponse(ctx: Context): void {
@@ -159,7 +176,7 @@ export class Context {
 
     // The responseModifiers are over: a stream that one of them set begins to flow.
     static sendUpstream(ctx: Context): void {
-        if (ctx.#upstream !== undefined && !Context.hasResponded(ctx)) Upstream.send(ctx.#upstream);
+        if (ctx.#upstream !== undefined && !Context.hasResponded(ctx) && !ctx.#isRetrying) Upstream.send(ctx.#upstream);
     }
 
     // A responseModifier always has a response, so upstream() need not ask the host.
@@ -188,6 +205,10 @@ export class Context {
 
     fetchRoute(input: unknown, init?: unknown): Promise<WebResponse> {
         return fetchRoute(this.#handle, input, init);
+    }
+
+    retry(): boolean {
+        return (this.#isRetrying = host.retry(this.#handle));
     }
 
     request(): Request {
@@ -231,6 +252,7 @@ export class Context {
     }
 
     service(): unknown {
+        if (this.#request !== undefined && Request.takeServiceChange(this.#request)) delete this.#resources?.[Resource.Service];
         return this.#resource(Resource.Service);
     }
 

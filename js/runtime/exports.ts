@@ -22,6 +22,7 @@ export const enum Kind {
     ErrorHandler,
     RequestHandler,
     RequestFinished = 6, // it has no chain: see finished.ts
+    Event = 7, // the same: watch_events.ts
     Scheduled = 15, // not in a chain: scheduled.ts
 }
 

@@ -205,6 +205,18 @@ export interface Host {
     bodyWrite(handle: number, side: Side, data: Bytes): void;
     send(handle: number, status: number, data: Bytes | undefined): void;
 
+    // Lists of names are JSON. Both return the reason if the request body is not acceptable.
+    jsonMembers(handle: number, names: string): string; // else the text of an object
+    jsonPatch(handle: number, changes: string, removed?: string): string | undefined;
+
+    chooseService(handle: number, name: string): boolean;
+    serviceName(handle: number): string;
+    defaultTimeout(handle: number, ms?: number): number;
+    removeCredentials(handle: number): void;
+    retry(handle: number): boolean;
+    errorCode(handle: number): string;
+    watchEvents(handle: number, members: string, only: string): void;
+
     // isAwaited: the runtime is told when the request ends before the timer fires.
     timerStart(handle: number, ticket: number, ms: number, repeat: boolean, isAwaited: boolean): void;
     timerStop(handle: number, ticket: number): void;

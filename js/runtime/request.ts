@@ -2,12 +2,16 @@
 
 import { jsonText, requireBytes } from "./body";
 import { requireAlive } from "./current";
+import { GatewayError } from "./errors";
 import { Fields } from "./fields";
 import { host, Num, Side, Text } from "./host";
+import { patchMembers, readMembers } from "./json_members";
 import { lazy, snapshot } from "./lazy";
 import { RequestQuery, type Query } from "./query";
 import { ReceivedBody } from "./web/received_body";
 import type { Stream } from "./web/streams";
+
+const TIMEOUT_MAX_MS = 3_600_000;
 
 // From the decoded form, as it is read.
 function encodePath(path: string): string {
@@ -27,6 +31,7 @@ export class Request {
     #headers: Fields | undefined;
     #query: Query | undefined;
     #body: Stream | null | undefined;
+    #hasNewService = false;
 
     constructor(handle: number) {
         this.#handle = handle;
@@ -66,6 +71,45 @@ export class Request {
 
     set path(path: string) {
         host.setText(this.#handle, Text.RawPath, encodePath(String(path)));
+    }
+
+    get service(): string {
+        return host.serviceName(this.#handle);
+    }
+
+    set service(name: string) {
+        if (!host.chooseService(this.#handle, String(name))) throw new GatewayError(`service "${String(name)}" does not exist or is not shared`);
+        this.#hasNewService = true;
+    }
+
+    // Returns true once after each choice of a service.
+    static takeServiceChange(r: Request): boolean {
+        const isNew = r.#hasNewService;
+        r.#hasNewService = false;
+        return isNew;
+    }
+
+    get defaultTimeout(): number {
+        return host.defaultTimeout(this.#handle);
+    }
+
+    set defaultTimeout(ms: number) {
+        if (!Number.isInteger(ms) || ms < 0 || ms > TIMEOUT_MAX_MS) throw new RangeError(`defaultTimeout must be 0 to ${TIMEOUT_MAX_MS} milliseconds`);
+        host.defaultTimeout(this.#handle, ms);
+    }
+
+    removeCredentials(): void {
+        host.removeCredentials(this.#handle);
+        this.#query = undefined;
+    }
+
+    members(names: unknown): unknown {
+        return readMembers(this.#handle, names);
+    }
+
+    patchJson(changes: unknown): void {
+        patchMembers(this.#handle, changes);
+        this.#body = undefined;
     }
 
     readBody(): ArrayBuffer {

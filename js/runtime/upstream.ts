@@ -11,6 +11,7 @@ import { lazy, snapshot } from "./lazy";
 import { Query } from "./query";
 import { encodeLocation, requireStatus } from "./response";
 import { UpstreamBody } from "./upstream_body";
+import { watchEvents, type OnEvent } from "./watch_events";
 import { hasBody, isUntouched, nativeSource, readAll, type Body } from "./web/body";
 import { NativeStream } from "./web/native_stream";
 import { pump, type Source } from "./web/pump";
@@ -40,6 +41,7 @@ export class Upstream {
     #collected: Promise<void> | undefined; // all of that, once somebody asked for it
     #missed = false; // somebody waits for a body that there cannot be
     #onMissed: (() => void) | undefined;
+    #onEvent: OnEvent | undefined;
 
     constructor(handle: number) {
         this.#handle = handle;
@@ -158,6 +160,14 @@ export class Upstream {
     static send(u: Upstream): void {
         const out = u.#out;
         if (out !== undefined) pump(u.#handle, isStream(out) ? (out.getReader() as Source) : nativeSource(out));
+    }
+
+    watchEvents(options: unknown): void {
+        this.#onEvent = watchEvents(this.#handle, options);
+    }
+
+    static onEventOf(u: Upstream): OnEvent | undefined {
+        return u.#onEvent;
     }
 
     writeBody(data: unknown): this {

@@ -111,6 +111,29 @@ interface DGateRequest {
     writeBody(data: DGateBytes): void;
     /** Replaces the body with JSON and sets Content-Type. */
     writeJson(value: unknown): void;
+    /**
+     * Returns these top-level members of a JSON body, without parsing the others. Throws a
+     * SyntaxError if the body is not an object, repeats a member, or has one of the names in
+     * another case.
+     */
+    members<Name extends string>(names: readonly Name[]): Partial<Record<Name, any>>;
+    /**
+     * Replaces or adds top-level members of a JSON body; undefined removes one. All other bytes
+     * stay. Throws like members().
+     */
+    patchJson(changes: Record<string, unknown>): void;
+    /**
+     * The service, as NAME or NAMESPACE/NAME; "": none. A requestModifier can choose another, also
+     * on a route without a service.
+     */
+    service: string;
+    /**
+     * Milliseconds to wait for the response headers and between reads, unless the route or service
+     * sets its own timeouts; 0: the server's defaults. At most one hour.
+     */
+    defaultTimeout: number;
+    /** Removes Authorization, Cookie, and the headers and query parameters that `auth` reads. */
+    removeCredentials(): void;
 }
 
 /** Attributes of a Set-Cookie header. */
@@ -192,6 +215,28 @@ interface DGateResponse {
     getCookie(name: string): DGateCookie | null;
 }
 
+/** The argument of watchEvents(). */
+interface DGateWatchOptions {
+    /** Selects the events whose data has an object in this top-level member, or in one of these. */
+    member: string | readonly string[];
+    /** The members that onEvent gets. The default is all. */
+    only?: readonly string[];
+    /** Gets the parsed data before the client does. "drop" withholds the event. */
+    onEvent(data: any): void | "drop" | Promise<void | "drop">;
+}
+
+/** An element of a module's constant errorFormats, which shapes the gateway's errors on its route. */
+interface DGateErrorFormat {
+    /** Limits the format to paths that end with this. The first matching format applies. */
+    pathSuffix?: string;
+    /** The strings "{message}", "{code}", "{status}", "{type}" and "{requestId}" are replaced. */
+    body: Record<string, unknown>;
+    /** The value of "{type}" by error code, status or class ("4xx"). */
+    types?: Record<string, string>;
+    /** Response headers by error code, status or class. */
+    headers?: Record<string, Record<string, string>>;
+}
+
 /** The upstream's response, in a responseModifier. */
 interface DGateUpstream {
     /** Writable, from 200 to 999. */
@@ -226,6 +271,11 @@ interface DGateUpstream {
     writeBody(data: DGateBytes): this;
     /** Replaces the body with JSON and sets Content-Type. */
     writeJson(value: unknown): this;
+    /**
+     * Passes Server-Sent Events on, and calls onEvent for the selected ones. A JSON body is one
+     * event, which cannot be dropped.
+     */
+    watchEvents(options: DGateWatchOptions): void;
     /** Turns the response into a 307 redirect. */
     redirect(url: string): this;
     /** Turns the response into a 301 redirect. */
@@ -467,6 +517,16 @@ interface DGateOutcome {
     readonly reason: "completed" | "error" | "aborted" | "disconnected";
     /** The gateway's error code, such as "module_failed", or null. */
     readonly code: string | null;
+    /** What watchEvents() has passed on or dropped. Absent if the response was not watched. */
+    readonly events?: {
+        readonly count: number;
+        /** Bytes after decompression. */
+        readonly bytes: number;
+        /** Events that were too large or unreadable, and passed without inspection. */
+        readonly unseen: number;
+        /** The time from the start of the request to the first event. */
+        readonly firstMs: number | null;
+    };
 }
 
 interface DGateFetchRouteOptions extends Omit<DGateFetchOptions, "redirect" | "redirects"> {
@@ -501,6 +561,12 @@ interface DGateContext<Options = Record<string, any>> {
      * and certificate. input is a path, or a URL or Request of the request's own origin.
      */
     fetchRoute(input: string | URL | Request, options?: DGateFetchRouteOptions): Promise<Response>;
+    /**
+     * In a responseModifier or errorHandler: discards the response or failure, and starts over from
+     * the client's request with the first requestModifier. Only the values of set() remain. Returns
+     * false if that is not possible, as after 8 retries.
+     */
+    retry(): boolean;
     /** Returns the matched route. */
     route(): DGateRoute;
     /** Returns the request's service (with backends, the chosen one), or null if it has none. */

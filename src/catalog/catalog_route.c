@@ -192,8 +192,7 @@ struct policy *catalog_route_policy(struct catalog_route *r)
 
 void catalog_route_set_namespace(struct catalog_route *r, const struct model_namespace *ns)
 {
-    if ((r->policy != NULL && r->policy->module != NULL) ||
-        (ns != NULL && ns->policy_module != NULL))
+    if (policy_has_modules(r->policy))
         catalog_route_unlink(r);
     policy_unref(r->policy);
     r->policy = NULL;
@@ -201,12 +200,16 @@ void catalog_route_set_namespace(struct catalog_route *r, const struct model_nam
     r->ns = ns;
     r->has_policy = true;
     r->is_policy_compiled = false;
+    const bool was_used =
+        r->program != NULL || r->link_error != NULL || r->is_canary_resolved || r->fingerprint != 0;
+    if (was_used && policy_has_modules(catalog_route_policy(r)))
+        catalog_route_unlink(r);
 }
 
 bool catalog_route_has_program(struct catalog_route *r)
 {
     const struct policy *p = r->has_policy ? catalog_route_policy(r) : NULL;
-    return r->module_count > 0 || (p != NULL && p->module != NULL);
+    return r->module_count > 0 || policy_has_modules(p);
 }
 
 const struct model_module **catalog_route_modules(struct catalog_route *r,
@@ -214,7 +217,8 @@ const struct model_module **catalog_route_modules(struct catalog_route *r,
                                                   const char **missing)
 {
     const struct policy *p = catalog_route_policy(r);
-    const struct model_module **list = mem_calloc(r->module_count + 1, sizeof(*list));
+    const struct model_module **list =
+        mem_calloc(r->module_count + 1 + POLICY_SHIPPED_MAX, sizeof(*list));
     *count = 0;
     *missing = NULL;
     if (p != NULL && p->module != NULL)
@@ -229,6 +233,8 @@ const struct model_module **catalog_route_modules(struct catalog_route *r,
         else
             *missing = slot->name;
     }
+    for (size_t i = 0; p != NULL && i < p->shipped_count; i++)
+        list[(*count)++] = p->shipped[i];
     return list;
 }
 

@@ -47,6 +47,10 @@ const struct policies_field *policies_field_at(const char *path)
         if (is_same_path(table.v[i].path, path))
             return &table.v[i];
     }
+    for (size_t i = 0; i < table.n; i++) {
+        if (table.v[i].type == POLICIES_JSON && str_starts(str_of(path), str_of(table.v[i].path)))
+            return &table.v[i];
+    }
     abort(); /* a path in the code has no row */
 }
 
@@ -151,12 +155,19 @@ void policies_each_reference(const json_t *policies, policies_reference_fn fn, v
         if (f->type == POLICIES_LIST)
             each_list_reference(f, policies_value_at(policies, f->path), fn, user);
     }
+    for (size_t i = 0; policy_schemas[i] != NULL; i++) {
+        const struct policy_schema *s = policy_schemas[i];
+        if (s->each_reference != NULL)
+            s->each_reference(policies_value_at(policies, s->fields[0].path), fn, user);
+    }
 }
 
 /* Returns the store format that a value of the field needs. Percentages were integers before 7. */
 static int format_of(const struct policies_field *f, const json_t *value)
 {
-    enum { FRACTIONS_SINCE = 7 };
+    enum { FRACTIONS_SINCE = 7, LISTS_SINCE = 8 };
+    if (f->allows_list && json_is_array(value))
+        return LISTS_SINCE;
     if (f->type == POLICIES_PERCENT && json_is_real(value) && f->since < FRACTIONS_SINCE)
         return FRACTIONS_SINCE;
     return value != NULL ? f->since : 0;
@@ -171,7 +182,7 @@ int policies_format(const struct model_resource *r)
     int format = 0;
     for (size_t i = 0; i < table.n; i++) {
         const struct policies_field *f = &table.v[i];
-        if (f->since <= format && f->type != POLICIES_PERCENT)
+        if (f->since <= format && f->type != POLICIES_PERCENT && !f->allows_list)
             continue;
         const int needed = format_of(f, policies_value_at(policies, f->path));
         format = needed > format ? needed : format;

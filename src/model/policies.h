@@ -35,6 +35,7 @@ struct policies_field {
     /* STRING: rejects a new value. Older releases accepted what it rejects, so a value that is
      * stored, restored or in the configuration file only gets a warning. May be NULL. */
     policies_check_fn check_new;
+    bool allows_list;   /* STRING: also a list of them, since store format 8 */
     bool has_variables; /* STRING, MAP: values are templates (model/policies_variables.h) */
     /* STRING: names a resource of this kind in the same namespace, or a shared service */
     bool is_reference;
@@ -69,6 +70,10 @@ enum { POLICIES_NAME_MAX = 100, POLICIES_STRING_MAX = 2048 };
 
 struct policies_rules;
 
+/* path is that of the field, with the index if it is in a list. */
+typedef void (*policies_reference_fn)(void *user, enum model_kind kind, const char *name,
+                                      const char *path);
+
 /* The configuration schema of one policy. */
 struct policy_schema {
     const struct policies_field *fields; /* the first row is the policy's section */
@@ -76,6 +81,8 @@ struct policy_schema {
     /* Checks the rules between fields (model/policies_rules.h). It runs only if the section is
      * present and each field is valid. May be NULL. */
     void (*check)(struct policies_rules *r, const json_t *section);
+    /* Calls fn for the references inside the section's JSON fields. May be NULL. */
+    void (*each_reference)(const json_t *section, policies_reference_fn fn, void *user);
 };
 
 /* All schemas, ending with NULL. Defined by policies/policy_schemas.c, which is built into this
@@ -85,7 +92,8 @@ extern const struct policy_schema *const policy_schemas[];
 /* Returns the rows of all schemas. */
 struct policies_table policies_fields(void);
 
-/* Returns the row with that path, which must exist. The path may have a list index. */
+/* Returns the row with that path, which must exist. The path may have a list index, or lead into a
+ * JSON field. */
 const struct policies_field *policies_field_at(const char *path);
 
 /* Returns the value at a path such as "cors.maxAge", or NULL. policies may be NULL. */
@@ -120,10 +128,7 @@ struct policies_input {
 json_t *policies_read(json_t *value, const struct policies_input *in)
     __attribute__((warn_unused_result));
 
-/* Calls fn for each resource that policies (may be NULL) refers to. path is that of the field,
- * with the index if it is in a list. */
-typedef void (*policies_reference_fn)(void *user, enum model_kind kind, const char *name,
-                                      const char *path);
+/* Calls fn for each resource that policies (may be NULL) refers to. */
 void policies_each_reference(const json_t *policies, policies_reference_fn fn, void *user);
 
 /* Returns the store format that r's policy fields need; 0 if none is newer than policies. */

@@ -282,7 +282,8 @@ static json_t *read_field(struct reading *r, const struct policies_field *f, jso
     case POLICIES_SECTION:
         return read_section(r, &(struct section_input){f->path, at, value});
     case POLICIES_STRING:
-        return read_string(r, f, value, at);
+        return f->allows_list && json_is_array(value) ? read_strings(r, f, value, at)
+                                                      : read_string(r, f, value, at);
     case POLICIES_STRINGS:
         return read_strings(r, f, value, at);
     case POLICIES_MAP:

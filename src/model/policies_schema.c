@@ -7,6 +7,12 @@ static json_t *string_schema(const struct policies_field *f)
     return json_pack("{s:s, s:i}", "type", "string", "maxLength", (int)f->max);
 }
 
+static json_t *strings_schema(const struct policies_field *f)
+{
+    return json_pack("{s:s, s:o, s:i, s:i}", "type", "array", "items", string_schema(f), "minItems",
+                     1, "maxItems", (int)POLICIES_LIST_MAX);
+}
+
 static json_t *section(void)
 {
     return json_pack("{s:s, s:{}, s:[], s:b}", "type", "object", "properties", "required",
@@ -19,10 +25,11 @@ static json_t *value_schema(const struct policies_field *f)
     case POLICIES_SECTION:
         return section();
     case POLICIES_STRING:
-        return string_schema(f);
+        return f->allows_list
+                   ? json_pack("{s:[o, o]}", "anyOf", string_schema(f), strings_schema(f))
+                   : string_schema(f);
     case POLICIES_STRINGS:
-        return json_pack("{s:s, s:o, s:i, s:i}", "type", "array", "items", string_schema(f),
-                         "minItems", 1, "maxItems", (int)POLICIES_LIST_MAX);
+        return strings_schema(f);
     case POLICIES_MAP:
         return json_pack("{s:s, s:o}", "type", "object", "additionalProperties", string_schema(f));
     case POLICIES_INT:

@@ -9,7 +9,9 @@
 
 struct model_module;
 
-/* Read-only, except that a policy_type.create may set the two marked members. */
+enum { POLICY_SHIPPED_MAX = 4 };
+
+/* Read-only, except that a policy_type.create may set the marked members. */
 struct policy {
     uint32_t refs;
     policy_mask hooks[POLICY_HOOK_COUNT]; /* the types to call for each hook */
@@ -17,6 +19,9 @@ struct policy {
     json_t *source; /* the merged sections, which the configs point into */
     /* Set by create: a module to run before those of the route; NULL: none. */
     const struct model_module *module;
+    /* Set by shipped_module_create(): modules to run after those of the route. */
+    const struct model_module *shipped[POLICY_SHIPPED_MAX];
+    uint8_t shipped_count;
     /* Set by create: the gateway verifies the Authorization header of each request. */
     bool verifies_authorization;
     void *configs[]; /* by id; NULL: the route does not have that policy */
@@ -34,6 +39,12 @@ void policy_unref(struct policy *p);
 static inline bool policy_has(const struct policy *p, enum policy_hook hook)
 {
     return p != NULL && p->hooks[hook] != 0;
+}
+
+/* Returns true if a policy adds a module to the route. p may be NULL. */
+static inline bool policy_has_modules(const struct policy *p)
+{
+    return p != NULL && (p->module != NULL || p->shipped_count > 0);
 }
 
 #endif

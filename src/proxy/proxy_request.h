@@ -210,6 +210,7 @@ struct proxy_grpc {
 struct proxy_flow {
     bool feeds_request;      /* the request body goes to a module */
     bool feeds_upstream;     /* the upstream's body goes to a module */
+    bool is_watched;         /* the upstream's body goes to module_events.c */
     bool upstream_abandoned; /* modules no longer wait for the upstream */
     size_t credit;           /* response body bytes that modules may still write */
     bool finished;           /* the module's response body has ended or failed */

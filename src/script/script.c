@@ -29,6 +29,8 @@ struct str script_function_name(enum script_function f)
         return STR("requestHandler");
     case SCRIPT_REQUEST_FINISHED:
         return STR("requestFinished");
+    case SCRIPT_EVENT:
+        return STR("onEvent");
     case SCRIPT_SCHEDULED:
         return STR("scheduled");
     case SCRIPT_TOP_LEVEL:

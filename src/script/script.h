@@ -143,6 +143,7 @@ enum script_function {
     SCRIPT_FUNCTION_COUNT,
     SCRIPT_TOP_LEVEL = SCRIPT_FUNCTION_COUNT, /* not a function: runs when a module is loaded */
     SCRIPT_REQUEST_FINISHED = 6,              /* not a chain: see script_finish_begin() */
+    SCRIPT_EVENT = 7, /* the onEvent of watchEvents(); a result that is not empty drops the event */
     SCRIPT_SCHEDULED = 15, /* has no request: script_scheduled.h, js/runtime/scheduled.ts */
 };
 
@@ -247,6 +248,19 @@ struct script_stream_ops {
     void (*finish)(void *user, const char *error);
     /* Creates the transport of ctx.fetchRoute(), which the run then owns. May return NULL. */
     struct script_routes *(*open_routes)(void *user);
+    /* Sets the service of the request and its exchange. Returns false if there is no such one. */
+    bool (*choose_service)(void *user, struct str name);
+    /* Makes the request start over after the current call. Returns false if it cannot. */
+    bool (*retry)(void *user);
+    /* Removes the client's credentials from the exchange. Returns false at the arena's limit. */
+    bool (*remove_credentials)(void *user);
+};
+
+/* The arguments of upstream().watchEvents(). The lists are JSON arrays of member names. */
+struct script_watch {
+    struct str members; /* selects the events in which one is an object; empty: no watcher */
+    struct str only;    /* the members that onEvent gets; empty: all */
+    size_t event_max;
 };
 
 struct script_param {
@@ -287,6 +301,8 @@ struct script_exchange {
     const struct model_service *service; /* NULL: none */
     const struct str *endpoint_urls;     /* the service's endpoints: see upstream/endpoint_set.h */
     size_t endpoint_count;
+    uint32_t default_timeout_ms; /* replaces the server's upstream timeouts; 0: not set */
+    const char *error_code;      /* of the failure that errorHandler gets */
 
     /* The upstream response, available while a responseModifier runs. */
     bool has_upstream;
@@ -300,6 +316,7 @@ struct script_exchange {
     struct http_headers upstream_headers; /* changes are forwarded */
     struct http_headers upstream_trailers;
     struct script_body upstream_body;
+    struct script_watch watch;
 
     /* The response that modules generate. */
     uint16_t response_status;             /* 0: not set */
@@ -414,6 +431,9 @@ static inline bool script_program_has(const struct script_program *p, enum scrip
 bool script_program_reads_request_body(const struct script_program *p);
 bool script_program_reads_response_body(const struct script_program *p);
 
+/* Returns true if the code of a module mentions ctx.retry(). */
+bool script_program_may_retry(const struct script_program *p);
+
 /* Returns the maximum body size to buffer for the program's modules. */
 size_t script_program_body_max(const struct script_program *p);
 
@@ -450,7 +470,8 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
 /* Calls the chain's functions of kind f: requestModifiers in order until one responds, the first
  * fetchUpstream, responseModifiers in reverse order, requestHandlers in order until one responds,
  * or errorHandlers in reverse order until one responds. error_text is only for
- * SCRIPT_ERROR_HANDLER, and must stay valid until done. Only one call may be in progress. */
+ * SCRIPT_ERROR_HANDLER and, as the event, for SCRIPT_EVENT. It must stay valid until done. Only one
+ * call may be in progress. */
 void script_run_call(struct script_run *r, enum script_function f, struct str error_text,
                      script_done_fn done, void *user);
 

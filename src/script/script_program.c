@@ -10,6 +10,7 @@
 #include "codec/json/json.h"
 #include "model/backends.h"
 #include "model/module_options.h"
+#include "model/policies_rules.h"
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
 #include "script/realm.h"
@@ -243,6 +244,33 @@ static bool is_tracked(const struct model_module *m)
     return strstr(js, "async") == NULL && !compiled_flag(m, "waits");
 }
 
+static bool mentions(const struct model_module *m, struct str name)
+{
+    return str_contains(member(m->compiled, "js"), name);
+}
+
+static bool exports(const struct model_module *m, struct str name)
+{
+    return policies_rules_contains(json_object_get(m->compiled, "exports"), name);
+}
+
+/* The compiler assumes that a module reads both bodies when it cannot tell. Buffering would stall a
+ * watched stream, so there the assumption does not count for a module that only sees requests. */
+static bool reads_response(const struct model_module *const *modules, size_t count)
+{
+    bool is_watched = false;
+    for (size_t i = 0; i < count; i++)
+        is_watched = is_watched || compiled_flag(modules[i], "watchesEvents");
+    for (size_t i = 0; i < count; i++) {
+        const struct model_module *m = modules[i];
+        const bool is_for_requests =
+            exports(m, STR("requestModifier")) && !exports(m, STR("responseModifier"));
+        if (compiled_flag(m, "readsResponseBody") && !(is_watched && is_for_requests))
+            return true;
+    }
+    return false;
+}
+
 static void init_modules(struct script_program *p, const struct model_route *route,
                          const struct model_module *const *modules, size_t count)
 {
@@ -253,15 +281,18 @@ static void init_modules(struct script_program *p, const struct model_route *rou
         struct script_module *u = &p->modules[p->module_count++];
         script_module_init(u, modules[i], &p->vm->limits, now);
         const json_t *options = module_options_of(route, modules[i]);
+        if (options == NULL) /* a shipped module brings its own */
+            options = json_object_get(modules[i]->compiled, "options");
         if (options != NULL)
             u->options = json_dumps(options, JSON_COMPACT);
-        p->may_fetch_route |= str_contains(member(modules[i]->compiled, "js"), STR("fetchRoute"));
+        p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
+        p->may_retry |= mentions(modules[i], STR("retry"));
         if (u->limits.cpu_ms > p->cpu_ms)
             p->cpu_ms = u->limits.cpu_ms;
         p->is_tracked &= is_tracked(modules[i]);
         p->reads_request |= compiled_flag(modules[i], "readsRequestBody");
-        p->reads_response |= compiled_flag(modules[i], "readsResponseBody");
     }
+    p->reads_response = reads_response(modules, count);
     const struct script_limits *l = &p->vm->limits;
     const bool is_capped = l->cpu_ceiling_ms > 0 && l->startup_ms > l->cpu_ceiling_ms;
     p->startup_ms = is_capped ? l->cpu_ceiling_ms : l->startup_ms;
@@ -509,6 +540,11 @@ void script_program_count_body_limit(const struct script_program *p)
 uint32_t script_program_functions(const struct script_program *p)
 {
     return p->functions;
+}
+
+bool script_program_may_retry(const struct script_program *p)
+{
+    return p->may_retry;
 }
 
 bool script_program_reads_request_body(const struct script_program *p)

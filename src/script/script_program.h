@@ -37,6 +37,7 @@ struct script_program {
     bool reads_request;
     bool reads_response;
     bool may_fetch_route;    /* the code of a module mentions ctx.fetchRoute() */
+    bool may_retry;          /* the same for ctx.retry() */
     uint32_t finisher_count; /* modules with a requestFinished function */
     uint64_t window_ms;      /* start of the circuit breaker's window */
     uint32_t calls;          /* calls in the window */

@@ -322,6 +322,8 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
     r->user = user;
     r->limit = SCRIPT_LIMIT_COUNT;
     r->module = &r->program->modules[f < SCRIPT_FUNCTION_COUNT ? r->program->first[f] : 0];
+    if (f == SCRIPT_EVENT)
+        r->module = r->watcher;
     script_timing_begin(r);
     if (r->program->realm == NULL) {
         stop(r, SCRIPT_HEAP);

@@ -78,10 +78,11 @@ static json_t *field_row(enum model_kind kind, const struct fields_field *f)
 
 static json_t *policy_row(const struct policies_field *f)
 {
-    return json_pack("{s:s, s:s?, s:s, s:b, s:I, s:I, s:s?, s:s}", "name", f->path, "alias",
-                     f->alias, "type", policy_types[f->type], "required", f->required, "min",
-                     (json_int_t)f->min, "max", (json_int_t)f->max, "default",
-                     f->default_value != NULL ? f->default_value : f->default_text, "help", f->doc);
+    return json_pack(
+        "{s:s, s:s?, s:s, s:b, s:I, s:I, s:s?, s:s}", "name", f->path, "alias", f->alias, "type",
+        f->allows_list ? "string or list of strings" : policy_types[f->type], "required",
+        f->required, "min", (json_int_t)f->min, "max", (json_int_t)f->max, "default",
+        f->default_value != NULL ? f->default_value : f->default_text, "help", f->doc);
 }
 
 void model_describe_fields(FILE *to)

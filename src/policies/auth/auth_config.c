@@ -26,9 +26,9 @@ static char *make_challenge(const struct auth_config *a, struct str fallback)
     bool fits = true;
     if (a->realm.len > 0)
         fits = buf_addf(&b, "Basic realm=\"%.*s\", charset=\"UTF-8\"", STR_ARG(a->realm));
-    if (a->key_header.len > 0)
+    if (a->key_header_count > 0)
         fits = fits && buf_addf(&b, "%sApiKey realm=\"dgate\", header=\"%.*s\"",
-                                b.len > 0 ? ", " : "", STR_ARG(a->key_header));
+                                b.len > 0 ? ", " : "", STR_ARG(a->key_headers[0]));
     if (fallback.len > 0)
         fits = fits && buf_addf(&b, "%s%.*s", b.len > 0 ? ", " : "", STR_ARG(fallback));
     /* Bearer comes last, because the token's error code is appended (RFC 6750 section 3). */
@@ -118,6 +118,17 @@ static void add_identity_headers(struct auth_config *a, json_t *fields, const js
     }
 }
 
+static void read_key_headers(struct auth_config *a, const json_t *key)
+{
+    const json_t *list = json_object_get(key, "header");
+    a->key_header_count = json_is_array(list) ? json_array_size(list) : 1;
+    a->key_headers = mem_calloc(a->key_header_count, sizeof(*a->key_headers));
+    for (size_t i = 0; i < a->key_header_count; i++) {
+        a->key_headers[i] = json_is_array(list) ? json_text_str(json_array_get(list, i))
+                                                : policies_fields_string(key, "auth.key.header");
+    }
+}
+
 struct auth_config *auth_config_create(const json_t *section, struct str ns)
 {
     static uint64_t serials;
@@ -129,7 +140,7 @@ struct auth_config *auth_config_create(const json_t *section, struct str ns)
     a->ns = mem_dup(ns.p, ns.len);
     a->collection = json_text_str(json_object_get(section, "credentials"));
     if (key != NULL) {
-        a->key_header = policies_fields_string(key, "auth.key.header");
+        read_key_headers(a, key);
         a->key_query = policies_fields_string(key, "auth.key.query");
     }
     if (basic != NULL)
@@ -163,10 +174,19 @@ void auth_config_destroy(struct auth_config *a)
         return;
     destroy_jwt(a->jwt);
     forward_auth_config_destroy(a->forward);
+    free(a->key_headers);
     free(a->fields);
     free(a->ns);
     free(a->challenge);
     free(a);
+}
+
+bool auth_config_is_key_header(const struct auth_config *a, struct str name)
+{
+    for (size_t i = 0; i < a->key_header_count; i++)
+        if (str_eq_nocase(name, a->key_headers[i]))
+            return true;
+    return false;
 }
 
 /* Records a credential found in the request. A different one makes the result ambiguous. */
@@ -261,7 +281,7 @@ static void scan_header(const struct auth_config *a, const struct http_header *f
         add_basic_credential(s, rest, memory);
     else if (is_authorization && a->jwt != NULL && strip_scheme(f->value, STR("Bearer"), &rest))
         add_credential(s, AUTH_CONFIG_TOKEN, rest);
-    else if (a->key_header.len > 0 && str_eq_nocase(f->name, a->key_header)) {
+    else if (auth_config_is_key_header(a, f->name)) {
         add_credential(s, AUTH_CONFIG_KEY,
                        is_authorization && strip_scheme(f->value, STR("Bearer"), &rest) ? rest
                                                                                         : f->value);

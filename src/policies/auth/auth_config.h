@@ -45,10 +45,11 @@ struct auth_config_jwt {
 /* All members are public for reading. They point into the section, which must outlive the
  * config. */
 struct auth_config {
-    uint64_t serial;             /* unique in this process */
-    char *ns;                    /* the namespace of the policy */
-    struct str collection;       /* holds the credentials */
-    struct str key_header;       /* empty: API keys are disabled */
+    uint64_t serial;       /* unique in this process */
+    char *ns;              /* the namespace of the policy */
+    struct str collection; /* holds the credentials */
+    struct str *key_headers;
+    size_t key_header_count;     /* 0: API keys are disabled */
     struct str key_query;        /* empty: no key in the query */
     struct str realm;            /* empty: basic auth is disabled */
     struct auth_config_jwt *jwt; /* NULL: JWT is disabled */
@@ -69,6 +70,9 @@ struct auth_config {
 /* ns is the namespace of the policy. */
 struct auth_config *auth_config_create(const json_t *section, struct str ns);
 void auth_config_destroy(struct auth_config *a);
+
+/* Returns true if the header may carry an API key. */
+bool auth_config_is_key_header(const struct auth_config *a, struct str name);
 
 /* Sets the authenticator for requests without a credential, unless there is one. challenge is its
  * part of WWW-Authenticate; it is copied and may be empty. */

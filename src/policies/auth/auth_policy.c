@@ -38,7 +38,7 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     if (a->forward != NULL)
         auth_config_set_fallback(a, &forward_auth_authenticator, STR(""));
     scope->policy->verifies_authorization =
-        a->realm.len > 0 || a->jwt != NULL || str_eq_nocase(a->key_header, STR("Authorization"));
+        a->realm.len > 0 || a->jwt != NULL || auth_config_is_key_header(a, STR("Authorization"));
     return a;
 }
 
@@ -188,7 +188,7 @@ static enum policy_credential credential_at(const void *config, struct str name,
             str_eq(name, a->key_query) || (a->jwt != NULL && str_eq(name, a->jwt->query));
         return is_read && name.len > 0 ? POLICY_CREDENTIAL_WHOLE : POLICY_CREDENTIAL_NONE;
     }
-    if (str_eq_nocase(name, a->key_header) ||
+    if (auth_config_is_key_header(a, name) ||
         (str_eq_nocase(name, STR("Authorization")) && (a->realm.len > 0 || a->jwt != NULL)))
         return POLICY_CREDENTIAL_WHOLE;
     const bool is_named = a->forward != NULL && a->forward->send != NULL &&

@@ -119,8 +119,10 @@ static const struct policies_field fields[] = {
      .type = POLICIES_STRING,
      .max = POLICIES_NAME_MAX,
      .check = policies_checks_settable_header,
+     .allows_list = true,
      .default_value = "X-Api-Key",
-     .doc = "header that carries the key; Authorization takes the Bearer scheme"},
+     .doc =
+         "header that carries the key, or a list of them; Authorization takes the Bearer scheme"},
     {.path = "auth.key.query",
      .type = POLICIES_STRING,
      .max = POLICIES_NAME_MAX,
@@ -450,7 +452,12 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
     const json_t *key = json_object_get(auth, "key");
     const json_t *basic = json_object_get(auth, "basic");
     const json_t *jwt = json_object_get(auth, "jwt");
-    const struct str header = json_text_str(json_object_get(key, "header"));
+    const json_t *header = json_object_get(key, "header");
+    bool reads_authorization = str_eq_nocase(json_text_str(header), STR("Authorization"));
+    for (size_t i = 0; i < json_array_size(header); i++) {
+        reads_authorization |=
+            str_eq_nocase(json_text_str(json_array_get(header, i)), STR("Authorization"));
+    }
 
     if (key == NULL && basic == NULL && jwt == NULL && json_object_get(auth, "login") == NULL &&
         json_object_get(auth, "forward") == NULL) {
@@ -460,7 +467,7 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
         policies_rules_reject(r, "auth.credentials",
                               "is required with key or basic: name the collection of credentials");
     }
-    if ((basic != NULL || jwt != NULL) && str_eq_nocase(header, STR("Authorization")))
+    if ((basic != NULL || jwt != NULL) && reads_authorization)
         policies_rules_reject(r, "auth.key.header",
                               "cannot be Authorization when basic or jwt is set");
     if (json_is_true(json_object_get(auth, "allowUnverifiedEmail")) && jwt == NULL &&

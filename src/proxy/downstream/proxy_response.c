@@ -12,6 +12,8 @@
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_canary.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_error_format.h"
+#include "proxy/modules/module_events.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
@@ -93,6 +95,8 @@ enum proxy_action proxy_response_send_head(struct proxy_request *r)
 enum proxy_action proxy_response_relay(struct proxy_request *r)
 {
     struct proxy_attempt *a = &r->attempt;
+    if (r->flow.is_watched)
+        return module_events_relay(r);
     if (r->response.tunnel && r->timer_fired)
         return proxy_tunnel_expire(r);
     if (a->failed)
@@ -191,11 +195,11 @@ enum proxy_action proxy_response_send_local(struct proxy_request *r, uint16_t st
 }
 
 /* Builds the headers of an error response. Policies and global headers may replace any of them. */
-static bool error_headers(struct proxy_request *r, struct http_headers *ret)
+static bool error_headers(struct proxy_request *r, struct http_headers own,
+                          struct http_headers *ret)
 {
     const struct proxy_failure *f = &r->failure;
     struct arena *a = &r->down->arena;
-    struct http_headers own = {0};
     struct str seconds = {0};
     return (f->allow.len == 0 || http_head_add(&own, a, STR("Allow"), f->allow)) &&
            (f->challenge.len == 0 ||
@@ -216,10 +220,16 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
 
     struct http_headers headers;
     proxy_policy_find(r);
-    if (!error_headers(r, &headers))
+    struct http_headers own = {0};
+    struct str formatted;
+    const bool is_formatted = module_error_format_render(r, &own, &formatted);
+    if (!error_headers(r, own, &headers))
         headers = (struct http_headers){0};
     if (proxy_grpc_fail(r, &headers))
         return proxy_request_jump(r, PROXY_CLOSED);
+    if (is_formatted)
+        return proxy_response_send_local(r, f->status, &headers, STR("application/json"),
+                                         formatted);
     /* Messages come from the gateway and the ID is a token, so nothing needs escaping. */
     char body[ERROR_MAX];
     int n = snprintf(body, sizeof(body),

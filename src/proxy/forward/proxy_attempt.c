@@ -106,15 +106,23 @@ static uint64_t timeout_or_default_ms(int64_t configured_ns, uint64_t fallback_m
     return configured_ns > 0 ? model_ns_to_ms(configured_ns) : fallback_ms;
 }
 
+/* Returns the timeout that replaces the server's for the head and between reads; 0: none. */
+static uint64_t default_timeout_ms(const struct proxy_request *r)
+{
+    if (r->script != NULL && r->script->default_timeout_ms > 0)
+        return r->script->default_timeout_ms;
+    return proxy_grpc_idle_timeout_ms(r);
+}
+
 static uint64_t head_timeout_ms(const struct proxy_request *r)
 {
     const int64_t own_ns = r->route->model->forwarding.attempt_timeout_ns;
     if (own_ns > 0)
         return model_ns_to_ms(own_ns);
-    const uint64_t grpc_idle_ms = proxy_grpc_idle_timeout_ms(r);
+    const uint64_t default_ms = default_timeout_ms(r);
     return timeout_or_default_ms(r->service_model->request_timeout_ns,
-                                 grpc_idle_ms > 0 ? grpc_idle_ms
-                                                  : r->proxy->options.request_timeout_ms);
+                                 default_ms > 0 ? default_ms
+                                                : r->proxy->options.request_timeout_ms);
 }
 
 static bool build_head(struct proxy_request *r, struct http_head *head)
@@ -191,7 +199,7 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
         .connect_timeout_ms = timeout_or_default_ms(r->service_model->connect_timeout_ns,
                                                     r->proxy->options.connect_timeout_ms),
         .idle_timeout_ms =
-            timeout_or_default_ms(r->service_model->idle_timeout_ns, proxy_grpc_idle_timeout_ms(r)),
+            timeout_or_default_ms(r->service_model->idle_timeout_ns, default_timeout_ms(r)),
         .fresh = proxy_upload_needs_new_connection(r),
         .events = r->proxy->upstream_events,
         .user = r,

@@ -40,6 +40,7 @@ enum proxy_action module_call_begin(struct proxy_request *r, enum script_functio
     struct proxy_modules *m = r->modules;
     assert(!m->pending);
     m->pending = true;
+    m->is_retrying = false;
     m->outcome = (struct script_outcome){.limit = SCRIPT_LIMIT_COUNT};
     struct str error = f == SCRIPT_ERROR_HANDLER ? r->failure.detail : (struct str){0};
     r->times.call_ns = proxy_request_now(r);

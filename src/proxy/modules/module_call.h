@@ -6,6 +6,9 @@
 #include "proxy/proxy_request.h"
 #include "script/script.h"
 
+struct module_events;
+struct module_retry;
+
 struct proxy_modules {
     struct proxy_request *request;
     struct script_waiter waiter; /* waits for the program's top-level code */
@@ -15,6 +18,10 @@ struct proxy_modules {
     bool pending;                              /* a call is in progress */
     bool is_partial;                           /* the upstream sent a partial body (206) */
     bool has_passed_modifiers;                 /* no requestModifier responded or failed */
+    bool has_chosen_service;                   /* since the last retry */
+    bool is_retrying;                          /* the current call has asked for a retry */
+    struct module_retry *saved;                /* NULL: the modules never retry */
+    struct module_events *events;              /* NULL: the response is not watched */
     struct script_outcome outcome;
 };
 

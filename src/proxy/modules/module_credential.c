@@ -2,6 +2,7 @@
 
 #include "codec/http/cookie.h"
 #include "codec/url.h"
+#include "proxy/modules/module_call.h"
 
 enum { COOKIES_MAX = 200 }; /* merged one by one; browsers keep about 180 for a host */
 
@@ -113,4 +114,54 @@ bool module_credential_inherit(struct proxy_request *r, struct http_head *head,
     for (uint32_t i = 0; ok && i < added.n; i++)
         ok = http_head_add(&head->headers, a, added.v[i].name, added.v[i].value);
     return ok;
+}
+
+/* Authentication decodes the names of parameters. */
+static bool is_credential_parameter(const struct proxy_request *r, struct str name)
+{
+    struct buf decoded;
+    buf_init(&decoded, name.len);
+    const bool found = classify(r, name, true) != POLICY_CREDENTIAL_NONE ||
+                       (url_decode(&decoded, name, true) &&
+                        classify(r, buf_str(&decoded), true) != POLICY_CREDENTIAL_NONE);
+    buf_finish(&decoded);
+    return found;
+}
+
+static bool remove_parameters(const struct proxy_request *r, struct script_exchange *x)
+{
+    struct str query = x->query;
+    struct url_param param;
+    struct buf kept;
+    bool has_credential = false;
+    bool ok = true;
+    buf_init(&kept, query.len);
+    while (ok && url_next_param(&query, &param)) {
+        if (is_credential_parameter(r, param.name))
+            has_credential = true;
+        else
+            ok = (kept.len == 0 || buf_add(&kept, STR("&"))) && buf_add(&kept, param.text);
+    }
+    ok = ok && (!has_credential || arena_copy(x->arena, buf_str(&kept), &x->query));
+    x->query_written = x->query_written || has_credential;
+    buf_finish(&kept);
+    return ok;
+}
+
+bool module_credential_remove(void *request)
+{
+    const struct proxy_request *r = request;
+    struct script_exchange *x = &r->modules->x;
+    struct http_headers *headers = &x->request_headers;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < headers->n; i++) {
+        const struct http_header *f = &headers->v[i];
+        /* The headers that forward authentication gets may include the body's type. */
+        const bool is_read = f->id != HTTP_HEADER_CONTENT_TYPE &&
+                             classify(r, f->name, false) != POLICY_CREDENTIAL_NONE;
+        if (!is_read && f->id != HTTP_HEADER_AUTHORIZATION && f->id != HTTP_HEADER_COOKIE)
+            headers->v[kept++] = *f;
+    }
+    headers->n = kept;
+    return remove_parameters(r, x);
 }

@@ -10,4 +10,8 @@
 bool module_credential_inherit(struct proxy_request *r, struct http_head *head,
                                const struct http_head *parent) __attribute__((warn_unused_result));
 
+/* script_stream_ops.remove_credentials: removes Authorization, Cookie, and the headers and query
+ * parameters from which the route's policies read a credential. */
+bool module_credential_remove(void *request);
+
 #endif

@@ -9,9 +9,10 @@
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_events.h"
 #include "proxy/observe/proxy_access_log.h"
 
-enum { OUTCOME_SIZE = 256 };
+enum { OUTCOME_SIZE = 256 + MODULE_EVENTS_REPORT_SIZE };
 
 struct module_finish {
     struct script_exchange x;
@@ -107,11 +108,13 @@ void module_finish_run(struct proxy_request *r)
     const bool was_shed = r->failure.code == PROXY_CODE_MODULE_OVERLOADED; /* no module has run */
     const bool has_passed = !was_shed && (r->modules->has_passed_modifiers ||
                                           !proxy_request_has_function(r, SCRIPT_REQUEST_MODIFIER));
-    (void)snprintf(f->outcome, sizeof(f->outcome), "[%u,%llu,%llu,%llu,\"%s\",\"%s\",%s]",
+    char events[MODULE_EVENTS_REPORT_SIZE];
+    module_events_report(r->modules->events, events);
+    (void)snprintf(f->outcome, sizeof(f->outcome), "[%u,%llu,%llu,%llu,\"%s\",\"%s\",%s,%s]",
                    (unsigned)r->response.status, (unsigned long long)r->upload.received,
                    (unsigned long long)proxy_access_log_body_sent(r),
                    (unsigned long long)(r->times.duration_ns / NS_PER_US), reason_of(r),
                    r->failure.status != 0 ? proxy_code_name(r->failure.code) : "",
-                   has_passed ? "true" : "false");
+                   has_passed ? "true" : "false", events);
     script_finish_begin(f->run, str_of(f->outcome), release, f);
 }

@@ -4,7 +4,10 @@
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/modules/module_bodies.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_events.h"
+#include "proxy/modules/module_retry.h"
 #include "proxy/modules/proxy_modules.h"
+#include "proxy/proxy_error.h"
 
 static const struct str no_detail;
 
@@ -112,6 +115,8 @@ static struct str validate_body(const struct proxy_request *r)
     const struct script_exchange *x = &r->modules->x;
     if (x->upstream_body.streamed && !replaced_body(x))
         return STR("responseModifier consumed the upstream's body without setting a new one");
+    if (x->watch.members.len > 0 && x->streams_body)
+        return STR("a response whose events are watched cannot be replaced with a stream");
     /* A module that set Range expects a partial body. When modules buffer the body, the client's
      * Range was removed. */
     const bool range_from_module = script_program_reads_response_body(r->program) &&
@@ -134,6 +139,8 @@ enum proxy_action module_response_apply(struct proxy_request *r)
         return module_call_failed(r, PROXY_CODE_RESPONSE_MODIFIER_FAILED,
                                   "responseModifier failed");
     }
+    if (m->is_retrying)
+        return module_retry_restart(r);
     if (m->outcome.responded)
         return proxy_request_jump(r, PROXY_MODULE_RESPONSE);
     if (r->attempt.failed) {
@@ -146,9 +153,11 @@ enum proxy_action module_response_apply(struct proxy_request *r)
         return module_call_reject_result(r, PROXY_CODE_RESPONSE_MODIFIER_FAILED,
                                          "module produced an invalid response", problem);
     }
+    const bool is_watched = m->x.watch.members.len > 0;
     if (r->response.from_memory || (r->response.is_module_stream && !r->flow.feeds_upstream))
         proxy_attempt_cancel(r);
-    else if (!r->upload.replaced && !r->response.is_module_stream && !m->x.watches_client)
+    else if (!r->upload.replaced && !r->response.is_module_stream && !m->x.watches_client &&
+             !is_watched)
         proxy_modules_end(r); /* the relay may last long and does not need the run */
-    return PROXY_NEXT;
+    return !is_watched || module_events_begin(r) ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }

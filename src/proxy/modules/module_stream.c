@@ -13,7 +13,9 @@
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/module_credential.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_retry.h"
 #include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
@@ -132,6 +134,9 @@ const struct script_stream_ops module_stream_flow = {
     .abandon_upstream = recall,
     .finish = finish,
     .open_routes = module_subrequest_open,
+    .choose_service = module_retry_choose_service,
+    .retry = module_retry_request,
+    .remove_credentials = module_credential_remove,
 };
 
 void module_stream_request_data(struct proxy_request *r, struct str data)

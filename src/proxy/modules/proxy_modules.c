@@ -11,7 +11,9 @@
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/modules/module_bodies.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_events.h"
 #include "proxy/modules/module_finish.h"
+#include "proxy/modules/module_retry.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 #include "upstream/endpoint_set.h"
@@ -65,15 +67,41 @@ static bool expose_upgrade(struct proxy_request *r)
     return upgrade.len == 0 || http_head_add(&r->headers, &r->down->arena, STR("Upgrade"), upgrade);
 }
 
-static bool begin_run(struct proxy_request *r)
+void proxy_modules_show_service(struct proxy_request *r)
 {
-    struct proxy_modules *m = r->modules;
+    struct script_exchange *x = &r->modules->x;
+    const struct catalog_service *s = r->service;
+    x->service = r->service_model;
+    x->endpoint_urls = s != NULL ? s->endpoints->urls : NULL;
+    x->endpoint_count = s != NULL && !s->is_pending ? s->endpoints->preferred : 0;
+}
+
+void proxy_modules_reset_exchange(struct proxy_request *r)
+{
+    struct script_exchange *x = &r->modules->x;
+    buf_finish(&x->request_body.written);
+    buf_finish(&x->upstream_body.written);
+    buf_clear(&x->response_body);
+    x->request_body = (struct script_body){0};
+    x->upstream_body = (struct script_body){0};
+    x->watch = (struct script_watch){0};
+    x->upstream_url = (struct str){0};
+    x->upstream_trailers = (struct http_headers){0};
+    x->path_written = false;
+    x->query_written = false;
+    x->default_timeout_ms = 0;
+    x->response_status = 0;
+    x->response_sent = false;
+    x->response_headers.n = 0;
+    proxy_modules_show_service(r);
+}
+
+static bool fill_exchange(struct proxy_request *r)
+{
     const struct http_head *head = r->down->request;
-    struct script_exchange *x = &m->x; /* zeroed, like all of m */
+    struct script_exchange *x = &r->modules->x; /* zeroed, or reset for a retry */
     if (!expose_upgrade(r))
         return false;
-    arena_init(&m->arena, r->proxy->options.module_memory);
-    x->arena = &m->arena;
     x->id = r->id;
     x->trace = proxy_trace_id(r);
     proxy_trace_headers(r, &x->traceparent, &x->tracestate);
@@ -93,11 +121,7 @@ static bool begin_run(struct proxy_request *r)
     x->content_length = head->content_length;
     x->request_headers = r->headers;
     x->route = r->route->model;
-    x->service = r->service_model;
-    if (r->service != NULL) {
-        x->endpoint_urls = r->service->endpoints->urls;
-        x->endpoint_count = r->service->is_pending ? 0 : r->service->endpoints->preferred;
-    }
+    proxy_modules_show_service(r);
     x->stream_ops = r->proxy->flow;
     x->stream_user = r;
     if (head->no_body || r->upload.buffered) {
@@ -105,16 +129,25 @@ static bool begin_run(struct proxy_request *r)
         x->request_body.bytes = buf_str(&r->upload.buffer);
     }
     x->request_body.coding = module_bodies_coding(&r->headers);
-    if (!set_params(r, x))
+    return set_params(r, x);
+}
+
+static bool begin_run(struct proxy_request *r)
+{
+    struct proxy_modules *m = r->modules;
+    arena_init(&m->arena, r->proxy->options.module_memory);
+    m->x.arena = &m->arena;
+    if ((script_program_may_retry(r->program) && !module_retry_save(r)) || !fill_exchange(r))
         return false;
-    r->run = script_run_create(r->program, x);
-    r->script = x;
+    r->run = script_run_create(r->program, &m->x);
+    r->script = &m->x;
     return true;
 }
 
 enum proxy_action proxy_modules_begin(struct proxy_request *r)
 {
-    return begin_run(r) ? PROXY_NEXT : proxy_error_out_of_memory(r);
+    const bool ok = r->run != NULL ? fill_exchange(r) : begin_run(r);
+    return ok ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }
 
 enum proxy_action proxy_modules_modify_request(struct proxy_request *r)
@@ -166,7 +199,7 @@ enum proxy_action proxy_modules_request_modified(struct proxy_request *r)
     if (!apply_changes(r))
         return reject_request(r);
     r->modules->has_passed_modifiers = true;
-    return PROXY_NEXT;
+    return m->has_chosen_service ? module_retry_check_service(r) : PROXY_NEXT;
 }
 
 enum proxy_action proxy_modules_fetch_upstream(struct proxy_request *r)
@@ -250,6 +283,7 @@ enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
         return proxy_request_jump(r, PROXY_ERROR);
     if (r->attempt.url != NULL)
         r->modules->x.upstream_url = r->attempt.url->text;
+    r->modules->x.error_code = proxy_code_name(r->failure.code);
     return module_call_begin(r, SCRIPT_ERROR_HANDLER);
 }
 
@@ -258,6 +292,8 @@ enum proxy_action proxy_modules_error_handled(struct proxy_request *r)
     const struct proxy_modules *m = r->modules;
     if (m->pending)
         return PROXY_SUSPEND;
+    if (m->outcome.status == SCRIPT_OK && m->is_retrying)
+        return module_retry_restart(r);
     if (m->outcome.status == SCRIPT_OK)
         return m->outcome.responded ? proxy_request_jump(r, PROXY_MODULE_RESPONSE) : PROXY_NEXT;
     return module_call_failed(r, PROXY_CODE_ERROR_HANDLER_FAILED, "errorHandler failed");
@@ -312,6 +348,7 @@ void proxy_modules_finish(struct proxy_request *r)
     proxy_modules_end(r);
     if (m->x.successor != NULL)
         module_finish_run(r);
+    module_events_finish(m->events);
     buf_finish(&m->x.request_body.written);
     buf_finish(&m->x.upstream_body.written);
     for (size_t i = 0; i < ARRAY_LEN(m->sent_bodies); i++)

@@ -10,7 +10,7 @@
 /* Returns true if the route runs JavaScript: its own modules, or one that a policy adds. */
 static inline bool proxy_program_is_needed(const struct proxy_request *r)
 {
-    return r->route->module_count > 0 || (r->policy != NULL && r->policy->module != NULL);
+    return r->route->module_count > 0 || policy_has_modules(r->policy);
 }
 
 /* Step RETAIN_PROGRAM: takes a reference to the program before authentication. The route may be

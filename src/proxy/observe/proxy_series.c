@@ -47,10 +47,32 @@ void proxy_series_switch_service(struct proxy_request *r)
     struct proxy_series *to = &r->series;
     if (s == NULL)
         return;
-    node_series_leave(s, r->proxy->options.worker, to->service);
+    if (to->service != 0)
+        node_series_leave(s, r->proxy->options.worker, to->service);
     to->service =
         node_series_find(s, NODE_SERIES_SERVICE, &r->service->series, NODE_SERIES_NO_PARENT);
     node_series_enter(s, r->proxy->options.worker, to->service);
+}
+
+void proxy_series_end_attempt(struct proxy_request *r, uint16_t status)
+{
+    struct node_series *s = r->proxy->series;
+    if (s == NULL || r->series.service == 0)
+        return;
+    const uint64_t duration_ns =
+        r->attempt.started ? proxy_request_now(r) - r->times.attempt_ns : 0;
+    const struct node_series_sample sample = {
+        .status_class = status >= 100 && status < 600
+                            ? (enum node_series_counter)(NODE_SERIES_1XX + (status / 100 - 1))
+                            : NODE_SERIES_ABORTED,
+        .is_error = status >= 500,
+        .duration_bucket = node_histogram_bucket(duration_ns),
+        .duration_ns = duration_ns,
+        .upstream_ns = duration_ns,
+    };
+    node_series_add(s, r->series.service, &sample);
+    node_series_leave(s, r->proxy->options.worker, r->series.service);
+    r->series.service = 0;
 }
 
 static enum node_series_counter status_class_of(const struct proxy_request *r)

@@ -14,4 +14,7 @@ void proxy_series_end(struct proxy_request *r);
 /* Moves the active count to r->service after a policy has replaced the service. */
 void proxy_series_switch_service(struct proxy_request *r);
 
+/* Records for the service a response or failure that ctx.retry() discards. */
+void proxy_series_end_attempt(struct proxy_request *r, uint16_t status);
+
 #endif

@@ -10,6 +10,7 @@
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_buffer.h"
+#include "proxy/modules/module_events.h"
 #include "proxy/modules/module_stream.h"
 #include "proxy/observe/proxy_access_log.h"
 #include "proxy/observe/proxy_trace.h"
@@ -65,7 +66,7 @@ static void on_client_end(struct exchange *x, const struct http_headers *trailer
 static void on_client_writable(struct exchange *x)
 {
     struct proxy_request *r = x->user;
-    if (r->step == PROXY_RELAY)
+    if (r->step == PROXY_RELAY && !r->flow.is_watched)
         proxy_attempt_pull(r);
     else
         proxy_steps_run(r);
@@ -127,6 +128,9 @@ static void on_data(struct exchange *up, struct str data)
         proxy_steps_run(r);
     } else if (r->flow.feeds_upstream) {
         module_stream_upstream_data(r, data);
+    } else if (r->step == PROXY_RELAY && r->flow.is_watched) {
+        module_events_data(r, data);
+        proxy_steps_run(r);
     } else if (r->step == PROXY_RELAY) {
         proxy_tunnel_touch(r);
         proxy_grpc_send(r, data);
@@ -141,7 +145,7 @@ static const struct http_headers *retain_trailers(struct proxy_request *r,
 {
     if (trailers == NULL || trailers->n == 0)
         return NULL;
-    if (r->step == PROXY_RELAY)
+    if (r->step == PROXY_RELAY && !r->flow.is_watched)
         return trailers;
     const struct http_head head = {.headers = *trailers};
     struct http_head *copy = arena_alloc(&r->down->arena, sizeof(*copy));

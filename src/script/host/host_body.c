@@ -91,9 +91,7 @@ static bool add(JSContextRef ctx, struct script_run *r, struct buf *body, JSValu
     return false;
 }
 
-/* Replaces the body and takes ownership of next. An identical body keeps its representation
- * headers. */
-static void replace(struct script_body *b, struct http_headers *headers, struct buf *next)
+void host_body_replace(struct script_body *b, struct http_headers *headers, struct buf *next)
 {
     if (b->buffered && !b->replaced && !b->bodiless && str_eq(buf_str(next), b->bytes)) {
         buf_finish(next);
@@ -102,6 +100,7 @@ static void replace(struct script_body *b, struct http_headers *headers, struct 
     buf_finish(&b->written);
     b->written = *next;
     b->bytes = buf_str(next);
+    buf_init(next, 0);
     b->replaced = true;
     body_headers_drop(b, b->bytes, headers);
 }
@@ -122,8 +121,8 @@ static JSValueRef write(JSContextRef ctx, JSObjectRef function, JSObjectRef this
         return JSValueMakeUndefined(ctx);
     }
     const bool is_request = (int)host_number(ctx, argc, argv, 1) == HOST_MESSAGE_REQUEST;
-    replace(is_request ? &r->x->request_body : &r->x->upstream_body,
-            is_request ? &r->x->request_headers : &r->x->upstream_headers, &next);
+    host_body_replace(is_request ? &r->x->request_body : &r->x->upstream_body,
+                      is_request ? &r->x->request_headers : &r->x->upstream_headers, &next);
     return JSValueMakeUndefined(ctx);
 }
 

@@ -1,4 +1,4 @@
-/* Body bindings: the response that modules generate. */
+/* Body bindings: buffered bodies, and the response that modules generate. */
 #ifndef SCRIPT_HOST_HOST_BODY_H
 #define SCRIPT_HOST_HOST_BODY_H
 
@@ -9,5 +9,9 @@
  * headers exceed their limits. */
 bool host_body_respond(struct script_run *r, uint16_t status, bool is_json, struct str data)
     __attribute__((warn_unused_result));
+
+/* Replaces a body with the contents of next, which it empties. An identical body keeps its
+ * representation headers. */
+void host_body_replace(struct script_body *b, struct http_headers *headers, struct buf *next);
 
 #endif

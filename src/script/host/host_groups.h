@@ -8,6 +8,8 @@ extern const struct host_function host_call_functions[];
 extern const struct host_function host_message_functions[];
 extern const struct host_function host_headers_functions[];
 extern const struct host_function host_body_functions[];
+extern const struct host_function host_json_functions[];
+extern const struct host_function host_forwarding_functions[];
 extern const struct host_function host_timer_functions[];
 extern const struct host_function host_state_functions[];
 extern const struct host_function host_cache_functions[];

@@ -53,9 +53,8 @@ static struct str text_of(const struct script_exchange *x, enum host_message_tex
     case HOST_MESSAGE_ROUTE_NAME:
         return str_of(x->route->name);
     case HOST_MESSAGE_SERVICE_NAME:
-        return str_of(x->route->forwarding.backends != NULL && x->service != NULL
-                          ? x->service->name
-                          : x->route->service);
+        return str_of(x->route->service[0] == '\0' && x->service != NULL ? x->service->name
+                                                                         : x->route->service);
     case HOST_MESSAGE_NAMESPACE_NAME:
         return str_of(x->route->ns);
     case HOST_MESSAGE_UPSTREAM_QUERY:

@@ -1,0 +1,30 @@
+// request().members() and patchJson(): top-level members of a JSON body (src/script/host/host_json.c).
+
+import { host } from "./host";
+
+const NAMES_MAX = 64; // src/codec/json/json_members.h
+
+export function namesText(names: unknown, what: string): string {
+    if (!Array.isArray(names) || names.length > NAMES_MAX || !names.every((name) => typeof name === "string"))
+        throw new TypeError(`${what} must be a list of at most ${NAMES_MAX} member names`);
+    return JSON.stringify(names);
+}
+
+export function readMembers(handle: number, names: unknown): unknown {
+    const text = host.jsonMembers(handle, namesText(names, "the argument of members()"));
+    if (!text.startsWith("{")) throw new SyntaxError(text);
+    try {
+        return JSON.parse(text);
+    } catch {
+        throw new SyntaxError("the body has an invalid string"); // the engine's message would quote it
+    }
+}
+
+export function patchMembers(handle: number, changes: unknown): void {
+    const names = typeof changes === "object" && changes !== null && !Array.isArray(changes) ? Object.keys(changes) : undefined;
+    if (names === undefined || names.length > NAMES_MAX) throw new TypeError(`patchJson() takes an object with at most ${NAMES_MAX} members`);
+    const removed = names.filter((name) => (changes as Record<string, unknown>)[name] === undefined);
+    const text = JSON.stringify(changes);
+    const reason = removed.length > 0 ? host.jsonPatch(handle, text, JSON.stringify(removed)) : host.jsonPatch(handle, text);
+    if (reason !== undefined) throw new SyntaxError(reason);
+}

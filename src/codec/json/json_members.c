@@ -1,0 +1,379 @@
+#include "codec/json/json_members.h"
+
+#include "base/utf8.h"
+#include "codec/hex.h"
+#include "codec/json/json_scan.h"
+
+struct member {
+    struct str name; /* without quotes, still escaped */
+    struct str value;
+};
+
+/* The members that a call reads or changes. An empty value removes the member. */
+struct wanted {
+    struct member v[JSON_MEMBERS_NAMES_MAX];
+    size_t n;
+};
+
+struct cursor {
+    struct str text;
+    size_t at;
+    size_t count; /* members so far */
+    bool is_complete;
+};
+
+/* --- tokens: each function consumes one, or returns false --- */
+
+static char current(const struct cursor *c)
+{
+    return c->at < c->text.len ? c->text.p[c->at] : '\0';
+}
+
+static char skip_space(struct cursor *c)
+{
+    char next = current(c);
+    for (; next == ' ' || next == '\n' || next == '\r' || next == '\t'; next = current(c))
+        c->at++;
+    return next;
+}
+
+static bool take_adjacent(struct cursor *c, char expected)
+{
+    const bool matches = current(c) == expected;
+    c->at += matches ? 1 : 0;
+    return matches;
+}
+
+static bool take(struct cursor *c, char expected)
+{
+    (void)skip_space(c);
+    return take_adjacent(c, expected);
+}
+
+/* Sets *ret to the text between the quotes. */
+static bool take_string(struct cursor *c, struct str *ret)
+{
+    if (!take(c, '"'))
+        return false;
+    const struct str s = c->text;
+    for (size_t end = str_index(s, '"', c->at); end < s.len; end = str_index(s, '"', end + 1)) {
+        size_t backslashes = 0;
+        while (s.p[end - 1 - backslashes] == '\\')
+            backslashes++;
+        if (backslashes % 2 == 0) {
+            *ret = str_slice(s, c->at, end);
+            c->at = end + 1;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool take_digits(struct cursor *c)
+{
+    const size_t start = c->at;
+    while (current(c) >= '0' && current(c) <= '9')
+        c->at++;
+    return c->at > start;
+}
+
+static bool take_number(struct cursor *c)
+{
+    (void)take_adjacent(c, '-');
+    if ((!take_adjacent(c, '0') && !take_digits(c)) || (take_adjacent(c, '.') && !take_digits(c)))
+        return false;
+    if (!take_adjacent(c, 'e') && !take_adjacent(c, 'E'))
+        return true;
+    if (!take_adjacent(c, '+'))
+        (void)take_adjacent(c, '-');
+    return take_digits(c);
+}
+
+static bool take_word(struct cursor *c, struct str word)
+{
+    const bool matches = str_starts(str_skip(c->text, c->at), word);
+    c->at += matches ? word.len : 0;
+    return matches;
+}
+
+static bool take_scalar(struct cursor *c)
+{
+    struct str text;
+    switch (current(c)) {
+    case '"':
+        return take_string(c, &text);
+    case 't':
+        return take_word(c, STR("true"));
+    case 'f':
+        return take_word(c, STR("false"));
+    case 'n':
+        return take_word(c, STR("null"));
+    default:
+        return take_number(c);
+    }
+}
+
+static bool take_value(struct cursor *c)
+{
+    char closers[JSON_MEMBERS_DEPTH_MAX];
+    size_t depth = 0;
+    struct str name;
+    for (;;) {
+        const char first = skip_space(c);
+        bool is_complete = true;
+        if (first == '{' || first == '[') {
+            if (depth == JSON_MEMBERS_DEPTH_MAX)
+                return false;
+            c->at++;
+            closers[depth] = first == '{' ? '}' : ']';
+            is_complete = take(c, closers[depth]);
+            depth += is_complete ? 0 : 1;
+        } else if (!take_scalar(c)) {
+            return false;
+        }
+        while (is_complete && depth > 0 && take(c, closers[depth - 1]))
+            depth--;
+        if (depth == 0)
+            return true;
+        if ((is_complete && !take(c, ',')) ||
+            (closers[depth - 1] == '}' && !(take_string(c, &name) && take(c, ':'))))
+            return false;
+    }
+}
+
+/* Returns false at the end of the object, where it sets is_complete, and at an error. */
+static bool next_member(struct cursor *c, struct member *ret)
+{
+    if (c->count == 0 && !take(c, '{'))
+        return false;
+    if (take(c, '}')) {
+        (void)skip_space(c);
+        c->is_complete = c->at == c->text.len;
+        return false;
+    }
+    if ((c->count++ > 0 && !take(c, ',')) || !take_string(c, &ret->name) || !take(c, ':'))
+        return false;
+    (void)skip_space(c);
+    const size_t start = c->at;
+    if (!take_value(c))
+        return false;
+    ret->value = str_slice(c->text, start, c->at);
+    return true;
+}
+
+/* --- names --- */
+
+/* Consumes "\uXXXX". */
+static uint32_t take_code_unit(struct str *rest)
+{
+    char bytes[2];
+    if (rest->len < 6 || !str_starts(*rest, STR("\\u")) ||
+        !hex_decode(bytes, str_slice(*rest, 2, 6)))
+        return UTF8_INVALID;
+    *rest = str_skip(*rest, 6);
+    return (uint32_t)(uint8_t)bytes[0] << 8 | (uint8_t)bytes[1];
+}
+
+/* Consumes a character of a name that is not empty. Parsers disagree about lone surrogates and NUL,
+ * so those are invalid too. */
+static uint32_t take_character(struct str *rest)
+{
+    static const char values[] = "\"\\/\b\f\n\r\t";
+    const struct str escapes = STR("\"\\/bfnrt");
+    size_t len = 0;
+    if (rest->p[0] != '\\') {
+        const uint32_t c = utf8_decode(*rest, &len);
+        *rest = str_skip(*rest, len);
+        return c >= ' ' ? c : UTF8_INVALID;
+    }
+    const size_t at = rest->len > 1 ? str_index(escapes, rest->p[1], 0) : escapes.len;
+    if (at < escapes.len) {
+        *rest = str_skip(*rest, 2);
+        return (uint32_t)values[at];
+    }
+    const uint32_t high = take_code_unit(rest);
+    if (high < 0xD800 || high > 0xDFFF)
+        return high != 0 ? high : UTF8_INVALID;
+    const uint32_t low = high < 0xDC00 ? take_code_unit(rest) : 0;
+    return low >= 0xDC00 && low <= 0xDFFF ? 0x10000 + ((high - 0xD800) << 10) + (low - 0xDC00)
+                                          : UTF8_INVALID;
+}
+
+/* Two characters outside ASCII fold to letters of it: the long s and the Kelvin sign. */
+static uint32_t fold(uint32_t c)
+{
+    if (c == 0x17F || c == 0x212A)
+        return c == 0x17F ? 's' : 'k';
+    return c >= 'A' && c <= 'Z' ? c | 0x20 : c;
+}
+
+enum likeness { DIFFERENT, OTHER_CASE, SAME };
+
+static enum likeness compare(struct str a, struct str b)
+{
+    enum likeness found = SAME;
+    while (a.len > 0 && b.len > 0) {
+        const uint32_t x = take_character(&a);
+        const uint32_t y = take_character(&b);
+        if (x == UTF8_INVALID || fold(x) != fold(y))
+            return DIFFERENT;
+        if (x != y)
+            found = OTHER_CASE;
+    }
+    return a.len == b.len ? found : DIFFERENT;
+}
+
+/* Records the name of member number count. A collision of the hashes only rejects the object. */
+static enum json_members_result note_name(uint64_t *hashes, size_t count, struct str name)
+{
+    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+    if (count > JSON_MEMBERS_MAX)
+        return JSON_MEMBERS_TOO_MANY;
+    while (name.len > 0) {
+        const uint32_t c = take_character(&name);
+        if (c == UTF8_INVALID)
+            return JSON_MEMBERS_INVALID;
+        hash = (hash ^ c) * UINT64_C(0x100000001b3);
+    }
+    for (size_t i = 0; i + 1 < count; i++)
+        if (hashes[i] == hash)
+            return JSON_MEMBERS_REPEATED;
+    hashes[count - 1] = hash;
+    return JSON_MEMBERS_OK;
+}
+
+static bool add_wanted(struct wanted *w, struct member m)
+{
+    if (w->n == JSON_MEMBERS_NAMES_MAX)
+        return false;
+    w->v[w->n++] = m;
+    return true;
+}
+
+static bool add_names(struct wanted *w, struct str names)
+{
+    if (!json_scan_enter(&names, '['))
+        return true;
+    while (json_scan_element(&names)) {
+        const struct str token = json_scan_value(&names);
+        if (token.len >= 2 &&
+            !add_wanted(w, (struct member){str_slice(token, 1, token.len - 1), {0}}))
+            return false;
+    }
+    return true;
+}
+
+/* Sets *ret to the index of the name in w, or to w->n. */
+static enum json_members_result find(const struct wanted *w, struct str name, size_t *ret)
+{
+    enum json_members_result result = JSON_MEMBERS_OK;
+    for (*ret = 0; *ret < w->n; (*ret)++) {
+        const enum likeness likeness = compare(name, w->v[*ret].name);
+        if (likeness == SAME)
+            return JSON_MEMBERS_OK;
+        if (likeness == OTHER_CASE)
+            result = JSON_MEMBERS_CASE;
+    }
+    return result;
+}
+
+/* --- operations --- */
+
+static bool add_member(struct buf *out, bool is_first, const struct member *m)
+{
+    return buf_add(out, is_first ? STR("\"") : STR(",\"")) && buf_add(out, m->name) &&
+           buf_add(out, STR("\":")) && buf_add(out, m->value);
+}
+
+enum json_members_result json_members_pick(struct str object, struct str names, struct buf *out)
+{
+    uint64_t hashes[JSON_MEMBERS_MAX] __attribute__((uninitialized));
+    struct wanted w __attribute__((uninitialized));
+    struct cursor c = {.text = object};
+    struct member m;
+    size_t picked = 0;
+    w.n = 0;
+    if (!add_names(&w, names))
+        return JSON_MEMBERS_TOO_MANY;
+    bool fits = buf_add(out, STR("{"));
+    while (next_member(&c, &m)) {
+        size_t index = 0;
+        enum json_members_result result = note_name(hashes, c.count, m.name);
+        if (result == JSON_MEMBERS_OK)
+            result = find(&w, m.name, &index);
+        if (result != JSON_MEMBERS_OK)
+            return result;
+        if (index < w.n)
+            fits = fits && add_member(out, picked++ == 0, &m);
+    }
+    if (!c.is_complete)
+        return JSON_MEMBERS_INVALID;
+    return fits && buf_add(out, STR("}")) ? JSON_MEMBERS_OK : JSON_MEMBERS_FULL;
+}
+
+static enum json_members_result patch(struct str object, struct wanted *w, struct buf *out)
+{
+    uint64_t hashes[JSON_MEMBERS_MAX] __attribute__((uninitialized));
+    struct cursor c = {.text = object};
+    struct member m;
+    size_t written = 0;
+    size_t copied = str_index(object, '{', 0) + 1; /* the end of the previous member */
+    if (copied > object.len)
+        return JSON_MEMBERS_INVALID;
+    bool fits = buf_add(out, str_slice(object, 0, copied));
+    for (; next_member(&c, &m); copied = c.at) {
+        size_t index = 0;
+        enum json_members_result result = note_name(hashes, c.count, m.name);
+        if (result == JSON_MEMBERS_OK)
+            result = find(w, m.name, &index);
+        if (result != JSON_MEMBERS_OK)
+            return result;
+        const struct str value = index < w->n ? w->v[index].value : m.value;
+        if (index < w->n)
+            w->v[index].value.len = 0; /* it is not appended too */
+        if (value.len == 0)
+            continue;
+        if (written++ == 0 && c.count > 1)
+            copied = str_index(object, ',', copied) + 1;
+        fits = fits && buf_add(out, str_slice(object, copied, c.at - m.value.len)) &&
+               buf_add(out, value);
+    }
+    if (!c.is_complete)
+        return JSON_MEMBERS_INVALID;
+    for (size_t i = 0; i < w->n; i++)
+        if (w->v[i].value.len > 0)
+            fits = fits && add_member(out, written++ == 0, &w->v[i]);
+    return fits && buf_add(out, str_skip(object, copied)) ? JSON_MEMBERS_OK : JSON_MEMBERS_FULL;
+}
+
+enum json_members_result json_members_patch(struct str object, struct str changes,
+                                            struct str removed, struct buf *out)
+{
+    struct wanted w __attribute__((uninitialized));
+    struct cursor c = {.text = changes};
+    struct member m;
+    w.n = 0;
+    while (next_member(&c, &m))
+        if (!add_wanted(&w, m))
+            return JSON_MEMBERS_TOO_MANY;
+    if (!c.is_complete)
+        return JSON_MEMBERS_INVALID;
+    return add_names(&w, removed) ? patch(object, &w, out) : JSON_MEMBERS_TOO_MANY;
+}
+
+bool json_members_has_object(struct str object, struct str names)
+{
+    struct wanted w __attribute__((uninitialized));
+    struct cursor c = {.text = object};
+    struct member m;
+    bool found = false;
+    w.n = 0;
+    if (!add_names(&w, names))
+        return false;
+    while (next_member(&c, &m)) {
+        size_t index = 0;
+        if (!found && m.value.p[0] == '{')
+            found = find(&w, m.name, &index) == JSON_MEMBERS_OK && index < w.n;
+    }
+    return found && c.is_complete;
+}

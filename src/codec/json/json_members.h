@@ -1,0 +1,39 @@
+/* JSON members: reads and replaces top-level members of an object without building values.
+ *
+ * The structure is validated, so that every other parser finds the same members. The contents of
+ * string values are not. Names are compared after unescaping. A list of names is a JSON array. */
+#ifndef CODEC_JSON_JSON_MEMBERS_H
+#define CODEC_JSON_JSON_MEMBERS_H
+
+#include "base/buf.h"
+
+enum {
+    JSON_MEMBERS_MAX = 512,       /* members of the object */
+    JSON_MEMBERS_NAMES_MAX = 64,  /* names that one call reads or changes */
+    JSON_MEMBERS_DEPTH_MAX = 512, /* nesting of a value */
+};
+
+enum json_members_result {
+    JSON_MEMBERS_OK,
+    JSON_MEMBERS_INVALID,  /* not one JSON object, or nested too deeply */
+    JSON_MEMBERS_REPEATED, /* two members have the same name */
+    /* A name differs from a wanted one only in case. Go's parser takes it for that one. */
+    JSON_MEMBERS_CASE,
+    JSON_MEMBERS_TOO_MANY,
+    JSON_MEMBERS_FULL, /* out has reached its maximum */
+};
+
+/* Appends an object that has only the named members of object. */
+enum json_members_result json_members_pick(struct str object, struct str names, struct buf *out)
+    __attribute__((warn_unused_result));
+
+/* Appends object, with the members of the object changes and without those named in removed. All
+ * other bytes stay. */
+enum json_members_result json_members_patch(struct str object, struct str changes,
+                                            struct str removed, struct buf *out)
+    __attribute__((warn_unused_result));
+
+/* Returns true if object is valid, and one of the named members is an object. */
+bool json_members_has_object(struct str object, struct str names);
+
+#endif

@@ -1,0 +1,314 @@
+/* An event is held until it is complete and, if it is selected, until onEvent has decided on it.
+ * The upstream gets credit only when everything before that event was sent, so the client's
+ * backpressure applies. */
+#include "proxy/modules/module_events.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "base/time_units.h"
+#include "catalog/catalog_route.h"
+#include "codec/content_coding.h"
+#include "codec/json/json_members.h"
+#include "codec/sse_frame.h"
+#include "proxy/forward/proxy_attempt.h"
+#include "proxy/forward/proxy_grpc.h"
+#include "proxy/modules/module_bodies.h"
+#include "proxy/modules/module_call.h"
+#include "proxy/modules/module_error.h"
+#include "proxy/proxy_error.h"
+
+enum {
+    DECODE_CHUNK = 16 * 1024,
+    DECODE_CHUNKS_PER_TURN = 16, /* a highly compressed body must not occupy the event loop */
+    IDLE_BUFFER_MAX = 32 * 1024, /* a larger buffer is freed when it is empty */
+};
+
+struct module_events {
+    struct script_watch watch;
+    struct sse_frame framer;
+    struct content_coding *decoder; /* NULL: the body is not decoded */
+    struct buf coded;               /* received, and not yet decoded */
+    struct buf held;                /* decoded, and not yet sent */
+    struct buf joined;              /* the data lines of an event */
+    struct buf text;                /* the argument of onEvent */
+    size_t called_len;              /* of the event at the start of held that onEvent got; or 0 */
+    bool is_stream;
+    bool is_unseen;    /* the current event passes as it arrives */
+    bool is_in_memory; /* the whole body was there at the start */
+    bool has_more;     /* the decoder may have more output */
+    bool is_calling;
+    bool is_dropped;
+    bool has_failed;
+    uint64_t events;
+    uint64_t bytes;
+    uint64_t unseen;
+    uint64_t first_event_ns; /* since the request began */
+};
+
+static struct str media_type(const struct http_headers *headers)
+{
+    const struct http_header *f = http_head_find(headers, HTTP_HEADER_CONTENT_TYPE);
+    return f != NULL ? str_trim(str_slice(f->value, 0, str_index(f->value, ';', 0))) : STR("");
+}
+
+static void count_event(const struct proxy_request *r, struct module_events *w, bool is_unseen)
+{
+    if (w->events++ == 0)
+        w->first_event_ns = proxy_request_now(r) - r->times.begin_ns;
+    w->unseen += is_unseen ? 1 : 0;
+}
+
+/* The client gets other bytes than the upstream has sent. */
+static void remove_body_headers(struct http_head *head)
+{
+    static const char *const names[] = {"Content-Encoding", "Content-Digest", "Repr-Digest",
+                                        "Digest",           "Content-MD5",    "ETag"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        (void)http_head_remove(&head->headers, str_of(names[i]));
+    head->content_length = HTTP_LENGTH_UNKNOWN;
+}
+
+static void choose_format(const struct proxy_request *r, struct module_events *w,
+                          struct http_head *head)
+{
+    const struct str type = media_type(&head->headers);
+    const struct str coding = module_bodies_coding(&head->headers);
+    const bool is_stream = str_eq_nocase(type, STR("text/event-stream"));
+    bool is_readable =
+        is_stream || str_ends_nocase(type, STR("/json")) || str_ends_nocase(type, STR("+json"));
+    if (is_readable && coding.len > 0 && !str_eq_nocase(coding, STR("identity"))) {
+        w->decoder = content_coding_create(coding);
+        is_readable = w->decoder != NULL;
+    }
+    w->is_stream = is_stream && is_readable;
+    w->is_unseen = !is_readable;
+    if (w->is_unseen)
+        count_event(r, w, true);
+    if (w->is_stream || w->decoder != NULL)
+        remove_body_headers(head);
+}
+
+bool module_events_begin(struct proxy_request *r)
+{
+    struct proxy_response *response = &r->response;
+    struct module_events *w = arena_alloc(&r->down->arena, sizeof(*w));
+    if (w == NULL)
+        return false;
+    r->modules->events = w;
+    w->watch = r->modules->x.watch;
+    if (response->head.no_body || response->head.ends_message || response->head.status == 101)
+        return true;
+    const struct str body = response->from_memory ? response->body : STR("");
+    const size_t max = w->watch.event_max + body.len + 2 * (size_t)PROXY_WINDOW;
+    buf_init(&w->coded, max);
+    buf_init(&w->held, max);
+    buf_init(&w->joined, max);
+    buf_init(&w->text, max);
+    choose_format(r, w, &response->head);
+    w->is_in_memory = response->from_memory;
+    response->from_memory = false;
+    r->flow.is_watched = true;
+    module_events_data(r, body);
+    return true;
+}
+
+void module_events_data(struct proxy_request *r, struct str data)
+{
+    struct module_events *w = r->modules->events;
+    const bool fits = buf_add(w->decoder != NULL ? &w->coded : &w->held, data);
+    assert(fits); /* at most one window arrives beyond event_max */
+    w->bytes += w->decoder == NULL ? data.len : 0;
+}
+
+/* Decodes one chunk. Returns false if the data is invalid. */
+static bool decode(struct module_events *w)
+{
+    struct str in = buf_str(&w->coded);
+    size_t produced = 0;
+    char *out = buf_reserve(&w->held, DECODE_CHUNK);
+    assert(out != NULL);
+    const enum content_coding_result result =
+        content_coding_run(w->decoder, &in, out, DECODE_CHUNK, &produced);
+    buf_added(&w->held, produced);
+    buf_consume(&w->coded, w->coded.len - (result == CONTENT_CODING_DONE ? 0 : in.len));
+    w->bytes += produced;
+    w->has_more = result == CONTENT_CODING_FULL;
+    return result != CONTENT_CODING_BAD;
+}
+
+static void release_held(struct proxy_request *r, struct module_events *w, size_t n, bool is_sent)
+{
+    if (n == 0)
+        return;
+    if (is_sent)
+        proxy_grpc_send(r, str_slice(buf_str(&w->held), 0, n));
+    buf_consume(&w->held, n);
+    if (w->held.len == 0 && w->held.cap > IDLE_BUFFER_MAX)
+        buf_finish(&w->held);
+}
+
+static void fail(struct proxy_request *r, const struct script_outcome *outcome)
+{
+    const struct proxy_failure f = {.detail = outcome->text,
+                                    .message = "onEvent failed",
+                                    .module = outcome->module,
+                                    .function = outcome->function,
+                                    .skip_error_handler = true};
+    r->modules->events->has_failed = true;
+    module_error_record(r, &f);
+    if (!proxy_error_report(r, outcome->text)) {
+        log_warn("proxy", "request %.*s: aborted: onEvent of route %s failed: %.*s", STR_ARG(r->id),
+                 r->route->model->name, STR_ARG(outcome->text));
+    }
+}
+
+static void on_event_done(void *user, const struct script_outcome *outcome)
+{
+    struct proxy_request *r = user;
+    struct module_events *w = r->modules->events;
+    w->is_calling = false;
+    w->is_dropped = w->is_stream && outcome->text.len > 0;
+    if (outcome->status != SCRIPT_OK)
+        fail(r, outcome);
+    if (!r->running)
+        loop_schedule(r->proxy->loop, &r->wake);
+}
+
+/* Counts a complete frame. Returns true if onEvent must see it, and sets w->text. */
+static bool select_frame(const struct proxy_request *r, struct module_events *w, struct str frame)
+{
+    struct str data = frame;
+    if (w->is_unseen) { /* the rest of an event that was counted */
+        w->is_unseen = false;
+        return false;
+    }
+    const bool is_too_large = frame.len > w->watch.event_max;
+    if (!is_too_large && w->is_stream && !sse_frame_data(frame, &w->joined, &data))
+        return false;
+    count_event(r, w, is_too_large);
+    if (is_too_large || !json_members_has_object(data, w->watch.members))
+        return false;
+    if (w->watch.only.len == 0)
+        return buf_add(&w->text, data);
+    if (json_members_pick(data, w->watch.only, &w->text) == JSON_MEMBERS_OK)
+        return true;
+    buf_finish(&w->text);
+    w->unseen++;
+    return false;
+}
+
+/* Sends the held events up to the next selected one. Returns true if it has called onEvent. */
+static bool scan(struct proxy_request *r, struct module_events *w, bool is_complete)
+{
+    const struct str all = buf_str(&w->held);
+    size_t ready = 0;
+    while (ready < all.len) {
+        const struct str rest = str_skip(all, ready);
+        size_t len = w->is_stream ? sse_frame_next(&w->framer, rest) : 0;
+        if (len == 0 && !is_complete)
+            break;
+        if (len == 0) {
+            len = rest.len;
+            sse_frame_release(&w->framer);
+        }
+        if (select_frame(r, w, str_slice(rest, 0, len))) {
+            release_held(r, w, ready, true);
+            w->called_len = len;
+            w->is_calling = true;
+            script_run_call(r->run, SCRIPT_EVENT, buf_str(&w->text), on_event_done, r);
+            return true;
+        }
+        ready += len;
+    }
+    if (!w->is_unseen && all.len - ready > w->watch.event_max) {
+        w->is_unseen = true;
+        count_event(r, w, true);
+    }
+    if (w->is_unseen) {
+        ready = all.len;
+        sse_frame_release(&w->framer);
+    }
+    release_held(r, w, ready, true);
+    return false;
+}
+
+static bool has_ended(const struct proxy_request *r, const struct module_events *w)
+{
+    return w->is_in_memory || r->attempt.ended;
+}
+
+static bool has_coded_data(const struct module_events *w)
+{
+    return w->coded.len > 0 || w->has_more;
+}
+
+static enum proxy_action abort_undecodable(struct proxy_request *r)
+{
+    r->attempt.reset = (struct exchange_reset){.code = EXCHANGE_PROTOCOL};
+    return proxy_attempt_abort_response(r);
+}
+
+/* Everything that can be sent was sent. */
+static enum proxy_action await_upstream(struct proxy_request *r, const struct module_events *w)
+{
+    if (r->attempt.failed)
+        return proxy_attempt_abort_response(r);
+    if (has_coded_data(w))
+        return PROXY_SUSPEND; /* until the client reads */
+    if (!has_ended(r, w))
+        proxy_attempt_pull(r);
+    else if (w->decoder != NULL && !content_coding_is_complete(w->decoder))
+        return abort_undecodable(r);
+    else
+        proxy_grpc_end(r, r->attempt.trailers);
+    return PROXY_SUSPEND;
+}
+
+enum proxy_action module_events_relay(struct proxy_request *r)
+{
+    struct module_events *w = r->modules->events;
+    unsigned chunks = 0;
+    while (!w->is_calling && !r->down->end_sent) {
+        if (w->has_failed)
+            return proxy_request_abort(r, EXCHANGE_CANCELED);
+        release_held(r, w, w->called_len, !w->is_dropped);
+        w->called_len = 0;
+        buf_finish(&w->text);
+        if (scan(r, w, has_ended(r, w) && !has_coded_data(w)))
+            continue;
+        if (!has_coded_data(w) || exchange_send_space(r->down) == 0)
+            return await_upstream(r, w);
+        if (chunks++ == DECODE_CHUNKS_PER_TURN) {
+            loop_schedule(r->proxy->loop, &r->wake);
+            break;
+        }
+        if (!decode(w))
+            return abort_undecodable(r);
+    }
+    return PROXY_SUSPEND;
+}
+
+void module_events_report(const struct module_events *w, char out[MODULE_EVENTS_REPORT_SIZE])
+{
+    if (w == NULL) {
+        memcpy(out, "null", sizeof("null"));
+        return;
+    }
+    (void)snprintf(out, MODULE_EVENTS_REPORT_SIZE, "[%llu,%llu,%llu,%llu]",
+                   (unsigned long long)w->events, (unsigned long long)w->bytes,
+                   (unsigned long long)w->unseen,
+                   (unsigned long long)(w->first_event_ns / NS_PER_US));
+}
+
+void module_events_finish(struct module_events *w)
+{
+    if (w == NULL)
+        return;
+    content_coding_destroy(w->decoder);
+    buf_finish(&w->coded);
+    buf_finish(&w->held);
+    buf_finish(&w->joined);
+    buf_finish(&w->text);
+}

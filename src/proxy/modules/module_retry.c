@@ -1,0 +1,191 @@
+#include "proxy/modules/module_retry.h"
+
+#include "catalog/catalog_service.h"
+#include "proxy/forward/proxy_attempt.h"
+#include "proxy/forward/proxy_hops.h"
+#include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/module_call.h"
+#include "proxy/modules/proxy_modules.h"
+#include "proxy/observe/proxy_series.h"
+#include "proxy/proxy_backend.h"
+#include "proxy/proxy_error.h"
+#include "proxy/proxy_policy.h"
+
+enum { RETRIES_MAX = 8 };
+
+/* The parts of the request that modules and later policies change. */
+struct module_retry {
+    unsigned count;
+    struct http_headers headers;
+    struct str method;
+    struct str query;
+    bool has_query;
+    struct str upstream_path;
+    struct str stripped_prefix;
+    struct str service; /* NUL-terminated; empty: none */
+    uint8_t backend;
+};
+
+static bool copy_headers(struct arena *a, const struct http_headers *from, struct http_headers *to)
+{
+    const size_t size = from->n * sizeof(*from->v);
+    *to = (struct http_headers){.v = arena_alloc_uninit(a, size), .n = from->n, .cap = from->n};
+    if (to->v != NULL)
+        memcpy(to->v, from->v, size);
+    return to->v != NULL;
+}
+
+bool module_retry_save(struct proxy_request *r)
+{
+    struct arena *a = &r->down->arena;
+    struct module_retry *saved = arena_alloc(a, sizeof(*saved));
+    if (saved == NULL)
+        return false;
+    *saved = (struct module_retry){
+        .method = r->method,
+        .query = r->query,
+        .has_query = r->has_query,
+        .upstream_path = r->upstream_path,
+        .stripped_prefix = r->stripped_prefix,
+        .backend = r->backend,
+    };
+    r->modules->saved = saved;
+    return copy_headers(a, &r->headers, &saved->headers) &&
+           (r->service == NULL || arena_copy(a, proxy_backend_name(r), &saved->service));
+}
+
+/* The route's totalTimeout and a grpc-timeout cover all attempts. */
+static bool has_own_deadline(const struct proxy_request *r)
+{
+    return r->route->model->forwarding.total_timeout_ns > 0 || r->grpc.has_timeout;
+}
+
+static void restart_service_deadline(struct proxy_request *r)
+{
+    if (has_own_deadline(r))
+        return;
+    proxy_request_deadline_clear(r);
+    r->grpc.expired = false;
+    if (proxy_backend_total_timeout_ns(r) > 0)
+        proxy_request_deadline_set(r, proxy_backend_total_timeout_ns(r));
+}
+
+/* name is NUL-terminated, and lives as long as the request. */
+static bool use_service(struct proxy_request *r, struct str name)
+{
+    const struct catalog_pick pick =
+        catalog_backends_resolve(r->proxy->catalog, r->route->model->ns, name.p);
+    if (pick.service == NULL || !proxy_backend_use(r, &pick))
+        return false;
+    proxy_series_switch_service(r);
+    restart_service_deadline(r);
+    return true;
+}
+
+bool module_retry_choose_service(void *request, struct str name)
+{
+    struct proxy_request *r = request;
+    if (name.len == 0 || str_has_control(name) || !arena_copy(&r->down->arena, name, &name) ||
+        !use_service(r, name))
+        return false;
+    r->modules->has_chosen_service = true;
+    proxy_modules_show_service(r);
+    return true;
+}
+
+enum proxy_action module_retry_check_service(struct proxy_request *r)
+{
+    if (r->service_model->hide_dgate_headers) {
+        (void)http_head_remove(&r->headers, STR("X-DGate-Caller"));
+        (void)http_head_remove(&r->headers, STR("X-DGate-Caller-Groups"));
+    }
+    const enum proxy_action action = proxy_upload_check_length(r);
+    if (action != PROXY_NEXT || !proxy_upload_receive(r, 0))
+        return PROXY_JUMP;
+    const bool was_checked = r->route->service.slot != NULL || r->route->backends != NULL;
+    return was_checked ? PROXY_NEXT : proxy_hops_check(r);
+}
+
+bool module_retry_request(void *request)
+{
+    struct proxy_request *r = request;
+    struct proxy_modules *m = r->modules;
+    const bool has_body = r->upload.buffered || r->down->request->no_body;
+    m->is_retrying = m->saved != NULL && m->saved->count < RETRIES_MAX && has_body &&
+                     !m->x.response_sent && !(r->grpc.expired && has_own_deadline(r));
+    return m->is_retrying;
+}
+
+/* Policies that run after the modules start over too. */
+static void reset_policies(struct proxy_request *r)
+{
+    policy_mask later = 0;
+    for (enum policy_hook phase = POLICY_CONTENT; phase < POLICY_PHASE_COUNT; phase++)
+        later |= r->policy->hooks[phase];
+    while (later != 0) {
+        const unsigned id = policy_type_next(&later);
+        const struct policy_type *t = r->policy->table->types[id];
+        void *state = proxy_policy_state(r, id);
+        if (state == NULL)
+            continue;
+        if (t->finish != NULL)
+            t->finish(r, state);
+        r->policy_slots[id] = NULL;
+    }
+}
+
+static void discard_attempt(struct proxy_request *r)
+{
+    proxy_request_timer_clear(r);
+    proxy_attempt_cancel(r);
+    proxy_series_end_attempt(r,
+                             r->failure.status != 0 ? r->failure.status : r->response.head.status);
+    r->flow.feeds_upstream = false;
+    script_run_feed_end(r->run, SCRIPT_UPSTREAM_BODY, "the request is retried");
+    if (r->policy != NULL)
+        reset_policies(r);
+    buf_finish(&r->response.buffer);
+    r->response = (struct proxy_response){0};
+    r->attempt = (struct proxy_attempt){0};
+    r->failure = (struct proxy_failure){0};
+    r->times.head_ns = 0;
+}
+
+static void clear_service(struct proxy_request *r)
+{
+    if (r->lease != NULL)
+        proxy_lease_end(r->lease);
+    catalog_service_unref(r->service);
+    r->lease = NULL;
+    r->service = NULL;
+    r->service_model = NULL;
+    restart_service_deadline(r);
+}
+
+enum proxy_action module_retry_restart(struct proxy_request *r)
+{
+    struct proxy_modules *m = r->modules;
+    struct module_retry *saved = m->saved;
+    saved->count++;
+    m->is_retrying = false;
+    m->has_chosen_service = false;
+    proxy_request_count(r, PROXY_COUNTER_RETRIES);
+    discard_attempt(r);
+    r->method = saved->method;
+    r->query = saved->query;
+    r->has_query = saved->has_query;
+    r->upstream_host = (struct str){0};
+    r->upstream_path = saved->upstream_path;
+    r->stripped_prefix = saved->stripped_prefix;
+    r->added_prefix_len = 0;
+    r->headers_complete = false;
+    r->upload.replaced = false;
+    if (saved->service.len == 0)
+        clear_service(r);
+    else if (!use_service(r, saved->service))
+        return proxy_backend_reject_missing(r);
+    r->backend = saved->backend;
+    const bool ok = copy_headers(&r->down->arena, &saved->headers, &r->headers);
+    proxy_modules_reset_exchange(r);
+    return ok ? proxy_request_jump(r, PROXY_START_MODULES) : proxy_error_out_of_memory(r);
+}

@@ -1,0 +1,21 @@
+/* Module retries: request().service chooses the service, and ctx.retry() runs the request again
+ * from its first requestModifier. */
+#ifndef PROXY_MODULES_MODULE_RETRY_H
+#define PROXY_MODULES_MODULE_RETRY_H
+
+#include "proxy/proxy_request.h"
+
+/* Saves the request as it is before the modules. Returns false at the arena's limit. */
+bool module_retry_save(struct proxy_request *r) __attribute__((warn_unused_result));
+
+/* script_stream_ops.choose_service and script_stream_ops.retry */
+bool module_retry_choose_service(void *request, struct str name);
+bool module_retry_request(void *request);
+
+/* Runs the checks that precede the modules again, for the service that they chose. */
+enum proxy_action module_retry_check_service(struct proxy_request *r);
+
+/* Discards the response or failure, and continues with the saved request. */
+enum proxy_action module_retry_restart(struct proxy_request *r);
+
+#endif

@@ -1,0 +1,137 @@
+/* Forwarding bindings: the functions by which a module directs the proxy. They choose the service,
+ * retry the request, and watch the events of the response. */
+#include "script/host/host_groups.h"
+#include "script/jsc/jsvalue.h"
+#include "script/script_module.h"
+
+enum { SERVICE_NAME_SIZE = 1024, NAMES_MAX = 16 * 1024 };
+
+/* Like host_run(), but also fails once the proxy has let go of the request. */
+static struct script_run *proxied_run(JSContextRef ctx, size_t argc, const JSValueRef argv[],
+                                      JSValueRef *exception)
+{
+    struct script_run *r = host_run(ctx, argc, argv, exception);
+    if (r == NULL || (r->x->stream_ops != NULL && r->x->stream_ops->retry != NULL))
+        return r;
+    (void)jsvalue_throw(ctx, exception, "the request has ended");
+    return NULL;
+}
+
+/* chooseService(handle, name): false if the namespace cannot use such a service */
+static JSValueRef choose_service(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                 size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = proxied_run(ctx, argc, argv, exception);
+    char text[SERVICE_NAME_SIZE];
+    struct str name;
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (!r->calling || r->function != SCRIPT_REQUEST_MODIFIER)
+        return jsvalue_throw(ctx, exception, "only a requestModifier can choose the service");
+    return JSValueMakeBoolean(
+        ctx, jsvalue_into(ctx, host_argument(ctx, argc, argv, 1), text, sizeof(text), &name) &&
+                 r->x->stream_ops->choose_service(r->x->stream_user, name));
+}
+
+/* serviceName(handle): as a route would name it; "": none */
+static JSValueRef service_name(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    const struct model_service *s = r != NULL ? r->x->service : NULL;
+    char text[SERVICE_NAME_SIZE];
+    if (s == NULL || strcmp(s->ns, r->x->route->ns) == 0)
+        return jsvalue_text(ctx, str_of(s != NULL ? s->name : ""));
+    (void)snprintf(text, sizeof(text), "%s/%s", s->ns, s->name);
+    return jsvalue_text(ctx, str_of(text));
+}
+
+/* defaultTimeout(handle, ms): returns it; ms may be missing */
+static JSValueRef default_timeout(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                  size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    const double ms = host_number(ctx, argc, argv, 1);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (argc > 1 && ms >= 0 && ms <= UINT32_MAX)
+        r->x->default_timeout_ms = (uint32_t)ms;
+    return JSValueMakeNumber(ctx, r->x->default_timeout_ms);
+}
+
+/* removeCredentials(handle) */
+static JSValueRef remove_credentials(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                     size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = proxied_run(ctx, argc, argv, exception);
+    if (r != NULL && !r->x->stream_ops->remove_credentials(r->x->stream_user))
+        return jsvalue_throw(ctx, exception, "the query exceeds limits.module_request_memory");
+    return JSValueMakeUndefined(ctx);
+}
+
+/* retry(handle): false if the request cannot start over */
+static JSValueRef retry(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                        const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = proxied_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (!r->calling ||
+        (r->function != SCRIPT_RESPONSE_MODIFIER && r->function != SCRIPT_ERROR_HANDLER))
+        return jsvalue_throw(ctx, exception, "only a responseModifier or errorHandler can retry");
+    return JSValueMakeBoolean(ctx, r->x->stream_ops->retry(r->x->stream_user));
+}
+
+/* errorCode(handle): of the failure that errorHandler was called for */
+static JSValueRef error_code(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                             const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    return jsvalue_text(ctx, str_of(r != NULL && r->x->error_code != NULL ? r->x->error_code : ""));
+}
+
+/* watchEvents(handle, members, only): two JSON arrays; only is "" for whole events */
+static JSValueRef watch_events(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct script_run *r = proxied_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    if (!r->calling || r->function != SCRIPT_RESPONSE_MODIFIER)
+        return jsvalue_throw(ctx, exception, "only a responseModifier can watch events");
+    struct script_watch *w = &r->x->watch;
+    struct script_watch given = {.event_max = r->module->limits.body_max};
+    if (w->members.len > 0)
+        return jsvalue_throw(ctx, exception, "the events of this response are already watched");
+    if (argc < 3 || !jsvalue_take(ctx, argv[1], r->x->arena, NAMES_MAX, &given.members) ||
+        !jsvalue_take(ctx, argv[2], r->x->arena, NAMES_MAX, &given.only))
+        return jsvalue_throw(ctx, exception, "the names exceed %d bytes", NAMES_MAX);
+    *w = given;
+    r->watcher = r->module;
+    return JSValueMakeUndefined(ctx);
+}
+
+const struct host_function host_forwarding_functions[] = {
+    {"chooseService", choose_service},
+    {"serviceName", service_name},
+    {"defaultTimeout", default_timeout},
+    {"removeCredentials", remove_credentials},
+    {"retry", retry},
+    {"errorCode", error_code},
+    {"watchEvents", watch_events},
+    {NULL, NULL},
+};

@@ -1,0 +1,142 @@
+/* JSON member bindings: request().members() and patchJson(). Both return the reason as a string if
+ * the body is not acceptable. It never quotes the body. */
+#include "codec/content_coding.h"
+#include "codec/json/json_members.h"
+#include "script/host/host_body.h"
+#include "script/host/host_groups.h"
+#include "script/jsc/jsvalue.h"
+#include "script/script_module.h"
+
+/* A body that was accepted at the limit can still get a small patch. */
+enum { PATCH_ALLOWANCE = 64 * 1024 };
+
+struct json_call {
+    struct script_run *run;
+    struct buf decoded;
+    struct buf arguments[2];
+    struct buf out;
+    struct str body;
+};
+
+/* The upstream would read other members from the same bytes. */
+static bool has_other_charset(const struct http_headers *headers)
+{
+    for (uint32_t i = 0; i < headers->n; i++) {
+        struct str rest = headers->v[i].value;
+        while (headers->v[i].id == HTTP_HEADER_CONTENT_TYPE && str_contains(rest, STR(";"))) {
+            rest = str_trim(str_skip(rest, str_index(rest, ';', 0) + 1));
+            const struct str parameter = str_trim(str_slice(rest, 0, str_index(rest, ';', 0)));
+            if (str_starts_nocase(parameter, STR("charset")) &&
+                !str_eq_nocase(parameter, STR("charset=utf-8")) &&
+                !str_eq_nocase(parameter, STR("charset=utf8")) &&
+                !str_eq_nocase(parameter, STR("charset=\"utf-8\"")))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Sets c->body. Returns NULL, or the reason why it cannot be read. */
+static const char *decode_body(struct json_call *c)
+{
+    const struct script_body *b = &c->run->x->request_body;
+    c->body = b->bytes;
+    if (has_other_charset(&c->run->x->request_headers))
+        return "the body must be UTF-8";
+    if (b->replaced || b->coding.len == 0 || str_eq_nocase(b->coding, STR("identity")))
+        return NULL;
+    const enum content_coding_result result =
+        content_coding_decode(b->coding, b->bytes, &c->decoded);
+    c->body = buf_str(&c->decoded);
+    if (result == CONTENT_CODING_FULL)
+        return "the decoded body is too large (limit body)";
+    return result == CONTENT_CODING_DONE ? NULL : "the body does not match its Content-Encoding";
+}
+
+static const char *reason_of(enum json_members_result result)
+{
+    static const char *const reasons[] = {
+        [JSON_MEMBERS_INVALID] = "the body is not a JSON object",
+        [JSON_MEMBERS_REPEATED] = "the body has a repeated member",
+        [JSON_MEMBERS_CASE] = "the body has a member whose name is in the wrong case",
+        [JSON_MEMBERS_TOO_MANY] = "the body has more than 512 members",
+        [JSON_MEMBERS_FULL] = "the body is too large (limit body)",
+    };
+    return reasons[result];
+}
+
+/* Reads (handle, text...). Returns false and sets *exception on failure. c must be finished. */
+static bool begin(struct json_call *c, JSContextRef ctx, size_t argc, const JSValueRef argv[],
+                  JSValueRef *exception)
+{
+    *c = (struct json_call){.run = host_run(ctx, argc, argv, exception)};
+    if (c->run == NULL)
+        return false;
+    struct script_body *b = &c->run->x->request_body;
+    const size_t max = c->run->module->limits.body_max;
+    if (!b->buffered && !b->replaced) {
+        (void)jsvalue_throw(ctx, exception, "the request body is not available here");
+        return false;
+    }
+    b->was_read = true;
+    buf_init(&c->decoded, max);
+    buf_init(&c->out, max + PATCH_ALLOWANCE);
+    for (size_t i = 0; i < ARRAY_LEN(c->arguments) && i + 1 < argc; i++) {
+        buf_init(&c->arguments[i], max + PATCH_ALLOWANCE);
+        if (!jsvalue_add_text(ctx, argv[i + 1], &c->arguments[i], exception)) {
+            (void)jsvalue_throw(ctx, exception, "the argument is too large (limit body)");
+            return false;
+        }
+    }
+    return true;
+}
+
+static void finish(struct json_call *c)
+{
+    buf_finish(&c->decoded);
+    buf_finish(&c->out);
+    for (size_t i = 0; i < ARRAY_LEN(c->arguments); i++)
+        buf_finish(&c->arguments[i]);
+}
+
+/* jsonMembers(handle, names): the text of an object, or the reason */
+static JSValueRef members(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                          const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct json_call c;
+    JSValueRef v = NULL;
+    if (begin(&c, ctx, argc, argv, exception)) {
+        const char *reason = decode_body(&c);
+        if (reason == NULL)
+            reason = reason_of(json_members_pick(c.body, buf_str(&c.arguments[0]), &c.out));
+        v = jsvalue_decode(ctx, reason != NULL ? str_of(reason) : buf_str(&c.out), false);
+    }
+    finish(&c);
+    return v != NULL ? v : JSValueMakeUndefined(ctx);
+}
+
+/* jsonPatch(handle, changes, removed): undefined, or the reason */
+static JSValueRef patch(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                        const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct json_call c;
+    const char *reason = NULL;
+    if (begin(&c, ctx, argc, argv, exception)) {
+        reason = decode_body(&c);
+        if (reason == NULL) {
+            reason = reason_of(json_members_patch(c.body, buf_str(&c.arguments[0]),
+                                                  buf_str(&c.arguments[1]), &c.out));
+        }
+        if (reason == NULL)
+            host_body_replace(&c.run->x->request_body, &c.run->x->request_headers, &c.out);
+    }
+    finish(&c);
+    return reason != NULL ? jsvalue_text(ctx, str_of(reason)) : JSValueMakeUndefined(ctx);
+}
+
+const struct host_function host_json_functions[] = {
+    {"jsonMembers", members}, {"jsonPatch", patch}, {NULL, NULL}};

@@ -1,0 +1,16 @@
+// Compiles a shipped module (js/policies/) with the compiler that the server embeds.
+// Usage: compile-policy.mjs COMPILER_BUNDLE SOURCE OUTPUT
+import { readFileSync, writeFileSync } from 'node:fs';
+import { runInNewContext } from 'node:vm';
+
+const [bundle, source, output] = process.argv.slice(2);
+const scope = {};
+runInNewContext(readFileSync(bundle, 'utf8'), scope);
+const request = { id: 1, name: source, type: 'typescript', source: readFileSync(source, 'utf8') };
+const result = JSON.parse(scope.dgateCompile(JSON.stringify(request)));
+if (!result.ok) {
+    for (const p of result.problems)
+        console.error(`${source}:${p.line}:${p.column}: ${p.text}`);
+    process.exit(1);
+}
+writeFileSync(output, JSON.stringify(result.compiled));
