@@ -9,6 +9,7 @@
 
 struct buf;
 struct change_sink;
+struct http_client;
 struct journal;
 struct loop;
 struct model_ref;
@@ -118,6 +119,7 @@ struct admin_options {
     json_t *(*config_schema)(void); /* returns a new JSON Schema of the configuration */
     uint16_t proxy_port;            /* 0: none */
     uint16_t proxy_tls_port;
+    bool has_proxy_tls;
     const struct policy_table *policies; /* for route explanations; borrowed */
     unsigned path_flags;                 /* the proxy's url_path_flags */
     /* Returns a new object: the configuration for modules in the workbench. */
@@ -126,10 +128,17 @@ struct admin_options {
     json_t *(*module_listeners)(void *user);
     /* Returns a new array with the state of each listener on this node. May be NULL. */
     json_t *(*listener_status)(void *user);
-    struct node_segment *node; /* shared memory with upstream health; borrowed */
-    struct journal *journal;   /* module logs; borrowed */
-    uint32_t event_streams;    /* maximum open event streams */
-    bool (*ready)(void *user); /* for /readyz: true if the server serves traffic */
+    /* PEM chains of proxy.tls and admin.tls; borrowed; NULL or "": none. */
+    const char *proxy_cert;
+    const char *admin_cert;
+    /* Returns a new array of the certificates that expire soon: [{"kind", "namespace",
+     * "name", "endsMs"}]. May be NULL. */
+    json_t *(*expiring_certificates)(void *user);
+    struct http_client *client; /* for connection tests; borrowed; may be NULL */
+    struct node_segment *node;  /* shared memory with upstream health; borrowed */
+    struct journal *journal;    /* module logs; borrowed */
+    uint32_t event_streams;     /* maximum open event streams */
+    bool (*ready)(void *user);  /* for /readyz: true if the server serves traffic */
     /* Writes the server's own metrics (codec/prometheus.h); returns false if out is full. NULL
      * disables /metrics. */
     bool (*metrics)(void *user, struct buf *out);

@@ -73,6 +73,7 @@ static void release(struct admin_request *rq)
     clear_unknown(rq);
     json_decref(rq->patch);
     json_decref(rq->warnings);
+    json_decref(rq->local_result);
     json_decref(rq->roles);
     str_free(rq->author);
     free(rq->fingerprint);
@@ -206,6 +207,9 @@ static const char *const param_names[ADMIN_REQUEST_PARAMS] = {
     [ADMIN_REQUEST_SECONDS] = "seconds",
     [ADMIN_REQUEST_MINUTES] = "minutes",
     [ADMIN_REQUEST_NODES] = "nodes",
+    [ADMIN_REQUEST_STATUS] = "status",
+    [ADMIN_REQUEST_UNMATCHED] = "unmatched",
+    [ADMIN_REQUEST_CONNECT] = "connect",
 };
 
 /* Rejects NUL because it separates the parts of store keys. */

@@ -43,6 +43,7 @@ struct admin {
     const char *events_end_reason; /* why event streams are ended; NULL: they are not */
     uint32_t stats_waiting;        /* delayed responses of admin_stats.c */
     uint32_t node_calls;           /* requests that wait for other nodes */
+    uint32_t probes;               /* connection tests in progress */
 };
 
 /* Query parameters. */
@@ -71,6 +72,9 @@ enum admin_request_param {
     ADMIN_REQUEST_SECONDS,
     ADMIN_REQUEST_MINUTES,
     ADMIN_REQUEST_NODES,
+    ADMIN_REQUEST_STATUS,
+    ADMIN_REQUEST_UNMATCHED,
+    ADMIN_REQUEST_CONNECT,
     ADMIN_REQUEST_PARAMS,
 };
 
@@ -79,6 +83,7 @@ struct admin_list;
 struct admin_metrics;
 
 struct admin_stats;
+struct endpoint_probe;
 struct admin_login;
 struct admin_workbench;
 struct admin_request;
@@ -134,14 +139,16 @@ struct admin_request {
     struct admin_events *events;           /* the event stream, or NULL */
     json_t *patch;                         /* the body of a PATCH, or NULL; owned */
     json_t *warnings;                      /* strings to add to the response, or NULL; owned */
-    unsigned attempts;                     /* attempts to apply the patch */
-    admin_request_fn on_conflict;          /* called instead of responding 412; may be NULL */
-    struct admin_stats *stats;             /* the delayed statistics response, or NULL */
-    struct admin_workbench *workbench;     /* the module check or run, or NULL */
-    struct admin_metrics *metrics;         /* the metrics being sent, or NULL */
-    struct str unsent;                     /* the rest of a console file that is being sent */
-    bool has_lists;      /* the body may hold many resources; set before parsing */
-    size_t parsed_bytes; /* memory of the parsed body (admin_memory.h) */
+    json_t *local_result;         /* of this node, while others are called; owned; may be NULL */
+    struct endpoint_probe *probe; /* the connection test in progress, or NULL */
+    unsigned attempts;            /* attempts to apply the patch */
+    admin_request_fn on_conflict; /* called instead of responding 412; may be NULL */
+    struct admin_stats *stats;    /* the delayed statistics response, or NULL */
+    struct admin_workbench *workbench; /* the module check or run, or NULL */
+    struct admin_metrics *metrics;     /* the metrics being sent, or NULL */
+    struct str unsent;                 /* the rest of a console file that is being sent */
+    bool has_lists;                    /* the body may hold many resources; set before parsing */
+    size_t parsed_bytes;               /* memory of the parsed body (admin_memory.h) */
 };
 
 /* Takes ownership of x. The request frees itself. */

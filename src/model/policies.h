@@ -83,6 +83,9 @@ struct policy_schema {
     void (*check)(struct policies_rules *r, const json_t *section);
     /* Calls fn for the references inside the section's JSON fields. May be NULL. */
     void (*each_reference)(const json_t *section, policies_reference_fn fn, void *user);
+    /* Appends a name, such as "jwt", for each way in which the section keeps anonymous clients out,
+     * and removes those of earlier rows that it bypasses. May be NULL. */
+    void (*add_guards)(const json_t *section, json_t *names);
 };
 
 /* All schemas, ending with NULL. Defined by policies/policy_schemas.c, which is built into this

@@ -16,6 +16,7 @@
 #include "node/node_canaries.h"
 #include "node/node_counts.h"
 #include "node/node_endpoints.h"
+#include "node/node_failures.h"
 #include "node/node_health.h"
 #include "node/node_http_cache.h"
 #include "node/node_logs.h"
@@ -23,8 +24,9 @@
 #include "node/node_rate.h"
 #include "node/node_series.h"
 #include "node/node_slots.h"
+#include "node/node_traces.h"
 
-enum { LAYOUT_VERSION = 11, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
+enum { LAYOUT_VERSION = 12, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
 
 /* Segment header. The tables follow, each aligned to a cache line. */
 struct header {
@@ -56,6 +58,8 @@ struct node_segment {
     struct node_breakers breakers;
     struct node_canaries canaries;
     struct node_logs logs;
+    struct node_failures failures;
+    struct node_traces traces;
     struct node_series series;
     struct node_metrics metrics;
     struct node_endpoints endpoints;
@@ -84,6 +88,8 @@ struct layout {
     size_t breakers;
     size_t canaries;
     size_t logs;
+    size_t failures;
+    size_t traces;
     size_t series;
     size_t metrics;
     size_t endpoints;
@@ -100,7 +106,9 @@ static struct layout layout_of(const struct header *h)
     l.breakers = l.http_cache + align_to_cache_line(node_http_cache_size(h->http_cache_bytes));
     l.canaries = l.breakers + align_to_cache_line(node_breakers_size(h->breakers));
     l.logs = l.canaries + align_to_cache_line(node_canaries_size());
-    l.series = l.logs + align_to_cache_line(node_logs_size(h->workers));
+    l.failures = l.logs + align_to_cache_line(node_logs_size(h->workers));
+    l.traces = l.failures + align_to_cache_line(node_failures_size());
+    l.series = l.traces + align_to_cache_line(node_traces_size());
     l.metrics = l.series + align_to_cache_line(node_series_size(h->series, h->workers));
     l.endpoints = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
     l.size = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
@@ -123,6 +131,8 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_breakers_attach(&s->breakers, p + l.breakers, h->breakers);
     node_canaries_attach(&s->canaries, p + l.canaries);
     node_logs_attach(&s->logs, p + l.logs, h->workers, make);
+    node_failures_attach(&s->failures, p + l.failures);
+    node_traces_attach(&s->traces, p + l.traces);
     node_series_attach(&s->series, p + l.series, h->series, h->workers);
     node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
@@ -276,6 +286,16 @@ struct node_canaries *node_segment_canaries(struct node_segment *s)
 struct node_logs *node_segment_logs(struct node_segment *s)
 {
     return &s->logs;
+}
+
+struct node_failures *node_segment_failures(struct node_segment *s)
+{
+    return &s->failures;
+}
+
+struct node_traces *node_segment_traces(struct node_segment *s)
+{
+    return &s->traces;
 }
 
 struct node_metrics *node_segment_metrics(struct node_segment *s)

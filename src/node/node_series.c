@@ -24,7 +24,9 @@ struct node_series_header {
 struct node_series_slot {
     _Atomic uint64_t counts[NODE_SERIES_COUNTER_COUNT];
     _Atomic uint64_t durations[NODE_HISTOGRAM_BUCKETS];
-    char unused[CACHE_LINE - sizeof(uint64_t)];
+    _Atomic uint64_t recent; /* an enum outcome per response, the newest in the lowest bits */
+    _Atomic int64_t failed_ms;
+    char unused[CACHE_LINE - 3 * sizeof(uint64_t)];
 };
 
 static_assert(sizeof(struct node_series_slot) % CACHE_LINE == 0,
@@ -222,6 +224,54 @@ void node_series_count(struct node_series *s, uint32_t slot, enum node_series_co
     add(&s->slots[slot].counts[counter], 1);
 }
 
+enum outcome { NO_RESPONSE, SUCCESS, CLIENT_ERROR, SERVER_ERROR, OUTCOMES };
+enum { OUTCOME_BITS = 2 };
+#define RECENT_MASK   ((UINT64_C(1) << (OUTCOME_BITS * NODE_SERIES_RECENT)) - 1)
+#define ALL_SUCCESSES (RECENT_MASK / (OUTCOMES - 1))
+
+/* Concurrent responses may overwrite each other, which leaves the proportions as they are. */
+static void push_outcome(struct node_series_slot *to, uint64_t recent, enum outcome outcome)
+{
+    atomic_store_explicit(&to->recent, (recent << OUTCOME_BITS | outcome) & RECENT_MASK,
+                          memory_order_relaxed);
+}
+
+static uint64_t without_old_failures(const struct node_series_slot *from, int64_t now_ms)
+{
+    const uint64_t recent = atomic_load_explicit(&from->recent, memory_order_relaxed);
+    const int64_t failed_ms = atomic_load_explicit(&from->failed_ms, memory_order_relaxed);
+    const uint64_t failures = recent & ~ALL_SUCCESSES;
+    return failed_ms > now_ms - NODE_SERIES_RECENT_MS ? recent
+                                                      : recent & ~(failures | failures >> 1);
+}
+
+/* A healthy route only reads, so workers do not contend for the word. */
+void node_series_add_success(struct node_series *s, uint32_t slot)
+{
+    const uint64_t recent = atomic_load_explicit(&s->slots[slot].recent, memory_order_relaxed);
+    if (recent != ALL_SUCCESSES)
+        push_outcome(&s->slots[slot], recent, SUCCESS);
+}
+
+void node_series_add_failure(struct node_series *s, uint32_t slot, bool is_client_error,
+                             int64_t now_ms)
+{
+    struct node_series_slot *to = &s->slots[slot];
+    const uint64_t recent = without_old_failures(to, now_ms);
+    atomic_store_explicit(&to->failed_ms, now_ms, memory_order_relaxed);
+    push_outcome(to, recent, is_client_error ? CLIENT_ERROR : SERVER_ERROR);
+}
+
+struct node_series_recent node_series_read_recent(const struct node_series *s, uint32_t slot,
+                                                  int64_t now_ms)
+{
+    uint32_t counts[OUTCOMES] = {0};
+    uint64_t recent = without_old_failures(&s->slots[slot], now_ms) & RECENT_MASK;
+    for (; recent != 0; recent >>= OUTCOME_BITS)
+        counts[recent % OUTCOMES]++;
+    return (struct node_series_recent){counts[SUCCESS], counts[CLIENT_ERROR], counts[SERVER_ERROR]};
+}
+
 static uint64_t active_in(const struct node_series *s, uint32_t slot)
 {
     uint64_t n = 0;
@@ -271,6 +321,7 @@ static void free_slot(struct node_series *s, uint32_t slot)
 {
     atomic_store(&s->keys[slot], NODE_BUSY);
     merge_into(s, slot, node_series_parent(s, slot));
+    atomic_store(&s->slots[slot].recent, 0);
     atomic_store(&s->keys[slot], NODE_FREE);
     atomic_fetch_add(&s->header->freed, 1);
 }

@@ -147,6 +147,20 @@ void node_series_add(struct node_series *s, uint32_t slot, const struct node_ser
 /* Increments a single counter, for rare events. */
 void node_series_count(struct node_series *s, uint32_t slot, enum node_series_counter counter);
 
+/* The outcomes of a slot's last NODE_SERIES_RECENT responses. Failures stop counting
+ * NODE_SERIES_RECENT_MS after the last one. now_ms is Unix time. */
+enum { NODE_SERIES_RECENT = 20, NODE_SERIES_RECENT_MS = 15 * 60 * 1000 };
+struct node_series_recent {
+    uint32_t successes;
+    uint32_t client_errors;
+    uint32_t server_errors;
+};
+void node_series_add_success(struct node_series *s, uint32_t slot);
+void node_series_add_failure(struct node_series *s, uint32_t slot, bool is_client_error,
+                             int64_t now_ms);
+struct node_series_recent node_series_read_recent(const struct node_series *s, uint32_t slot,
+                                                  int64_t now_ms);
+
 /* Adds a slot's values to sums. */
 void node_series_read(const struct node_series *s, uint32_t slot, struct node_series_sums *sums);
 

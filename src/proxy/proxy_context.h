@@ -58,10 +58,12 @@ struct proxy {
     struct request_id ids;
     uintptr_t last_namespace; /* address of the previous request's namespace; only for comparing */
     struct proxy_stats stats;
-    const struct policy_table *policies;  /* from the catalog */
-    void *policy_slots[POLICY_TYPES_MAX]; /* by id: policy_type.worker_create */
-    struct fetch_pool *fetch_pool;        /* for identity providers; created on first use */
-    struct node_series *series;           /* per-route statistics; NULL: disabled */
+    const struct policy_table *policies;   /* from the catalog */
+    void *policy_slots[POLICY_TYPES_MAX];  /* by id: policy_type.worker_create */
+    struct fetch_pool *fetch_pool;         /* for identity providers; created on first use */
+    struct node_series *series;            /* per-route statistics; NULL: disabled */
+    const _Atomic uint32_t *active_traces; /* node_traces_active(); never NULL */
+    uint32_t recordings;                   /* requests that are being recorded for them */
     const struct exchange_events
         *upstream_events; /* the callbacks for upstream exchanges (proxy_events.c) */
     const struct script_stream_ops

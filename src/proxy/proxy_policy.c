@@ -105,6 +105,8 @@ static enum proxy_action interrupt(struct proxy_request *r, enum proxy_action ac
     if (action == PROXY_SUSPEND) {
         r->suspended_policies = left;
         r->suspended_step = r->step;
+    } else {
+        r->deciding_policy = (uint8_t)(policy_type_next(&left) + 1);
     }
     return action;
 }
@@ -122,7 +124,7 @@ static enum proxy_action run_phase(struct proxy_request *r, enum policy_hook pha
     return PROXY_NEXT;
 }
 
-enum proxy_action proxy_policy_step(struct proxy_request *r)
+static enum policy_hook phase_of(const struct proxy_request *r)
 {
     static const enum policy_hook phases[PROXY_STEP_COUNT] = {
         [PROXY_ACCESS] = POLICY_ACCESS,
@@ -136,8 +138,28 @@ enum proxy_action proxy_policy_step(struct proxy_request *r)
         [PROXY_BEFORE_UPSTREAM] = POLICY_BEFORE_UPSTREAM,
         [PROXY_UPSTREAM_RESPONSE] = POLICY_UPSTREAM_RESPONSE,
     };
-    const enum policy_hook phase = phases[r->step];
+    return phases[r->step];
+}
+
+enum proxy_action proxy_policy_step(struct proxy_request *r)
+{
+    const enum policy_hook phase = phase_of(r);
     return run_phase(r, phase, resume(r, r->policy->hooks[phase]));
+}
+
+enum proxy_action proxy_policy_observed_step(struct proxy_request *r)
+{
+    const enum policy_hook phase = phase_of(r);
+    for (policy_mask left = resume(r, r->policy->hooks[phase]); left != 0;) {
+        const policy_mask before = left;
+        const struct entry e = next(r, &left);
+        const enum proxy_action action = e.type->phases[phase](r, e.config);
+        if (r->observer != NULL)
+            r->observer->policy(r, e.type, action);
+        if (action != PROXY_NEXT)
+            return interrupt(r, action, before);
+    }
+    return PROXY_NEXT;
 }
 
 enum proxy_action proxy_policy_run(struct proxy_request *r, enum policy_hook phase)
@@ -234,8 +256,22 @@ bool proxy_policy_upstream_error(struct proxy_request *r)
     return false;
 }
 
+static bool observe_response_headers(const struct proxy_request *r, struct http_headers *headers)
+{
+    r->observer->response_headers(r, NULL, headers);
+    for (policy_mask left = r->policy->hooks[POLICY_RESPONSE_HEADERS]; left != 0;) {
+        const struct entry e = next(r, &left);
+        if (!e.type->response_headers(r, e.config, headers))
+            return false;
+        r->observer->response_headers(r, e.type, headers);
+    }
+    return true;
+}
+
 bool proxy_policy_response_headers(const struct proxy_request *r, struct http_headers *headers)
 {
+    if (r->observer != NULL)
+        return observe_response_headers(r, headers);
     for (policy_mask left = r->policy->hooks[POLICY_RESPONSE_HEADERS]; left != 0;) {
         const struct entry e = next(r, &left);
         if (!e.type->response_headers(r, e.config, headers))

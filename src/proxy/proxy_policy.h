@@ -78,6 +78,9 @@ enum proxy_action proxy_policy_before_route(struct proxy_request *r);
  * step. */
 enum proxy_action proxy_policy_step(struct proxy_request *r);
 
+/* The same, and reports each hook to r->observer. */
+enum proxy_action proxy_policy_observed_step(struct proxy_request *r);
+
 /* For a request that failed before routing: sets r->policy if a policy needs_error_headers. */
 void proxy_policy_find(struct proxy_request *r);
 

@@ -159,6 +159,7 @@ struct proxy_attempt {
     uint32_t stale_retries;       /* extra retries after stale keep-alive connections */
     uint32_t goaway_retries;      /* extra retries after a GOAWAY left the request out */
     uint32_t interim_count;       /* 1xx responses forwarded */
+    uint16_t status;              /* of the last response head; 0: none */
     bool started;                 /* at least one attempt was made */
     size_t credit;                /* granted to the upstream and not yet used */
     uint64_t received;            /* response body bytes */
@@ -256,15 +257,27 @@ struct proxy_times {
 
 /* The node_series slots in which the request is counted. */
 struct proxy_series {
-    uint32_t route;   /* the route's; without a route the namespace's, or else the server's */
-    uint32_t service; /* 0: none */
+    uint32_t route;         /* the route's; without a route the namespace's, or else the server's */
+    uint32_t service;       /* 0: none */
+    uint64_t namespace_key; /* the series key of the host's namespace; 0: none */
+};
+
+/* Receives the events within the steps of a request that is being recorded (diagnose/). */
+struct proxy_observer {
+    /* A phase hook has returned. */
+    void (*policy)(struct proxy_request *r, const struct policy_type *type,
+                   enum proxy_action action);
+    /* The response has these headers now: after the hook of type, or without one if it is NULL. */
+    void (*response_headers)(const struct proxy_request *r, const struct policy_type *type,
+                             const struct http_headers *headers);
 };
 
 struct proxy_request {
     struct proxy *proxy;
     struct exchange *down; /* the client's exchange */
     enum proxy_step step;
-    bool running; /* proxy_steps_run() is on the stack */
+    bool running;     /* proxy_steps_run() is on the stack */
+    bool is_observed; /* a trace session may want it: see diagnose/request_trace.h */
     bool timer_fired;
     bool released;                    /* all resources outside the arena are released */
     struct proxy_limit_state *limits; /* in the arena; NULL: none */
@@ -283,6 +296,7 @@ struct proxy_request {
     struct str query;
     bool has_query;
     uint8_t backend;           /* position in the route's backends, from 1; 0: none */
+    uint8_t deciding_policy;   /* id + 1 of the policy that responded or failed it; 0: none */
     uint16_t added_prefix_len; /* bytes of upstream_path that replace stripped_prefix */
 
     struct catalog_namespace *ns; /* valid only until MATCH returns */
@@ -324,7 +338,8 @@ struct proxy_request {
     bool truncated;                      /* the gateway aborted a response that it had begun */
     struct proxy_times times;
     struct proxy_series series;
-    struct proxy_trace *trace; /* NULL: not traced */
+    struct proxy_trace *trace;       /* NULL: not traced */
+    struct proxy_observer *observer; /* NULL: not being recorded */
 };
 
 /* Set and clear the step timer. When it expires, timer_fired is set and the current step runs. */

@@ -327,6 +327,8 @@ struct script_exchange {
 
     const struct script_stream_ops *stream_ops; /* NULL: bodies cannot be streamed */
     void *stream_user;
+    /* For traces: a chain leaves that module for another. It gets stream_user. May be NULL. */
+    void (*module_done)(void *user, struct str module);
     /* A module streams the response body: that of its own response if response_sent, else a
      * replacement for the upstream body. script_run_pull() requests the data. */
     bool streams_body;

@@ -14,6 +14,11 @@
 #include "admin/auth/admin_authn.h"
 #include "admin/auth/admin_csrf.h"
 #include "admin/auth/admin_sessions.h"
+#include "admin/diagnose/admin_certificates.h"
+#include "admin/diagnose/admin_failures.h"
+#include "admin/diagnose/admin_findings.h"
+#include "admin/diagnose/admin_route_status.h"
+#include "admin/diagnose/admin_traces.h"
 #include "admin/ops/admin_cache.h"
 #include "admin/ops/admin_cluster.h"
 #include "admin/ops/admin_console.h"
@@ -129,6 +134,10 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/history", {.get = admin_history_list, .checks_access = true}},
     {"/api/v1/rollback", {.post = admin_history_rollback, .authorize = admin_authz_any_caller}},
     {"/api/v1/logs", {.get = admin_logs_list, .by_namespace = true}},
+    {"/api/v1/failures", {.get = admin_failures_list, .checks_access = true}},
+    {"/api/v1/attention", {.get = admin_findings_attention, .checks_access = true}},
+    {"/api/v1/doctor", {.get = admin_findings_doctor, .checks_access = true}},
+    {"/api/v1/certificates", {.get = admin_certificates_list, .checks_access = true}},
     {"/api/v1/events", {.get = admin_events_open, .by_namespace = true}},
     {"/api/v1/credential",
      {.post = admin_credential_create, .authorize = admin_authz_any_editor, .idempotent = true}},
@@ -293,6 +302,22 @@ static const struct {
      MODEL_SERVICE,
      {.get = admin_health_list, .checks_access = true},
      {.get = admin_health_get, .checks_access = true}},
+    {"/api/v1/route-status",
+     MODEL_ROUTE,
+     {.get = admin_route_status_list, .checks_access = true},
+     {.get = admin_route_status_get, .checks_access = true}},
+    {"/api/v1/traces",
+     MODEL_ROUTE,
+     {.get = admin_traces_list,
+      .post = admin_traces_start,
+      .authorize = admin_traces_authorize,
+      .checks_access = true,
+      .changes_nothing = true},
+     {.get = admin_traces_get,
+      .delete = admin_traces_stop,
+      .authorize = admin_traces_authorize,
+      .checks_access = true,
+      .changes_nothing = true}},
     {"/api/v1/schedules",
      MODEL_MODULE,
      {.get = admin_schedules_list, .checks_access = true},

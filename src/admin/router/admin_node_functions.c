@@ -1,5 +1,9 @@
 #include "admin/router/admin_node_functions.h"
 
+#include "admin/diagnose/admin_failures.h"
+#include "admin/diagnose/route_health.h"
+#include "admin/diagnose/trace_sessions.h"
+#include "admin/diagnose/traffic_checks.h"
 #include "admin/ops/admin_cache.h"
 #include "admin/ops/admin_encryption.h"
 #include "admin/status/admin_node_logs.h"
@@ -11,8 +15,13 @@ static const struct {
     admin_node_call_fn fn;
 } FUNCTIONS[] = {
     {"encryption", admin_encryption_describe},
+    {"failures", admin_failures_find},
+    {"findings", traffic_checks_run},
     {"logs", admin_node_logs_find},
     {"purge", admin_cache_purge},
+    {"route-health", route_health_find},
+    {"trace-read", trace_sessions_read},
+    {"trace-start", trace_sessions_start},
 };
 
 admin_node_call_fn admin_node_functions_find(struct str name)

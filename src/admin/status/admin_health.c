@@ -6,10 +6,12 @@
 #include "admin/admin_response.h"
 #include "admin/resources/admin_stored.h"
 #include "base/now.h"
+#include "base/time_units.h"
 #include "codec/json/json.h"
 #include "model/service_upstream.h"
 #include "node/node_counts.h"
 #include "node/node_endpoints.h"
+#include "node/node_failures.h"
 #include "node/node_health.h"
 #include "node/node_segment.h"
 #include "node/node_upstream.h"
@@ -38,6 +40,28 @@ static void add_rank(json_t *out, const struct endpoint_set *set, size_t i, uint
         (void)json_object_set_new(out, "slowStart", json_integer(share * 100 / SLOW_START_FULL));
 }
 
+/* An error is current until a request or a check succeeds. With maxFails 0, successful requests
+ * leave no record, so it is current for a minute. */
+static void add_last_error(json_t *out, struct node_segment *node, uint64_t key,
+                           const struct model_service *s, const struct node_health_info *info)
+{
+    char text[NODE_FAILURES_TEXT_MAX];
+    char time[NOW_RFC3339_SIZE];
+    struct node_failures_entry e;
+    if (!node_failures_newest(node_segment_failures(node), key, false, text, &e))
+        return;
+    const int64_t age_ms = now_wall_ms() - e.time_ms;
+    const bool is_unhealed = s->max_fails > 0
+                                 ? info->fails > 0 && age_ms < NODE_SERIES_RECENT_MS
+                                 : info->probe != NODE_HEALTH_UP && age_ms < MS_PER_MINUTE;
+    now_rfc3339(e.time_ms, time);
+    (void)json_object_set_new(out, "lastError",
+                              json_pack("{s:s, s:o, s:o, s:b}", "time", time, "reason",
+                                        json_text_string(e.reason), "source",
+                                        json_text_string(e.source), "current",
+                                        (int)(info->probe == NODE_HEALTH_DOWN || is_unhealed)));
+}
+
 static json_t *describe_url(struct node_segment *node, const struct model_service *s,
                             const struct endpoint_set *set, size_t i)
 {
@@ -53,6 +77,7 @@ static json_t *describe_url(struct node_segment *node, const struct model_servic
                             states[info.probe], "ejected",
                             (int)(info.ejected_until_ns != 0 && s->max_fails > 0), "fails",
                             (json_int_t)info.fails, "active", active);
+    add_last_error(out, node, key, s, &info);
     add_rank(out, set, i,
              slow_start_share(info.started_ns, now_mono_ns(), (uint64_t)s->upstream.slow_start_ns));
     return out;
@@ -79,9 +104,8 @@ static json_t *describe_discovery(const struct node_segment *node, const struct 
                      r->changed_ms != 0 ? changed : NULL, "error", error);
 }
 
-static json_t *describe(const struct admin_request *rq, const struct model_service *s)
+json_t *admin_health_describe(struct node_segment *node, const struct model_service *s)
 {
-    struct node_segment *node = rq->admin->options.node;
     struct node_endpoints_record record;
     json_t *urls = json_array();
     json_t *discovery =
@@ -112,7 +136,8 @@ static bool on_service(void *user, struct str key, struct str value)
         return true;
     struct model_resource *r = admin_lookup_decode(MODEL_SERVICE, value);
     if (r != NULL)
-        (void)json_array_append_new(l->services, describe(l->rq, &r->service));
+        (void)json_array_append_new(l->services,
+                                    admin_health_describe(l->rq->admin->options.node, &r->service));
     model_destroy(r);
     return true;
 }
@@ -155,7 +180,7 @@ void admin_health_get(struct admin_request *rq)
     struct model_resource *r = found ? admin_lookup_decode(MODEL_SERVICE, value) : NULL;
     store_read_end(read);
     if (r != NULL)
-        admin_response_data(rq, 200, describe(rq, &r->service));
+        admin_response_data(rq, 200, admin_health_describe(rq->admin->options.node, &r->service));
     else if (found)
         admin_stored_reply_unreadable(rq, &ref);
     else

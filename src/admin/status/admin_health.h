@@ -2,7 +2,14 @@
 #ifndef ADMIN_STATUS_ADMIN_HEALTH_H
 #define ADMIN_STATUS_ADMIN_HEALTH_H
 
+#include <jansson.h>
+
 struct admin_request;
+struct model_service;
+struct node_segment;
+
+/* Returns a new {"name", "namespace", "urls", "discovery"}. */
+json_t *admin_health_describe(struct node_segment *node, const struct model_service *s);
 
 void admin_health_get(struct admin_request *rq);
 

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "admin/status/admin_stats_row.h"
 #include "base/container.h"
 #include "base/hmap.h"
 #include "base/mem.h"
@@ -13,7 +14,10 @@
 #include "io/timeout.h"
 #include "node/node_segment.h"
 
+enum { CLASSES = NODE_SERIES_ABORTED - NODE_SERIES_1XX + 1 };
+
 struct minute {
+    uint32_t responses[CLASSES];
     uint32_t requests;
     uint32_t errors;
     float mean_ms;
@@ -28,6 +32,7 @@ struct entry {
     uint64_t key;
     int64_t used_ms; /* 0: not used since sampling began */
     uint32_t durations[NODE_HISTOGRAM_BUCKETS];
+    uint32_t responses[CLASSES];
     uint32_t errors;
     uint64_t duration_ns;
     uint32_t samples; /* the number of the last sample that included it */
@@ -69,6 +74,8 @@ static struct minute delta(const struct entry *o, const struct node_series_sums 
     const uint64_t ns = sums->counts[NODE_SERIES_DURATION_NS] - o->duration_ns;
     struct minute m = {.requests = (uint32_t)requests,
                        .errors = (uint32_t)sums->counts[NODE_SERIES_ERRORS] - o->errors};
+    for (size_t i = 0; i < CLASSES; i++)
+        m.responses[i] = (uint32_t)sums->counts[NODE_SERIES_1XX + i] - o->responses[i];
     if (requests > 0) {
         m.mean_ms = (float)((double)ns / NS_PER_MS / (double)requests);
         m.p50_ms = (float)(node_histogram_quantile(durations, 0.5) * MS_PER_S);
@@ -81,6 +88,8 @@ static void save_baseline(struct entry *o, const struct node_series_sums *sums)
 {
     for (size_t i = 0; i < NODE_HISTOGRAM_BUCKETS; i++)
         o->durations[i] = (uint32_t)sums->durations[i];
+    for (size_t i = 0; i < CLASSES; i++)
+        o->responses[i] = (uint32_t)sums->counts[NODE_SERIES_1XX + i];
     o->errors = (uint32_t)sums->counts[NODE_SERIES_ERRORS];
     o->duration_ns = sums->counts[NODE_SERIES_DURATION_NS];
 }
@@ -207,15 +216,21 @@ static void add(struct minute *to, const struct minute *m)
     to->p99_ms = m->p99_ms > to->p99_ms ? m->p99_ms : to->p99_ms;
     to->requests += m->requests;
     to->errors += m->errors;
+    for (size_t i = 0; i < CLASSES; i++)
+        to->responses[i] += m->responses[i];
 }
 
 static json_t *encode_minute(const struct minute *m, int64_t ms)
 {
     char time[NOW_RFC3339_SIZE];
+    uint64_t counts[NODE_SERIES_COUNTER_COUNT] = {0};
+    for (size_t i = 0; i < CLASSES; i++)
+        counts[NODE_SERIES_1XX + i] = m->responses[i];
     now_rfc3339(ms, time);
-    return json_pack("{s:s, s:I, s:I, s:{s:f, s:f, s:f}}", "time", time, "requests",
-                     (json_int_t)m->requests, "errors", (json_int_t)m->errors, "latencyMs", "mean",
-                     (double)m->mean_ms, "p50", (double)m->p50_ms, "p99", (double)m->p99_ms);
+    return json_pack("{s:s, s:I, s:I, s:o, s:{s:f, s:f, s:f}}", "time", time, "requests",
+                     (json_int_t)m->requests, "errors", (json_int_t)m->errors, "responses",
+                     admin_stats_row_responses(counts), "latencyMs", "mean", (double)m->mean_ms,
+                     "p50", (double)m->p50_ms, "p99", (double)m->p99_ms);
 }
 
 json_t *admin_stats_history_minutes(const struct admin_stats_history *p,

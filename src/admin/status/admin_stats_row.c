@@ -73,7 +73,7 @@ static json_t *number(uint64_t n)
     return json_integer((json_int_t)n);
 }
 
-static json_t *responses(const uint64_t *counts)
+json_t *admin_stats_row_responses(const uint64_t *counts)
 {
     static const char *const names[] = {"1xx", "2xx", "3xx", "4xx", "5xx", "aborted"};
     static_assert(NODE_SERIES_ABORTED == NODE_SERIES_1XX + ARRAY_LEN(names) - 1, "in order");
@@ -129,7 +129,7 @@ json_t *admin_stats_row(const struct named_series *s, const struct named_series_
         return o;
     }
     (void)json_object_set_new(o, "active", number(sums->active));
-    (void)json_object_set_new(o, "responses", responses(sums->counts));
+    (void)json_object_set_new(o, "responses", admin_stats_row_responses(sums->counts));
     (void)json_object_set_new(o, "upstreamMs",
                               json_real(ms(sums->counts[NODE_SERIES_UPSTREAM_NS])));
     (void)json_object_set_new(o, "modulesMs", json_real(ms(sums->counts[NODE_SERIES_MODULES_NS])));

@@ -18,4 +18,7 @@ admin_stats_value_fn admin_stats_row_value(struct str sort);
 /* All sort keys, for messages: "name, requests, errors, ...". */
 extern const char admin_stats_row_sorts[];
 
+/* Returns a new object of the status classes in node_series_sums.counts. */
+json_t *admin_stats_row_responses(const uint64_t *counts);
+
 #endif

@@ -2,6 +2,7 @@
 
 #include <jansson.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <time.h>
 
@@ -9,6 +10,7 @@
 #include "base/time_units.h"
 #include "codec/hex.h"
 #include "codec/json/json.h"
+#include "codec/x509/certificate_pem.h"
 
 enum { BYTES_MAX = 64 }; /* of a hash or serial number */
 
@@ -80,4 +82,21 @@ bool certificate_json_write(struct buf *out, struct str der)
     json_decref(all);
     X509_free(x);
     return ok;
+}
+
+json_t *certificate_json_of_chain(struct str chain)
+{
+    BIO *from = certificate_pem_open(chain);
+    X509 *x = PEM_read_bio_X509_AUX(from, NULL, NULL, NULL);
+    json_t *summary = NULL;
+    if (x != NULL) {
+        summary = json_pack(
+            "{s:o, s:o, s:o, s:o}", "subject", format_name(X509_get_subject_name(x)), "issuer",
+            format_name(X509_get_issuer_name(x)), "notBefore", format_time(X509_get0_notBefore(x)),
+            "notAfter", format_time(X509_get0_notAfter(x)));
+    }
+    X509_free(x);
+    (void)BIO_free(from);
+    ERR_clear_error();
+    return summary;
 }

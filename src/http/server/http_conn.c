@@ -204,6 +204,7 @@ static void report_failed_handshake(struct http_conn *c, enum tls_failures_reaso
 {
     c->shared->stats->handshakes_failed++;
     c->shared->stats->handshake_failures[reason]++;
+    tls_failures_notify(&options_of(c)->handshakes, c->wire.tls, reason, c->peer.address);
     tls_failures_log(&c->shared->tls_failures, c->wire.tls, reason, c->peer.address,
                      loop_now_ms(c->shared->loop));
 }

@@ -51,6 +51,7 @@ struct http_server_options {
     size_t http2_window_memory; /* budget of all streams for windows above the base size */
     bool allow_h2c;             /* accept plaintext HTTP/2 with prior knowledge */
     struct tls_context *tls;    /* for http_server_accept_tls(); borrowed; NULL without TLS */
+    struct tls_failures_observer handshakes;
 };
 
 /* Called for each request. The callee becomes the owner of x: it must set x->events and x->user

@@ -140,6 +140,7 @@ static void fail_handshake(struct tcp_server_conn *c, enum tls_failures_reason r
 {
     struct tcp_server *s = c->server;
     s->stats.handshake_failures[reason]++;
+    tls_failures_notify(&s->options->handshakes, wire_of(c)->tls, reason, c->peer.address);
     tls_failures_log(&s->tls_failures, wire_of(c)->tls, reason, c->peer.address,
                      loop_now_ms(s->relays.loop));
     tcp_server_close(c, "the TLS handshake failed");

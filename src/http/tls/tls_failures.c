@@ -81,3 +81,19 @@ void tls_failures_log(struct tls_failures *f, const struct tls *t, enum tls_fail
               detail_of(t, reason), names[reason],
               sni != NULL && utf8_is_ascii(str_of(sni)) ? sni : "none", skipped);
 }
+
+void tls_failures_notify(const struct tls_failures_observer *o, const struct tls *t,
+                         enum tls_failures_reason reason, const char *address)
+{
+    if (o->on_failure == NULL || t->first == '\0')
+        return;
+    const struct str sni = str_of(tls_server_name(t));
+    const struct tls_failures_report report = {
+        .reason = reason,
+        .detail = detail_of(t, reason),
+        .server_name = utf8_is_ascii(sni) ? sni : STR(""),
+        .address = address,
+        .port = t->port,
+    };
+    o->on_failure(o->user, &report);
+}

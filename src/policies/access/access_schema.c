@@ -27,8 +27,21 @@ static void check_access(struct policies_rules *r, const json_t *access)
         policies_rules_reject(r, "access", "needs allow or deny");
 }
 
+/* A deny list, or a range of all addresses, leaves the route open. */
+static void add_guards(const json_t *access, json_t *names)
+{
+    const json_t *allow = json_object_get(access, "allow");
+    for (size_t i = 0; i < json_array_size(allow); i++) {
+        if (str_ends(str_of(json_string_value(json_array_get(allow, i))), STR("/0")))
+            return;
+    }
+    if (json_array_size(allow) > 0)
+        (void)json_array_append_new(names, json_string("ip"));
+}
+
 const struct policy_schema access_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
     .check = check_access,
+    .add_guards = add_guards,
 };

@@ -478,8 +478,24 @@ static void check_auth(struct policies_rules *r, const json_t *auth)
     check_forward(r, auth);
 }
 
+static void add_guards(const json_t *auth, json_t *names)
+{
+    static const char *const methods[][2] = {{"key", "key"},
+                                             {"basic", "basic"},
+                                             {"jwt", "jwt"},
+                                             {"forward", "forward"},
+                                             {"login", "oidc"}};
+    if (json_is_true(json_object_get(auth, "optional")))
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
+        if (json_object_get(auth, methods[i][0]) != NULL)
+            (void)json_array_append_new(names, json_string(methods[i][1]));
+    }
+}
+
 const struct policy_schema auth_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
     .check = check_auth,
+    .add_guards = add_guards,
 };

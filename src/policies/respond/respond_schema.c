@@ -58,8 +58,21 @@ static void check_respond(struct policies_rules *r, const json_t *respond)
         policies_rules_reject(r, "respond.contentType", "has no effect without json or text");
 }
 
+/* An early response precedes authentication, so only the IP filter still applies. */
+static void add_guards(const json_t *respond, json_t *names)
+{
+    if (json_is_true(json_object_get(respond, "afterValidation")) ||
+        json_object_get(respond, "unless") != NULL)
+        return;
+    for (size_t i = json_array_size(names); i-- > 0;) {
+        if (!str_eq(str_of(json_string_value(json_array_get(names, i))), STR("ip")))
+            (void)json_array_remove(names, i);
+    }
+}
+
 const struct policy_schema respond_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
     .check = check_respond,
+    .add_guards = add_guards,
 };

@@ -79,6 +79,7 @@ enum proxy_action proxy_match_namespace(struct proxy_request *r)
     if (r->ns == NULL)
         return proxy_error_reject(r, PROXY_CODE_NO_NAMESPACE, "no namespace serves this host",
                                   no_detail);
+    r->series.namespace_key = r->ns->series.key;
     if ((uintptr_t)r->ns->original != r->proxy->last_namespace) {
         r->proxy->last_namespace = (uintptr_t)r->ns->original;
         script_vm_note_contention(catalog_vm(r->proxy->catalog));

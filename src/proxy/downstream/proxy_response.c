@@ -184,6 +184,8 @@ enum proxy_action proxy_response_send_local(struct proxy_request *r, uint16_t st
         .headers = *headers,
     };
     r->response.status = status;
+    if (r->observer != NULL)
+        r->observer->response_headers(r, NULL, headers);
     if (headers->n == 0 || !typed) {
         exchange_respond(x, status, NULL, type, body);
     } else if (!x->reset_done) {

@@ -12,6 +12,7 @@
 #include "model/service_upstream.h"
 #include "node/node_counts.h"
 #include "node/node_segment.h"
+#include "node/node_upstream.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/failure_attribution.h"
 #include "proxy/forward/proxy_pin.h"
@@ -400,6 +401,12 @@ static void report(struct proxy_request *r, bool ok, const char *why)
     }
 }
 
+static void add_error(const struct proxy_request *r, const char *why, const char *detail)
+{
+    node_upstream_add_error(r->proxy->options.node,
+                            r->service->health[r->attempt.balancer.index].key, false, why, detail);
+}
+
 void proxy_balancer_on_response(struct proxy_request *r)
 {
     struct proxy_balancer_state *c = &r->attempt.balancer;
@@ -410,8 +417,10 @@ void proxy_balancer_on_response(struct proxy_request *r)
     if (model_ints_has(&s->model->fail_statuses, status)) {
         char why[16];
         (void)snprintf(why, sizeof(why), "status %u", (unsigned)status);
-        if (failure_attribution_status_counts(r))
+        if (failure_attribution_status_counts(r)) {
+            add_error(r, why, NULL);
             report(r, false, why);
+        }
     } else if (node_health_is_tracked(node_segment_health(r->proxy->options.node),
                                       &s->health[c->index])) {
         report(r, true, NULL);
@@ -422,9 +431,18 @@ void proxy_balancer_on_failure(struct proxy_request *r)
 {
     const struct proxy_attempt *a = &r->attempt;
     const struct catalog_service *s = r->service;
-    if (!a->balancer.selected || s->health == NULL || s->health_policy.max_fails == 0)
+    if (!a->balancer.selected || s->health == NULL)
         return;
-    if (failure_attribution_is_failure(r))
+    const bool is_failure = failure_attribution_is_failure(r);
+    if (is_failure) {
+        add_error(r,
+                  a->timed_out ? "timed out waiting for the response"
+                               : exchange_reset_text(a->reset.code),
+                  a->reset.detail);
+    }
+    if (s->health_policy.max_fails == 0)
+        return;
+    if (is_failure)
         report(r, false, exchange_reset_text(a->reset.code));
     else
         release_probe(r);

@@ -7,6 +7,8 @@
 #include "http/fetch/fetch.h"
 #include "node/node_segment.h"
 #include "node/node_series.h"
+#include "node/node_traces.h"
+#include "proxy/diagnose/request_failure.h"
 #include "proxy/downstream/proxy_access.h"
 #include "proxy/modules/module_stream.h"
 #include "proxy/modules/module_subrequest.h"
@@ -47,6 +49,9 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
         add(&p->tag_headers, STR("X-DGate-Tags"), str_of(options->tags[i]));
     struct node_series *series = options->node != NULL ? node_segment_series(options->node) : NULL;
     p->series = series != NULL && node_series_enabled(series) ? series : NULL;
+    static const _Atomic uint32_t no_traces;
+    p->active_traces =
+        options->node != NULL ? node_traces_active(node_segment_traces(options->node)) : &no_traces;
     proxy_access_init(&p->access, options);
     proxy_timer_init(&p->timers, loop, proxy_events_on_timer);
     proxy_lease_init(&p->leases, loop, catalog);
@@ -80,6 +85,11 @@ void proxy_destroy(struct proxy *p)
 void proxy_handle(void *user, struct exchange *x)
 {
     proxy_events_start(user, x);
+}
+
+void proxy_handshake_failed(struct proxy *p, const struct tls_failures_report *report)
+{
+    request_failure_record_handshake(p, report);
 }
 
 void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)

@@ -12,6 +12,7 @@ struct catalog;
 struct http_client;
 struct loop;
 struct proxy;
+struct tls_failures_report;
 
 /* Copies options and borrows everything else. Never returns NULL. */
 struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct http_client *client,
@@ -23,6 +24,9 @@ void proxy_destroy(struct proxy *p);
 
 /* An http_server_fn: user is the struct proxy. */
 void proxy_handle(void *user, struct exchange *x);
+
+/* Adds a client's failed TLS handshake to the last failures. */
+void proxy_handshake_failed(struct proxy *p, const struct tls_failures_report *report);
 
 void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret);
 

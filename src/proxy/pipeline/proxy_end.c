@@ -9,6 +9,7 @@
 #include "catalog/catalog_service.h"
 #include "policy/policy.h"
 #include "proxy/client_ip.h"
+#include "proxy/diagnose/request_outcome.h"
 #include "proxy/downstream/proxy_limits.h"
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
@@ -27,6 +28,7 @@ static void release(struct proxy_request *r)
     r->released = true;
     r->times.duration_ns = proxy_request_now(r) - r->times.begin_ns;
     proxy_access_log_end(r);
+    request_outcome_report(r);
     loop_unschedule(&r->wake);
     proxy_timer_release(&r->proxy->timers, r->timer);
     r->timer = NULL;

@@ -4,6 +4,7 @@
 
 #include "base/container.h"
 #include "base/log.h"
+#include "proxy/diagnose/request_trace.h"
 #include "proxy/downstream/proxy_limits.h"
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
@@ -109,6 +110,7 @@ static void on_head(struct exchange *up, const struct http_head *head)
 {
     struct proxy_request *r = up->user;
     r->attempt.head = head;
+    r->attempt.status = head->status;
     r->times.head_ns = proxy_request_now(r) - r->times.attempt_ns;
     r->times.upstream_ns += r->times.head_ns;
     proxy_trace_attempt_end(r, head->status);
@@ -290,6 +292,7 @@ struct proxy_request *proxy_events_create_request(struct proxy *p, struct exchan
     proxy_access_log_begin(r);
     choose_id(r);
     proxy_trace_begin(r);
+    request_trace_begin(r);
     proxy_upload_init(r);
     return r;
 }

@@ -6,6 +6,7 @@
 #include "catalog/catalog.h"
 #include "catalog/catalog_route.h"
 #include "proxy/client_ip.h"
+#include "proxy/diagnose/request_trace.h"
 #include "proxy/downstream/proxy_access.h"
 #include "proxy/downstream/proxy_limits.h"
 #include "proxy/downstream/proxy_match.h"
@@ -48,6 +49,53 @@ static enum proxy_action run_steps(struct proxy_request *r)
     abort();
 }
 
+/* --- observed requests --- */
+
+#define X(name, function, needed)                                                                  \
+    static bool needs_##name(const struct proxy_request *r)                                        \
+    {                                                                                              \
+        (void)r;                                                                                   \
+        return needed;                                                                             \
+    }
+PROXY_STEPS(X)
+#undef X
+
+static const struct {
+    enum proxy_action (*run)(struct proxy_request *r);
+    bool (*is_needed)(const struct proxy_request *r);
+} steps[] = {
+#define X(name, function, needed) {function, needs_##name},
+    PROXY_STEPS(X)
+#undef X
+};
+
+/* Like run_steps(), but runs one step, and reports it. */
+static enum proxy_action run_observed_step(struct proxy_request *r)
+{
+    enum proxy_step step = r->step;
+    request_trace_before(r);
+    const bool has_hooks = r->observer != NULL && steps[step].run == proxy_policy_step;
+    const enum proxy_action action = has_hooks ? proxy_policy_observed_step(r) : steps[step].run(r);
+    request_trace_after(r, step, action);
+    if (action != PROXY_NEXT)
+        return action;
+    do {
+        step++;
+        assert(step < PROXY_STEP_COUNT);
+    } while (!steps[step].is_needed(r));
+    return proxy_request_jump(r, step);
+}
+
+/* Returns true if the request is no longer observed, and has more steps to run. */
+__attribute__((noinline, cold)) static bool run_observed(struct proxy_request *r)
+{
+    while (r->is_observed) {
+        if (run_observed_step(r) == PROXY_SUSPEND)
+            return false;
+    }
+    return true;
+}
+
 static void check(const struct proxy_request *r)
 {
     assert(r->down->user == r && !r->down->done);
@@ -60,8 +108,10 @@ void proxy_steps_run(struct proxy_request *r)
         return;
     check(r);
     r->running = true;
-    while (run_steps(r) != PROXY_SUSPEND)
-        ;
+    if (!r->is_observed || run_observed(r)) {
+        while (run_steps(r) != PROXY_SUSPEND)
+            ;
+    }
     r->running = false;
     check(r);
 }

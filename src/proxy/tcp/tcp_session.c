@@ -10,6 +10,7 @@
 #include "catalog/catalog_service.h"
 #include "http/client/raw_connect.h"
 #include "http/tcp/tcp_server.h"
+#include "proxy/diagnose/request_outcome.h"
 #include "proxy/downstream/proxy_limits.h"
 #include "proxy/forward/proxy_balancer.h"
 #include "proxy/observe/proxy_access_log.h"
@@ -84,6 +85,7 @@ static void record(struct tcp_session *s, const char *error)
         r->abort_reason = NULL;
     if (r->route != NULL && !s->is_admitted)
         tcp_session_enter_series(s);
+    request_outcome_report(r);
     proxy_series_end(r);
     if (!s->is_relayed)
         proxy_request_count(r,

@@ -180,6 +180,10 @@ static JSValueRef enter(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     if (r == NULL || !(index >= 0 && index < (double)r->program->module_count))
         return JSValueMakeUndefined(ctx);
     script_timing_next(r);
+    if (r->calling && !r->ended && r->function < SCRIPT_FUNCTION_COUNT &&
+        r->x->module_done != NULL && r->module != &r->program->modules[(size_t)index]) {
+        r->x->module_done(r->x->stream_user, script_module_name(r->module));
+    }
     r->module = &r->program->modules[(size_t)index];
     vm_entry_enter(r->vm->entry, r->module);
     return JSValueMakeUndefined(ctx);

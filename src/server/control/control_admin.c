@@ -21,6 +21,7 @@
 #include "server/control/control_listeners.h"
 #include "server/control/job_runner.h"
 #include "server/control/jobs.h"
+#include "server/jobs/cert_expiry.h"
 #include "server/jobs/listener_ports.h"
 #include "server/jobs/schedule_state.h"
 #include "server/jobs/scheduler.h"
@@ -95,6 +96,12 @@ static json_t *listener_status(void *user)
     return listener_ports_status(job_runner_find(c->jobs, &listener_ports_job));
 }
 
+static json_t *expiring_certificates(void *user)
+{
+    const struct control *c = user;
+    return cert_expiry_due(job_runner_find(c->jobs, &cert_expiry_job));
+}
+
 static void open_admin_api(struct control *c)
 {
     const struct config *config = c->launch->config;
@@ -128,12 +135,17 @@ static void open_admin_api(struct control *c)
         .config_schema = config_schema_for_server,
         .proxy_port = (uint16_t)c->launch->proxy_port,
         .proxy_tls_port = (uint16_t)c->launch->tls_port,
+        .has_proxy_tls = config->proxy.tls.enabled,
         .policies = &policy_table,
         .path_flags = (config->proxy.merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
                       (config->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U),
         .module_config = module_config,
         .module_listeners = module_listeners,
         .listener_status = listener_status,
+        .proxy_cert = config->proxy.tls.enabled ? config->proxy.tls.cert : NULL,
+        .admin_cert = config->admin.tls.enabled ? config->admin.tls.cert : NULL,
+        .expiring_certificates = expiring_certificates,
+        .client = c->client,
         .node = c->node,
         .journal = c->journal,
         .event_streams = (uint32_t)config->limits.event_streams,

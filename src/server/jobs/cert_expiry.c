@@ -44,6 +44,7 @@ struct expiry {
     char *name; /* "proxy.tls", "domain default/shop", "service default/stock" */
     int64_t ends_ms;
     int64_t warn_from_ms; /* log warnings from this time on */
+    size_t ns_len;        /* of the namespace in name */
 };
 
 struct expiry_list {
@@ -81,7 +82,7 @@ static void add(struct cert_expiry *x, const char *name, struct str cert)
     int64_t ends_ms = 0;
     if (certificate_read_expiry(cert, &ends_ms))
         vec_push(&x->found, ((struct expiry){mem_strdup(name), ends_ms,
-                                             ends_ms - (int64_t)WARN_DAYS * MS_PER_DAY}));
+                                             ends_ms - (int64_t)WARN_DAYS * MS_PER_DAY, 0}));
 }
 
 /* An ACME certificate is renewed when a third of its lifetime is left, so warn only at a sixth. */
@@ -92,9 +93,9 @@ static void add_acme(struct cert_expiry *x, const char *name, struct str key)
     json_t *c = system_entries_get(x->snapshot, SYSTEM_ENTRIES_CERTIFICATE, key, NULL);
     if (certificate_request_renewal_info(json_text_str(json_object_get(c, "cert")), &facts)) {
         vec_push(&x->found,
-                 ((struct expiry){mem_strdup(name), facts.not_after_ms,
-                                  facts.not_after_ms -
-                                      (facts.not_after_ms - facts.not_before_ms) / SIXTH}));
+                 ((struct expiry){
+                     mem_strdup(name), facts.not_after_ms,
+                     facts.not_after_ms - (facts.not_after_ms - facts.not_before_ms) / SIXTH, 0}));
     }
     json_decref(c);
 }
@@ -141,6 +142,7 @@ static bool on_resource(void *user, struct str key, struct str value)
     if (model_key_parse(key, &ref)) {
         const char *field = fields_private_key(ref.kind)->certificate;
         const struct str cert = json_text_str(json_object_get(resource, field));
+        const size_t before = x->found.n;
         model_ref_label(&ref, label);
         if (cert.len > 0 && ref.kind == MODEL_LISTENER)
             add(x, label, first_to_expire(cert, json_text_str(json_object_get(resource, "key"))));
@@ -148,6 +150,8 @@ static bool on_resource(void *user, struct str key, struct str value)
             add(x, label, cert);
         else if (json_is_true(json_object_get(resource, "acme")))
             add_acme(x, label, key);
+        if (x->found.n > before)
+            x->found.v[before].ns_len = ref.ns.len;
     }
     json_decref(resource);
     return true;
@@ -334,6 +338,32 @@ bool cert_expiry_write(const struct cert_expiry *x, struct buf *b)
                                      e->ends_ms > 0 ? (uint64_t)e->ends_ms / MS_PER_S : 0);
     }
     return ok;
+}
+
+/* Splits a name into the members of its owner. A namespace's name may contain "/" too. */
+static json_t *encode_due(const struct expiry *e)
+{
+    const struct str label = str_of(e->name);
+    const size_t space = str_index(label, ' ', 0);
+    if (space == label.len)
+        return json_pack("{s:s, s:s, s:I}", "kind", "server", "name", e->name, "endsMs",
+                         (json_int_t)e->ends_ms);
+    const struct str rest = str_skip(label, space + 1);
+    return json_pack("{s:o, s:o, s:o, s:I}", "kind", json_text_string(str_slice(label, 0, space)),
+                     "namespace", json_text_string(str_slice(rest, 0, e->ns_len)), "name",
+                     json_text_string(str_skip(rest, e->ns_len > 0 ? e->ns_len + 1 : 0)), "endsMs",
+                     (json_int_t)e->ends_ms);
+}
+
+json_t *cert_expiry_due(const struct cert_expiry *x)
+{
+    json_t *list = json_array();
+    const int64_t now_ms = now_wall_ms();
+    for (size_t i = 0; x != NULL && i < x->current.n; i++) {
+        if (x->current.v[i].warn_from_ms <= now_ms)
+            (void)json_array_append_new(list, encode_due(&x->current.v[i]));
+    }
+    return list;
 }
 
 json_t *cert_expiry_list(const struct cert_expiry *x)

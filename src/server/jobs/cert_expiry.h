@@ -29,4 +29,7 @@ bool cert_expiry_write(const struct cert_expiry *x, struct buf *b)
 /* Returns the same certificates as a new array of {"name": ..., "expiresAt": ...}. */
 json_t *cert_expiry_list(const struct cert_expiry *x);
 
+/* Returns a new array for admin_options.expiring_certificates. x may be NULL. */
+json_t *cert_expiry_due(const struct cert_expiry *x);
+
 #endif

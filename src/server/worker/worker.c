@@ -310,6 +310,12 @@ static void on_term(void *user, int signum)
         close_sockets(w);
 }
 
+static void on_handshake_failure(void *user, const struct tls_failures_report *report)
+{
+    const struct worker *w = user;
+    proxy_handshake_failed(w->proxy, report);
+}
+
 static void open_http(struct worker *w)
 {
     const struct config_limits *l = &w->launch->config->limits;
@@ -326,6 +332,7 @@ static void open_http(struct worker *w)
         server.gate = conn_limit_for_server(&w->gate);
     w->certs = server_certs_create_for_proxy(w->launch);
     server.tls = w->launch->config->proxy.tls.enabled ? server_certs_context(w->certs) : NULL;
+    server.handshakes = (struct tls_failures_observer){on_handshake_failure, w};
     w->http = http_server_create(w->loop, &server, on_any_request, w);
     w->resolver = http_setup_resolver(w->loop, w->launch->config);
     struct http_client_options client = http_setup_client(l, w->resolver);

@@ -117,6 +117,8 @@ static void record_result(struct target *t, bool ok, const char *why)
 {
     const struct model_service *s = t->service->model;
     t->has_result = true;
+    if (!ok)
+        node_upstream_add_error(t->service->checks->options.node, t->key, true, why, NULL);
     if (t->probe == (ok ? NODE_HEALTH_UP : NODE_HEALTH_DOWN)) {
         t->streak = 0;
         return;

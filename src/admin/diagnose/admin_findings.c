@@ -1,0 +1,194 @@
+/* All nodes run the traffic checks. This node adds those of the cluster, its listeners, the
+ * certificates and the configuration. */
+#include "admin/diagnose/admin_findings.h"
+
+#include "admin/diagnose/admin_certificates.h"
+#include "admin/diagnose/config_checks.h"
+#include "admin/diagnose/endpoint_probe.h"
+#include "admin/diagnose/findings.h"
+#include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/traffic_checks.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "codec/json/json.h"
+#include "store/store.h"
+
+static struct str text_of(const json_t *o, const char *name)
+{
+    return json_text_str(json_object_get(o, name));
+}
+
+/* --- the server --- */
+
+static void check_cluster(const struct admin_options *o, struct findings *f)
+{
+    json_t *status = o->cluster.status != NULL ? o->cluster.status(o->cluster.user) : NULL;
+    const json_t *members = json_object_get(status, "members");
+    struct findings_subject node = {.kind = "cluster", .name = text_of(status, "node_id")};
+    if (text_of(status, "problem").len > 0)
+        (void)findings_add(f, FINDINGS_CLUSTER_PROBLEM, node, "%.*s",
+                           STR_ARG(text_of(status, "problem")));
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        node.name = text_of(member, "id");
+        if (json_is_false(json_object_get(member, "alive"))) {
+            (void)findings_add(f, FINDINGS_NODE_DOWN, node, "node %.*s is down",
+                               STR_ARG(node.name));
+        } else if (text_of(member, "problem").len > 0) {
+            (void)findings_add(f, FINDINGS_CLUSTER_PROBLEM, node, "%.*s",
+                               STR_ARG(text_of(member, "problem")));
+        }
+    }
+    json_decref(status);
+}
+
+static void check_listeners(const struct admin_options *o, struct findings *f)
+{
+    json_t *rows = o->listener_status != NULL ? o->listener_status(o->user) : NULL;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const struct findings_subject listener = {.kind = "listener", .name = text_of(row, "name")};
+        if (str_eq(text_of(row, "state"), STR("failed"))) {
+            (void)findings_add(f, FINDINGS_LISTENER_DOWN, listener, "port %d is not open: %.*s",
+                               (int)json_integer_value(json_object_get(row, "port")),
+                               STR_ARG(text_of(row, "error")));
+        }
+    }
+    json_decref(rows);
+}
+
+/* --- certificates --- */
+
+static struct findings_subject owner_of(const json_t *certificate)
+{
+    return (struct findings_subject){json_string_value(json_object_get(certificate, "kind")),
+                                     text_of(certificate, "namespace"),
+                                     text_of(certificate, "name")};
+}
+
+static void check_expiry(const struct admin_options *o, const json_t *args, struct findings *f)
+{
+    json_t *list = o->expiring_certificates != NULL ? o->expiring_certificates(o->user) : NULL;
+    const int64_t now_ms = now_wall_ms();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *c = json_array_get(list, i);
+        const int64_t ends_ms = json_integer_value(json_object_get(c, "endsMs"));
+        char when[NOW_RFC3339_SIZE];
+        now_rfc3339(ends_ms, when);
+        if (!node_gather_covers(args, text_of(c, "namespace")))
+            continue;
+        if (ends_ms <= now_ms) {
+            (void)findings_add(f, FINDINGS_CERTIFICATE_EXPIRED, owner_of(c),
+                               "its certificate expired at %s", when);
+        } else {
+            (void)findings_add(f, FINDINGS_CERTIFICATE_EXPIRING, owner_of(c),
+                               "its certificate expires in %d days, at %s",
+                               (int)((ends_ms - now_ms) / MS_PER_DAY), when);
+        }
+    }
+    json_decref(list);
+}
+
+static void check_fit(const json_t *c, struct findings *f)
+{
+    const json_t *hosts = json_object_get(c, "uncoveredHosts");
+    const json_t *names = json_object_get(c, "names");
+    const struct str first = json_text_str(json_array_get(names, 0));
+    if (hosts != NULL) {
+        (void)findings_add(f, FINDINGS_CERTIFICATE_MISMATCH, owner_of(c),
+                           "its certificate is not valid for %.*s%s; it is for %.*s%s",
+                           STR_ARG(json_text_str(json_array_get(hosts, 0))),
+                           json_array_size(hosts) > 1 ? " and others" : "",
+                           STR_ARG(first.len > 0 ? first : STR("no host")),
+                           json_array_size(names) > 1 ? " and others" : "");
+    } else if (str_eq(text_of(c, "problem"), STR("not_yet_valid"))) {
+        (void)findings_add(f, FINDINGS_CERTIFICATE_MISMATCH, owner_of(c),
+                           "its certificate is not valid before %.*s",
+                           STR_ARG(text_of(c, "notBefore")));
+    }
+}
+
+/* --- responses --- */
+
+/* Returns false after responding. */
+static bool check_configuration(struct admin_request *rq, const json_t *args, struct findings *f)
+{
+    const struct admin_options *o = &rq->admin->options;
+    struct store_read *read = admin_request_snapshot(rq);
+    if (read == NULL)
+        return false;
+    json_t *certificates = admin_certificates_describe(o, read, args);
+    for (size_t i = 0; i < json_array_size(certificates); i++)
+        check_fit(json_array_get(certificates, i), f);
+    json_decref(certificates);
+    config_checks_run(read, args, o->default_namespace, f);
+    store_read_end(read);
+    return true;
+}
+
+static void reply(struct admin_request *rq, const struct admin_node_call_result *others,
+                  bool checks_configuration)
+{
+    const struct admin_options *o = &rq->admin->options;
+    struct findings f = {.items = node_gather_items(rq, others)};
+    json_t *args = node_gather_args(rq);
+    f.omitted = (size_t)json_integer_value(json_object_get(rq->local_result, "omitted"));
+    if (node_gather_covers(args, STR(""))) {
+        check_cluster(o, &f);
+        check_listeners(o, &f);
+    }
+    check_expiry(o, args, &f);
+    if (!checks_configuration || check_configuration(rq, args, &f)) {
+        json_t *merged = findings_merge(f.items, &f.omitted);
+        node_gather_reply(rq, 200, merged, json_array_size(merged) + f.omitted, others);
+    }
+    json_decref(f.items);
+    json_decref(args);
+}
+
+static void reply_attention(struct admin_request *rq, const struct admin_node_call_result *others)
+{
+    reply(rq, others, false);
+}
+
+static void reply_doctor(struct admin_request *rq, const struct admin_node_call_result *others)
+{
+    reply(rq, others, true);
+}
+
+/* probes may be NULL. They describe this node only. */
+static void start(struct admin_request *rq, json_t *probes, admin_node_call_reply_fn done)
+{
+    json_t *args = node_gather_args(rq);
+    if (probes != NULL)
+        (void)json_object_set(args, "probes", probes);
+    json_t *local = node_gather_run(rq, traffic_checks_run, args);
+    (void)json_object_del(args, "probes");
+    const struct admin_node_call_spec spec = {
+        .name = "findings", .args = args, .is_optional = true};
+    node_gather_start(rq, &spec, local, done);
+}
+
+void admin_findings_attention(struct admin_request *rq)
+{
+    if (admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(NODES)))
+        start(rq, NULL, reply_attention);
+}
+
+static void start_doctor(struct admin_request *rq, json_t *probes)
+{
+    start(rq, probes, reply_doctor);
+}
+
+void admin_findings_doctor(struct admin_request *rq)
+{
+    bool connects = false;
+    if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(NODES) |
+                                            ADMIN_REQUEST_BIT(CONNECT)) ||
+        !node_gather_flag(rq, ADMIN_REQUEST_CONNECT, "connect", &connects))
+        return;
+    if (connects)
+        endpoint_probe_start(rq, start_doctor);
+    else
+        start_doctor(rq, NULL);
+}

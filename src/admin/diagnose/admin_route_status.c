@@ -1,0 +1,169 @@
+#include "admin/diagnose/admin_route_status.h"
+
+#include <stdio.h>
+
+#include "admin/admin_authz.h"
+#include "admin/admin_lookup.h"
+#include "admin/admin_response.h"
+#include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/route_chain.h"
+#include "admin/diagnose/route_guards.h"
+#include "admin/diagnose/route_health.h"
+#include "admin/resources/admin_stored.h"
+#include "codec/json/json.h"
+
+enum { KEY_SIZE = 2 * MODEL_NAME_MAX + 2 };
+
+struct listing {
+    json_t *health; /* by key_of() */
+    struct route_guards guards;
+    struct admin_request_page page;
+    json_t *rows;
+    size_t count;
+};
+
+static const char *key_of(struct str ns, struct str name, char out[KEY_SIZE])
+{
+    (void)snprintf(out, KEY_SIZE, "%.*s\n%.*s", STR_ARG(ns), STR_ARG(name));
+    return out;
+}
+
+/* Returns a new object with the item of each route's worst node. */
+static json_t *worst_health(const struct admin_request *rq,
+                            const struct admin_node_call_result *others)
+{
+    json_t *items = node_gather_items(rq, others);
+    json_t *by_route = json_object();
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        char key[KEY_SIZE];
+        json_t *item = json_array_get(items, i);
+        (void)key_of(json_text_str(json_object_get(item, "namespace")),
+                     json_text_str(json_object_get(item, "name")), key);
+        if (route_health_state_of(item) > route_health_state_of(json_object_get(by_route, key)))
+            (void)json_object_set(by_route, key, item);
+    }
+    json_decref(items);
+    return by_route;
+}
+
+static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str value)
+{
+    char key[KEY_SIZE];
+    const struct str text = store_value_json(value);
+    json_t *row = json_incref(json_object_get(l->health, key_of(ref->ns, ref->name, key)));
+    if (row == NULL) {
+        row = json_pack("{s:o, s:o, s:s}", "namespace", json_text_string(ref->ns), "name",
+                        json_text_string(ref->name), "health", "idle");
+    }
+    json_t *route = json_text_parse(text, NULL);
+    json_t *guards = route_guards_of(&l->guards, ref->ns, json_object_get(route, "policies"),
+                                     json_object_get(route, "listeners"));
+    (void)json_object_set_new(row, "access",
+                              json_string(json_array_size(guards) > 0 ? "guarded" : "open"));
+    (void)json_object_set_new(row, "guards", guards);
+    json_decref(route);
+    return row;
+}
+
+static void start(struct admin_request *rq, json_t *args, admin_node_call_reply_fn done)
+{
+    struct store_read *read = admin_request_snapshot(rq);
+    json_t *local = NULL;
+    if (read != NULL) {
+        local =
+            json_pack("{s:o}", "items",
+                      route_health_list(rq->admin->options.node, read, args, ROUTE_HEALTH_UNKNOWN));
+    }
+    store_read_end(read);
+    const struct admin_node_call_spec spec = {
+        .name = "route-health", .args = args, .is_optional = true};
+    node_gather_start(rq, &spec, local, done);
+}
+
+/* --- all routes --- */
+
+static void on_route(void *user, const struct model_ref *ref, struct str value)
+{
+    struct listing *l = user;
+    const size_t i = l->count++;
+    if (i >= l->page.offset && i - l->page.offset < l->page.limit)
+        (void)json_array_append_new(l->rows, row_of(l, ref, value));
+}
+
+static void reply_list(struct admin_request *rq, const struct admin_node_call_result *others)
+{
+    struct listing l = {0};
+    l.guards.read = admin_request_list_snapshot(rq, &l.page);
+    if (l.guards.read == NULL)
+        return;
+    if (!admin_request_is_page(rq))
+        l.page.limit = UINT64_MAX;
+    json_t *args = node_gather_args(rq);
+    l.health = worst_health(rq, others);
+    l.rows = json_array();
+    node_gather_each(l.guards.read, args, MODEL_ROUTE, on_route, &l);
+    store_read_end(l.guards.read);
+    route_guards_finish(&l.guards);
+    json_decref(l.health);
+    json_decref(args);
+    node_gather_reply(rq, 200, l.rows, l.count, others);
+}
+
+void admin_route_status_list(struct admin_request *rq)
+{
+    struct admin_request_page page;
+    if (admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(LIMIT) |
+                                           ADMIN_REQUEST_BIT(OFFSET) | ADMIN_REQUEST_BIT(NODES)) &&
+        admin_request_page(rq, &page))
+        start(rq, node_gather_args(rq), reply_list);
+}
+
+/* --- one route --- */
+
+static struct model_ref ref_of(const struct admin_request *rq)
+{
+    return (struct model_ref){.kind = MODEL_ROUTE,
+                              .ns = rq->part_count > 1 ? rq->parts[0] : admin_request_ns(rq),
+                              .name = rq->parts[rq->part_count - 1]};
+}
+
+static void reply_one(struct admin_request *rq, const struct admin_node_call_result *others)
+{
+    const struct model_ref ref = ref_of(rq);
+    struct listing l = {.guards.read = admin_request_snapshot(rq)};
+    struct str value = {0};
+    if (l.guards.read == NULL)
+        return;
+    const bool exists = admin_lookup_find(l.guards.read, &ref, &value);
+    struct model_resource *route = exists ? admin_lookup_decode(MODEL_ROUTE, value) : NULL;
+    if (route != NULL) {
+        l.health = worst_health(rq, others);
+        json_t *row = row_of(&l, &ref, value);
+        (void)json_object_set_new(row, "chain", route_chain_describe(rq, l.guards.read, route));
+        node_gather_reply(rq, 200, row, 0, others);
+    } else if (exists) {
+        admin_stored_reply_unreadable(rq, &ref);
+    } else {
+        admin_stored_reply_not_found(rq, &ref);
+    }
+    store_read_end(l.guards.read);
+    route_guards_finish(&l.guards);
+    json_decref(l.health);
+    model_destroy(route);
+}
+
+void admin_route_status_get(struct admin_request *rq)
+{
+    const struct model_ref ref = ref_of(rq);
+    if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(NAME) |
+                                            ADMIN_REQUEST_BIT(NODES)))
+        return;
+    if (ref.ns.len == 0) {
+        admin_response_error(rq, ADMIN_CODE_NAMESPACE_REQUIRED, "namespace is required");
+    } else if (admin_authz_check(rq, &ref, ROLES_READ)) {
+        start(rq,
+              json_pack("{s:o, s:o}", "namespace", json_text_string(ref.ns), "route",
+                        json_text_string(ref.name)),
+              reply_one);
+    }
+}

@@ -1,0 +1,234 @@
+#include "admin/diagnose/config_checks.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/admin_lookup.h"
+#include "admin/diagnose/host_checks.h"
+#include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/route_guards.h"
+#include "admin/diagnose/shadow_check.h"
+#include "base/mem.h"
+#include "codec/json/json.h"
+#include "model/backends.h"
+#include "model/model_listener.h"
+#include "model/policies.h"
+
+enum { KEY_SIZE = 1200 };
+
+struct job {
+    struct store_read *read;
+    struct findings *findings;
+    struct host_checks *hosts;
+    struct route_guards guards;
+    /* Of the current namespace: */
+    json_t *used_services; /* as keys */
+    json_t *guarded;       /* the index of a guarded route, by what it guards: see key_of() */
+    VEC_OF(struct model_resource *);
+};
+
+/* --- services --- */
+
+static void note_service(void *user, enum model_kind kind, const char *name, const char *path)
+{
+    const struct job *j = user;
+    (void)path;
+    if (kind == MODEL_SERVICE)
+        (void)json_object_set_new(j->used_services, name, json_true());
+}
+
+static void note_services(struct job *j, const struct model_route *r)
+{
+    backends_each_service(r, note_service, j);
+    policies_each_reference(r->policies, note_service, j);
+    for (size_t i = 0; i < backends_count(r); i++)
+        policies_each_reference(backends_at(r, i).policies, note_service, j);
+}
+
+/* A shared service may have users in namespaces that the caller cannot read. */
+static void on_service(void *user, const struct model_ref *ref, struct str value)
+{
+    const struct job *j = user;
+    char qualified[KEY_SIZE];
+    (void)snprintf(qualified, sizeof(qualified), "%.*s/%.*s", STR_ARG(ref->ns), STR_ARG(ref->name));
+    if (json_object_getn(j->used_services, ref->name.p, ref->name.len) != NULL ||
+        json_object_get(j->used_services, qualified) != NULL)
+        return;
+    struct model_resource *r = admin_lookup_decode(MODEL_SERVICE, value);
+    if (r != NULL && r->service.shared_with.n == 0)
+        (void)findings_add(j->findings, FINDINGS_SERVICE_UNUSED, findings_subject_of(ref),
+                           "no route or policy uses it");
+    model_destroy(r);
+}
+
+/* --- open routes beside guarded ones --- */
+
+static size_t key_count(const struct model_route *r)
+{
+    return r->paths.n + 1 + backends_count(r);
+}
+
+/* Routes are neighbours if they share a key: the first segment of a path, or a service. A wildcard
+ * or parameter in that segment gives the key "/". Returns NULL if key i does not exist. */
+static const char *key_of(const struct model_route *r, size_t i, char out[KEY_SIZE])
+{
+    if (i < r->paths.n) {
+        const char *path = r->paths.v[i];
+        const size_t n = 1 + strcspn(path + 1, "/");
+        const bool is_literal = strcspn(path, "*{:") >= n;
+        (void)snprintf(out, KEY_SIZE, "%.*s/", is_literal ? (int)n : 0, path);
+        return path[0] == '/' ? out : NULL;
+    }
+    const char *service = i == r->paths.n ? r->service : backends_at(r, i - r->paths.n - 1).service;
+    if (service == NULL || service[0] == '\0')
+        return NULL;
+    (void)snprintf(out, KEY_SIZE, "service %s", service);
+    return out;
+}
+
+static bool is_guarded(struct job *j, const struct model_route *r)
+{
+    json_t *listeners = model_strings_encode(&r->listeners);
+    json_t *guards = route_guards_of(&j->guards, str_of(r->ns), r->policies, listeners);
+    const bool has_any = json_array_size(guards) > 0;
+    json_decref(guards);
+    json_decref(listeners);
+    return has_any;
+}
+
+static bool is_meant_to_be_open(const struct model_route *r)
+{
+    for (size_t i = 0; i < r->tags.n; i++) {
+        if (strcmp(r->tags.v[i], "public") == 0)
+            return true;
+    }
+    return (!backends_has_service(r) && r->modules.n == 0) ||
+           (r->methods.n == 1 && strcmp(r->methods.v[0], "OPTIONS") == 0);
+}
+
+/* Returns a guarded neighbour, or NULL. key names what both share. */
+static const struct model_route *find_neighbour(const struct job *j, const struct model_route *r,
+                                                char key[KEY_SIZE])
+{
+    for (size_t i = 0; i <= key_count(r); i++) {
+        if (i == key_count(r))
+            (void)snprintf(key, KEY_SIZE, "/");
+        else if (key_of(r, i, key) == NULL)
+            continue;
+        const json_t *index = json_object_get(j->guarded, key);
+        const struct model_route *other =
+            index != NULL ? &j->v[json_integer_value(index)]->route : NULL;
+        if (other != NULL &&
+            (key[0] != '/' || (model_listener_routes_meet(r, other) &&
+                               model_listener_hosts_overlap(&r->match.hosts, &other->match.hosts))))
+            return other;
+    }
+    return NULL;
+}
+
+static void check_open(struct job *j, const struct model_resource *route)
+{
+    char key[KEY_SIZE];
+    const struct model_ref ref = model_ref_of(route);
+    const struct model_route *other = find_neighbour(j, &route->route, key);
+    const bool has_modules = route->route.modules.n > 0;
+    if (other == NULL)
+        return;
+    json_t *finding = findings_add(j->findings, FINDINGS_ROUTE_OPEN, findings_subject_of(&ref),
+                                   "it has no guard, but route %s %s %s has one%s", other->name,
+                                   key[0] == '/' ? "under" : "to", key,
+                                   has_modules ? "; its modules may check callers" : "");
+    if (has_modules)
+        findings_set_severity(finding, FINDINGS_INFO);
+}
+
+static void check_guards(struct job *j)
+{
+    bool *is_open = mem_calloc(j->n + 1, sizeof(*is_open));
+    for (size_t i = 0; i < j->n; i++) {
+        const struct model_route *r = &j->v[i]->route;
+        is_open[i] = !is_guarded(j, r);
+        for (size_t k = 0; !is_open[i] && k < key_count(r); k++) {
+            char key[KEY_SIZE];
+            if (key_of(r, k, key) != NULL)
+                (void)json_object_set_new_nocheck(j->guarded, key, json_integer((json_int_t)i));
+        }
+    }
+    for (size_t i = 0; i < j->n; i++) {
+        if (is_open[i] && !is_meant_to_be_open(&j->v[i]->route))
+            check_open(j, j->v[i]);
+    }
+    free(is_open);
+}
+
+/* --- reachability --- */
+
+static void check_reachable(const struct job *j, const struct model_resource *route)
+{
+    const struct model_ref ref = model_ref_of(route);
+    const struct model_strings *hosts = &route->route.match.hosts;
+    if (route->route.listeners.n > 0)
+        return;
+    if (!host_checks_reaches(j->hosts, ref.ns, STR(""))) {
+        (void)findings_add(j->findings, FINDINGS_ROUTE_UNREACHABLE, findings_subject_of(&ref),
+                           "it gets no requests: its namespace has no domain");
+        return;
+    }
+    for (size_t i = 0; i < hosts->n; i++) {
+        if (hosts->v[i][0] == '*' || host_checks_reaches(j->hosts, ref.ns, str_of(hosts->v[i])))
+            return;
+    }
+    if (hosts->n > 0) {
+        (void)findings_add(j->findings, FINDINGS_ROUTE_UNREACHABLE, findings_subject_of(&ref),
+                           "it gets no requests: host %s does not lead to its namespace",
+                           hosts->v[0]);
+    }
+}
+
+/* --- namespaces --- */
+
+static void on_route(void *user, const struct model_ref *ref, struct str value)
+{
+    struct job *j = user;
+    struct model_resource *r = admin_lookup_decode(ref->kind, value);
+    if (r == NULL)
+        return;
+    vec_push(j, r);
+    note_services(j, &r->route);
+    check_reachable(j, r);
+}
+
+static void on_namespace(void *user, const struct model_ref *ref, struct str value)
+{
+    struct job *j = user;
+    struct model_resource *ns = admin_lookup_decode(ref->kind, value);
+    if (ns == NULL)
+        return;
+    j->used_services = json_object();
+    j->guarded = json_object();
+    policies_each_reference(ns->namespace.policies, note_service, j);
+    node_gather_each_in(j->read, MODEL_ROUTE, ref->name, on_route, j);
+    node_gather_each_in(j->read, MODEL_SERVICE, ref->name, on_service, j);
+    check_guards(j);
+    shadow_check_run(j->v, j->n, host_checks_exact_hosts(j->hosts, ns->namespace.name),
+                     j->findings);
+    for (size_t i = 0; i < j->n; i++)
+        model_destroy(j->v[i]);
+    vec_finish(j);
+    json_decref(j->used_services);
+    json_decref(j->guarded);
+    model_destroy(ns);
+}
+
+void config_checks_run(struct store_read *read, const json_t *args, bool has_default_namespace,
+                       struct findings *f)
+{
+    struct job j = {.read = read,
+                    .findings = f,
+                    .hosts = host_checks_create(read, has_default_namespace),
+                    .guards.read = read};
+    host_checks_run(j.hosts, args, f);
+    node_gather_each(read, args, MODEL_NAMESPACE, on_namespace, &j);
+    route_guards_finish(&j.guards);
+    host_checks_destroy(j.hosts);
+}

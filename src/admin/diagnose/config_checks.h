@@ -1,0 +1,13 @@
+/* Configuration checks: likely mistakes in the stored routes, domains and services. */
+#ifndef ADMIN_DIAGNOSE_CONFIG_CHECKS_H
+#define ADMIN_DIAGNOSE_CONFIG_CHECKS_H
+
+#include "admin/diagnose/findings.h"
+
+struct store_read;
+
+/* Checks the namespaces that args cover (node_gather.h), one at a time. */
+void config_checks_run(struct store_read *read, const json_t *args, bool has_default_namespace,
+                       struct findings *f);
+
+#endif

@@ -1,0 +1,44 @@
+/* Findings: the results of the checks in findings.def, as a bounded JSON list. */
+#ifndef ADMIN_DIAGNOSE_FINDINGS_H
+#define ADMIN_DIAGNOSE_FINDINGS_H
+
+#include "model/model.h"
+
+enum findings_check {
+#define X(symbol, name, severity, hint) FINDINGS_##symbol,
+#include "admin/diagnose/findings.def"
+#undef X
+    FINDINGS_CHECK_COUNT,
+};
+
+enum findings_severity { FINDINGS_ERROR, FINDINGS_WARNING, FINDINGS_INFO };
+
+enum { FINDINGS_PER_CHECK = 100 };
+
+struct findings {
+    json_t *items;
+    size_t counts[FINDINGS_CHECK_COUNT];
+    size_t omitted;
+};
+
+/* What a finding is about. kind is that of a resource, "cluster" or "server". */
+struct findings_subject {
+    const char *kind;
+    struct str ns; /* both may be empty */
+    struct str name;
+};
+
+struct findings_subject findings_subject_of(const struct model_ref *ref);
+
+/* Returns the new finding, borrowed, or NULL if the check has too many. */
+json_t *findings_add(struct findings *f, enum findings_check check, struct findings_subject subject,
+                     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+
+/* finding may be NULL. */
+void findings_set_severity(json_t *finding, enum findings_severity severity);
+
+/* Returns a new array of the findings of several nodes, the gravest first. Of those that say the
+ * same, it has the gravest. Adds the number that exceed FINDINGS_PER_CHECK to *omitted. */
+json_t *findings_merge(json_t *items, size_t *omitted);
+
+#endif

@@ -1,0 +1,262 @@
+/* The policies are compiled as in a worker, and listed at the first hook that they use. */
+#include "admin/diagnose/route_chain.h"
+
+#include "admin/admin_lookup.h"
+#include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/route_guards.h"
+#include "admin/status/admin_health.h"
+#include "codec/json/json.h"
+#include "model/backends.h"
+#include "model/policies.h"
+#include "model/roles.h"
+#include "model/service_sharing.h"
+#include "node/node_breakers.h"
+#include "node/node_segment.h"
+#include "policy/policy.h"
+
+enum { DOMAINS_MAX = 20 };
+
+struct chain {
+    const struct admin_request *rq;
+    struct store_read *read;
+    const struct model_resource *resource;
+    const struct model_route *route;
+    json_t *inherited; /* the namespace's policies; may be NULL */
+    json_t *backends;
+};
+
+static struct model_resource *load(const struct chain *c, enum model_kind kind, struct str ns,
+                                   struct str name)
+{
+    struct str value = {0};
+    const struct model_ref ref = {.kind = kind, .ns = ns, .name = name};
+    return admin_lookup_find(c->read, &ref, &value) ? admin_lookup_decode(kind, value) : NULL;
+}
+
+static json_t *flag(bool is_set)
+{
+    return is_set ? json_true() : NULL;
+}
+
+/* --- entry --- */
+
+static json_t *listeners_of(const struct chain *c)
+{
+    const struct admin_options *o = &c->rq->admin->options;
+    const struct model_strings *names = &c->route->listeners;
+    json_t *list = json_array();
+    if (names->n == 0 && o->proxy_port != 0)
+        (void)json_array_append_new(
+            list, json_pack("{s:s, s:i}", "protocol", "http", "port", (int)o->proxy_port));
+    if (names->n == 0 && o->has_proxy_tls)
+        (void)json_array_append_new(
+            list, json_pack("{s:s, s:i}", "protocol", "https", "port", (int)o->proxy_tls_port));
+    for (size_t i = 0; i < names->n; i++) {
+        json_t *l = route_guards_read(
+            c->read, &(struct model_ref){.kind = MODEL_LISTENER, .name = str_of(names->v[i])});
+        (void)json_array_append_new(
+            list,
+            json_pack("{s:s, s:O*, s:O*, s:o*, s:o*}", "name", names->v[i], "protocol",
+                      json_object_get(l, "protocol"), "port", json_object_get(l, "port"), "mtls",
+                      flag(route_guards_requires_certificate(l)), "missing", flag(l == NULL)));
+        json_decref(l);
+    }
+    return list;
+}
+
+static void add_domain(void *user, const struct model_ref *ref, struct str value)
+{
+    json_t *list = user;
+    if (json_array_size(list) == DOMAINS_MAX)
+        return;
+    json_t *d = json_text_parse(store_value_json(value), NULL);
+    (void)json_array_append_new(list,
+                                json_pack("{s:o, s:O*, s:o*}", "name", json_text_string(ref->name),
+                                          "patterns", json_object_get(d, "patterns"), "mtls",
+                                          flag(route_guards_requires_certificate(d))));
+    json_decref(d);
+}
+
+/* --- steps --- */
+
+/* Returns POLICY_HOOK_COUNT for a policy without hooks, which runs as a module. */
+static enum policy_hook first_hook(const struct policy *p, unsigned id)
+{
+    enum policy_hook hook = POLICY_ACCESS;
+    while (hook < POLICY_HOOK_COUNT && ((p->hooks[hook] >> id) & 1) == 0)
+        hook++;
+    return hook;
+}
+
+static bool runs_after_modules(const struct policy *p, unsigned id)
+{
+    for (size_t i = 0; i < p->shipped_count; i++) {
+        if (p->configs[id] == p->shipped[i])
+            return true;
+    }
+    return false;
+}
+
+static void add_policies(const struct chain *c, const struct policy *p, enum policy_hook hook,
+                         json_t *steps)
+{
+    for (unsigned id = 0; p != NULL && id < p->table->count; id++) {
+        const char *name = p->table->types[id]->section;
+        json_t *own = json_object_get(c->route->policies, name);
+        json_t *section = own != NULL ? own : json_object_get(c->inherited, name);
+        if (json_is_object(section) &&
+            (runs_after_modules(p, id) ? POLICY_CONTENT : first_hook(p, id)) == hook) {
+            (void)json_array_append_new(steps, json_pack("{s:s, s:s, s:b, s:O}", "type", "policy",
+                                                         "name", name, "inherited",
+                                                         (int)(own == NULL), "config", section));
+        }
+    }
+}
+
+static void add_limits(const struct chain *c, json_t *steps)
+{
+    const struct model_route *r = c->route;
+    const char *name = NULL;
+    json_t *value = NULL;
+    if (r->rate_limit == 0 && r->max_concurrent == 0 && r->rates.windows.n == 0 &&
+        r->rates.shared.n == 0)
+        return;
+    json_t *fields = model_encode(c->resource, MODEL_TO_FILE);
+    json_t *config = json_object();
+    json_object_foreach(fields, name, value)
+    {
+        if (strcasestr(name, "rate") != NULL || strcasestr(name, "limit") != NULL ||
+            strcmp(name, "maxConcurrent") == 0)
+            (void)json_object_set(config, name, value);
+    }
+    json_decref(fields);
+    (void)json_array_append_new(
+        steps, json_pack("{s:s, s:s, s:o}", "type", "limits", "name", "limits", "config", config));
+}
+
+static bool is_disabled(const struct chain *c)
+{
+    char route[NODE_BREAKERS_ROUTE_SIZE];
+    const struct node_breakers *b = node_segment_breakers(c->rq->admin->options.node);
+    (void)node_breakers_format_route(str_of(c->route->ns), str_of(c->route->name), route);
+    for (uint32_t i = 0; node_breakers_any_tripped(b) && i < node_breakers_slots(b); i++) {
+        struct node_breakers_info info;
+        if (node_breakers_at(b, i, &info) && strcmp(info.route, route) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void add_modules(const struct chain *c, json_t *steps)
+{
+    const bool are_disabled = is_disabled(c);
+    for (size_t i = 0; i < c->route->modules.n; i++) {
+        const char *name = c->route->modules.v[i];
+        const struct model_ref ref = {
+            .kind = MODEL_MODULE, .ns = str_of(c->route->ns), .name = str_of(name)};
+        struct str value = {0};
+        (void)json_array_append_new(
+            steps, json_pack("{s:s, s:s, s:o*, s:o*}", "type", "module", "name", name, "missing",
+                             flag(!admin_lookup_find(c->read, &ref, &value)), "disabled",
+                             flag(are_disabled)));
+    }
+}
+
+static json_t *steps_of(const struct chain *c, const struct policy *p)
+{
+    json_t *steps = json_array();
+    for (enum policy_hook hook = POLICY_ACCESS; hook < POLICY_HOOK_COUNT; hook++) {
+        if (hook == POLICY_AUTHENTICATE)
+            add_limits(c, steps);
+        if (hook == POLICY_CONTENT) {
+            add_policies(c, p, POLICY_HOOK_COUNT, steps);
+            add_modules(c, steps);
+        }
+        add_policies(c, p, hook, steps);
+    }
+    return steps;
+}
+
+static json_t *disabled_policies(const struct chain *c)
+{
+    const char *name = NULL;
+    json_t *section = NULL;
+    json_t *names = json_array();
+    json_object_foreach(c->route->policies, name, section)
+    {
+        if (json_is_false(section) && json_object_get(c->inherited, name) != NULL)
+            (void)json_array_append_new(names, json_string(name));
+    }
+    return names;
+}
+
+/* --- backends --- */
+
+/* Returns the new entry, borrowed. A service that is not shared counts as missing. */
+static json_t *add_service(const struct chain *c, const char *reference)
+{
+    struct str ns = str_of(c->route->ns);
+    struct str name = str_of(reference);
+    struct model_resource *s = load(c, MODEL_SERVICE, ns, name);
+    if (s == NULL && service_sharing_split(str_of(reference), &ns, &name))
+        s = load(c, MODEL_SERVICE, ns, name);
+    const bool is_usable = s != NULL && (str_eq(ns, str_of(c->route->ns)) ||
+                                         service_sharing_allows(&s->service, str_of(c->route->ns)));
+    json_t *health = is_usable && roles_in(c->rq->roles, ns) >= ROLES_VIEWER
+                         ? admin_health_describe(c->rq->admin->options.node, &s->service)
+                         : NULL;
+    json_t *entry = json_pack("{s:o, s:o, s:o*, s:O*}", "service", json_text_string(name),
+                              "namespace", json_text_string(ns), "missing", flag(!is_usable),
+                              "endpoints", json_object_get(health, "urls"));
+    (void)json_array_append_new(c->backends, entry);
+    json_decref(health);
+    model_destroy(s);
+    return entry;
+}
+
+static void on_reference(void *user, enum model_kind kind, const char *name, const char *path)
+{
+    struct str via = str_of(path);
+    if (kind != MODEL_SERVICE)
+        return;
+    via = str_skip(via, str_starts(via, STR("policies.")) ? STR("policies.").len : 0);
+    (void)json_object_set_new(add_service(user, name), "via",
+                              json_text_string(str_slice(via, 0, str_index(via, '.', 0))));
+}
+
+static void add_backends(struct chain *c, const struct policy *p)
+{
+    if (c->route->service[0] != '\0')
+        (void)add_service(c, c->route->service);
+    for (size_t i = 0; i < backends_count(c->route); i++) {
+        const struct backends_entry b = backends_at(c->route, i);
+        if (b.service != NULL) {
+            (void)json_object_set_new(add_service(c, b.service), "weight", json_integer(b.weight));
+        } else {
+            (void)json_array_append_new(
+                c->backends,
+                json_pack("{s:i, s:i}", "status", (int)b.status, "weight", (int)b.weight));
+        }
+    }
+    if (p != NULL)
+        policies_each_reference(p->source, on_reference, c);
+}
+
+json_t *route_chain_describe(const struct admin_request *rq, struct store_read *read,
+                             const struct model_resource *route)
+{
+    struct chain c = {rq, read, route, &route->route, NULL, json_array()};
+    struct model_resource *ns = load(&c, MODEL_NAMESPACE, STR(""), str_of(c.route->ns));
+    struct policy *p =
+        policy_create(rq->admin->options.policies, ns != NULL ? &ns->namespace : NULL, c.route);
+    json_t *domains = json_array();
+    c.inherited = ns != NULL ? ns->namespace.policies : NULL;
+    node_gather_each_in(read, MODEL_DOMAIN, str_of(c.route->ns), add_domain, domains);
+    add_backends(&c, p);
+    json_t *chain = json_pack("{s:o, s:o, s:o, s:o, s:o}", "listeners", listeners_of(&c), "domains",
+                              domains, "steps", steps_of(&c, p), "disabledPolicies",
+                              disabled_policies(&c), "backends", c.backends);
+    policy_unref(p);
+    model_destroy(ns);
+    return chain;
+}

@@ -1,0 +1,150 @@
+#include "admin/diagnose/route_health.h"
+
+#include <stdlib.h>
+
+#include "admin/diagnose/admin_failures.h"
+#include "admin/diagnose/node_gather.h"
+#include "base/container.h"
+#include "base/now.h"
+#include "codec/json/json.h"
+#include "node/node_segment.h"
+#include "store/store.h"
+
+enum {
+    FAILING_PERCENT = 50,   /* of server errors */
+    REJECTING_PERCENT = 90, /* of all errors */
+    DEGRADED_PERCENT = 10,  /* of server errors */
+    SENT_MAX = 500,         /* routes that a node sends to another */
+};
+
+static const char *const names[] = {
+    [ROUTE_HEALTH_IDLE] = "idle",           [ROUTE_HEALTH_UNKNOWN] = "unknown",
+    [ROUTE_HEALTH_HEALTHY] = "healthy",     [ROUTE_HEALTH_DEGRADED] = "degraded",
+    [ROUTE_HEALTH_REJECTING] = "rejecting", [ROUTE_HEALTH_FAILING] = "failing",
+};
+
+struct series {
+    uint64_t key;
+    uint32_t slot;
+};
+
+struct listing {
+    struct node_segment *node;
+    struct str route; /* empty: all */
+    enum route_health_state least;
+    bool has_overflow; /* routes without a series of their own may have had requests */
+    int64_t now_ms;
+    json_t *items;
+    VEC_OF(struct series); /* sorted by key */
+};
+
+static int compare_keys(const void *a, const void *b)
+{
+    const struct series *x = a;
+    const struct series *y = b;
+    return (x->key > y->key) - (x->key < y->key);
+}
+
+static uint32_t total_of(struct node_series_recent r)
+{
+    return r.successes + r.client_errors + r.server_errors;
+}
+
+static void index_series(struct listing *l)
+{
+    const struct node_series *s = node_segment_series(l->node);
+    l->has_overflow = !node_series_enabled(s) ||
+                      total_of(node_series_read_recent(s, node_series_overflow(NODE_SERIES_ROUTE),
+                                                       l->now_ms)) > 0;
+    for (uint32_t slot = NODE_SERIES_FIRST; slot < node_series_end(s); slot++)
+        vec_push(l, ((struct series){node_series_key(s, slot), slot}));
+    if (l->n > 0)
+        qsort(l->v, l->n, sizeof(*l->v), compare_keys);
+}
+
+static enum route_health_state classify(struct node_series_recent r)
+{
+    const uint32_t total = total_of(r);
+    if (total == 0)
+        return ROUTE_HEALTH_IDLE;
+    if (r.server_errors * 100 >= total * FAILING_PERCENT)
+        return ROUTE_HEALTH_FAILING;
+    if ((r.server_errors + r.client_errors) * 100 >= total * REJECTING_PERCENT)
+        return ROUTE_HEALTH_REJECTING;
+    return r.server_errors * 100 >= total * DEGRADED_PERCENT ? ROUTE_HEALTH_DEGRADED
+                                                             : ROUTE_HEALTH_HEALTHY;
+}
+
+static void on_route(void *user, const struct model_ref *ref, struct str value)
+{
+    struct listing *l = user;
+    (void)value;
+    if (l->route.len > 0 && !str_eq(l->route, ref->name))
+        return;
+    const struct series wanted = {.key = admin_failures_key(l->node, ref->ns, ref->name)};
+    const struct series *found =
+        l->n > 0 ? bsearch(&wanted, l->v, l->n, sizeof(*l->v), compare_keys) : NULL;
+    struct node_series_recent r = {0};
+    if (found != NULL)
+        r = node_series_read_recent(node_segment_series(l->node), found->slot, l->now_ms);
+    const enum route_health_state state =
+        found == NULL && l->has_overflow ? ROUTE_HEALTH_UNKNOWN : classify(r);
+    if (state < l->least)
+        return;
+    json_t *item = json_pack("{s:o, s:o, s:s}", "namespace", json_text_string(ref->ns), "name",
+                             json_text_string(ref->name), "health", names[state]);
+    if (total_of(r) > 0) {
+        (void)json_object_set_new(item, "recent",
+                                  json_pack("{s:i, s:i, s:i}", "ok", (int)r.successes,
+                                            "clientErrors", (int)r.client_errors, "serverErrors",
+                                            (int)r.server_errors));
+    }
+    char text[NODE_FAILURES_TEXT_MAX];
+    struct node_failures_entry e;
+    if (state > ROUTE_HEALTH_HEALTHY &&
+        node_failures_newest(node_segment_failures(l->node), wanted.key,
+                             state == ROUTE_HEALTH_REJECTING, text, &e))
+        (void)json_object_set_new(item, "failure", admin_failures_encode(&e, ref->ns, ref->name));
+    (void)json_array_append_new(l->items, item);
+}
+
+json_t *route_health_list(struct node_segment *node, struct store_read *read, const json_t *args,
+                          enum route_health_state least)
+{
+    struct listing l = {.node = node,
+                        .route = json_text_str(json_object_get(args, "route")),
+                        .least = least,
+                        .now_ms = now_wall_ms(),
+                        .items = json_array()};
+    index_series(&l);
+    node_gather_each(read, args, MODEL_ROUTE, on_route, &l);
+    vec_finish(&l);
+    return l.items;
+}
+
+enum route_health_state route_health_state_of(const json_t *item)
+{
+    const struct str name = json_text_str(json_object_get(item, "health"));
+    size_t i = ARRAY_LEN(names) - 1;
+    while (i > 0 && !str_eq(name, str_of(names[i])))
+        i--;
+    return (enum route_health_state)i;
+}
+
+static int worst_first(const json_t *a, const json_t *b)
+{
+    return (int)route_health_state_of(b) - (int)route_health_state_of(a);
+}
+
+json_t *route_health_find(const struct admin_node_env *env, const json_t *args, struct err *e)
+{
+    struct store_read *read = NULL;
+    if (store_read_begin(env->store, &read, e) != ERR_OK)
+        return NULL;
+    json_t *items = route_health_list(env->node, read, args, ROUTE_HEALTH_HEALTHY);
+    store_read_end(read);
+    node_gather_sort(items, worst_first);
+    while (json_array_size(items) > SENT_MAX)
+        (void)json_array_remove(items, json_array_size(items) - 1);
+    return json_pack("{s:o}", "items", items);
+}

@@ -1,0 +1,30 @@
+/* Route health: classifies each route by its recent responses on this node (node/node_series.h). */
+#ifndef ADMIN_DIAGNOSE_ROUTE_HEALTH_H
+#define ADMIN_DIAGNOSE_ROUTE_HEALTH_H
+
+#include "admin/admin_node_call.h"
+
+struct store_read;
+
+/* From best to worst. */
+enum route_health_state {
+    ROUTE_HEALTH_IDLE,
+    ROUTE_HEALTH_UNKNOWN, /* the route has no statistics */
+    ROUTE_HEALTH_HEALTHY,
+    ROUTE_HEALTH_DEGRADED,
+    ROUTE_HEALTH_REJECTING,
+    ROUTE_HEALTH_FAILING,
+};
+
+/* Returns a new array of {"namespace", "name", "health", "recent", "failure"} for the routes that
+ * args cover (node_gather.h) and that are at least that bad. args may name one "route". */
+json_t *route_health_list(struct node_segment *node, struct store_read *read, const json_t *args,
+                          enum route_health_state least);
+
+/* Returns the state of such an item. item may be NULL. */
+enum route_health_state route_health_state_of(const json_t *item);
+
+/* The node function "route-health". It leaves out the best routes of a long list. */
+json_t *route_health_find(const struct admin_node_env *env, const json_t *args, struct err *e);
+
+#endif

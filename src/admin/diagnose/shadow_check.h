@@ -1,0 +1,14 @@
+/* Shadow check: finds routes that get no request, because others always win. It sends sample
+ * requests for each route through a router. A route for which no sample can be made, such as one
+ * with a regular expression in its conditions, is not reported. */
+#ifndef ADMIN_DIAGNOSE_SHADOW_CHECK_H
+#define ADMIN_DIAGNOSE_SHADOW_CHECK_H
+
+#include "admin/diagnose/findings.h"
+
+/* routes are all those of one namespace. hosts lists all hosts that reach it; NULL: they are
+ * many. */
+void shadow_check_run(struct model_resource *const *routes, size_t n, const json_t *hosts,
+                      struct findings *f);
+
+#endif

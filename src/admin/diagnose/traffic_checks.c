@@ -1,0 +1,221 @@
+#include "admin/diagnose/traffic_checks.h"
+
+#include "admin/admin_lookup.h"
+#include "admin/diagnose/admin_failures.h"
+#include "admin/diagnose/endpoint_probe.h"
+#include "admin/diagnose/findings.h"
+#include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/route_health.h"
+#include "admin/status/admin_health.h"
+#include "base/now.h"
+#include "codec/json/json.h"
+#include "node/node_breakers.h"
+#include "node/node_segment.h"
+
+struct job {
+    struct node_segment *node;
+    struct store_read *read;
+    const json_t *args;
+    struct findings findings;
+};
+
+static struct str text_of(const json_t *o, const char *name)
+{
+    return json_text_str(json_object_get(o, name));
+}
+
+static int number_of(const json_t *o, const char *name)
+{
+    return (int)json_integer_value(json_object_get(o, name));
+}
+
+/* --- routes --- */
+
+static void add_route(struct job *j, const json_t *item)
+{
+    const enum route_health_state state = route_health_state_of(item);
+    const json_t *recent = json_object_get(item, "recent");
+    json_t *failure = json_object_get(item, "failure");
+    const int server = number_of(recent, "serverErrors");
+    const int errors = server + number_of(recent, "clientErrors");
+    enum findings_check check = FINDINGS_ROUTE_REJECTING;
+    if (state != ROUTE_HEALTH_REJECTING)
+        check = state == ROUTE_HEALTH_FAILING ? FINDINGS_ROUTE_FAILING : FINDINGS_ROUTE_DEGRADED;
+    const struct findings_subject route = {"route", text_of(item, "namespace"),
+                                           text_of(item, "name")};
+    json_t *finding = findings_add(
+        &j->findings, check, route, "%d of its last %d requests %s%s%.*s",
+        state == ROUTE_HEALTH_REJECTING ? errors : server, errors + number_of(recent, "ok"),
+        state == ROUTE_HEALTH_REJECTING ? "were rejected" : "failed", failure != NULL ? ": " : "",
+        STR_ARG(text_of(failure, "reason")));
+    if (failure != NULL)
+        (void)json_object_set(finding, "failure", failure);
+}
+
+static void check_routes(struct job *j)
+{
+    json_t *items = route_health_list(j->node, j->read, j->args, ROUTE_HEALTH_DEGRADED);
+    for (size_t i = 0; i < json_array_size(items); i++)
+        add_route(j, json_array_get(items, i));
+    json_decref(items);
+}
+
+static void check_breakers(struct job *j)
+{
+    const struct node_breakers *b = node_segment_breakers(j->node);
+    for (uint32_t i = 0; node_breakers_any_tripped(b) && i < node_breakers_slots(b); i++) {
+        struct node_breakers_info info;
+        struct model_ref ref = {.kind = MODEL_ROUTE};
+        struct str value = {0};
+        if (!node_breakers_at(b, i, &info))
+            continue;
+        node_breakers_split_route(info.route, &ref.ns, &ref.name);
+        if (!admin_lookup_find(j->read, &ref, &value) &&
+            str_starts(ref.name, STR(NODE_BREAKERS_CRON))) {
+            ref.kind = MODEL_MODULE;
+            ref.name = str_skip(ref.name, STR(NODE_BREAKERS_CRON).len);
+        }
+        if (!node_gather_covers(j->args, ref.ns) || !admin_lookup_find(j->read, &ref, &value))
+            continue;
+        json_t *finding = findings_add(
+            &j->findings, FINDINGS_MODULE_DISABLED, findings_subject_of(&ref),
+            "module %s is disabled: it %s %u times", info.module,
+            info.reason == NODE_BREAKERS_KILLS ? "hung or crashed a worker" : "exceeded a limit",
+            (unsigned)info.count);
+        (void)json_object_set_new(finding, "module", json_text_string(str_of(info.module)));
+    }
+}
+
+/* --- requests without a route --- */
+
+/* Returns the newest recent failure that is, or is not, of a handshake; or NULL. */
+static json_t *newest_unmatched(const struct job *j, struct str ns, bool is_tls)
+{
+    const uint64_t key = admin_failures_key(j->node, ns, STR(""));
+    int64_t newest_ms = now_wall_ms() - NODE_SERIES_RECENT_MS;
+    json_t *newest = NULL;
+    for (size_t i = 0; i < NODE_FAILURES_PER_KEY; i++) {
+        char text[NODE_FAILURES_TEXT_MAX];
+        struct node_failures_entry e;
+        if (node_failures_read(node_segment_failures(j->node), key, i, text, &e) &&
+            e.time_ms > newest_ms && str_eq(e.source, STR("tls")) == is_tls) {
+            newest_ms = e.time_ms;
+            json_decref(newest);
+            newest = admin_failures_encode(&e, ns, STR(""));
+        }
+    }
+    return newest;
+}
+
+static void check_unmatched(struct job *j, struct str ns)
+{
+    const struct findings_subject subject = {ns.len > 0 ? "namespace" : "server", ns, ns};
+    json_t *f = newest_unmatched(j, ns, false);
+    if (f != NULL) {
+        json_t *finding =
+            findings_add(&j->findings, FINDINGS_UNMATCHED_REQUESTS, subject, "%.*s %.*s%.*s: %.*s",
+                         STR_ARG(text_of(f, "method")), STR_ARG(text_of(f, "host")),
+                         STR_ARG(text_of(f, "path")), STR_ARG(text_of(f, "reason")));
+        (void)json_object_set_new(finding, "failure", f);
+    }
+    f = newest_unmatched(j, ns, true);
+    if (f != NULL) {
+        const struct str host = text_of(f, "host");
+        json_t *finding = findings_add(&j->findings, FINDINGS_TLS_HANDSHAKES_FAILING, subject,
+                                       "%.*s: %.*s", STR_ARG(host.len > 0 ? host : STR("no SNI")),
+                                       STR_ARG(text_of(f, "reason")));
+        (void)json_object_set_new(finding, "failure", f);
+    }
+}
+
+static void on_namespace(void *user, const struct model_ref *ref, struct str value)
+{
+    (void)value;
+    check_unmatched(user, ref->name);
+}
+
+/* --- services --- */
+
+/* Returns why an endpoint is down; empty if it is not. */
+static struct str endpoint_problem(const struct job *j, const struct model_ref *service,
+                                   const json_t *endpoint)
+{
+    const json_t *error = json_object_get(endpoint, "lastError");
+    const json_t *probe = endpoint_probe_result(json_object_get(j->args, "probes"), service,
+                                                text_of(endpoint, "url"));
+    const bool is_down = str_eq(text_of(endpoint, "state"), STR("down"));
+    if (json_is_string(probe))
+        return json_text_str(probe);
+    /* An ejection lasts until the next request, so a connection test is more recent. */
+    if (!is_down && probe != NULL &&
+        str_contains(text_of(error, "reason"), str_of(exchange_reset_text(EXCHANGE_CONNECT))))
+        return STR("");
+    if (!is_down && !json_is_true(json_object_get(endpoint, "ejected")) &&
+        !json_is_true(json_object_get(error, "current")))
+        return STR("");
+    return error != NULL ? text_of(error, "reason") : STR("it is down");
+}
+
+static void check_endpoints(struct job *j, const struct model_ref *ref, const json_t *urls)
+{
+    const size_t n = json_array_size(urls);
+    size_t down = 0;
+    for (size_t i = 0; i < n; i++)
+        down += endpoint_problem(j, ref, json_array_get(urls, i)).len > 0;
+    for (size_t i = 0; i < n; i++) {
+        const json_t *endpoint = json_array_get(urls, i);
+        const struct str url = text_of(endpoint, "url");
+        const struct str problem = endpoint_problem(j, ref, endpoint);
+        if (down == n) {
+            (void)findings_add(&j->findings, FINDINGS_SERVICE_UNREACHABLE, findings_subject_of(ref),
+                               "%s%.*s: %.*s", n > 1 ? "all endpoints fail, such as " : "",
+                               STR_ARG(url), STR_ARG(problem));
+            return;
+        }
+        if (problem.len > 0) {
+            json_t *finding =
+                findings_add(&j->findings, FINDINGS_ENDPOINT_DOWN, findings_subject_of(ref),
+                             "%.*s: %.*s", STR_ARG(url), STR_ARG(problem));
+            (void)json_object_set_new(finding, "url", json_text_string(url));
+        }
+    }
+}
+
+static void on_service(void *user, const struct model_ref *ref, struct str value)
+{
+    struct job *j = user;
+    struct model_resource *r = admin_lookup_decode(MODEL_SERVICE, value);
+    if (r == NULL)
+        return;
+    json_t *health = admin_health_describe(j->node, &r->service);
+    const json_t *urls = json_object_get(health, "urls");
+    const json_t *discovery = json_object_get(health, "discovery");
+    const json_t *error = json_object_get(discovery, "error");
+    check_endpoints(j, ref, urls);
+    if (json_is_object(error)) {
+        const bool has_none = json_array_size(urls) == 0;
+        (void)findings_add(
+            &j->findings, has_none ? FINDINGS_SERVICE_UNREACHABLE : FINDINGS_DISCOVERY_FAILED,
+            findings_subject_of(ref), "%sdiscovery of %.*s: %.*s", has_none ? "no endpoints: " : "",
+            STR_ARG(text_of(discovery, "target")), STR_ARG(text_of(error, "message")));
+    }
+    json_decref(health);
+    model_destroy(r);
+}
+
+json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e)
+{
+    struct job j = {.node = env->node, .args = args};
+    if (store_read_begin(env->store, &j.read, e) != ERR_OK)
+        return NULL;
+    j.findings.items = json_array();
+    check_routes(&j);
+    check_breakers(&j);
+    node_gather_each(j.read, args, MODEL_SERVICE, on_service, &j);
+    node_gather_each(j.read, args, MODEL_NAMESPACE, on_namespace, &j);
+    if (node_gather_covers(args, STR("")))
+        check_unmatched(&j, STR(""));
+    store_read_end(j.read);
+    return json_pack("{s:o, s:I}", "items", j.findings.items, "omitted",
+                     (json_int_t)j.findings.omitted);
+}

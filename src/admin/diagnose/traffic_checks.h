@@ -1,0 +1,11 @@
+/* Traffic checks: the findings that each node derives from its own requests and health checks. */
+#ifndef ADMIN_DIAGNOSE_TRAFFIC_CHECKS_H
+#define ADMIN_DIAGNOSE_TRAFFIC_CHECKS_H
+
+#include "admin/admin_node_call.h"
+
+/* The node function "findings": returns {"items", "omitted"}. Besides the arguments of
+ * node_gather.h, it takes "probes", the result of endpoint_probe.h. */
+json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e);
+
+#endif

@@ -1,0 +1,13 @@
+/* Safe headers: the headers whose values a request trace may show. */
+#ifndef CODEC_HTTP_SAFE_HEADERS_H
+#define CODEC_HTTP_SAFE_HEADERS_H
+
+#include "base/str.h"
+
+/* Returns true for a header on the built-in safe list. */
+bool safe_headers_has(struct str name);
+
+/* Returns true for a standard header that carries credentials. No list makes it safe. */
+bool safe_headers_is_credential(struct str name);
+
+#endif

@@ -1,0 +1,268 @@
+#include "proxy/diagnose/request_failure.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "auth/credential.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "base/utf8.h"
+#include "catalog/catalog_listeners.h"
+#include "catalog/catalog_route.h"
+#include "node/node_segment.h"
+#include "proxy/client_ip.h"
+#include "proxy/modules/module_call.h"
+
+enum { CLIENT_ERROR = 400, SERVER_ERROR = 500, PATH_SHOWN = 512 };
+
+struct str request_failure_clean(struct str text, char out[REQUEST_FAILURE_REASON_SIZE])
+{
+    size_t n = 0;
+    bool is_in_query = false;
+    text = utf8_cut(str_slice(text, 0, str_index(text, '\n', 0)), REQUEST_FAILURE_REASON_SIZE);
+    for (size_t i = 0; i < text.len; i++) {
+        const char c = text.p[i];
+        if (c == ' ')
+            is_in_query = false;
+        else if (c == '?' && i + 1 < text.len && text.p[i + 1] != ' ')
+            is_in_query = true;
+        if (!is_in_query)
+            out[n++] = c;
+    }
+    return (struct str){out, n};
+}
+
+static void set_reason(struct request_failure *f, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static void set_reason(struct request_failure *f, const char *fmt, ...)
+{
+    char text[2 * REQUEST_FAILURE_REASON_SIZE];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    f->entry.reason = request_failure_clean(str_of(text), f->reason);
+}
+
+static void set_cause(struct request_failure *f, const char *code, const char *source)
+{
+    f->entry.code = str_of(code);
+    f->entry.source = str_of(source);
+}
+
+static struct str deciding_policy(const struct proxy_request *r)
+{
+    return r->deciding_policy > 0
+               ? str_of(r->proxy->policies->types[r->deciding_policy - 1]->section)
+               : (struct str){0};
+}
+
+/* --- errors of the gateway --- */
+
+static const char *source_of(const struct proxy_request *r)
+{
+    const enum proxy_code code = r->failure.code;
+    const struct str name = str_of(proxy_code_name(code));
+    if (r->failure.module.len > 0 || str_starts(name, STR("module_")))
+        return "module";
+    if (code == PROXY_CODE_RATE_LIMITED || code == PROXY_CODE_CONCURRENCY_LIMITED ||
+        code == PROXY_CODE_BODY_TOO_LARGE)
+        return "limits";
+    if (str_contains(name, STR("upstream")) ||
+        (code == PROXY_CODE_DEADLINE_EXCEEDED && r->attempt.started))
+        return "upstream";
+    if (r->deciding_policy > 0)
+        return "policy";
+    return r->route == NULL && code <= PROXY_CODE_PATH_MATCH_LIMIT ? "router" : "gateway";
+}
+
+static void describe_rate_limit(const struct proxy_request *r, struct request_failure *f)
+{
+    const struct model_route *route = r->route != NULL ? r->route->model : NULL;
+    if (route == NULL) {
+        set_reason(f, "too many requests: the client exceeded proxy.rate_limit");
+    } else if (route->rates.windows.n > 0 || route->rates.shared.n > 0) {
+        set_reason(f, "too many requests: one of the route's rate limits is used up");
+    } else {
+        set_reason(f, "too many requests: the route's rate limit is %lld per %g s",
+                   (long long)route->rate_limit, (double)route->rate_period_ns / NS_PER_S);
+    }
+}
+
+static void describe_error(const struct proxy_request *r, struct request_failure *f)
+{
+    const struct proxy_failure *e = &r->failure;
+    set_cause(f, proxy_code_name(e->code), source_of(r));
+    f->entry.is_client_error = e->status < SERVER_ERROR;
+    f->entry.name = str_eq(f->entry.source, STR("policy")) ? deciding_policy(r) : e->module;
+    if (r->grpc.kind != GRPC_NONE && r->grpc.status != 0)
+        f->entry.status = e->status;
+    f->is_rescued = f->entry.status != 0 && f->entry.status < CLIENT_ERROR && !r->truncated;
+    if (e->code == PROXY_CODE_RATE_LIMITED && str_eq(e->detail, STR("too many requests")))
+        describe_rate_limit(r, f);
+    else if (e->allow.len > 0)
+        set_reason(f, "%.*s; allowed: %.*s", STR_ARG(e->detail), STR_ARG(e->allow));
+    else
+        f->entry.reason = request_failure_clean(e->detail, f->reason);
+}
+
+/* --- requests without a complete response --- */
+
+static bool ended_by(const struct proxy_request *r, enum exchange_reset_code code)
+{
+    return str_eq(str_of(r->abort_reason), str_of(exchange_reset_text(code)));
+}
+
+static void describe_no_response(const struct proxy_request *r, struct request_failure *f)
+{
+    const bool is_client = ended_by(r, EXCHANGE_PEER_CLOSED) || ended_by(r, EXCHANGE_PEER_RESET);
+    f->entry.is_client_error = true;
+    set_cause(f, is_client ? "client_closed" : "response_aborted", "client");
+    if (is_client && r->attempt.up != NULL) {
+        set_reason(f, "the client disconnected before the upstream responded (%.*s)",
+                   STR_ARG(f->entry.upstream));
+    } else if (is_client) {
+        set_reason(f, "the client disconnected before the response");
+    } else if (r->proxy->options.strict && r->series.namespace_key == 0 &&
+               ended_by(r, EXCHANGE_CANCELED)) {
+        set_cause(f, proxy_code_name(PROXY_CODE_NO_NAMESPACE), "router");
+        set_reason(f, "no namespace serves this host, and proxy.strict_mode sends no response");
+    } else {
+        set_reason(f, "the request ended before the response: %.*s",
+                   STR_ARG(str_of(r->abort_reason)));
+    }
+}
+
+static void describe_truncation(const struct proxy_request *r, struct request_failure *f)
+{
+    const struct proxy_attempt *a = &r->attempt;
+    set_cause(f, "response_aborted", r->flow.failed ? "module" : "upstream");
+    if (r->grpc.expired) {
+        set_reason(f, "the response was aborted: the request exceeded its total timeout");
+    } else if (r->flow.failed) {
+        set_reason(f, "the response was aborted: a module's body stream failed");
+    } else if (a->failed) {
+        set_reason(f, "the response was aborted: %s (%.*s)",
+                   a->too_large ? "its body exceeds maxResponseBody"
+                                : exchange_reset_text(a->reset.code),
+                   STR_ARG(f->entry.upstream));
+    } else {
+        f->entry.source = STR("gateway");
+        set_reason(f, "the response was aborted: %.*s", STR_ARG(str_of(r->abort_reason)));
+    }
+}
+
+/* --- error statuses that others chose --- */
+
+static void describe_status(const struct proxy_request *r, struct request_failure *f)
+{
+    const unsigned status = r->response.status;
+    f->entry.is_client_error = status < SERVER_ERROR;
+    if (r->attempt.status == status) {
+        set_cause(f, "upstream_status", "upstream");
+        set_reason(f, "upstream responded with %u (%.*s)", status, STR_ARG(f->entry.upstream));
+    } else if (r->deciding_policy == 0 && r->modules != NULL) {
+        set_cause(f, "module_status", "module");
+        f->entry.name = r->modules->outcome.module;
+        set_reason(f, "module %.*s responded with %u", STR_ARG(f->entry.name), status);
+    } else {
+        set_cause(f, "policy_status", "policy");
+        f->entry.name = deciding_policy(r);
+        set_reason(f, "policy %.*s responded with %u", STR_ARG(f->entry.name), status);
+    }
+}
+
+/* The HTTP statuses are those of google/rpc/code.proto. */
+static void describe_grpc_status(const struct proxy_request *r, struct request_failure *f)
+{
+    static const uint16_t statuses[] = {200, 499, 500, 400, 504, 404, 409, 403, 429,
+                                        400, 409, 400, 501, 500, 503, 500, 401};
+    const unsigned status = r->grpc.status;
+    f->entry.status = status < ARRAY_LEN(statuses) ? statuses[status] : SERVER_ERROR;
+    f->entry.is_client_error = f->entry.status < SERVER_ERROR;
+    set_cause(f, "grpc_status", r->attempt.started ? "upstream" : "module");
+    set_reason(f, "the call ended with grpc-status %u", status);
+}
+
+static struct str path_of(const struct proxy_request *r)
+{
+    const struct str target = r->down->request->target;
+    const struct str path =
+        r->path.len > 0 ? r->path : str_slice(target, 0, str_index(target, '?', 0));
+    return credential_mask(utf8_cut(path, PATH_SHOWN), &r->down->arena);
+}
+
+bool request_failure_describe(const struct proxy_request *r, struct request_failure *ret)
+{
+    const struct str url = r->attempt.started ? r->attempt.url->text : (struct str){0};
+    ret->is_rescued = false;
+    ret->entry = (struct node_failures_entry){
+        .time_ms = now_wall_ms(),
+        .duration_us = r->times.duration_ns / NS_PER_US,
+        .status = r->response.status,
+        .method = r->down->request->method,
+        .host = r->down->request->authority,
+        .path = path_of(r),
+        .request = r->id,
+        .client = client_ip_address(r),
+        .upstream = str_slice(url, 0, str_index(url, '?', 0)),
+    };
+    if (r->failure.status != 0)
+        describe_error(r, ret);
+    else if (r->response.status == 0)
+        describe_no_response(r, ret);
+    else if (r->truncated && !r->response.tunnel)
+        describe_truncation(r, ret);
+    else if (r->response.status >= CLIENT_ERROR)
+        describe_status(r, ret);
+    else if (r->grpc.status != 0)
+        describe_grpc_status(r, ret);
+    else
+        return false;
+    ret->entry.reason = credential_mask(ret->entry.reason, &r->down->arena);
+    return true;
+}
+
+/* --- recording --- */
+
+static void add(const struct proxy *p, uint64_t key, const struct node_failures_entry *e)
+{
+    node_failures_add(node_segment_failures(p->options.node),
+                      key != 0 ? key : NODE_FAILURES_NO_NAMESPACE, e);
+}
+
+void request_failure_record(const struct proxy_request *r, const struct request_failure *f)
+{
+    add(r->proxy, r->route != NULL ? r->route->series.key : r->series.namespace_key, &f->entry);
+}
+
+static const struct catalog_namespace *namespace_of(const struct proxy *p, uint16_t port,
+                                                    struct str host)
+{
+    if (port == 0)
+        return catalog_find_namespace(p->catalog, host);
+    const struct catalog_listener *l =
+        catalog_listeners_find(catalog_listeners_of(p->catalog), port, host);
+    return l != NULL ? catalog_listeners_namespace(l, host, STR("/")) : NULL;
+}
+
+/* Handshakes share the entries of server errors, which requests without a route seldom use. */
+void request_failure_record_handshake(struct proxy *p, const struct tls_failures_report *report)
+{
+    const char *meaning = "";
+    if (report->reason == TLS_FAILURES_ALERT)
+        meaning = "the client rejected it: ";
+    else if (report->reason == TLS_FAILURES_CLIENT_CERT_INVALID)
+        meaning = "invalid client certificate: ";
+    else if (report->reason == TLS_FAILURES_CLOSED)
+        meaning = "the client may not accept the certificate: ";
+    struct request_failure f = {.entry = {.time_ms = now_wall_ms(),
+                                          .host = report->server_name,
+                                          .client = str_of(report->address)}};
+    set_cause(&f, "tls_handshake_failed", "tls");
+    set_reason(&f, "TLS handshake failed: %s%s", meaning, report->detail);
+    const struct catalog_namespace *ns = namespace_of(p, report->port, report->server_name);
+    if (p->options.node != NULL)
+        add(p, ns != NULL ? ns->series.key : 0, &f.entry);
+}

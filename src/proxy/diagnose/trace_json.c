@@ -1,0 +1,221 @@
+#include "proxy/diagnose/trace_json.h"
+
+#include <jansson.h>
+
+#include "auth/credential.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "base/utf8.h"
+#include "catalog/catalog_route.h"
+#include "codec/http/safe_headers.h"
+#include "codec/json/json.h"
+#include "proxy/diagnose/trace_recording.h"
+
+enum { TEXT_MAX = 512, PARAMETERS_MAX = 32, PARAMETER_NAME_MAX = 64 };
+
+struct writer {
+    const struct proxy_request *r;
+    struct trace_recording *t;
+    const struct node_traces_session *session;
+};
+
+/* Omits an empty text, and masks what looks like a key or a token. */
+static void set_text(const struct writer *w, json_t *o, const char *name, struct str text)
+{
+    if (text.len > 0) {
+        text = credential_mask(utf8_cut(text, TEXT_MAX), &w->t->arena);
+        (void)json_object_set_new(o, name, json_text_string(text));
+    }
+}
+
+static json_t *ms_of(uint64_t ns)
+{
+    const uint64_t us = ns / NS_PER_US;
+    return json_real((double)us / US_PER_MS);
+}
+
+/* --- values --- */
+
+static bool is_policy_credential(const struct proxy_request *r, struct str name, bool is_query)
+{
+    for (unsigned id = 0; r->policy != NULL && id < r->policy->table->count; id++) {
+        const struct policy_type *type = r->policy->table->types[id];
+        if (r->policy->configs[id] != NULL && type->credential != NULL &&
+            type->credential(r->policy->configs[id], name, is_query) != POLICY_CREDENTIAL_NONE)
+            return true;
+    }
+    return false;
+}
+
+static bool is_listed(const char *list, struct str name, bool ignores_case)
+{
+    struct str rest = str_of(list);
+    struct str item;
+    while (str_next_item(&rest, &item)) {
+        if (ignores_case ? str_eq_nocase(item, name) : str_eq(item, name))
+            return true;
+    }
+    return false;
+}
+
+static json_t *header_of(const struct writer *w, struct str name, const struct str *value)
+{
+    json_t *o = json_pack("{s:o}", "name", json_text_string(name));
+    if (value != NULL &&
+        (safe_headers_has(name) || is_listed(w->session->show_headers, name, true)) &&
+        !safe_headers_is_credential(name) && !is_policy_credential(w->r, name, false)) {
+        (void)json_object_set_new(o, "value", json_string(""));
+        set_text(w, o, "value", *value);
+    }
+    return o;
+}
+
+static json_t *headers_of(const struct writer *w, const struct trace_headers *headers)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < headers->n; i++)
+        (void)json_array_append_new(list, header_of(w, headers->v[i].name, &headers->v[i].value));
+    return list;
+}
+
+/* A parameter without "=" may be a secret as a whole, so its name is hidden too. */
+static json_t *parameter_of(const struct writer *w, struct str pair)
+{
+    const size_t equals = str_index(pair, '=', 0);
+    const struct str name = str_slice(pair, 0, equals);
+    const bool is_shown =
+        is_listed(w->session->show_query, name, false) && str_index(name, '%', 0) == name.len &&
+        str_index(name, '+', 0) == name.len && !is_policy_credential(w->r, name, true);
+    json_t *o = json_pack("{s:s}", "name", "***");
+    if (is_shown || equals < pair.len)
+        set_text(w, o, "name", utf8_cut(name, PARAMETER_NAME_MAX));
+    if (is_shown) {
+        (void)json_object_set_new(o, "value", json_string(""));
+        set_text(w, o, "value", str_skip(pair, equals < pair.len ? equals + 1 : equals));
+    }
+    return o;
+}
+
+static json_t *query_of(const struct writer *w)
+{
+    const struct str target = w->r->down->request->target;
+    json_t *list = json_array();
+    size_t at = str_index(target, '?', 0);
+    while (at < target.len && json_array_size(list) < PARAMETERS_MAX) {
+        const size_t end = str_index(target, '&', at + 1);
+        if (end > at + 1)
+            (void)json_array_append_new(list, parameter_of(w, str_slice(target, at + 1, end)));
+        at = end;
+    }
+    return list;
+}
+
+/* --- steps --- */
+
+static json_t *changes_of(const struct writer *w, const struct trace_headers_change *c)
+{
+    json_t *list = json_array();
+    for (; c != NULL; c = c->next) {
+        json_t *o = json_pack("{s:s, s:s}", "of", c->is_response ? "response" : "request", "change",
+                              c->change);
+        const bool is_removed = strcmp(c->change, "removed") == 0;
+        (void)json_object_update_new(o, header_of(w, c->name, is_removed ? NULL : &c->value));
+        (void)json_array_append_new(list, o);
+    }
+    return list;
+}
+
+static json_t *step_of(const struct writer *w, const struct trace_recording_step *s)
+{
+    json_t *o = json_pack("{s:s, s:s, s:o, s:o, s:s}", "type", s->type, "name", "", "startMs",
+                          ms_of(s->begin_ns - w->r->times.begin_ns), "durationMs",
+                          ms_of(s->end_ns - s->begin_ns), "outcome", s->outcome);
+    set_text(w, o, "name", s->name);
+    set_text(w, o, "phase", s->phase);
+    if (s->status != 0)
+        (void)json_object_set_new(o, "status", json_integer(s->status));
+    set_text(w, o, "code", s->code);
+    set_text(w, o, "detail", s->detail);
+    if (s->changes != NULL)
+        (void)json_object_set_new(o, "headers", changes_of(w, s->changes));
+    return o;
+}
+
+/* --- the request --- */
+
+static void set_request(const struct writer *w, json_t *o, const struct node_failures_entry *e)
+{
+    const struct model_route *route = w->r->route != NULL ? w->r->route->model : NULL;
+    set_text(w, o, "request", e->request);
+    set_text(w, o, "namespace", str_of(route != NULL ? route->ns : NULL));
+    set_text(w, o, "route", str_of(route != NULL ? route->name : NULL));
+    set_text(w, o, "method", e->method);
+    set_text(w, o, "host", e->host);
+    set_text(w, o, "path", e->path);
+    set_text(w, o, "client", e->client);
+    (void)json_object_set_new(o, "status", json_integer(e->status));
+    if (e->code.len == 0)
+        return;
+    json_t *failure = json_object();
+    set_text(w, failure, "code", e->code);
+    set_text(w, failure, "reason", e->reason);
+    set_text(w, failure, "source", e->source);
+    set_text(w, failure, "name", e->name);
+    (void)json_object_set_new(o, "failure", failure);
+}
+
+static json_t *trace_of(const struct writer *w, const struct node_failures_entry *outcome)
+{
+    struct trace_recording *t = w->t;
+    struct trace_headers received = {0};
+    char time[NOW_RFC3339_SIZE];
+    json_t *steps = json_array();
+    const uint64_t end_ns = t->step_count > 0 ? t->steps[t->step_count - 1]->end_ns : now_mono_ns();
+    now_rfc3339(outcome->time_ms - (int64_t)(outcome->duration_us / US_PER_MS), time);
+    json_t *o =
+        json_pack("{s:s, s:o}", "time", time, "durationMs", ms_of(end_ns - w->r->times.begin_ns));
+    set_request(w, o, outcome);
+    if (!trace_headers_update(&received, &w->r->down->request->headers, &t->arena, false, NULL))
+        t->is_truncated = true;
+    for (uint32_t i = 0; i < t->step_count; i++)
+        (void)json_array_append_new(steps, step_of(w, t->steps[i]));
+    (void)json_object_set_new(o, "query", query_of(w));
+    (void)json_object_set_new(o, "requestHeaders", headers_of(w, &received));
+    (void)json_object_set_new(o, "responseHeaders", headers_of(w, &t->response));
+    (void)json_object_set_new(o, "steps", steps);
+    if (t->is_truncated)
+        (void)json_object_set_new(o, "truncated", json_true());
+    return o;
+}
+
+/* Removes the least important part. Returns false if none is left. */
+static bool shorten(json_t *trace)
+{
+    static const char *const lists[] = {"responseHeaders", "requestHeaders", "query"};
+    json_t *steps = json_object_get(trace, "steps");
+    (void)json_object_set_new(trace, "truncated", json_true());
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        json_t *list = json_object_get(trace, lists[i]);
+        if (json_array_size(list) > 0)
+            return json_array_clear(list) == 0;
+    }
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        if (json_object_del(json_array_get(steps, i), "headers") == 0)
+            return true;
+    }
+    return json_array_remove(steps, json_array_size(steps) / 2) == 0;
+}
+
+bool trace_json_write(const struct proxy_request *r, const struct node_failures_entry *outcome,
+                      const struct node_traces_session *session, struct buf *out)
+{
+    const struct writer w = {r, trace_recording_of(r), session};
+    json_t *trace = trace_of(&w, outcome);
+    bool fits = json_text_write(out, trace);
+    while (!fits && shorten(trace)) {
+        buf_clear(out);
+        fits = json_text_write(out, trace);
+    }
+    json_decref(trace);
+    return fits;
+}
