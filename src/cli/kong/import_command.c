@@ -7,11 +7,13 @@
 #include "cli/apply/export_folder.h"
 #include "cli/apply/export_text.h"
 #include "cli/kong/kong_import.h"
+#include "cli/openapi/openapi_import.h"
 #include "cli/term/diag.h"
 #include "cli/term/value_file.h"
 #include "config/resources.h"
+#include "model/checks.h"
 
-enum { SPLIT, ROUTE_ORDER };
+enum { SPLIT, MOCK, URL, NAME, ISSUER, AUDIENCE, NO_AUTH, SCHEMA_MAX, ROUTE_ORDER };
 
 static const char *const ORDERS[] = {
     [KONG_FILE_ORDER_ORIGINAL] = "original",
@@ -22,6 +24,19 @@ static const char *const ORDERS[] = {
 
 static const struct usage_option OPTIONS[] = {
     [SPLIT] = {"--split", NULL, "DIR", "write one file per resource into DIR"},
+    [MOCK] = {"--mock", NULL, NULL,
+              "OpenAPI: respond from the examples, after authentication and validation"},
+    [URL] = {"--url", NULL, "URL",
+             "OpenAPI: upstream URL; without a path, it keeps the base path of the first server"},
+    [NAME] = {"--name", NULL, "NAME",
+              "OpenAPI: name of the service and prefix of the routes (default: from the title)"},
+    [ISSUER] = {"--issuer", NULL, "URL",
+                "OpenAPI: issuer of the JWTs for OAuth 2.0, OIDC and bearer schemes"},
+    [AUDIENCE] = {"--audience", NULL, "TEXT", "OpenAPI: audience that those JWTs must have"},
+    [NO_AUTH] = {"--no-auth", NULL, NULL,
+                 "OpenAPI: leave authentication to the upstream, and close no route for it"},
+    [SCHEMA_MAX] = {"--schema-max", NULL, "BYTES",
+                    "OpenAPI: the server's limits.schema_max (default: 65536)"},
     [ROUTE_ORDER] = {"--route-order", NULL, "ORDER",
                      "Kong's route priority order: original (Kong 3's default), strict, "
                      "traditional or before-3.3"},
@@ -29,12 +44,13 @@ static const struct usage_option OPTIONS[] = {
 
 static const struct usage USAGE = {
     .program = "dgate-cli import",
-    .synopsis = "[--split DIR] [--route-order ORDER] FILE",
-    .summary = "convert a Kong declarative file to the format that apply reads",
-    .text = "Reads formats 1.1 to 3.0, in YAML or JSON; use - for standard input. Anything that "
-            "cannot be translated is listed on standard error, the affected routes respond with "
-            "503, and the exit status is 1. The import contacts no server: preview the result with "
-            "diff, and upload it with apply.",
+    .synopsis = "[OPTION]... FILE",
+    .summary = "convert an OpenAPI or Kong file to the format that apply reads",
+    .text = "Reads OpenAPI 3.0 and 3.1, and Kong's declarative formats 1.1 to 3.0, in YAML or "
+            "JSON; use - for standard input. Anything that cannot be translated is listed on "
+            "standard error, and the exit status is 1. Routes that would lose a guard respond with "
+            "503. The import contacts no server: preview the result with diff, and upload it with "
+            "apply.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
 };
@@ -104,62 +120,154 @@ static enum kong_file_order find_order(const char *name)
     return KONG_FILE_ORDER_UNSET;
 }
 
-static enum exit_status convert(const struct global_options *g, const char *path,
-                                const char *folder, enum kong_file_order order)
+/* --- the formats --- */
+
+struct request {
+    const char *path;
+    const char *folder; /* --split; NULL: standard output */
+    unsigned given;     /* a bit for each option */
+    enum kong_file_order order;
+    struct openapi_options openapi;
+};
+
+static json_t *convert_kong(const struct request *r, json_t *value, struct kong_report *report,
+                            struct err *e)
 {
-    struct kong_report report = {0};
     struct kong_file file = {0};
-    struct err e = {0};
-    enum exit_status status = EXIT_STATUS_OK;
-    json_t *all = NULL;
-    json_t *value = value_file_read(path, &e);
-    const bool is_read = value != NULL && kong_file_read(&file, value, &report, &e);
-    file.order = order;
-    if (value == NULL) {
-        status = diag_usage("%s", e.msg);
-    } else if (!is_read || (all = kong_import_convert(&file, &report, &e)) == NULL) {
-        status = diag_usage("%s: %s", path, e.msg);
-    } else {
-        check_size(all, folder != NULL, &report);
-        if (folder != NULL)
-            warn_if_not_empty(folder);
-        status = folder != NULL ? export_folder_write(folder, all)
-                                : export_text_print(all, g->format != GLOBAL_OPTIONS_JSON);
-        json_decref(all);
-        print_report(&report);
-        if (status == EXIT_STATUS_OK && report.unsupported > 0)
-            status = EXIT_STATUS_FAILED;
-    }
+    const bool is_read = kong_file_read(&file, value, report, e);
+    file.order = r->order;
+    json_t *all = is_read ? kong_import_convert(&file, report, e) : NULL;
     kong_file_finish(&file);
+    return all;
+}
+
+static json_t *convert_openapi(const struct request *r, json_t *value, struct kong_report *report,
+                               struct err *e)
+{
+    return openapi_import_convert(value, strcmp(r->path, "-") != 0 ? r->path : NULL, &r->openapi,
+                                  report, e);
+}
+
+static const struct format {
+    const char *name;
+    unsigned options;                    /* a bit for each, besides --split */
+    bool (*detect)(const json_t *value); /* NULL in the last row, which takes all other files */
+    /* Returns new resource lists, or NULL with e set. */
+    json_t *(*convert)(const struct request *r, json_t *value, struct kong_report *report,
+                       struct err *e);
+} FORMATS[] = {
+    {"an OpenAPI specification",
+     1 << MOCK | 1 << URL | 1 << NAME | 1 << ISSUER | 1 << AUDIENCE | 1 << NO_AUTH |
+         1 << SCHEMA_MAX,
+     openapi_import_detect, convert_openapi},
+    {"a file without the field openapi", 1 << ROUTE_ORDER, NULL, convert_kong},
+};
+
+static enum exit_status write_output(const struct global_options *g, const struct request *r,
+                                     json_t *all, struct kong_report *report)
+{
+    check_size(all, r->folder != NULL, report);
+    if (r->folder != NULL)
+        warn_if_not_empty(r->folder);
+    const enum exit_status status = r->folder != NULL
+                                        ? export_folder_write(r->folder, all)
+                                        : export_text_print(all, g->format != GLOBAL_OPTIONS_JSON);
+    (void)fflush(stdout);
+    print_report(report);
+    return status == EXIT_STATUS_OK && report->unsupported > 0 ? EXIT_STATUS_FAILED : status;
+}
+
+static enum exit_status convert(const struct global_options *g, const struct request *r,
+                                json_t *value)
+{
+    const struct format *f = FORMATS;
+    struct kong_report report = {0};
+    struct err e = {0};
+    while (f->detect != NULL && !f->detect(value))
+        f++;
+    const unsigned foreign = r->given & ~f->options & ~(1U << SPLIT);
+    if (foreign != 0)
+        return diag_usage("%s has no effect on %s", OPTIONS[__builtin_ctz(foreign)].name, f->name);
+    json_t *all = f->convert(r, value, &report, &e);
+    const enum exit_status status =
+        all != NULL ? write_output(g, r, all, &report) : diag_usage("%s: %s", r->path, e.msg);
+    json_decref(all);
     kong_report_finish(&report);
+    return status;
+}
+
+static enum exit_status import(const struct global_options *g, const struct request *r)
+{
+    struct err e = {0};
+    json_t *value = value_file_read(r->path, &e);
+    const enum exit_status status = value != NULL ? convert(g, r, value) : diag_usage("%s", e.msg);
     json_decref(value);
     return status;
+}
+
+/* --- the options --- */
+
+static enum exit_status parse_option(struct request *r, const struct arguments *a, int option)
+{
+    const char **const texts[ARRAY_LEN(OPTIONS)] = {[SPLIT] = &r->folder,
+                                                    [URL] = &r->openapi.url,
+                                                    [NAME] = &r->openapi.name,
+                                                    [ISSUER] = &r->openapi.issuer,
+                                                    [AUDIENCE] = &r->openapi.audience};
+    uint64_t bytes = r->openapi.schema_max;
+    r->given |= 1U << option;
+    if (texts[option] != NULL)
+        *texts[option] = a->value;
+    if (option == ROUTE_ORDER && (r->order = find_order(a->value)) == KONG_FILE_ORDER_UNSET)
+        return diag_usage("--route-order: expected original, strict, traditional or before-3.3");
+    if (option == SCHEMA_MAX &&
+        !arguments_number(a, option, OPENAPI_IMPORT_SCHEMA_MIN, OPENAPI_IMPORT_SCHEMA_MAX, &bytes))
+        return EXIT_STATUS_USAGE;
+    r->openapi.schema_max = bytes;
+    r->openapi.mock = r->openapi.mock || option == MOCK;
+    r->openapi.no_auth = r->openapi.no_auth || option == NO_AUTH;
+    return EXIT_STATUS_OK;
+}
+
+static enum exit_status check_options(const struct openapi_options *o)
+{
+    struct err e = {0};
+    if (o->name != NULL && (!model_name_valid(str_of(o->name), OPENAPI_IMPORT_NAME_MAX) ||
+                            strchr(o->name, '/') != NULL))
+        return diag_usage("--name must have 1 to %d bytes, without / and control characters",
+                          OPENAPI_IMPORT_NAME_MAX);
+    if (o->url != NULL && checks_upstream_url(str_of(o->url), &e) != ERR_OK)
+        return diag_usage("--url %s: %s", o->url, e.msg);
+    if (o->url != NULL && o->mock)
+        return diag_usage("--url has no effect with --mock");
+    if (o->no_auth && (o->issuer != NULL || o->audience != NULL))
+        return diag_usage("--issuer and --audience have no effect with --no-auth");
+    if (o->issuer != NULL && o->audience == NULL)
+        return diag_usage("--issuer needs --audience");
+    return EXIT_STATUS_OK;
 }
 
 static enum exit_status run(struct global_options *g, char **args)
 {
     struct arguments a;
-    const char *folder = NULL;
-    const char *order_name = NULL;
+    struct request r = {.order = KONG_FILE_ORDER_UNSET,
+                        .openapi.schema_max = OPENAPI_IMPORT_SCHEMA_DEFAULT};
+    enum exit_status status = EXIT_STATUS_OK;
     int option = 0;
     arguments_init(&a, &USAGE, args);
     a.common = &global_options_usage;
-    while ((option = global_options_next(g, &a)) >= 0) {
-        if (option == SPLIT)
-            folder = a.value;
-        else
-            order_name = a.value;
-    }
-    const enum kong_file_order order =
-        order_name != NULL ? find_order(order_name) : KONG_FILE_ORDER_UNSET;
+    while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)
+        status = parse_option(&r, &a, option);
     const bool help_shown = global_options_print_info(option, &USAGE);
-    enum exit_status status =
-        option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
-    if (status == EXIT_STATUS_OK && order_name != NULL && order == KONG_FILE_ORDER_UNSET)
-        status = diag_usage("--route-order: expected original, strict, traditional or before-3.3");
-    if (status == EXIT_STATUS_OK && !help_shown)
-        status = a.operands.n == 1 ? convert(g, a.operands.v[0], folder, order)
-                                   : diag_usage("missing file; usage: dgate-cli import FILE");
+    if (status == EXIT_STATUS_OK)
+        status = option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
+    if (status == EXIT_STATUS_OK)
+        status = check_options(&r.openapi);
+    if (status == EXIT_STATUS_OK && !help_shown) {
+        r.path = a.operands.n == 1 ? a.operands.v[0] : NULL;
+        status = r.path != NULL ? import(g, &r)
+                                : diag_usage("missing file; usage: dgate-cli import FILE");
+    }
     arguments_finish(&a);
     return status;
 }

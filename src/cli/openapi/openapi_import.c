@@ -1,0 +1,165 @@
+/* Each route holds a copy of the schemas and examples that it shares with others, so the output
+ * could grow with operations times schemas. A pass therefore stops at a budget that is linear in the
+ * specification. The next pass omits the schemas' descriptions, and each later one halves what a
+ * route may hold. */
+#include "cli/openapi/openapi_import.h"
+
+#include "cli/openapi/openapi_route.h"
+#include "cli/openapi/openapi_security.h"
+#include "codec/json/json.h"
+
+enum { OUTPUT_MIN = 8 * 1024 * 1024, OUTPUT_FACTOR = 4, WORK_FACTOR = 8, TITLE_SIZE = 33 };
+
+static const char FIELDS[] =
+    "openapi info jsonSchemaDialect servers paths components security tags externalDocs $schema";
+
+bool openapi_import_detect(const json_t *root)
+{
+    return json_object_get(root, "openapi") != NULL || json_object_get(root, "swagger") != NULL;
+}
+
+/* YAML reads an unquoted 3.1 as a number. */
+static enum err_code read_version(const json_t *root, bool *is_3_0, struct err *e)
+{
+    const json_t *given = json_object_get(root, "openapi");
+    json_t *number = json_sprintf("%.1f", json_number_value(given));
+    const struct str text = json_text_str(json_is_number(given) ? number : given);
+    const struct str minor = text.len > 3 && text.p[3] == '.' ? str_slice(text, 0, 3) : text;
+    enum err_code rc = ERR_OK;
+    *is_3_0 = str_eq(minor, STR("3.0"));
+    if (given == NULL)
+        rc = err_set(e, ERR_INVALID,
+                     "Swagger 2.0 is not supported; convert it to OpenAPI 3 first, for example "
+                     "with npx swagger2openapi");
+    else if (!*is_3_0 && !str_eq(minor, STR("3.1")))
+        rc = err_set(e, ERR_INVALID, "openapi: version \"%.*s\" is not supported, only 3.0 and 3.1",
+                     STR_ARG(text));
+    json_decref(number);
+    return rc;
+}
+
+static size_t output_max(const struct openapi_pass *pass)
+{
+    const size_t linear = OUTPUT_FACTOR * openapi_file_size(pass->file);
+    return linear > OUTPUT_MIN ? linear : OUTPUT_MIN;
+}
+
+static void finish_pass(struct openapi_pass *pass)
+{
+    kong_report_finish(&pass->report);
+    json_decref(pass->routes);
+    json_decref(pass->services);
+    json_decref(pass->names);
+    json_decref(pass->matches);
+}
+
+/* Returns false at the budget. */
+static bool run_pass(struct openapi_pass *pass, struct openapi_node paths)
+{
+    pass->routes = json_array();
+    pass->services = json_object();
+    pass->names = json_object();
+    pass->matches = json_object();
+    pass->is_closed = !openapi_route_check_fields(pass, "specification",
+                                                  openapi_file_root(pass->file).json, FIELDS);
+    openapi_security_begin(pass);
+    for (void *it = json_object_iter(paths.json); it != NULL;
+         it = json_object_iter_next(paths.json, it)) {
+        const char *template = json_object_iter_key(it);
+        const struct openapi_node item = {json_object_iter_value(it), paths.file};
+        pass->work_max = WORK_FACTOR * output_max(pass);
+        if (str_starts(str_of(template), STR("x-")))
+            kong_report_differs(&pass->report, "extensions", "%s is ignored", template);
+        else
+            openapi_route_add_all(pass, template, item);
+        if (pass->size > output_max(pass) || pass->work > pass->work_max)
+            return false;
+    }
+    return true;
+}
+
+static json_t *collect(struct openapi_pass *pass)
+{
+    json_t *all = json_object();
+    json_t *services = json_array();
+    const char *url = NULL;
+    json_t *service = NULL;
+    for (size_t i = 0; i < json_array_size(pass->routes) && json_object_size(all) == 0; i++) {
+        const json_t *policies = json_object_get(json_array_get(pass->routes, i), "policies");
+        json_t *name = json_object_get(json_object_get(policies, "auth"), "credentials");
+        if (name != NULL) {
+            (void)json_object_set_new(
+                all, "collections",
+                json_pack("[{s:O,s:s}]", "name", name, "visibility", "private"));
+        }
+    }
+    json_object_foreach(pass->services, url, service)(void) json_array_append(services, service);
+    if (json_array_size(services) > 0)
+        (void)json_object_set(all, "services", services);
+    json_decref(services);
+    (void)json_object_set(all, "routes", pass->routes);
+    return all;
+}
+
+static void report_savings(struct openapi_pass *pass)
+{
+    if (pass->limit < pass->options->schema_max) {
+        kong_report_differs(&pass->report, "output",
+                            "many operations share large schemas, so each route gets %zu bytes of "
+                            "them; import fewer operations at a time for more",
+                            pass->limit);
+    } else if (!pass->keeps_descriptions) {
+        kong_report_differs(&pass->report, "output",
+                            "many operations share large schemas, which lose their descriptions");
+    }
+}
+
+static json_t *convert(struct openapi_pass next, struct openapi_node paths,
+                       struct kong_report *report, struct err *e)
+{
+    while (next.limit >= OPENAPI_IMPORT_SCHEMA_MIN) {
+        struct openapi_pass pass = next;
+        if (run_pass(&pass, paths)) {
+            json_t *all = collect(&pass);
+            report_savings(&pass);
+            *report = pass.report;
+            pass.report = (struct kong_report){0};
+            finish_pass(&pass);
+            return all;
+        }
+        finish_pass(&pass);
+        next.limit /= next.keeps_descriptions ? 1 : 2;
+        next.keeps_descriptions = false;
+    }
+    (void)err_set(e, ERR_TOO_LARGE,
+                  "its references expand to more than %zu bytes; import fewer operations at a time",
+                  output_max(&next));
+    return NULL;
+}
+
+json_t *openapi_import_convert(json_t *root, const char *path,
+                               const struct openapi_options *options, struct kong_report *report,
+                               struct err *e)
+{
+    char title[TITLE_SIZE];
+    struct openapi_pass pass = {
+        .options = options, .limit = options->schema_max, .keeps_descriptions = true};
+    json_t *all = NULL;
+    if (read_version(root, &pass.is_3_0, e) != ERR_OK)
+        return NULL;
+    openapi_route_slug(openapi_operation_text(json_object_get(root, "info"), "title"), title,
+                       sizeof(title));
+    for (char *c = title; *c != '\0'; c++)
+        *c = str_lower(*c);
+    pass.name = *title != '\0' ? title : "api";
+    if (options->name != NULL)
+        pass.name = options->name;
+    pass.file = openapi_file_create(root, path);
+    (void)err_set(e, ERR_INVALID, "it has no paths");
+    const struct openapi_node paths = openapi_file_resolve(
+        pass.file, openapi_file_member(openapi_file_root(pass.file), "paths"), e);
+    if (json_object_size(paths.json) > 0)
+        all = convert(pass, paths, report, e);
+    openapi_file_destroy(pass.file);
+    return all;
+}

@@ -1,0 +1,153 @@
+#include "cli/openapi/openapi_mock.h"
+
+#include <limits.h>
+
+#include "cli/openapi/openapi_sample.h"
+#include "codec/http/http_head.h"
+#include "codec/json/json.h"
+#include "model/policies.h"
+
+enum { OK = 200, NO_CONTENT = 204, RESET_CONTENT = 205, NOT_MODIFIED = 304, STATUS_MAX = 599 };
+
+/* Returns the status for "201", "2XX" or "default", and its rank: the lowest is used. 0: none. */
+static unsigned status_of(const char *key, unsigned *rank)
+{
+    const struct str text = str_of(key);
+    uint64_t status = 0;
+    if (str_eq(text, STR("default"))) {
+        *rank = 2 * 300; /* an operation without a success usually describes it here */
+        return OK;
+    }
+    const bool is_range = text.len == 3 && str_ends_nocase(text, STR("XX"));
+    if (!str_to_u64(is_range ? str_slice(text, 0, 1) : text, STATUS_MAX, &status))
+        return 0;
+    status *= is_range ? 100 : 1;
+    *rank = 2 * (unsigned)status + (is_range ? 2 * 99 : 0) + 1;
+    if (status >= 300 && status < 400)
+        *rank = 2 * 300 - 1; /* beside a redirect, "default" is the error */
+    return status >= OK && status <= STATUS_MAX ? (unsigned)status : 0;
+}
+
+static struct openapi_node choose_response(struct openapi_operation *op, unsigned *status)
+{
+    const struct openapi_node all =
+        openapi_operation_resolve(op, openapi_file_member(op->node, "responses"));
+    struct openapi_node best = {.file = all.file};
+    unsigned best_rank = UINT_MAX;
+    for (void *it = json_object_iter(all.json); it != NULL;
+         it = json_object_iter_next(all.json, it)) {
+        unsigned rank = 0;
+        const unsigned found = status_of(json_object_iter_key(it), &rank);
+        op->pass->work++;
+        if (found != 0 && rank < best_rank) {
+            best.json = json_object_iter_value(it);
+            best_rank = rank;
+            *status = found;
+        }
+    }
+    return openapi_operation_resolve(op, best);
+}
+
+/* Returns the "example", or the first of the "examples", of a media type or header. Borrowed. */
+static json_t *example_of(struct openapi_operation *op, struct openapi_node owner)
+{
+    const struct openapi_node all = openapi_file_member(owner, "examples");
+    json_t *value = json_object_get(owner.json, "example");
+    for (void *it = json_object_iter(all.json); it != NULL && value == NULL;
+         it = json_object_iter_next(all.json, it)) {
+        struct err e = {0};
+        const struct openapi_node given = {json_object_iter_value(it), all.file};
+        const json_t *example = openapi_file_resolve(op->pass->file, given, &e).json;
+        op->pass->work += OPENAPI_OPERATION_WHERE_SIZE;
+        value = json_object_get(example, "value");
+        if (example == NULL)
+            kong_report_unsupported(&op->pass->report, op->where, "%s", e.msg);
+        else if (json_object_get(example, "externalValue") != NULL)
+            kong_report_differs(&op->pass->report, op->where, "an externalValue is not fetched");
+    }
+    return value;
+}
+
+/* Prefers a media type with an example, and then JSON. Returns its iterator, or NULL. */
+static void *choose_media_type(struct openapi_operation *op, struct openapi_node content)
+{
+    void *best = NULL;
+    int best_score = -1;
+    for (void *it = json_object_iter(content.json); it != NULL;
+         it = json_object_iter_next(content.json, it)) {
+        const json_t *example =
+            example_of(op, (struct openapi_node){json_object_iter_value(it), content.file});
+        const bool is_json = openapi_operation_is_json(json_object_iter_key(it));
+        const bool is_usable = is_json ? example != NULL : json_is_string(example);
+        const int score = 2 * is_usable + is_json;
+        op->pass->work += json_object_iter_key_len(it);
+        if (score > best_score) {
+            best = it;
+            best_score = score;
+        }
+    }
+    return best;
+}
+
+/* Returns the body as a new reference, or NULL. */
+static json_t *body_of(struct openapi_operation *op, struct openapi_node media, bool is_json)
+{
+    const struct openapi_node schema = openapi_file_member(media, "schema");
+    json_t *example = example_of(op, media);
+    size_t left = op->pass->limit;
+    if (example != NULL && !openapi_operation_spend(op, &left, example)) {
+        kong_report_unsupported(&op->pass->report, op->where,
+                                "its example exceeds %zu bytes and is not used", op->pass->limit);
+        example = NULL;
+    }
+    if (example == NULL)
+        return openapi_sample_create(op, schema);
+    /* Many specifications write an object as a string of JSON. */
+    const json_t *target = openapi_file_resolve(op->pass->file, schema, NULL).json;
+    json_t *parsed = is_json && json_is_string(example) &&
+                             strcmp(openapi_operation_text(target, "type"), "string") != 0
+                         ? json_text_parse(json_text_str(example), NULL)
+                         : NULL;
+    return parsed != NULL ? parsed : json_incref(example);
+}
+
+static void add_body(struct openapi_operation *op, json_t *respond, struct openapi_node content)
+{
+    void *chosen = choose_media_type(op, content);
+    if (chosen == NULL)
+        return;
+    const char *type = json_object_iter_key(chosen);
+    const bool is_range = strchr(type, '*') != NULL;
+    const bool is_json = openapi_operation_is_json(type);
+    json_t *body =
+        body_of(op, (struct openapi_node){json_object_iter_value(chosen), content.file}, is_json);
+    const bool is_text = !is_json && json_is_string(body) &&
+                         json_string_length(body) <= (size_t)policies_field_at("respond.text")->max;
+    if (body == NULL || (!is_text && !is_json && !is_range)) {
+        kong_report_differs(&op->pass->report, op->where,
+                            "the mock has no body: the response has no usable example");
+    } else if (json_is_null(body)) {
+        (void)json_object_set_new(respond, "text", json_string("null"));
+        (void)json_object_set_new(respond, "contentType", json_string("application/json"));
+    } else if (!is_text || json_string_length(body) > 0) {
+        (void)json_object_set(respond, is_text ? "text" : "json", body);
+        if (!is_range && strcmp(type, "application/json") != 0 && http_head_is_value(str_of(type)))
+            (void)json_object_set_new(respond, "contentType", json_string(type));
+    }
+    json_decref(body);
+}
+
+void openapi_mock_add(struct openapi_operation *op)
+{
+    unsigned status = OK;
+    const struct openapi_node response = choose_response(op, &status);
+    json_t *respond = json_pack("{s:b,s:i}", "afterValidation", 1, "status", (int)status);
+    if (response.json == NULL)
+        kong_report_differs(&op->pass->report, op->where, "it has no response; the mock sends 200");
+    if (json_object_size(json_object_get(response.json, "headers")) > 0)
+        kong_report_differs(&op->pass->report, "responses", "mocks do not send their headers");
+    if (status != NO_CONTENT && status != RESET_CONTENT && status != NOT_MODIFIED)
+        add_body(op, respond,
+                 openapi_operation_resolve(op, openapi_file_member(response, "content")));
+    (void)json_object_set_new(op->policies, "respond", respond);
+}

@@ -1,0 +1,77 @@
+/* OpenAPI operation: the state of converting one operation to a route, and its report. */
+#ifndef CLI_OPENAPI_OPENAPI_OPERATION_H
+#define CLI_OPENAPI_OPENAPI_OPERATION_H
+
+#include "cli/kong_file/kong_report.h"
+#include "cli/openapi/openapi_file.h"
+
+/* The options of the import. The strings are borrowed, and NULL if they are not given. */
+struct openapi_options {
+    const char *name; /* of the service; the prefix of all other names */
+    const char *url;
+    const char *issuer;
+    const char *audience;
+    size_t schema_max; /* bytes of one validate policy */
+    bool mock;
+    bool no_auth;
+};
+
+enum { OPENAPI_OPERATION_WHERE_SIZE = 256 };
+
+/* One attempt to convert the whole specification. */
+struct openapi_pass {
+    struct openapi_file *file;
+    const struct openapi_options *options;
+    struct kong_report report;
+    const char *name; /* options->name, or derived from the title */
+    bool is_3_0;
+    bool keeps_descriptions; /* in schemas */
+    size_t limit;            /* bytes of a route's schemas, of its example and of its texts */
+    size_t work;             /* bytes read or written, including discarded ones */
+    size_t work_max;         /* above it the pass has failed */
+    size_t size;             /* bytes of the routes */
+    bool uses_groups;        /* see openapi_security_begin() */
+    bool is_closed;          /* all routes are */
+    json_t *routes;          /* an array */
+    json_t *services;        /* by URL */
+    json_t *names;           /* of the routes, as keys */
+    json_t *matches;         /* the routes by method and openapi_path.key */
+};
+
+struct openapi_operation {
+    struct openapi_pass *pass;
+    struct openapi_node item; /* its path item */
+    struct openapi_node node;
+    const char *method; /* in upper case */
+    char where[OPENAPI_OPERATION_WHERE_SIZE];
+    json_t *route;
+    json_t *policies; /* borrowed from route */
+    bool is_closed;
+};
+
+/* Reports what keeps the route from serving: it will respond with 503. */
+void openapi_operation_close(struct openapi_operation *op, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Resolves a $ref. If that fails, it closes the route and returns an absent node. */
+struct openapi_node openapi_operation_resolve(struct openapi_operation *op,
+                                              struct openapi_node node);
+
+/* Subtracts the size of value as JSON from *left, in time proportional to the smaller of the two.
+ * Returns false, with *left at 0, if it does not fit. */
+bool openapi_operation_spend(struct openapi_operation *op, size_t *left, const json_t *value)
+    __attribute__((warn_unused_result));
+
+/* Returns the string member, borrowed; "" if it is absent or of another type. */
+const char *openapi_operation_text(const json_t *object, const char *key);
+
+/* Returns true if word is one of the space-separated words. */
+bool openapi_operation_is_among(struct str word, const char *words);
+
+/* Returns a media type without its parameters. */
+struct str openapi_operation_bare_type(const char *type);
+
+/* Returns true for application/json and application/NAME+json, with any parameters. */
+bool openapi_operation_is_json(const char *type);
+
+#endif

@@ -1,0 +1,126 @@
+#include "cli/openapi/openapi_path.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/buf.h"
+#include "base/utf8.h"
+#include "codec/json/json.h"
+#include "codec/url.h"
+#include "route/path_pattern.h"
+
+enum { NAME_LENGTH_MAX = 64, NAME_SIZE = 96 };
+
+void openapi_path_finish(struct openapi_path *p)
+{
+    json_decref(p->pattern);
+    json_decref(p->names);
+    json_decref(p->query);
+    json_decref(p->key);
+    *p = (struct openapi_path){0};
+}
+
+/* A name that patterns do not allow, or that is repeated, ends with its position instead. */
+static bool add_parameter(struct openapi_path *p, struct buf *pattern, struct str given)
+{
+    char name[NAME_SIZE];
+    size_t n = 0;
+    for (size_t i = 0; i < given.len && n < NAME_LENGTH_MAX; i++) {
+        if (isalnum((unsigned char)given.p[i]) || strchr("_-.", given.p[i]) != NULL)
+            name[n++] = given.p[i];
+    }
+    name[n] = '\0';
+    const bool is_repeated = json_object_getn(p->names, given.p, given.len) != NULL;
+    if (n != given.len || n == 0 || is_repeated)
+        (void)snprintf(name + n, sizeof(name) - n, ".%zu", pattern->len);
+    if (!is_repeated)
+        (void)json_object_setn_new(p->names, given.p, given.len, json_string(name));
+    return buf_addf(pattern, "{%s}", name);
+}
+
+/* Consumes the parameters at the start of *rest. Adjacent ones cannot be told apart. A final
+ * {name+} takes the rest of the path, as in Amazon API Gateway. */
+static bool add_parameters(struct openapi_path *p, struct buf *pattern, struct str *rest)
+{
+    const struct str name = str_slice(*rest, 1, str_index(*rest, '}', 0));
+    size_t count = 0;
+    for (; str_starts(*rest, STR("{")) && str_contains(*rest, STR("}")); count++)
+        *rest = str_skip(*rest, str_index(*rest, '}', 0) + 1);
+    if (count > 1)
+        return buf_add(pattern, STR("{}"));
+    if (rest->len == 0 && str_ends(name, STR("+")))
+        return buf_add(pattern, STR("*"));
+    return add_parameter(p, pattern, name);
+}
+
+static bool write_pattern(struct openapi_path *p, struct str rest, struct buf *pattern)
+{
+    bool ok = true;
+    while (ok && rest.len > 0) {
+        const char c = rest.p[0];
+        if (c == '{' && str_contains(rest, STR("}"))) {
+            ok = add_parameters(p, pattern, &rest);
+            continue;
+        }
+        const bool is_syntax =
+            c == '*' || c == '{' || c == '}' || (c == ':' && str_ends(buf_str(pattern), STR("/")));
+        ok = is_syntax ? buf_addf(pattern, "%%%02X", c) : buf_add(pattern, str_slice(rest, 0, 1));
+        rest = str_skip(rest, 1);
+    }
+    return ok;
+}
+
+static json_t *decoded(struct str text)
+{
+    struct buf b;
+    buf_init(&b, text.len);
+    (void)!url_decode(&b, text, true);
+    json_t *string = json_text_string(buf_str(&b));
+    buf_finish(&b);
+    return string;
+}
+
+static void read_query(struct openapi_path *p, struct str query)
+{
+    struct url_param param;
+    while (url_next_param(&query, &param)) {
+        json_t *name = decoded(param.name);
+        const bool is_fixed = param.value.len > 0 && !str_contains(param.value, STR("{"));
+        if (param.name.len > 0) {
+            (void)json_object_set_new(p->query, json_string_value(name),
+                                      is_fixed ? decoded(param.value)
+                                               : json_pack("{s:b}", "present", 1));
+        }
+        json_decref(name);
+    }
+}
+
+enum err_code openapi_path_convert(struct str template, struct openapi_path *ret, struct err *e)
+{
+    struct str path;
+    struct str query;
+    bool has_query = false;
+    struct buf pattern;
+    struct path_pattern *compiled = NULL;
+    *ret = (struct openapi_path){.names = json_object(), .query = json_object()};
+    if (template.len > PATH_PATTERN_TEXT_MAX)
+        return err_set(e, ERR_INVALID, "it has more than %d bytes", PATH_PATTERN_TEXT_MAX);
+    url_split_target(str_slice(template, 0, str_index(template, '#', 0)), &path, &query,
+                     &has_query);
+    read_query(ret, query);
+    buf_init(&pattern, (size_t)NAME_SIZE * PATH_PATTERN_TEXT_MAX);
+    const bool fits = buf_add(&pattern, str_starts(path, STR("/")) ? STR("") : STR("/")) &&
+                      write_pattern(ret, path, &pattern);
+    assert(fits);
+    const enum err_code rc = path_pattern_create(buf_str(&pattern), &compiled, e);
+    if (rc == ERR_OK) {
+        char *conditions = json_dumps(ret->query, JSON_SORT_KEYS | JSON_COMPACT);
+        ret->pattern = json_text_string(buf_str(&pattern));
+        ret->key = json_sprintf("%.*s %s", STR_ARG(path_pattern_canonical(compiled)), conditions);
+        free(conditions);
+        path_pattern_unref(compiled);
+    }
+    buf_finish(&pattern);
+    return rc;
+}

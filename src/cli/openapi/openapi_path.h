@@ -1,0 +1,22 @@
+/* OpenAPI paths: converts a path template to a route's pattern and conditions. */
+#ifndef CLI_OPENAPI_OPENAPI_PATH_H
+#define CLI_OPENAPI_OPENAPI_PATH_H
+
+#include <jansson.h>
+
+#include "base/err.h"
+#include "base/str.h"
+
+struct openapi_path {
+    json_t *pattern; /* a string */
+    json_t *names;   /* the pattern's name of each template parameter that it captures alone */
+    json_t *query;   /* the conditions of a template such as /items?beta=true; an object */
+    json_t *key;     /* a string that is equal for templates that match the same requests */
+};
+
+/* The caller finishes *ret even on failure. */
+enum err_code openapi_path_convert(struct str template, struct openapi_path *ret, struct err *e)
+    __attribute__((warn_unused_result));
+void openapi_path_finish(struct openapi_path *p);
+
+#endif

@@ -1,0 +1,268 @@
+#include "cli/openapi/openapi_route.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "base/container.h"
+#include "base/utf8.h"
+#include "cli/openapi/openapi_mock.h"
+#include "cli/openapi/openapi_security.h"
+#include "cli/openapi/openapi_server.h"
+#include "cli/openapi/openapi_validate.h"
+#include "codec/json/json.h"
+#include "model/fields.h"
+
+enum { SHOWN_MAX = 200, HASH_LENGTH = 9, UNAVAILABLE = 503 };
+
+static const struct {
+    const char *field;
+    const char *method;
+} METHODS[] = {
+    {"get", "GET"},       {"put", "PUT"},         {"post", "POST"},
+    {"delete", "DELETE"}, {"options", "OPTIONS"}, {"head", "HEAD"},
+    {"patch", "PATCH"},   {"trace", "TRACE"},     {"x-amazon-apigateway-any-method", "*"}};
+
+static const char ITEM_FIELDS[] = "$ref summary description servers parameters get put post delete "
+                                  "options head patch trace x-amazon-apigateway-any-method";
+static const char OPERATION_FIELDS[] =
+    "tags summary description externalDocs operationId "
+    "parameters requestBody responses deprecated security servers";
+
+bool openapi_route_check_fields(struct openapi_pass *pass, const char *where, json_t *object,
+                                const char *known)
+{
+    const char *field = NULL;
+    json_t *value = NULL;
+    bool is_safe = true;
+    json_object_foreach(object, field, value)
+    {
+        const struct str shown = utf8_cut(str_of(field), SHOWN_MAX);
+        pass->work += SHOWN_MAX;
+        if (openapi_operation_is_among(str_of(field), known))
+            continue;
+        if (!pass->options->no_auth && openapi_security_is_suspect(field)) {
+            kong_report_unsupported(&pass->report, where,
+                                    "%.*s may be a guard and is not translated", STR_ARG(shown));
+            is_safe = false;
+        } else if (str_starts(shown, STR("x-"))) {
+            kong_report_differs(&pass->report, "extensions", "%.*s is ignored", STR_ARG(shown));
+        } else if (openapi_operation_is_among(shown, "callbacks webhooks")) {
+            kong_report_differs(&pass->report, where, "%s get no routes: the API sends them",
+                                field);
+        } else {
+            kong_report_unsupported(&pass->report, where, "unknown field %.*s", STR_ARG(shown));
+        }
+    }
+    return is_safe;
+}
+
+/* --- name and tags --- */
+
+void openapi_route_slug(const char *text, char *out, size_t size)
+{
+    size_t n = 0;
+    for (; *text != '\0' && n + 1 < size; text++) {
+        if (isalnum((unsigned char)*text) || *text == '_')
+            out[n++] = *text;
+        else if (n > 0 && out[n - 1] != '-')
+            out[n++] = '-';
+    }
+    out[n > 0 && out[n - 1] == '-' ? n - 1 : n] = '\0';
+}
+
+/* A name that is taken or too long ends with a hash of method and path. */
+static json_t *make_name(const struct openapi_operation *op, const char *key)
+{
+    char slug[2 * MODEL_NAME_MAX];
+    char name[3 * MODEL_NAME_MAX + 2];
+    openapi_route_slug(openapi_operation_text(op->node.json, "operationId"), slug, sizeof(slug));
+    if (*slug == '\0') {
+        openapi_route_slug(op->where, slug, sizeof(slug));
+        for (size_t i = 0; i < strlen(op->method) && slug[i] != '\0'; i++)
+            slug[i] = str_lower(slug[i]);
+    }
+    (void)snprintf(name, sizeof(name), "%s%s%s", op->pass->name, *slug != '\0' ? "-" : "", slug);
+    const size_t length = strlen(name);
+    const size_t end =
+        length < MODEL_NAME_MAX - HASH_LENGTH ? length : MODEL_NAME_MAX - HASH_LENGTH;
+    uint32_t hash = (uint32_t)str_hash(str_of(key));
+    while (strlen(name) > MODEL_NAME_MAX || json_object_get(op->pass->names, name) != NULL)
+        (void)snprintf(name + end, sizeof(name) - end, "-%08x", (unsigned)hash++);
+    (void)json_object_set_new(op->pass->names, name, json_true());
+    return json_string(name);
+}
+
+static void add_tags(struct openapi_operation *op)
+{
+    const json_t *given = json_object_get(op->node.json, "tags");
+    json_t *seen = json_object();
+    json_t *tags = json_array();
+    if (json_is_true(json_object_get(op->node.json, "deprecated"))) {
+        (void)json_object_set_new(seen, "deprecated", json_true());
+        (void)json_array_append_new(tags, json_string("deprecated"));
+    }
+    for (size_t i = 0; i < json_array_size(given); i++, op->pass->work++) {
+        json_t *tag = json_array_get(given, i);
+        if (!model_name_valid(json_text_str(tag), MODEL_NAME_MAX) ||
+            json_array_size(tags) == FIELDS_LIST_MAX) {
+            kong_report_differs(&op->pass->report, op->where, "a tag is invalid and is left out");
+        } else if (json_object_get(seen, json_string_value(tag)) == NULL) {
+            (void)json_object_set_new(seen, json_string_value(tag), json_true());
+            (void)json_array_append(tags, tag);
+        }
+    }
+    if (json_array_size(tags) > 0)
+        (void)json_object_set(op->route, "tags", tags);
+    json_decref(tags);
+    json_decref(seen);
+}
+
+/* --- one route --- */
+
+/* A closed route stays, or its requests would go to another route, which may be open. */
+static void close_route(struct openapi_pass *pass, json_t *route)
+{
+    json_t *policies = json_object_get(route, "policies");
+    const json_t *respond = json_object_get(policies, "respond");
+    if (respond == NULL || json_object_get(respond, "afterValidation") != NULL)
+        kong_report_closed(&pass->report, openapi_operation_text(route, "name"));
+    (void)json_object_set_new(policies, "respond",
+                              json_pack("{s:i,s:{s:s}}", "status", UNAVAILABLE, "json", "error",
+                                        "this route was not imported completely"));
+}
+
+static bool is_same(const json_t *a, const json_t *b, const char *key)
+{
+    return json_object_get(a, key) == json_object_get(b, key) ||
+           json_equal(json_object_get(a, key), json_object_get(b, key));
+}
+
+/* Two operations match the same requests, so the first one's route serves both. */
+static void merge_into(struct openapi_operation *op, json_t *first)
+{
+    json_t *policies = json_object_get(first, "policies");
+    const bool is_alike = is_same(policies, op->policies, "validate");
+    kong_report_unsupported(&op->pass->report, op->where,
+                            "it matches the same requests as route %s, which serves both%s",
+                            openapi_operation_text(first, "name"),
+                            is_alike ? "" : " without validation");
+    if (!is_alike)
+        (void)json_object_del(policies, "validate");
+    if (op->is_closed || !is_same(policies, op->policies, "auth") ||
+        !is_same(first, op->route, "service"))
+        close_route(op->pass, first);
+}
+
+static void convert(struct openapi_operation *op, const struct openapi_path *path)
+{
+    if (!json_is_object(op->node.json)) {
+        if (!op->is_closed)
+            openapi_operation_close(op, "an operation must be an object");
+        return;
+    }
+    if (!openapi_route_check_fields(op->pass, op->where, op->node.json, OPERATION_FIELDS))
+        op->is_closed = true;
+    struct openapi_parameters parameters = openapi_parameters_read(op, path);
+    if (!op->pass->options->mock)
+        openapi_server_add(op);
+    openapi_parameters_describe(op, &parameters);
+    add_tags(op);
+    openapi_security_add(op);
+    openapi_validate_add(op, &parameters);
+    if (op->pass->options->mock)
+        openapi_mock_add(op);
+    vec_finish(&parameters);
+}
+
+/* Keeps of an invalid route only what it matches. Returns false if that is invalid too. */
+static bool check(struct openapi_operation *op)
+{
+    if (kong_report_check(&op->pass->report, op->where, MODEL_ROUTE, op->route))
+        return true;
+    op->is_closed = true;
+    (void)json_object_clear(op->policies);
+    (void)json_object_del(op->route, "parameters");
+    (void)json_object_del(op->route, "summary");
+    (void)json_object_del(op->route, "description");
+    return kong_report_check(&op->pass->report, op->where, MODEL_ROUTE, op->route);
+}
+
+static void add_route(struct openapi_operation *op, const struct openapi_path *path)
+{
+    struct openapi_pass *pass = op->pass;
+    json_t *key = json_sprintf("%s %s", op->method, json_string_value(path->key));
+    json_t *first = json_object_get(pass->matches, json_string_value(key));
+    op->policies = json_object();
+    op->route = json_pack("{s:o,s:[O],s:[s]}", "name", make_name(op, json_string_value(key)),
+                          "paths", path->pattern, "methods", op->method);
+    if (json_object_size(path->query) > 0)
+        (void)json_object_set_new(op->route, "when", json_pack("{s:O}", "query", path->query));
+    convert(op, path);
+    (void)json_object_set_new(op->route, "policies", op->policies);
+    const bool is_valid = check(op);
+    if (is_valid && first != NULL) {
+        merge_into(op, first);
+    } else if (is_valid) {
+        if (op->is_closed)
+            close_route(pass, op->route);
+        (void)json_object_set(pass->matches, json_string_value(key), op->route);
+        (void)json_array_append(pass->routes, op->route);
+    }
+    pass->size += json_dumpb(op->route, NULL, 0, JSON_COMPACT);
+    json_decref(op->route);
+    json_decref(key);
+}
+
+/* --- a path item --- */
+
+/* Fields beside a $ref would need their own file for references, and are rare. */
+static struct openapi_node resolve_alone(struct openapi_operation *op, struct openapi_node node)
+{
+    const char *field = NULL;
+    json_t *value = NULL;
+    json_t *beside = json_object_get(node.json, "$ref") != NULL ? node.json : NULL;
+    json_object_foreach(beside, field, value)
+    {
+        op->pass->work++;
+        if (!openapi_operation_is_among(str_of(field), "$ref summary description"))
+            openapi_operation_close(op, "%.*s beside $ref is not supported",
+                                    STR_ARG(utf8_cut(str_of(field), SHOWN_MAX)));
+    }
+    return openapi_operation_resolve(op, node);
+}
+
+static void add_operations(const struct openapi_operation *item, const struct openapi_path *path)
+{
+    for (size_t i = 0; i < ARRAY_LEN(METHODS); i++) {
+        struct openapi_operation op = *item;
+        const struct openapi_node given = openapi_file_member(item->item, METHODS[i].field);
+        op.method = METHODS[i].method;
+        /* An item that is not understood may have any operation. */
+        const bool stands_in = item->is_closed && !item->pass->is_closed && *op.method == '*';
+        if (given.json == NULL && !stands_in)
+            continue;
+        (void)snprintf(op.where, sizeof(op.where), "%s %.*s", op.method, SHOWN_MAX, item->where);
+        op.node = resolve_alone(&op, given);
+        add_route(&op, path);
+    }
+}
+
+void openapi_route_add_all(struct openapi_pass *pass, const char *template,
+                           struct openapi_node item)
+{
+    struct openapi_operation op = {.pass = pass, .is_closed = pass->is_closed};
+    struct openapi_path path;
+    struct err e = {0};
+    (void)snprintf(op.where, sizeof(op.where), "%.*s",
+                   STR_ARG(utf8_cut(str_of(template), SHOWN_MAX)));
+    op.item = resolve_alone(&op, item);
+    if (op.item.json != NULL && !json_is_object(op.item.json) && !json_is_null(op.item.json))
+        openapi_operation_close(&op, "a path item must be an object");
+    if (!openapi_route_check_fields(pass, op.where, op.item.json, ITEM_FIELDS))
+        op.is_closed = true;
+    if (openapi_path_convert(str_of(template), &path, &e) == ERR_OK)
+        add_operations(&op, &path);
+    else
+        kong_report_unsupported(&pass->report, op.where, "the path gets no route: %s", e.msg);
+    openapi_path_finish(&path);
+}

@@ -1,0 +1,31 @@
+/* OpenAPI schemas: converts the Schema Objects of 3.0 and 3.1 to self-contained JSON Schema 2020-12
+ * for requests. References become $defs, so the result is no larger than what it refers to. */
+#ifndef CLI_OPENAPI_OPENAPI_SCHEMA_H
+#define CLI_OPENAPI_OPENAPI_SCHEMA_H
+
+#include "cli/openapi/openapi_defs.h"
+#include "cli/openapi/openapi_operation.h"
+
+/* One attempt to convert an operation's schemas. The caller sets the first five members. */
+struct openapi_schema {
+    struct openapi_operation *op;
+    size_t left;             /* bytes; at 0 the attempt has failed, and its results are garbage */
+    bool keeps_descriptions; /* and defaults */
+    unsigned depth_max;      /* a deeper schema accepts everything, and sets is_cut */
+    /* Nothing depends on a schema rejecting a value. Without it, is_cut fails the attempt. */
+    bool is_partial;
+    bool is_cut;
+    bool is_text; /* the values are parameters: a string can match several types */
+    struct openapi_defs defs;
+};
+
+/* Returns the new schema. Its references need openapi_schema_complete(). */
+json_t *openapi_schema_convert(struct openapi_schema *s, struct openapi_node schema)
+    __attribute__((warn_unused_result));
+
+/* Takes a root that holds the schemas converted since the last call, and returns it with $schema
+ * and $defs. */
+json_t *openapi_schema_complete(struct openapi_schema *s, json_t *root)
+    __attribute__((warn_unused_result));
+
+#endif
