@@ -1,6 +1,7 @@
 // The "validate" policy: compiles its schemas to a module that validates requests, so that workers
 // need neither ajv nor eval.
 
+import type Ajv from "ajv";
 import type { Options } from "ajv";
 import standaloneCode from "ajv/dist/standalone";
 import addFormats from "ajv-formats";
@@ -51,6 +52,21 @@ function checkNames(section: Section): Problem[] {
     return problems;
 }
 
+// By $schema. Compiling a meta-schema takes far longer than compiling a typical schema.
+const metaValidators = new Map<unknown, Ajv>();
+
+function metaValidator(schema: object | boolean): Ajv {
+    const dialect = (schema as { $schema?: unknown }).$schema;
+    const key = dialect === undefined ? undefined : JSON.stringify(dialect);
+    let ajv = metaValidators.get(key);
+    if (ajv === undefined) {
+        ajv = makeAjv(schema, { strict: false, logger: false, validateSchema: false }); // throws for an unknown one
+        addFormats(ajv);
+        metaValidators.set(key, ajv);
+    }
+    return ajv;
+}
+
 function checkCode(part: Part, schema: unknown): string | Problem[] {
     const path = `policies.validate.${part}`;
     if (typeof schema !== "boolean" && (typeof schema !== "object" || schema === null || Array.isArray(schema)))
@@ -59,8 +75,9 @@ function checkCode(part: Part, schema: unknown): string | Problem[] {
         const ownProperties = INHERITED.test(JSON.stringify(schema));
         const ajv = makeAjv(schema, { ...OPTIONS, ownProperties, ...(part !== "body" && { coerceTypes: "array" }) });
         addFormats(ajv);
-        if (ajv.validateSchema(schema) !== true)
-            return (ajv.errors ?? []).slice(0, 1).map((e) => ({ path, text: `${e.instancePath} ${e.message ?? "is invalid"}`.trim() }));
+        const meta = metaValidator(schema);
+        if (meta.validateSchema(schema) !== true)
+            return (meta.errors ?? []).slice(0, 1).map((e) => ({ path, text: `${e.instancePath} ${e.message ?? "is invalid"}`.trim() }));
         const check = ajv.compile(schema);
         if ("$async" in check) return [{ path, text: "$async is not supported" }];
         return `(module,require)=>{${standaloneCode(ajv, check)}\n}`;

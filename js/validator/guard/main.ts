@@ -50,7 +50,9 @@ function described(root: string, check: Check): Violation {
     const e = check.errors?.[0];
     const detail = e?.params.additionalProperty ?? e?.params.unevaluatedProperty ?? e?.params.allowedValues ?? e?.params.allowedValue;
     const text = `${e?.message ?? "is not valid"}${detail === undefined ? "" : `: ${JSON.stringify(detail).slice(0, 200)}`}`;
-    return [`${root}${e?.instancePath ?? ""}`, text];
+    // The first error of anyOf and oneOf is that of their first alternative, which the client may not have meant.
+    const isAlternative = check.errors?.slice(1).some(({ keyword }) => keyword === "anyOf" || keyword === "oneOf") === true;
+    return [`${root}${e?.instancePath ?? ""}`, isAlternative ? `${text}, or match another alternative` : text];
 }
 
 // Of several types, the upstream might choose JSON.

@@ -7,24 +7,22 @@
 #include "codec/json/json.h"
 #include "model/policies.h"
 
-enum { OK = 200, NO_CONTENT = 204, RESET_CONTENT = 205, NOT_MODIFIED = 304, STATUS_MAX = 599 };
+enum { OK = 200, NO_CONTENT = 204, RESET_CONTENT = 205, NOT_MODIFIED = 304, STATUS_MAX = 399 };
 
-/* Returns the status for "201", "2XX" or "default", and its rank: the lowest is used. 0: none. */
+/* Returns the status for "201", "2XX" or "default", and its rank: the lowest is used. Returns 0 for
+ * an error, which a client could not tell from a rejected request. */
 static unsigned status_of(const char *key, unsigned *rank)
 {
     const struct str text = str_of(key);
-    uint64_t status = 0;
-    if (str_eq(text, STR("default"))) {
-        *rank = 2 * 300; /* an operation without a success usually describes it here */
-        return OK;
-    }
     const bool is_range = text.len == 3 && str_ends_nocase(text, STR("XX"));
+    uint64_t status = 0;
+    *rank = UINT_MAX - 1;
+    if (str_eq(text, STR("default")))
+        return OK;
     if (!str_to_u64(is_range ? str_slice(text, 0, 1) : text, STATUS_MAX, &status))
         return 0;
     status *= is_range ? 100 : 1;
-    *rank = 2 * (unsigned)status + (is_range ? 2 * 99 : 0) + 1;
-    if (status >= 300 && status < 400)
-        *rank = 2 * 300 - 1; /* beside a redirect, "default" is the error */
+    *rank = (unsigned)status + (is_range ? 99 : 0);
     return status >= OK && status <= STATUS_MAX ? (unsigned)status : 0;
 }
 
@@ -96,8 +94,8 @@ static json_t *body_of(struct openapi_operation *op, struct openapi_node media, 
     json_t *example = example_of(op, media);
     size_t left = op->pass->limit;
     if (example != NULL && !openapi_operation_spend(op, &left, example)) {
-        kong_report_unsupported(&op->pass->report, op->where,
-                                "its example exceeds %zu bytes and is not used", op->pass->limit);
+        kong_report_differs(&op->pass->report, op->where,
+                            "its example exceeds %zu bytes and is not used", op->pass->limit);
         example = NULL;
     }
     if (example == NULL)
@@ -142,8 +140,10 @@ void openapi_mock_add(struct openapi_operation *op)
     unsigned status = OK;
     const struct openapi_node response = choose_response(op, &status);
     json_t *respond = json_pack("{s:b,s:i}", "afterValidation", 1, "status", (int)status);
-    if (response.json == NULL)
-        kong_report_differs(&op->pass->report, op->where, "it has no response; the mock sends 200");
+    if (response.json == NULL) {
+        kong_report_differs(&op->pass->report, op->where,
+                            "it describes no successful response; the mock sends 200");
+    }
     if (json_object_size(json_object_get(response.json, "headers")) > 0)
         kong_report_differs(&op->pass->report, "responses", "mocks do not send their headers");
     if (status != NO_CONTENT && status != RESET_CONTENT && status != NOT_MODIFIED)
