@@ -16,6 +16,7 @@ const BUILTINS = [
     "dgate/state",
     "dgate/storage",
     "dgate/metrics",
+    "dgate/quota",
     "dgate/crypto",
     "dgate/util",
     "dgate/exp",

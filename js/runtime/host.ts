@@ -249,6 +249,11 @@ export interface Host {
     routeOrigin(handle: number): string;
     caller(handle: number): string; // JSON; "": anonymous
 
+    quotaList(handle: number): string; // JSON
+    quotaReserve(handle: number, name: string, amount: number): number; // see src/script/script_quotas.h
+    quotaRetryAfter(handle: number): number;
+    quotaSettle(handle: number, reservation: number, amount: number): void;
+
     namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables
 

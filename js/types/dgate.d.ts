@@ -874,6 +874,26 @@ declare module "dgate/metrics" {
     export default metrics;
 }
 
+declare module "dgate/quota" {
+    export interface Reservation {
+        /** false: nothing was booked, and the module should reject the request. */
+        readonly ok: boolean;
+        /** Why it failed: the limit is reached (429), or the count cannot be booked now (503). */
+        readonly code?: "quota_exceeded" | "quota_unavailable";
+        /** Seconds until another attempt may succeed; 0 if ok. */
+        readonly retryAfter: number;
+        /** Replaces the reserved amount, even past the limit. 0 refunds it. No effect unless ok. */
+        settle(actual: number): void;
+    }
+    /** Returns the route's quotas that modules book. */
+    export function list(): { name: string; unit: "tokens" | "cost" | "units" }[];
+    /** Books an integer for the request's caller, if it fits the limit. A cost is in millionths. */
+    export function reserve(name: string, amount: number): Reservation;
+    export const quota: { list: typeof list; reserve: typeof reserve };
+    const all: typeof import("dgate/quota");
+    export default all;
+}
+
 declare module "dgate/util" {
     /** Replaces the body with the result of callback(text), and returns the new body. */
     export function readWriteBody(

@@ -9,6 +9,7 @@
 
 struct buf;
 struct change_sink;
+struct engine;
 struct http_client;
 struct journal;
 struct loop;
@@ -107,6 +108,8 @@ struct admin_options {
     struct loop *loop;                     /* borrowed */
     struct store *store;                   /* borrowed */
     struct change_sink *changes;           /* borrowed */
+    struct engine *engine;                 /* borrowed, for quota/quota_store.h */
+    int64_t usage_days;
     struct admin_auth_config_options auth; /* copied */
     /* Serve only /healthz, /readyz and, if metrics is set, /metrics. Needs no store. */
     bool health_only;

@@ -68,6 +68,12 @@ enum admin_request_param {
     ADMIN_REQUEST_SINCE,
     ADMIN_REQUEST_GREP,
     ADMIN_REQUEST_TOPICS,
+    ADMIN_REQUEST_QUOTA,
+    ADMIN_REQUEST_CALLER,
+    ADMIN_REQUEST_FROM,
+    ADMIN_REQUEST_TO,
+    ADMIN_REQUEST_BY,
+    ADMIN_REQUEST_FORMAT,
     ADMIN_REQUEST_SORT,
     ADMIN_REQUEST_SECONDS,
     ADMIN_REQUEST_MINUTES,
@@ -84,6 +90,7 @@ struct admin_metrics;
 
 struct admin_stats;
 struct endpoint_probe;
+struct admin_usage;
 struct admin_login;
 struct admin_workbench;
 struct admin_request;
@@ -145,6 +152,7 @@ struct admin_request {
     admin_request_fn on_conflict; /* called instead of responding 412; may be NULL */
     struct admin_stats *stats;    /* the delayed statistics response, or NULL */
     struct admin_workbench *workbench; /* the module check or run, or NULL */
+    struct admin_usage *usage;         /* the usage report or reset, or NULL */
     struct admin_metrics *metrics;     /* the metrics being sent, or NULL */
     struct str unsent;                 /* the rest of a console file that is being sent */
     bool has_lists;                    /* the body may hold many resources; set before parsing */

@@ -29,6 +29,7 @@
 #include "cli/ops/stats_command.h"
 #include "cli/ops/status_command.h"
 #include "cli/ops/top_command.h"
+#include "cli/ops/usage_command.h"
 #include "cli/ops/version_command.h"
 
 const struct command *const command_table[] = {&apply_command,
@@ -46,6 +47,7 @@ const struct command *const command_table[] = {&apply_command,
                                                &events_command,
                                                &stats_command,
                                                &top_command,
+                                               &usage_command,
                                                &login_command,
                                                &logout_command,
                                                &context_command,

@@ -664,6 +664,9 @@ const struct keys_key keys_all[] = {
            "maximum upstreams with a health state; the excess counts as healthy"),
     NUMBER(node_endpoints, 64 * KIB, 64, MIB,
            "maximum discovered endpoints; a namespace gets at most half of what the others leave"),
+    NUMBER(node_quotas, 32 * KIB, 64, MIB,
+           "quota counts in memory (1 KiB each once used); the others are read from the store"),
+    NUMBER(usage_days, 400, 1, 3660, "days for which the usage of quotas is kept"),
     NUMBER(node_switches, 256, 64, MIB, "maximum routes that the module circuit breaker tracks"),
     NUMBER(health_checks, 64, 1, 4096, "maximum concurrent active health checks"),
 };

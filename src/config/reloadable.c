@@ -35,6 +35,7 @@ static const char *const RESTART_KEYS[] = {
     "limits.node_endpoints",
     "limits.cache_bytes",
     "limits.http_cache_bytes",
+    "limits.node_quotas",
     "limits.node_switches",
 };
 

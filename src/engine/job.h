@@ -44,6 +44,7 @@ struct job_env {
     struct change_sink *changes;
     struct kv_store *kv;
     struct node_segment *node;
+    const char *node_name; /* NULL: standalone */
     struct scoreboard *scoreboard;
     struct worker_links *links;
     struct journal *journal;    /* NULL: there is neither an admin API nor a collector */

@@ -19,6 +19,8 @@ enum policies_type {
     POLICIES_JSON,     /* any value */
     POLICIES_LIST,     /* up to max objects, each with fields like a section */
     POLICIES_PERCENT,  /* a number above 0 and up to 100, with up to four decimals */
+    POLICIES_NUMBER,   /* from min to max, with up to six decimals; stored as an integer if whole */
+    POLICIES_NUMBERS,  /* an object whose values are such numbers */
 };
 
 typedef enum err_code (*policies_check_fn)(struct str text, struct err *e);
@@ -29,7 +31,7 @@ struct policies_field {
     enum policies_type type;
     bool required;
     int64_t min;                  /* INT; DURATION in ns */
-    int64_t max;                  /* the same; for strings, in bytes */
+    int64_t max;                  /* the same; for strings, in bytes; a SECTION may be a list of so many */
     policies_check_fn check;      /* validates each string; may be NULL */
     policies_check_fn check_name; /* validates each key of a MAP */
     /* STRING: rejects a new value. Older releases accepted what it rejects, so a value that is

@@ -145,6 +145,27 @@ static json_t *read_strings(struct reading *r, const struct policies_field *f, c
     return list;
 }
 
+static json_t *read_number(struct reading *r, const struct policies_field *f, const json_t *value,
+                           const char *at)
+{
+    json_t *parsed =
+        r->in->loose && json_is_string(value) ? json_text_parse(json_text_str(value), NULL) : NULL;
+    const bool is_number = json_is_number(parsed) || json_is_number(value);
+    const double n = json_number_value(parsed != NULL ? parsed : value);
+    json_decref(parsed);
+    if (!is_number)
+        report(r, at, "expected a number, got %s", scalar_type_name(value));
+    else if (n < (double)f->min || n > (double)f->max)
+        report(r, at, "must be %lld to %lld", (long long)f->min, (long long)f->max);
+    else if (!islessgreater(n, (double)(int64_t)n))
+        return json_integer((int64_t)n);
+    else if (fabs(n) > 1e9 || islessgreater(n, (double)(int64_t)(n * 1e6 + (n < 0 ? -0.5 : 0.5)) / 1e6))
+        report(r, at, "must have at most six decimals");
+    else
+        return json_real(n);
+    return NULL;
+}
+
 static json_t *read_map(struct reading *r, const struct policies_field *f, json_t *value,
                         const char *at)
 {
@@ -168,9 +189,10 @@ static json_t *read_map(struct reading *r, const struct policies_field *f, json_
             report(r, inner, "%s", e.msg);
             continue;
         }
-        json_t *text = read_string(r, f, element, inner);
-        if (text != NULL)
-            (void)json_object_set_new(map, key, text);
+        json_t *read = f->type == POLICIES_NUMBERS ? read_number(r, f, element, inner)
+                                                   : read_string(r, f, element, inner);
+        if (read != NULL)
+            (void)json_object_set_new(map, key, read);
     }
     return map;
 }
@@ -280,12 +302,17 @@ static json_t *read_field(struct reading *r, const struct policies_field *f, jso
 {
     switch (f->type) {
     case POLICIES_SECTION:
+        if (f->max > 0 && json_is_array(value))
+            return read_list(r, f, value, at);
         return read_section(r, &(struct section_input){f->path, at, value});
     case POLICIES_STRING:
         return f->allows_list && json_is_array(value) ? read_strings(r, f, value, at)
                                                       : read_string(r, f, value, at);
     case POLICIES_STRINGS:
         return read_strings(r, f, value, at);
+    case POLICIES_NUMBER:
+        return read_number(r, f, value, at);
+    case POLICIES_NUMBERS:
     case POLICIES_MAP:
         return read_map(r, f, value, at);
     case POLICIES_INT:

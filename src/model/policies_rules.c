@@ -33,7 +33,7 @@ bool policies_rules_check(const json_t *policies, const struct policies_input *i
     for (size_t i = 0; policy_schemas[i] != NULL; i++) {
         const struct policy_schema *s = policy_schemas[i];
         const json_t *section = policies_value_at(policies, s->fields[0].path);
-        if (s->check != NULL && json_is_object(section))
+        if (s->check != NULL && (json_is_object(section) || json_is_array(section)))
             s->check(&r, section);
     }
     return !r.broken;

@@ -13,6 +13,12 @@ static json_t *strings_schema(const struct policies_field *f)
                      1, "maxItems", (int)POLICIES_LIST_MAX);
 }
 
+static json_t *number_schema(const struct policies_field *f)
+{
+    return json_pack("{s:s, s:I, s:I}", "type", "number", "minimum", (json_int_t)f->min, "maximum",
+                     (json_int_t)f->max);
+}
+
 static json_t *section(void)
 {
     return json_pack("{s:s, s:{}, s:[], s:b}", "type", "object", "properties", "required",
@@ -32,6 +38,10 @@ static json_t *value_schema(const struct policies_field *f)
         return strings_schema(f);
     case POLICIES_MAP:
         return json_pack("{s:s, s:o}", "type", "object", "additionalProperties", string_schema(f));
+    case POLICIES_NUMBER:
+        return number_schema(f);
+    case POLICIES_NUMBERS:
+        return json_pack("{s:s, s:o}", "type", "object", "additionalProperties", number_schema(f));
     case POLICIES_INT:
         return json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum", (json_int_t)f->min,
                          "maximum", (json_int_t)f->max);
@@ -65,10 +75,13 @@ static json_t *parent_schema(json_t *all, const char *path, const char **name)
     return in;
 }
 
-/* A top-level section may be false. */
-static json_t *or_false(json_t *schema)
+/* A top-level section may be false, and some may be a list. */
+static json_t *alternatives(json_t *schema, const struct policies_field *f)
 {
-    return json_pack("{s:[o, {s:b}]}", "anyOf", schema, "const", 0);
+    json_t *list = f->max > 0 ? json_pack("{s:s, s:O, s:i, s:i}", "type", "array", "items", schema,
+                                          "minItems", 1, "maxItems", (int)f->max)
+                              : NULL;
+    return json_pack("{s:[o, o*, {s:b}]}", "anyOf", schema, list, "const", 0);
 }
 
 static void allow_disabled_sections(json_t *all)
@@ -79,7 +92,7 @@ static void allow_disabled_sections(json_t *all)
     json_t *wrapped = json_object();
     json_object_foreach(properties, name, schema)
     {
-        json_t *either = or_false(json_incref(schema));
+        json_t *either = alternatives(json_incref(schema), policies_find("", str_of(name)));
         (void)json_object_set(either, "description", json_object_get(schema, "description"));
         (void)json_object_set_new(wrapped, name, either);
     }

@@ -21,6 +21,7 @@
 #include "node/node_http_cache.h"
 #include "node/node_logs.h"
 #include "node/node_metrics.h"
+#include "node/node_quotas.h"
 #include "node/node_rate.h"
 #include "node/node_series.h"
 #include "node/node_slots.h"
@@ -40,6 +41,7 @@ struct header {
     uint32_t series;
     uint32_t custom_series;
     uint32_t endpoints;
+    uint32_t quotas;
     uint64_t cache_bytes;
     uint64_t http_cache_bytes;
     struct hash_key key;
@@ -62,6 +64,7 @@ struct node_segment {
     struct node_traces traces;
     struct node_series series;
     struct node_metrics metrics;
+    struct node_quotas quotas;
     struct node_endpoints endpoints;
 };
 
@@ -92,6 +95,7 @@ struct layout {
     size_t traces;
     size_t series;
     size_t metrics;
+    size_t quotas;
     size_t endpoints;
     size_t size;
 };
@@ -110,7 +114,8 @@ static struct layout layout_of(const struct header *h)
     l.traces = l.failures + align_to_cache_line(node_failures_size());
     l.series = l.traces + align_to_cache_line(node_traces_size());
     l.metrics = l.series + align_to_cache_line(node_series_size(h->series, h->workers));
-    l.endpoints = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
+    l.quotas = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
+    l.endpoints = l.quotas + align_to_cache_line(node_quotas_size(h->quotas));
     l.size = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
     return l;
 }
@@ -135,6 +140,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_traces_attach(&s->traces, p + l.traces);
     node_series_attach(&s->series, p + l.series, h->series, h->workers);
     node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
+    node_quotas_attach(&s->quotas, p + l.quotas, h->quotas, make);
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
     if (make)
         node_series_begin(&s->series);
@@ -160,6 +166,7 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
         .breakers = power_of_two(options->breakers),
         .series = options->series,
         .custom_series = options->custom_series,
+        .quotas = options->quotas,
         .endpoints = options->endpoints,
         .key = hash_make_key(),
     };
@@ -191,7 +198,7 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
         h.rate_buckets > SLOTS_MAX || h.counts > SLOTS_MAX || h.upstreams > SLOTS_MAX ||
         h.cache_bytes < NODE_CACHE_BYTES_MIN || h.http_cache_bytes < NODE_CACHE_BYTES_MIN ||
         h.breakers > SLOTS_MAX || h.series > SLOTS_MAX || h.custom_series > SLOTS_MAX ||
-        h.endpoints > SLOTS_MAX || layout_of(&h).size != (size_t)st.st_size)
+        h.endpoints > SLOTS_MAX || h.quotas > SLOTS_MAX || layout_of(&h).size != (size_t)st.st_size)
         return err_set(e, ERR_INVALID,
                        "descriptor %d is not a shared memory segment of this version", fd);
     void *memory = shm_map(fd, (size_t)st.st_size, e);
@@ -301,6 +308,11 @@ struct node_traces *node_segment_traces(struct node_segment *s)
 struct node_metrics *node_segment_metrics(struct node_segment *s)
 {
     return &s->metrics;
+}
+
+struct node_quotas *node_segment_quotas(struct node_segment *s)
+{
+    return &s->quotas;
 }
 
 struct node_series *node_segment_series(struct node_segment *s)

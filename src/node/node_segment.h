@@ -18,6 +18,7 @@ struct node_failures;
 struct node_logs;
 struct node_traces;
 struct node_metrics;
+struct node_quotas;
 struct node_rate;
 struct node_segment;
 struct node_breakers;
@@ -33,6 +34,7 @@ struct node_segment_options {
     uint32_t breakers;
     uint32_t series;        /* not rounded; 0 disables metric series */
     uint32_t custom_series; /* 0 disables the metrics of modules */
+    uint32_t quotas;        /* 0: no quota can be counted */
     uint32_t endpoints;     /* 0 disables service discovery */
 };
 
@@ -78,6 +80,7 @@ struct node_logs *node_segment_logs(struct node_segment *s);
 struct node_failures *node_segment_failures(struct node_segment *s);
 struct node_traces *node_segment_traces(struct node_segment *s);
 struct node_metrics *node_segment_metrics(struct node_segment *s);
+struct node_quotas *node_segment_quotas(struct node_segment *s);
 struct node_series *node_segment_series(struct node_segment *s);
 const struct node_endpoints *node_segment_endpoints(const struct node_segment *s);
 

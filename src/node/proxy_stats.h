@@ -60,6 +60,7 @@
     X(LIMITED_ROUTE_RATE, "dgate_limit_hits_total", "limit", "route_rate", NULL)                   \
     X(LIMITED_SHARED_RATE, "dgate_limit_hits_total", "limit", "shared_rate", NULL)                 \
     X(LIMITED_ROUTE_REQUESTS, "dgate_limit_hits_total", "limit", "route_requests", NULL)           \
+    X(LIMITED_QUOTA, "dgate_limit_hits_total", "limit", "quota", NULL)                             \
     X(MODULE_LIMIT_CPU, "dgate_module_limit_hits_total", "limit", "cpu",                           \
       "Module limit violations; log: dropped log lines; queue: shed requests.")                    \
     X(MODULE_LIMIT_WALL, "dgate_module_limit_hits_total", "limit", "wall", NULL)                   \

@@ -70,6 +70,7 @@ struct policy_caller *policy_caller_from_document(struct str by, struct str id, 
     c->expires_ms = expiry_of(data);
     c->rate_limit = rate_limit_of(data);
     c->limit_key = json_text_str(json_object_get(claims, "limitKey"));
+    c->quota = json_object_get(claims, "quota");
     json_decref(document);
     return c;
 }

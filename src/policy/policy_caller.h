@@ -21,6 +21,7 @@ struct policy_caller {
     int64_t rate_limit;
     /* Callers with the same one share the counters of limitBy: caller. Empty: only id counts. */
     struct str limit_key;
+    const json_t *quota;  /* of a credential: its limits in quotas, unchecked; NULL: none */
     json_t *access_token; /* of an OIDC session, for the upstream; owned; NULL: none */
 };
 

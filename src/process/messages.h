@@ -38,6 +38,7 @@ enum {
     MESSAGES_CALL_SESSION,       /* policies/oidc/oidc_session_store.h */
     MESSAGES_CALL_TOKEN_REFRESH, /* policies/oidc/oidc_refresh.h */
     MESSAGES_CALL_RATES,         /* server/cluster_ops/rate_reports.c */
+    MESSAGES_CALL_QUOTA_FLUSH,   /* policies/quota/quota_job.c */
     /* the result of a MESSAGE_RUN: {"id","namespace","module","durationMs"[,"error"]} */
     MESSAGES_CALL_RUN_RESULT = 2100,
 };

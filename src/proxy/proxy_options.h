@@ -15,13 +15,26 @@ struct http_client;
 struct line_writer;
 struct model_ref;
 struct model_strings;
+struct node_quotas;
 struct node_segment;
 struct proxy;
 struct cluster_rates;
+struct store_read;
 
 struct proxy_header {
     struct str name;
     struct str value;
+};
+
+/* For the quota policy. The members must live as long as the modules' VM. */
+struct proxy_options_quotas {
+    struct node_quotas *table;        /* NULL: requests with a quota are rejected */
+    const struct script_clock *clock; /* for tools; NULL: the wall clock */
+    bool is_clustered;
+    /* Begins a snapshot of the store; returns NULL on failure. NULL: there is no store. */
+    struct store_read *(*snapshot)(void *user);
+    void (*request_flush)(void *user); /* asks control to store the counts now; may be NULL */
+    void *user;
 };
 
 struct proxy_options {
@@ -96,6 +109,7 @@ struct proxy_options {
     const struct config *config;
     const char *store_dir;
     const struct fetch_options *fetch; /* for requests to identity providers; NULL: they fail */
+    struct proxy_options_quotas quotas;
     /* For tools: receives the reason why a request or a module's response stream failed. Returns
      * true to suppress the log line. May be NULL. */
     bool (*on_failure)(void *user, const struct exchange *down, struct str why);

@@ -11,7 +11,9 @@
 #include "http/client/http_client.h"
 #include "io/loop.h"
 #include "io/resolver.h"
+#include "node/node_quotas.h"
 #include "node/node_segment.h"
+#include "quota/quota_record.h"
 #include "runtime/compiler_client.h"
 #include "runtime/server_mode.h"
 #include "script/host/host_bindings.h"
@@ -118,9 +120,26 @@ static void open_cache(struct harness *s)
     module_metrics_attach(&s->metrics, s->cache.node);
 }
 
+/* Proxies keep a pointer to the table, so it is not in the segment that harness_clear() replaces. */
+static void open_quotas(struct harness *s)
+{
+    const struct node_segment_options options = {
+        .workers = 1, .quotas = (uint32_t)s->config->limits.node_quotas};
+    struct err e = {0};
+    int fd = -1;
+    if (node_segment_create(&options, &fd, &s->quotas, &e) != ERR_OK) {
+        (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
+        return;
+    }
+    (void)close(fd);
+    node_quotas_set_writer(node_segment_quotas(s->quotas), quota_record_writer(STR("")));
+}
+
 void harness_clear(struct harness *s)
 {
     memory_state_clear(&s->state);
+    if (s->quotas != NULL)
+        node_quotas_drop(node_segment_quotas(s->quotas), STR(""));
     node_segment_unmap(s->cache.node);
     open_cache(s);
 }
@@ -147,6 +166,7 @@ void harness_open(struct harness *s, const struct config *config)
     s->state.schema = (struct memory_schema){.validator = s->validator,
                                              .schema_max = (size_t)config->limits.schema_max};
     open_cache(s);
+    open_quotas(s);
     open_client(s);
     const struct script_limits limits = script_setup_limits(&config->limits);
     struct fetch_options fetch = http_setup_fetch(config, s->resolver);
@@ -174,6 +194,7 @@ void harness_close(struct harness *s)
     memory_state_finish(&s->state);
     compiler_client_destroy(s->validator);
     node_segment_unmap(s->cache.node);
+    node_segment_unmap(s->quotas);
     loop_destroy(s->loop);
 }
 

@@ -22,6 +22,7 @@ struct harness {
     struct memory_state state;
     struct module_cache cache; /* node is NULL if creating it failed (already reported) */
     struct module_metrics metrics;
+    struct node_segment *quotas; /* holds only the quota table; NULL like cache.node */
     /* for JSON Schema; NULL if it failed to start (already reported) */
     struct compiler_client *validator;
     struct resolver *resolver;
@@ -40,7 +41,7 @@ void harness_open(struct harness *s, const struct config *config);
 /* Closes the harness. Destroy all routes first. */
 void harness_close(struct harness *s);
 
-/* Empties the state, the cache and the metrics. */
+/* Empties the state, the cache, the metrics and the quota counts. */
 void harness_clear(struct harness *s);
 
 /* Runs the loop until is_done returns true. pump is called before the loop waits. It advances work

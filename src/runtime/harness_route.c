@@ -10,6 +10,7 @@
 #include "common/http_setup.h"
 #include "http/client/http_client.h"
 #include "model/policies.h"
+#include "node/node_segment.h"
 #include "policies/policy_table.h"
 #include "proxy/pipeline/proxy.h"
 #include "route/router.h"
@@ -241,6 +242,9 @@ static void open_proxy(struct harness_route *r)
     options.on_failure = on_failed;
     options.on_failure_user = r;
     options.find_proxy = find_proxy;
+    if (r->harness->quotas != NULL)
+        options.quotas.table = node_segment_quotas(r->harness->quotas);
+    options.quotas.clock = script_vm_clock(r->harness->vm);
     struct http_client *client = r->memory != NULL ? r->memory : r->harness->client;
     r->proxy = proxy_create(r->harness->loop, r->catalog, client, &options);
 }

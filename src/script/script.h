@@ -23,6 +23,7 @@ struct script_metrics;
 struct script_vm;
 struct script_bindings;
 struct script_program;
+struct script_quotas;
 struct script_run;
 
 /* Module limits: symbol, and name in errors, logs and metrics. */
@@ -290,6 +291,7 @@ struct script_exchange {
     struct str proto;       /* "HTTP/1.1" */
     struct str remote_address;
     struct str caller;      /* {"id", "by", "name", "groups", "claims"} as JSON; "": anonymous */
+    struct script_quotas *quotas; /* for dgate/quota; NULL: none */
     int64_t content_length; /* of the request as received; -1: unknown */
     struct http_headers request_headers; /* changes are forwarded */
     bool headers_written; /* a module set or added a forwarded header, in either direction */

@@ -18,6 +18,7 @@
 #include "script/script_job.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
+#include "script/script_quotas.h"
 #include "script/script_wait_until.h"
 #include "script/vm_entry.h"
 
@@ -244,6 +245,7 @@ struct script_run *script_run_create(struct script_program *p, struct script_exc
     r->vm = p->vm;
     r->program = script_program_ref(p);
     r->x = x;
+    r->quotas = script_quotas_ref(x->quotas);
     r->handle = script_vm_add(p->vm, r);
     r->limit = SCRIPT_LIMIT_COUNT;
     r->module = &p->modules[0];
@@ -519,6 +521,7 @@ void script_run_destroy(struct script_run *r)
     free(r->traceparent);
     free(r->tracestate);
     free(r->caller);
+    script_quotas_unref(r->quotas);
     if (r->routes != NULL)
         http_client_destroy(r->routes->client);
     if (r->finish != NULL)

@@ -78,6 +78,7 @@ struct script_run {
     uint32_t stream_count; /* total opened */
     struct script_body_stream body_stream;
     struct script_routes *routes; /* owned; NULL until script_run_routes() */
+    struct script_quotas *quotas; /* a reference; may be NULL */
     struct script_finish *finish; /* owned; NULL until script_finish_begin() */
 };
 

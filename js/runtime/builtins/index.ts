@@ -49,6 +49,7 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/state": (module) => esModule(makeState(module)),
     "dgate/storage": (module) => esModule(makeStorage(module)),
     "dgate/metrics": (module) => esModule(makeMetrics(module)),
+    "dgate/quota": once(() => esModule((require("./quota") as typeof import("./quota")).quotaModule)),
     "dgate/crypto": (module) => esModule(makeCrypto(module)),
     "dgate/util": dgateUtilModule,
     "dgate/exp": () => experimentalModule,

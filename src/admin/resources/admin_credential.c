@@ -26,6 +26,7 @@ static const struct {
 } fields[] = {
     {"namespace", false}, {"collection", false}, {"user", false},   {"password", true},
     {"caller", true},     {"groups", true},      {"expires", true}, {"rateLimit", true},
+    {"quota", true},
 };
 
 static void check_names(json_t *body, struct model_problems *problems)
@@ -40,7 +41,7 @@ static void check_names(json_t *body, struct model_problems *problems)
         if (!known) {
             model_problems_add_as(problems, MODEL_PROBLEM_UNKNOWN_FIELD, key,
                                   "unknown field; expected namespace, collection, caller, groups, "
-                                  "expires, rateLimit, user or password");
+                                  "expires, rateLimit, quota, user or password");
         }
     }
 }
@@ -56,6 +57,23 @@ static void check_groups(const json_t *groups, struct model_problems *problems)
             model_problems_add(problems, "groups",
                                "each must be 1 to 100 bytes without commas and control characters");
     }
+}
+
+static bool is_quota_limit(const json_t *value)
+{
+    return json_is_number(value) && json_number_value(value) >= 0 &&
+           json_number_value(value) <= 1e15;
+}
+
+static void check_quota(json_t *quota, struct model_problems *problems)
+{
+    const char *name = NULL;
+    json_t *limit = NULL;
+    bool is_valid = quota == NULL || is_quota_limit(quota) || json_object_size(quota) > 0;
+    json_object_foreach(quota, name, limit) is_valid = is_valid && is_quota_limit(limit);
+    if (!is_valid)
+        model_problems_add(problems, "quota",
+                           "must be a limit from 0 to 1e15, or such limits by quota name");
 }
 
 /* Converts a relative expiry to a timestamp. */
@@ -97,6 +115,7 @@ static void check_fields(json_t *body, struct model_problems *problems)
     if (limit != NULL && (!json_is_integer(limit) || n < 1 || n > RATE_REQUESTS_MAX))
         model_problems_add(problems, "rateLimit", "must be 1 to %d", (int)RATE_REQUESTS_MAX);
     check_groups(json_object_get(body, "groups"), problems);
+    check_quota(json_object_get(body, "quota"), problems);
     resolve_expiry(body, problems);
 }
 

@@ -45,6 +45,7 @@
 #include "admin/status/admin_logs.h"
 #include "admin/status/admin_stats.h"
 #include "admin/status/admin_stats_history.h"
+#include "admin/status/admin_usage.h"
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/utf8.h"
@@ -141,6 +142,8 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/events", {.get = admin_events_open, .by_namespace = true}},
     {"/api/v1/credential",
      {.post = admin_credential_create, .authorize = admin_authz_any_editor, .idempotent = true}},
+    {"/api/v1/usage", {.get = admin_usage_list, .checks_access = true}},
+    {"/api/v1/usage/reset", {.post = admin_usage_reset, .authorize = admin_authz_any_editor}},
     {"/api/v1/backup", {.get = admin_backup_create, .checks_access = true}},
     {"/api/v1/listener-status", {.get = admin_listeners_status}},
     {"/api/v1/encryption", {.get = admin_encryption_get}},

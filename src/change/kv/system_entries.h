@@ -40,6 +40,7 @@ enum system_entries_kind { /* Name -> value of each kind: */
                            SYSTEM_ENTRIES_INIT_HASH,
                            /* a module's store key -> see server/jobs/schedule_state.h */
                            SYSTEM_ENTRIES_SCHEDULE,
+                           SYSTEM_ENTRIES_USAGE, /* see quota/quota_record.h */
 };
 
 /* Returns the value, or NULL if it is absent or expired. revision may be NULL; it gets 0 if nothing

@@ -8,11 +8,12 @@
 #include "cli/client/print.h"
 #include "cli/term/diag.h"
 #include "cli/term/password_input.h"
+#include "codec/json/json.h"
 
-enum { CALLER, GROUPS, EXPIRES, RATE_LIMIT, USER };
+enum { CALLER, GROUPS, EXPIRES, RATE_LIMIT, QUOTA, USER };
 
 /* Request body fields, in the order of the options. */
-static const char *const fields[] = {"caller", "groups", "expires", "rateLimit", "user"};
+static const char *const fields[] = {"caller", "groups", "expires", "rateLimit", "quota", "user"};
 
 static const struct usage_option OPTIONS[] = {
     [CALLER] = {"--caller", NULL, "NAME", "caller name, passed to upstreams, modules and logs"},
@@ -20,6 +21,7 @@ static const struct usage_option OPTIONS[] = {
     [EXPIRES] = {"--expires", NULL, "TIME", "expiry date (2027-01-31) or lifetime (90d)"},
     [RATE_LIMIT] = {"--rate-limit", NULL, "NUMBER",
                     "requests per ratePeriod on routes with limitBy: caller"},
+    [QUOTA] = {"--quota", NULL, "NAME=LIMIT", "the caller's own limit in a quota; repeatable"},
     [USER] = {"--user", NULL, "NAME",
               "create a basic auth user instead of an API key; prompts for the password"},
 };
@@ -43,10 +45,24 @@ static json_t *split(struct str text)
     return list;
 }
 
+static enum exit_status add_quota(json_t *body, struct str text)
+{
+    const size_t equals = str_index(text, '=', 0);
+    json_t *limit = equals < text.len ? json_text_parse(str_skip(text, equals + 1), NULL) : NULL;
+    if (json_object_get(body, "quota") == NULL)
+        (void)json_object_set_new(body, "quota", json_object());
+    const bool ok = equals > 0 && json_is_number(limit) &&
+                    json_object_setn(json_object_get(body, "quota"), text.p, equals, limit) == 0;
+    json_decref(limit);
+    return ok ? EXIT_STATUS_OK : diag_usage("--quota: expected NAME=LIMIT, such as plan=5000");
+}
+
 static enum exit_status set_field(json_t *body, const struct arguments *a, int option)
 {
     uint64_t n = 0;
     json_t *value = NULL;
+    if (option == QUOTA)
+        return add_quota(body, str_of(a->value));
     if (option == RATE_LIMIT) {
         if (!arguments_number(a, option, 1, INT64_MAX, &n))
             return EXIT_STATUS_USAGE;

@@ -33,6 +33,8 @@ static const char *const policy_types[] = {
     [POLICIES_JSON] = "JSON",
     [POLICIES_LIST] = "list of objects",
     [POLICIES_PERCENT] = "number, 0.0001 to 100",
+    [POLICIES_NUMBER] = "number",
+    [POLICIES_NUMBERS] = "map of numbers",
 };
 
 /* Takes ownership of row. */

@@ -520,6 +520,7 @@ static void start_jobs(struct control *c)
                                   .changes = c->changes,
                                   .kv = c->entries,
                                   .node = c->node,
+                                  .node_name = c->local.name,
                                   .scoreboard = c->scoreboard,
                                   .links = c->links,
                                   .journal = c->journal,

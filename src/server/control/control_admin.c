@@ -119,6 +119,8 @@ static void open_admin_api(struct control *c)
         .loop = c->loop,
         .store = c->store,
         .changes = c->changes,
+        .engine = c->engine,
+        .usage_days = config->limits.usage_days,
         .auth = {.allow_list = &config->admin.allow_list,
                  .x_forwarded_for_depth = config->admin.x_forwarded_for_depth,
                  .method = methods[config->admin.auth],

@@ -35,6 +35,7 @@ static const struct route routes[] = {
     {ONLY(MESSAGES_CALL_SESSION), .job = &oidc_session_store_job},
     {ONLY(MESSAGES_CALL_TOKEN_REFRESH), .job = &oidc_refresh_job},
     {ONLY(MESSAGES_CALL_RATES), .job = &rate_reports_job},
+    {ONLY(MESSAGES_CALL_QUOTA_FLUSH), .job = &quota_job},
     {ONLY(MESSAGES_CALL_RUN_RESULT), .job = &scheduler_job},
 };
 

@@ -339,6 +339,7 @@ static bool create_node_segment(struct supervisor *sv, struct err *e)
                                         .http_cache_bytes = (uint64_t)limits->http_cache_bytes,
                                         .breakers = (uint32_t)limits->node_switches,
                                         .series = (uint32_t)sv->launch.config->metrics.series_max};
+    node.quotas = (uint32_t)limits->node_quotas;
     node.endpoints = (uint32_t)limits->node_endpoints;
     node.custom_series = (uint32_t)sv->launch.config->metrics.custom_series_max;
     return node_segment_create(&node, &sv->sockets.fds[LAUNCH_FD_NODE], &sv->node, e) == ERR_OK;

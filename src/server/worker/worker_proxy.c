@@ -7,6 +7,7 @@
 #include "codec/json/json.h"
 #include "io/loop.h"
 #include "model/rate.h"
+#include "node/node_segment.h"
 #include "policies/policy_table.h"
 #include "process/messages.h"
 #include "proxy/downstream/cluster_rates.h"
@@ -73,6 +74,26 @@ static void report_rates(void *user, struct str report)
     replica_call(w->replica, MESSAGES_CALL_RATES, report, on_rates_reported, w->rates);
 }
 
+static struct store_read *begin_snapshot(void *user)
+{
+    const struct worker *w = user;
+    struct err e = {0};
+    return replica_snapshot(w->replica, &e);
+}
+
+static void ignore_reply(void *user, struct str result, const struct err *error)
+{
+    (void)user;
+    (void)result;
+    (void)error;
+}
+
+static void request_quota_flush(void *user)
+{
+    const struct worker *w = user;
+    replica_call(w->replica, MESSAGES_CALL_QUOTA_FLUSH, STR(""), ignore_reply, NULL);
+}
+
 static void open_limits(struct worker *w, struct proxy_options *options)
 {
     const struct config *c = w->launch->config;
@@ -82,6 +103,11 @@ static void open_limits(struct worker *w, struct proxy_options *options)
         .loop = w->loop, .node = w->node, .report = report_rates, .user = w};
     w->rates = c->cluster.enabled ? cluster_rates_create(&rates) : NULL;
     options->cluster_rates = w->rates;
+    options->quotas = (struct proxy_options_quotas){.table = node_segment_quotas(w->node),
+                                                    .snapshot = begin_snapshot,
+                                                    .is_clustered = c->cluster.enabled,
+                                                    .request_flush = request_quota_flush,
+                                                    .user = w};
     options->limit_ipv6_prefix = (unsigned)c->proxy.limit_ipv6_prefix;
     options->client_requests_max = (uint32_t)c->proxy.max_requests_per_client;
     if (rate.requests == 0)

@@ -1,0 +1,158 @@
+/* Quota job: stores this node's quota counts once a second, or when a worker asks, and keeps the
+ * quota table in step with what other nodes store. */
+#include <stdlib.h>
+
+#include "base/container.h"
+#include "base/log.h"
+#include "base/log_limit.h"
+#include "base/mem.h"
+#include "change/kv/kv_store.h"
+#include "config/config.h"
+#include "engine/engine.h"
+#include "engine/job.h"
+#include "io/timeout.h"
+#include "model/model.h"
+#include "node/node_segment.h"
+#include "process/worker_links.h"
+#include "quota/quota_record.h"
+#include "quota/quota_store.h"
+#include "store/store.h"
+
+enum { INTERVAL_MS = 1000 };
+
+struct quota_job {
+    struct quota_store s;
+    struct kv_store *kv;
+    struct timeout timer;
+    bool is_flushing;
+    bool is_due;     /* the timer expired during the flush */
+    bool has_failed; /* the last flush failed, so workers cannot hasten the next one */
+    struct log_limit log;
+    void (*drained)(void *user);
+    void *drained_user;
+};
+
+static void on_flushed(void *user, const struct err *e)
+{
+    struct quota_job *j = user;
+    j->is_flushing = false;
+    j->has_failed = e != NULL;
+    if (e != NULL && log_limit_allows(&j->log))
+        log_warn("quota", "cannot store the quota counts: %s", e->msg);
+    if (j->is_due && j->drained == NULL)
+        timeout_set(&j->timer, e == NULL ? 0 : INTERVAL_MS);
+}
+
+static void on_timer(struct timeout *t)
+{
+    struct quota_job *j = container_of(t, struct quota_job, timer);
+    j->is_due = j->is_flushing;
+    if (j->is_flushing)
+        return;
+    j->is_flushing = true;
+    timeout_set(&j->timer, INTERVAL_MS);
+    quota_store_flush(&j->s, on_flushed, j);
+}
+
+static void on_call(void *job, struct worker_links_call *call, struct str args)
+{
+    struct quota_job *j = job;
+    (void)args;
+    if (!j->has_failed && j->drained == NULL)
+        timeout_set(&j->timer, 0);
+    worker_links_reply(call, ERR_OK, STR(""));
+}
+
+static void forget_if_deleted(const struct quota_job *j, struct str key)
+{
+    struct store_read *read = NULL;
+    struct model_ref ref;
+    struct str value;
+    if (!model_key_parse(key, &ref) || ref.kind != MODEL_NAMESPACE ||
+        store_read_begin(j->s.store, &read, NULL) != ERR_OK)
+        return;
+    const bool exists = store_get(read, STORE_RESOURCES, key, &value);
+    store_read_end(read);
+    if (!exists)
+        quota_store_delete_namespace(&j->s, ref.name);
+}
+
+static bool load(void *store, struct str key, uint64_t writer, struct node_quotas_stored *ret)
+{
+    struct store_read *read = NULL;
+    const bool ok = store_read_begin(store, &read, NULL) == ERR_OK &&
+                    quota_record_load(read, key, writer, ret);
+    store_read_end(read);
+    return ok;
+}
+
+static void on_applied(void *job, const struct engine_applied *applied)
+{
+    const struct quota_job *j = job;
+    const struct node_quotas_loader loader = {load, j->s.store};
+    if (applied->reset)
+        node_quotas_refresh(j->s.table, STR(""), &loader);
+    for (size_t i = 0; i < applied->key_count; i++) {
+        const struct engine_key *k = &applied->keys[i];
+        struct quota_record_key parts;
+        struct str key;
+        uint64_t writer = 0;
+        if (k->table == STORE_RESOURCES) {
+            forget_if_deleted(j, k->key);
+        } else if (k->table == STORE_ENTRIES &&
+                   quota_record_parse_store_key(k->key, &key, &writer) &&
+                   quota_record_parse_key(key, &parts)) {
+            node_quotas_refresh(j->s.table, key, &loader);
+            kv_store_schedule_expiry(j->kv, quota_store_ttl_ms(&j->s, parts.month));
+        }
+    }
+}
+
+static void *create_job(const struct job_env *env)
+{
+    struct quota_job *j = mem_alloc(sizeof(*j));
+    j->s = (struct quota_store){.store = env->store,
+                                .engine = env->engine,
+                                .table = node_segment_quotas(env->node),
+                                .keep_days = env->config->limits.usage_days};
+    j->kv = env->kv;
+    node_quotas_set_writer(j->s.table, quota_record_writer(str_of(env->node_name)));
+    timeout_init(&j->timer, env->loop, on_timer);
+    timeout_set(&j->timer, 0);
+    return j;
+}
+
+static void on_drained(void *user, const struct err *e)
+{
+    const struct quota_job *j = user;
+    if (e != NULL)
+        log_warn("quota", "cannot store the last quota counts: %s", e->msg);
+    j->drained(j->drained_user);
+}
+
+/* The commit engine's timeout bounds the wait. */
+static void drain_job(void *job, bool replaced, void (*done)(void *user), void *user)
+{
+    struct quota_job *j = job;
+    (void)replaced;
+    j->drained = done;
+    j->drained_user = user;
+    timeout_clear(&j->timer);
+    quota_store_flush(&j->s, on_drained, j);
+}
+
+static void destroy_job(void *job)
+{
+    struct quota_job *j = job;
+    timeout_finish(&j->timer);
+    free(j);
+}
+
+const struct job_type quota_job = {
+    .name = "quota",
+    .create = create_job,
+    .applied = on_applied,
+    .call = on_call,
+    .drain = drain_job,
+    .destroy = destroy_job,
+};

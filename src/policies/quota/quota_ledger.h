@@ -1,0 +1,50 @@
+/* Quota ledger: one request's bookings in the quotas of its route. It outlives the request while
+ * the modules run, and so borrows nothing from it. */
+#ifndef POLICIES_QUOTA_QUOTA_LEDGER_H
+#define POLICIES_QUOTA_QUOTA_LEDGER_H
+
+#include "base/vec.h"
+#include "policies/quota/quota_config.h"
+#include "proxy/proxy_options.h"
+#include "quota/quota_calendar.h"
+#include "quota/quota_record.h"
+#include "script/script_quotas.h"
+
+struct proxy_request;
+
+struct quota_ledger_line {
+    int64_t limit; /* the caller's; -1: none */
+    int64_t used;  /* at the last booking; -1: unknown */
+};
+
+struct quota_ledger_reservation {
+    size_t line;
+    struct quota_calendar_time time;
+    int64_t amount;
+};
+
+struct quota_ledger {
+    struct script_quotas script; /* release the ledger with script_quotas_unref() */
+    struct proxy_options_quotas env;
+    struct policy *policy; /* a reference, for config */
+    const struct quota_config *config;
+    struct str id;
+    struct str name;
+    int64_t now_ms; /* wall clock of the last booking */
+    struct quota_calendar_time time;
+    size_t failed; /* the line of the last failure; config->count: none */
+    VEC_OF(struct quota_ledger_reservation);
+    struct quota_ledger_line lines[]; /* one for each rule; id and name follow */
+};
+
+struct quota_ledger *quota_ledger_create(const struct proxy_request *r,
+                                         const struct quota_config *config);
+
+/* Counts the request in all quotas of requests, and checks that the others are not used up. Books
+ * nothing unless the result is OK. */
+enum node_quotas_status quota_ledger_admit(struct quota_ledger *l);
+
+/* Returns the seconds from the last booking to the end of a line's period. */
+uint32_t quota_ledger_reset_s(const struct quota_ledger *l, size_t line);
+
+#endif

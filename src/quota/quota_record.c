@@ -1,0 +1,154 @@
+#include "quota/quota_record.h"
+
+#include "base/hash.h"
+#include "change/kv/kv_value.h"
+#include "change/kv/system_entries.h"
+#include "codec/json/json.h"
+#include "quota/quota_calendar.h"
+
+enum { KEY_PARTS = 5, MONTH_MAX = 999912, MILLION = 1000000 };
+
+struct str quota_record_key(const struct quota_record_key *k, char out[NODE_QUOTAS_KEY_MAX])
+{
+    char digits[STR_DIGITS_MAX];
+    const struct str parts[KEY_PARTS] = {k->ns, str_from_u64(k->month, digits), k->quota, k->unit,
+                                         k->id};
+    char *at = out;
+    for (size_t i = 0; i < KEY_PARTS; i++) {
+        assert(parts[i].len < (size_t)(out + NODE_QUOTAS_KEY_MAX - at));
+        (void)str_copy_to(&at, parts[i]);
+        *at++ = '\0';
+    }
+    return (struct str){out, (size_t)(at - out)};
+}
+
+bool quota_record_parse_key(struct str key, struct quota_record_key *ret)
+{
+    struct str parts[KEY_PARTS];
+    uint64_t month = 0;
+    for (size_t i = 0; i < KEY_PARTS; i++) {
+        const size_t end = str_index(key, '\0', 0);
+        if (end == key.len)
+            return false;
+        parts[i] = str_slice(key, 0, end);
+        key = str_skip(key, end + 1);
+    }
+    if (key.len > 0 || !str_to_u64(parts[1], MONTH_MAX, &month))
+        return false;
+    *ret = (struct quota_record_key){parts[0], (uint32_t)month, parts[2], parts[3], parts[4]};
+    return true;
+}
+
+uint64_t quota_record_writer(struct str name)
+{
+    return (hash_bytes(0, name) >> 1) | (QUOTA_RECORD_RESET + 1);
+}
+
+void quota_record_store_key(struct buf *out, struct str key, uint64_t writer)
+{
+    char digits[STR_DIGITS_MAX];
+    const bool fits = system_entries_key(out, SYSTEM_ENTRIES_USAGE, key) &&
+                      (writer == 0 || buf_add(out, str_from_u64(writer, digits)));
+    assert(fits);
+}
+
+bool quota_record_parse_store_key(struct str store_key, struct str *key, uint64_t *writer)
+{
+    struct str name = {0};
+    if (!system_entries_key_is(store_key, SYSTEM_ENTRIES_USAGE, &name))
+        return false;
+    size_t end = name.len;
+    while (end > 0 && name.p[end - 1] != '\0')
+        end--;
+    *key = str_slice(name, 0, end);
+    return end > 0 && end <= NODE_QUOTAS_KEY_MAX &&
+           str_to_u64(str_skip(name, end), INT64_MAX, writer);
+}
+
+bool quota_record_encode(struct buf *out, const struct node_quotas_record *r)
+{
+    const struct node_quotas_counts *c = &r->counts;
+    size_t n = NODE_QUOTAS_DAYS;
+    while (n > 0 && c->days[n - 1] == 0)
+        n--;
+    json_t *days = json_array();
+    for (size_t i = 0; i < n; i++)
+        (void)json_array_append_new(days, json_integer(c->days[i]));
+    json_t *json = json_pack("{s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "caller",
+                             json_text_string((struct str){r->caller, r->caller_len}), "per",
+                             quota_calendar_period_name(r->per), "limit", (json_int_t)r->limit,
+                             "month", (json_int_t)c->month, "hour", (json_int_t)c->hour,
+                             "hourIndex", (json_int_t)c->hour_index, "days", days);
+    const bool fits = json_text_write(out, json);
+    json_decref(json);
+    return fits;
+}
+
+bool quota_record_decode(struct str json, struct node_quotas_record *ret)
+{
+    json_t *r = json_text_parse(json, NULL);
+    const json_t *days = json_object_get(r, "days");
+    const struct str caller = json_text_str(json_object_get(r, "caller"));
+    const bool is_valid = json_is_array(days);
+    ret->caller_len =
+        caller.len < NODE_QUOTAS_NAME_MAX ? (uint32_t)caller.len : NODE_QUOTAS_NAME_MAX;
+    if (ret->caller_len > 0)
+        memcpy(ret->caller, caller.p, ret->caller_len);
+    ret->per = quota_calendar_period_of(json_text_str(json_object_get(r, "per")));
+    ret->limit = json_integer_value(json_object_get(r, "limit"));
+    ret->counts.month = json_integer_value(json_object_get(r, "month"));
+    ret->counts.hour = json_integer_value(json_object_get(r, "hour"));
+    ret->counts.hour_index = json_integer_value(json_object_get(r, "hourIndex"));
+    for (size_t i = 0; i < NODE_QUOTAS_DAYS; i++)
+        ret->counts.days[i] = json_integer_value(json_array_get(days, i));
+    json_decref(r);
+    return is_valid;
+}
+
+struct loading {
+    uint64_t writer;
+    struct node_quotas_stored *ret;
+    bool is_valid;
+};
+
+static bool load_record(void *user, struct str store_key, struct str value)
+{
+    struct loading *l = user;
+    struct node_quotas_record r;
+    struct str key;
+    uint64_t writer = 0;
+    l->is_valid = quota_record_parse_store_key(store_key, &key, &writer) &&
+                  quota_record_decode(kv_value_json(value), &r);
+    if (l->is_valid && writer == l->writer)
+        l->ret->own = r.counts;
+    else if (l->is_valid)
+        node_quotas_add(&l->ret->others, &r.counts, writer == QUOTA_RECORD_RESET ? -1 : 1);
+    return l->is_valid;
+}
+
+bool quota_record_load(struct store_read *read, struct str key, uint64_t writer, struct node_quotas_stored *ret)
+{
+    struct loading l = {writer, ret, true};
+    struct buf prefix;
+    buf_init(&prefix, STORE_KEY_MAX);
+    quota_record_store_key(&prefix, key, 0);
+    store_each(read, STORE_ENTRIES, buf_str(&prefix), STR(""), load_record, &l);
+    buf_finish(&prefix);
+    return l.is_valid;
+}
+
+struct str quota_record_amount(int64_t n, bool is_cost, char out[QUOTA_RECORD_AMOUNT_SIZE])
+{
+    char digits[STR_DIGITS_MAX];
+    char *at = out;
+    assert(n >= 0);
+    (void)str_copy_to(&at, str_from_u64((uint64_t)(is_cost ? n / MILLION : n), digits));
+    if (is_cost && n % MILLION != 0) {
+        char *point = at;
+        (void)str_copy_to(&at, str_from_u64((uint64_t)(MILLION + n % MILLION), digits));
+        *point = '.';
+        while (at[-1] == '0')
+            at--;
+    }
+    return (struct str){out, (size_t)(at - out)};
+}
