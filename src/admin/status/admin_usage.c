@@ -183,7 +183,7 @@ static struct admin_usage *create(struct admin_request *rq)
     u->rows.to = quota_calendar_day(u->rows.now);
     u->rows.from = u->rows.now.month * 100 + 1;
     u->rows.limit = UINT64_MAX;
-    buf_init(&u->rows.text, SIZE_MAX / 2); /* CHUNK_RECORDS bounds it */
+    buf_init(&u->rows.text, SIZE_MAX / 4); /* CHUNK_RECORDS bounds it */
     rq->usage = u;
     rq->hooks = &hooks;
     return u;

@@ -14,9 +14,10 @@
 #include "model/policies_fields.h"
 #include "policies/auth/forward_auth_config.h"
 #include "policies/auth/jwks_source.h"
+#include "policies/auth/resource_metadata.h"
 #include "policy/header_names.h"
 
-enum { CHALLENGE_MAX = 4096, CREDENTIAL_MAX = 8192, PARAMETER_MAX = 64 * 1024 };
+enum { CHALLENGE_MAX = 8192, CREDENTIAL_MAX = 8192, PARAMETER_MAX = 64 * 1024 };
 
 /* Builds the WWW-Authenticate value, which every 401 needs (RFC 9110 section 11.6.1). */
 static char *make_challenge(const struct auth_config *a, struct str fallback)
@@ -34,6 +35,7 @@ static char *make_challenge(const struct auth_config *a, struct str fallback)
     /* Bearer comes last, because the token's error code is appended (RFC 6750 section 3). */
     if (a->jwt != NULL)
         fits = fits && buf_addf(&b, "%sBearer realm=\"dgate\"", b.len > 0 ? ", " : "");
+    fits = fits && (a->jwt == NULL || resource_metadata_add_to_challenge(&b, a->jwt));
     assert(fits);
     return buf_take(&b, NULL);
 }
@@ -62,6 +64,9 @@ static struct auth_config_jwt *create_jwt(const json_t *section)
         .expires_in_max_s =
             policies_fields_duration_ns(section, "auth.jwt.maxExpiresIn") / NS_PER_S,
     };
+    j->resource = json_text_str(json_object_get(section, "resource"));
+    if (j->rules.audience.len == 0 && j->rules.audiences == NULL && !j->rules.allows_any_audience)
+        j->rules.audience = j->resource; /* RFC 8707 */
     j->secret = json_text_str(json_object_get(section, "secret"));
     j->secret_is_base64 = policies_fields_bool(section, "auth.jwt.secretIsBase64");
     j->key_claim = json_string_value(json_object_get(section, "keyClaim"));

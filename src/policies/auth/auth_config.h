@@ -38,6 +38,7 @@ struct auth_config_jwt {
     const json_t *origins;    /* other origins that may use the cookie; NULL: none */
     struct str secret;        /* name of the secret with the HMAC key */
     const json_t *algorithms; /* NULL: the defaults */
+    struct str resource;      /* RFC 9728; empty: no metadata */
     const json_t *scopes;     /* all are required; NULL: none */
     const char *groups;       /* name of the groups claim */
 };

@@ -11,6 +11,7 @@
 #include "policies/auth/authenticator.h"
 #include "policies/auth/forward_auth_config.h"
 #include "policies/auth/jwks_cache.h"
+#include "policies/auth/resource_metadata.h"
 #include "policies/policy_table.h"
 #include "policy/header_names.h"
 #include "policy/policy_caller.h"
@@ -223,4 +224,6 @@ const struct policy_type auth_policy = {
     .credential = credential_at,
     .caller_key = caller_key,
     .mask_url = mask_url,
+    .reserved_paths = resource_metadata_reserve,
+    .before_route = resource_metadata_serve,
 };

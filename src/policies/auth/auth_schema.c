@@ -63,6 +63,26 @@ static enum err_code check_origin(struct str text, struct err *e)
     return err_set(e, ERR_INVALID, "must be an origin such as https://app.example");
 }
 
+/* The URL goes into a quoted string, and its path must be one that requests can have. */
+static enum err_code check_resource(struct str text, struct err *e)
+{
+    struct url url = {0};
+    struct arena memory;
+    struct str normal = {0};
+    if (policies_checks_url(text, e) != ERR_OK || url_parse(text, &url, e) != ERR_OK ||
+        check_realm(text, e) != ERR_OK)
+        return ERR_INVALID;
+    arena_init(&memory, (size_t)8 * POLICIES_STRING_MAX);
+    const bool is_normal =
+        url.path.len == 0 ||
+        (url_path_normalize(url.path, URL_PATH_MERGE_SLASHES, &memory, &normal) == URL_PATH_OK &&
+         str_eq(normal, url.path));
+    arena_finish(&memory);
+    return is_normal && !url.has_query
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "must have a normalized path and no query");
+}
+
 static enum err_code check_separator(struct str text, struct err *e)
 {
     return text.p[0] >= ' ' && text.p[0] < 0x7f
@@ -152,8 +172,8 @@ static const struct policies_field fields[] = {
     {.path = "auth.jwt.audience",
      .type = POLICIES_STRING,
      .max = POLICIES_STRING_MAX,
-     .doc = "value that the aud claim must contain; required unless audiences or allowAnyAudience "
-            "is set"},
+     .doc = "value that the aud claim must contain; required unless audiences, resource or "
+            "allowAnyAudience is set"},
     {.path = "auth.jwt.audiences",
      .type = POLICIES_STRINGS,
      .max = POLICIES_STRING_MAX,
@@ -248,6 +268,14 @@ static const struct policies_field fields[] = {
      .check = checks_name,
      .default_text = "none",
      .doc = "scopes that the scope or scp claim must all contain; other callers get 403"},
+    {.path = "auth.jwt.resource",
+     .type = POLICIES_STRING,
+     .max = POLICIES_STRING_MAX,
+     .check = check_resource,
+     .default_text = "none",
+     .since = 8,
+     .doc = "public URL of the API, such as an MCP server: serves its OAuth protected resource "
+            "metadata (RFC 9728), and is the default audience"},
     {.path = "auth.jwt.groups",
      .type = POLICIES_STRING,
      .max = POLICIES_NAME_MAX,
@@ -413,6 +441,32 @@ static void check_key_source(struct policies_rules *r, const json_t *jwt)
         check_discovery(r, "auth.jwt.issuers", json_array_get(issuers, i));
 }
 
+/* The metadata names the issuers, and the challenge names the scopes. */
+static void check_metadata(struct policies_rules *r, const json_t *jwt)
+{
+    const json_t *issuer = json_object_get(jwt, "issuer");
+    const json_t *issuers = json_object_get(jwt, "issuers");
+    const json_t *scopes = json_object_get(jwt, "scopes");
+    struct err e;
+    size_t bytes = 0;
+    bool are_tokens = true;
+    bool are_urls =
+        issuer != NULL ? policies_checks_url(json_text_str(issuer), &e) == ERR_OK : issuers != NULL;
+    for (size_t i = 0; i < json_array_size(issuers); i++)
+        are_urls &= policies_checks_url(json_text_str(json_array_get(issuers, i)), &e) == ERR_OK;
+    for (size_t i = 0; i < json_array_size(scopes); i++) {
+        const struct str scope = json_text_str(json_array_get(scopes, i));
+        are_tokens &= check_realm(scope, &e) == ERR_OK && !str_contains(scope, STR(" "));
+        bytes += scope.len + 1;
+    }
+    if (!are_urls)
+        policies_rules_reject(r, "auth.jwt.resource", "needs an issuer, and each must be a URL");
+    if (!are_tokens || bytes > POLICIES_STRING_MAX)
+        policies_rules_reject(r, "auth.jwt.scopes",
+                              "with resource, must have no spaces, quotes or \"\\\", and at most "
+                              "2048 bytes in all");
+}
+
 static void check_jwt(struct policies_rules *r, const json_t *jwt)
 {
     if (jwt == NULL)
@@ -421,10 +475,12 @@ static void check_jwt(struct policies_rules *r, const json_t *jwt)
         !is_set(r, "auth.jwt.keyClaim"))
         require(r, "auth.jwt.issuer", "is required: expected iss claim");
     if (!is_set(r, "auth.jwt.audience") && !is_set(r, "auth.jwt.audiences") &&
-        !is_set(r, "auth.jwt.allowAnyAudience"))
+        !is_set(r, "auth.jwt.allowAnyAudience") && !is_set(r, "auth.jwt.resource"))
         require(r, "auth.jwt.audience", "is required: value that the aud claim must contain");
     if (json_equal(json_object_get(jwt, "query"), policies_value_at(r->policies, "auth.key.query")))
         policies_rules_reject(r, "auth.jwt.query", "must differ from auth.key.query");
+    if (is_set(r, "auth.jwt.resource"))
+        check_metadata(r, jwt);
     check_key_source(r, jwt);
     check_algorithms(r, jwt);
 }
