@@ -207,6 +207,11 @@ export class Context {
         return fetchRoute(this.#handle, input, init);
     }
 
+    describeRoute(name: unknown): unknown {
+        requireOwner(this.#handle, "the ctx");
+        return JSON.parse(host.describeRoute(this.#handle, String(name)));
+    }
+
     retry(): boolean {
         return (this.#isRetrying = host.retry(this.#handle));
     }

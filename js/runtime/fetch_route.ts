@@ -8,6 +8,15 @@ import { host, Redirect } from "./host";
 import { isLate, lateResult } from "./request_end";
 import type { Response } from "./web/response";
 
+// The options route and hideCredentials travel as headers, which the proxy removes.
+function setOptions(headers: ReturnType<typeof describeCall>["headers"], options: { route?: unknown; hideCredentials?: unknown }): void {
+    if (options.route === undefined) headers.delete("DGate-Route");
+    else if (typeof options.route === "string" && options.route !== "") headers.set("DGate-Route", encodeURIComponent(options.route));
+    else throw new TypeError("the option route of ctx.fetchRoute() must be the name of a route");
+    if (options.hideCredentials) headers.set("DGate-Hide-Credentials", "1");
+    else headers.delete("DGate-Hide-Credentials");
+}
+
 export function fetchRoute(handle: number, input: unknown, init: unknown): Promise<Response> {
     try {
         const options = (init ?? {}) as FetchOptions;
@@ -21,6 +30,7 @@ export function fetchRoute(handle: number, input: unknown, init: unknown): Promi
             throw new TypeError(`ctx.fetchRoute() takes a path or a URL of ${origin}, not "${call.url}": use fetch() for other hosts`);
         const isExplicit = Object.getPrototypeOf(options) === Object.prototype && options.redirect !== undefined;
         if (call.redirect === Redirect.Follow && isExplicit) throw new TypeError('ctx.fetchRoute() does not follow redirects: redirect is "manual" or "error"');
+        setOptions(call.headers, options as object);
         throwIfAborted(call.signal);
         return send({ ...call, redirect: call.redirect === Redirect.Error ? Redirect.Error : Redirect.Manual, routeOf: handle });
     } catch (error) {

@@ -245,8 +245,9 @@ export interface Host {
     // No effect once its response has come: then the stream of its body is cancelled.
     fetchCancel(handle: number, ticket: number): void;
 
-    // Both also work after the response.
+    // These also work after the response.
     routeOrigin(handle: number): string;
+    describeRoute(handle: number, name: string): string; // JSON
     caller(handle: number): string; // JSON; "": anonymous
 
     quotaList(handle: number): string; // JSON

@@ -532,6 +532,21 @@ interface DGateOutcome {
 interface DGateFetchRouteOptions extends Omit<DGateFetchOptions, "redirect" | "redirects"> {
     /** Redirects are never followed. The default is "manual". */
     redirect?: "manual" | "error";
+    /** The name of the route that must match. Otherwise the response is 404. */
+    route?: string;
+    /** The route authenticates the caller, but its modules and upstream get no credential. */
+    hideCredentials?: boolean;
+}
+
+/** The result of ctx.describeRoute(). Policies include those inherited from the namespace. */
+interface DGateRouteDescription extends Pick<DGateRoute, "name" | "paths" | "methods" | "summary" | "description"> {
+    readonly parameters: NonNullable<DGateRoute["parameters"]>;
+    /** The validate policy, with its schemas. */
+    readonly validate?: Readonly<Record<string, any>>;
+    /** What the auth policy requires: one of the groups, if any, and all scopes of a JWT. */
+    readonly auth?: { readonly optional: boolean; readonly groups: readonly string[]; readonly scopes: readonly string[] };
+    /** Whether the cors policy allows this request's Origin. Absent without either. */
+    readonly allowsOrigin?: boolean;
 }
 
 /** The request context that each handler receives. */
@@ -567,6 +582,8 @@ interface DGateContext<Options = Record<string, any>> {
      * false if that is not possible, as after 8 retries.
      */
     retry(): boolean;
+    /** Describes a route of this namespace, for ctx.fetchRoute(). Returns null if there is none. */
+    describeRoute(name: string): DGateRouteDescription | null;
     /** Returns the matched route. */
     route(): DGateRoute;
     /** Returns the request's service (with backends, the chosen one), or null if it has none. */

@@ -582,6 +582,13 @@ struct catalog_service *catalog_find_service(const struct catalog *c, struct str
     return slot != NULL ? slot->service : NULL;
 }
 
+struct catalog_route *catalog_find_route(const struct catalog *c, struct str ns, struct str name)
+{
+    const struct ns_entry *s = entry_find(c, ns);
+    struct hmap_node *n = s != NULL ? hmap_get(&s->routes, name) : NULL;
+    return n != NULL ? container_of(n, struct catalog_route, node) : NULL;
+}
+
 bool catalog_uses_mtls(const struct catalog *c)
 {
     return c->mtls_domains + c->mtls_listeners > 0;

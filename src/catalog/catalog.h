@@ -13,6 +13,7 @@
 #include "node/node_series.h"
 
 struct catalog;
+struct catalog_route;
 struct catalog_service;
 struct catalog_listeners;
 struct http_client;
@@ -114,6 +115,9 @@ struct tls_client_ca *catalog_client_ca(const struct catalog *c, struct str host
  * catalog/catalog_backends.h, which checks the consent of other namespaces. */
 struct catalog_service *catalog_find_service(const struct catalog *c, struct str ns,
                                              struct str name);
+
+/* Returns a route, borrowed until the next update, or NULL. */
+struct catalog_route *catalog_find_route(const struct catalog *c, struct str ns, struct str name);
 
 /* Returns true if any domain or listener uses mTLS. */
 bool catalog_uses_mtls(const struct catalog *c);

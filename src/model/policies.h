@@ -76,6 +76,15 @@ struct policies_rules;
 typedef void (*policies_reference_fn)(void *user, enum model_kind kind, const char *name,
                                       const char *path);
 
+/* For rules that involve a section's route, or other routes of its namespace. */
+struct policies_route_check {
+    const struct model_route *route;
+    /* Returns the route as it is after the change, or NULL. It is valid until the next call. */
+    const struct model_route *(*find_route)(void *user, const char *name);
+    void (*report)(void *user, const char *path, const char *text);
+    void *user;
+};
+
 /* The configuration schema of one policy. */
 struct policy_schema {
     const struct policies_field *fields; /* the first row is the policy's section */
@@ -83,6 +92,8 @@ struct policy_schema {
     /* Checks the rules between fields (model/policies_rules.h). It runs only if the section is
      * present and each field is valid. May be NULL. */
     void (*check)(struct policies_rules *r, const json_t *section);
+    /* Checks a valid section of a route that is put. May be NULL. */
+    void (*check_route)(const struct policies_route_check *c, const json_t *section);
     /* Calls fn for the references inside the section's JSON fields. May be NULL. */
     void (*each_reference)(const json_t *section, policies_reference_fn fn, void *user);
     /* Appends a name, such as "jwt", for each way in which the section keeps anonymous clients out,

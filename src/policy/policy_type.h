@@ -133,6 +133,10 @@ struct policy_type {
     struct str (*mask_url)(const void *config, struct str url, struct arena *arena);
     /* Completes the access log record; access_record_add() adds a key. */
     void (*log)(const struct proxy_request *r, struct access_record *record);
+    /* Adds members to the result of ctx.describeRoute(), which must have no secrets. request is
+     * that of the module's client. */
+    void (*describe)(const void *config, json_t *section, const struct http_head *request,
+                     json_t *description);
 
     /* The remaining hooks run before routing, so they get no config. */
 

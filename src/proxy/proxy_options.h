@@ -9,6 +9,7 @@
 #include "proxy/proxy_spans.h"
 #include "script/script.h"
 
+struct catalog_route;
 struct config;
 struct fetch_options;
 struct http_client;
@@ -117,6 +118,8 @@ struct proxy_options {
     /* For tools: returns the proxy that serves a request of ctx.fetchRoute(). It gets
      * on_failure_user. NULL: this proxy serves all. */
     struct proxy *(*find_proxy)(void *user, const struct http_head *request);
+    /* Likewise for ctx.describeRoute(); returns NULL if there is no such route. */
+    struct catalog_route *(*find_route)(void *user, struct str name);
 };
 
 /* Returns the url_path_flags with which request paths are normalized. */

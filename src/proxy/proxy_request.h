@@ -60,6 +60,7 @@ struct module_subrequest;
     X(AUTHENTICATE, proxy_policy_step, policy_has(r->policy, POLICY_AUTHENTICATE))                 \
     X(LINK_PROGRAM, proxy_program_link, proxy_program_is_needed(r))                                \
     X(PREPARE_HEADERS, proxy_headers_prepare, true)                                                \
+    X(HIDE_CREDENTIAL, module_subrequest_hide, r->subrequest != NULL)                              \
     X(SELECT_SERVICE, proxy_policy_step, policy_has(r->policy, POLICY_SELECT_SERVICE))             \
     X(AUTH_HEADERS, proxy_policy_step, policy_has(r->policy, POLICY_AUTH_HEADERS))                 \
     X(GRPC_WEB, proxy_grpc_select_web_mode, r->grpc.kind >= GRPC_WEB)                              \

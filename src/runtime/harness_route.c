@@ -230,6 +230,15 @@ static struct proxy *find_proxy(void *user, const struct http_head *request)
     return r->proxy;
 }
 
+static struct catalog_route *find_route(void *user, struct str name)
+{
+    const struct harness_route *r = user;
+    struct catalog_route *found = catalog_find_route(r->catalog, str_of(NAMESPACE), name);
+    for (size_t i = 0; found == NULL && i < r->targets.n; i++)
+        found = catalog_find_route(r->targets.v[i]->catalog, str_of(NAMESPACE), name);
+    return found;
+}
+
 void harness_route_add_target(struct harness_route *r, struct harness_route *target)
 {
     vec_push(&r->targets, target);
@@ -242,6 +251,7 @@ static void open_proxy(struct harness_route *r)
     options.on_failure = on_failed;
     options.on_failure_user = r;
     options.find_proxy = find_proxy;
+    options.find_route = find_route;
     if (r->harness->quotas != NULL)
         options.quotas.table = node_segment_quotas(r->harness->quotas);
     options.quotas.clock = script_vm_clock(r->harness->vm);

@@ -228,6 +228,8 @@ struct script_routes {
     struct http_client *client; /* its exchanges go to the routes of the request's namespace */
     struct str origin;          /* "https://host:port" of the request */
     bool is_closed;             /* the proxy has stopped: open no more exchanges */
+    /* Appends the JSON of ctx.describeRoute(). Returns false if out is full. */
+    bool (*describe)(struct script_routes *routes, struct str name, struct buf *out);
 };
 
 /* Proxy callbacks for streamed bodies: those that a module reads (script_run_feed()) and the one

@@ -133,6 +133,60 @@ static void check_policies(struct place *at, const json_t *policies)
     }
 }
 
+struct route_lookup {
+    struct place *at;
+    struct model_resource *stored; /* the last result, if it was decoded */
+    bool is_new;                   /* of the section that is checked */
+};
+
+static const struct model_route *find_route(void *user, const char *name)
+{
+    struct route_lookup *l = user;
+    const struct model_ref ref = {
+        .kind = MODEL_ROUTE, .ns = l->at->part->ref.ns, .name = str_of(name)};
+    const struct change_part *part = NULL;
+    struct str value = {0};
+    struct err e;
+    if (!change_view_get(l->at->request->view, &ref, &part, &value))
+        return NULL;
+    if (part != NULL)
+        return &part->resource->route;
+    model_destroy(l->stored);
+    l->stored = model_decode_stored(MODEL_ROUTE, store_value_json(value), &e);
+    return l->stored != NULL ? &l->stored->route : NULL;
+}
+
+/* The other route may have been deleted since the section was stored, so that only warns. */
+static void report_route_problem(void *user, const char *path, const char *text)
+{
+    const struct route_lookup *l = user;
+    struct place *at = l->at;
+    (void)snprintf(at->field, sizeof(at->field), "policies.%s", path);
+    if (l->is_new)
+        change_check_problem(&at->request->result->problems, at->part->path, at->field, "%s", text);
+    else
+        warn(at, text);
+}
+
+static void check_route_rules(struct place *at)
+{
+    const struct change_part *part = at->part;
+    const json_t *before = part->before != NULL ? part->before->route.policies : NULL;
+    struct route_lookup l = {.at = at};
+    const struct policies_route_check c = {&part->resource->route, find_route, report_route_problem,
+                                           &l};
+    for (const struct policy_schema *const *s = policy_schemas; *s != NULL; s++) {
+        const json_t *section = json_object_get(c.route->policies, (*s)->fields[0].path);
+        if ((*s)->check_route == NULL || !json_is_object(section))
+            continue;
+        l.is_new = !at->request->is_config && !at->request->is_restore &&
+                   !part->resource->was_stored &&
+                   !json_equal(section, json_object_get(before, (*s)->fields[0].path));
+        (*s)->check_route(&c, section);
+    }
+    model_destroy(l.stored);
+}
+
 static void check_backends(struct place *at, const struct model_route *route)
 {
     for (size_t i = 0; i < backends_count(route); i++) {
@@ -163,6 +217,7 @@ void change_effects_check(const struct change_hosts_request *r)
         struct place at = {.request = r, .part = part, .base = "policies"};
         check_policies(&at, *policies_of(part->resource));
         if (part->ref.kind == MODEL_ROUTE) {
+            check_route_rules(&at);
             check_backends(&at, &part->resource->route);
             check_methods(&at, &part->resource->route.methods);
         }

@@ -6,6 +6,7 @@
 #include "codec/http/cookie.h"
 #include "codec/http/http_head.h"
 #include "model/model.h"
+#include "model/policies_fields.h"
 #include "policies/auth/auth_cache.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
@@ -210,6 +211,18 @@ static void finish(struct proxy_request *r, void *state)
         s->authenticator->finish(s->state);
 }
 
+static void describe(const void *config, json_t *section, const struct http_head *request,
+                     json_t *description)
+{
+    const struct auth_config *a = config;
+    (void)request;
+    (void)json_object_set_new(description, "auth",
+                              json_pack("{s:b, s:o, s:o}", "optional", a->is_optional, "groups",
+                                        policies_fields_list(section, "auth.groups"), "scopes",
+                                        policies_fields_list(json_object_get(section, "jwt"),
+                                                             "auth.jwt.scopes")));
+}
+
 const struct policy_type auth_policy = {
     .section = "auth",
     .create = create,
@@ -224,6 +237,7 @@ const struct policy_type auth_policy = {
     .credential = credential_at,
     .caller_key = caller_key,
     .mask_url = mask_url,
+    .describe = describe,
     .reserved_paths = resource_metadata_reserve,
     .before_route = resource_metadata_serve,
 };

@@ -50,10 +50,20 @@ static bool permits_announced(const void *config, const struct http_head *reques
     return cors_config_allows(config, http_head_find_name(&request->headers, STR("Origin"))->value);
 }
 
+static void describe(const void *config, json_t *section, const struct http_head *request,
+                     json_t *description)
+{
+    (void)section;
+    if (has_origin(request))
+        (void)json_object_set_new(description, "allowsOrigin",
+                                  json_boolean(permits_announced(config, request)));
+}
+
 const struct policy_type cors_policy = {
     .section = "cors",
     .create = create,
     .destroy = destroy,
+    .describe = describe,
     .phases[POLICY_EARLY_RESPONSE] = handle_preflight,
     .response_headers = add_headers,
     .route_method = cors_config_preflight_method,

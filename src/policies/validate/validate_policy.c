@@ -28,8 +28,17 @@ static void destroy(void *config)
     free(m);
 }
 
+static void describe(const void *config, json_t *section, const struct http_head *request,
+                     json_t *description)
+{
+    (void)config;
+    (void)request;
+    (void)json_object_set(description, "validate", section);
+}
+
 const struct policy_type validate_policy = {
     .section = "validate",
     .create = create,
     .destroy = destroy,
+    .describe = describe,
 };

@@ -148,10 +148,8 @@ static bool remove_parameters(const struct proxy_request *r, struct script_excha
     return ok;
 }
 
-bool module_credential_remove(void *request)
+static bool remove_from(const struct proxy_request *r, struct script_exchange *x)
 {
-    const struct proxy_request *r = request;
-    struct script_exchange *x = &r->modules->x;
     struct http_headers *headers = &x->request_headers;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < headers->n; i++) {
@@ -164,4 +162,21 @@ bool module_credential_remove(void *request)
     }
     headers->n = kept;
     return remove_parameters(r, x);
+}
+
+bool module_credential_remove(void *request)
+{
+    const struct proxy_request *r = request;
+    return remove_from(r, &r->modules->x);
+}
+
+bool module_credential_hide(struct proxy_request *r)
+{
+    struct script_exchange x = {
+        .arena = &r->down->arena, .query = r->query, .request_headers = r->headers};
+    const bool ok = remove_from(r, &x);
+    r->headers = x.request_headers;
+    r->query = x.query;
+    r->has_query = x.query_written ? x.query.len > 0 : r->has_query;
+    return ok;
 }

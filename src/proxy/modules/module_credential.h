@@ -14,4 +14,7 @@ bool module_credential_inherit(struct proxy_request *r, struct http_head *head,
  * parameters from which the route's policies read a credential. */
 bool module_credential_remove(void *request);
 
+/* The same for r->headers and r->query, before modules run. */
+bool module_credential_hide(struct proxy_request *r) __attribute__((warn_unused_result));
+
 #endif

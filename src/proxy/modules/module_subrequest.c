@@ -14,6 +14,7 @@
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/modules/module_credential.h"
+#include "proxy/modules/module_route_info.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_listener.h"
 
@@ -48,6 +49,8 @@ struct module_subrequest {
     struct parent *parent; /* a reference */
     struct exchange_pipe *pipe;
     struct http_head *head; /* in the arena of the pipe's server side; NULL: it did not fit */
+    struct str route;       /* the route that must match, percent-encoded; empty: any */
+    bool hides_credentials;
 };
 
 static struct parent *ref(struct parent *p)
@@ -108,12 +111,23 @@ static bool complete_head(struct arena *a, struct http_head *head, const struct 
     return ok && http_head_set(list, a, STR("X-Request-Id"), p->id);
 }
 
+/* js/runtime/fetch_route.ts sends the options as headers. */
+static void take_options(struct module_subrequest *s)
+{
+    struct http_headers *list = &s->head->headers;
+    const struct http_header *route = http_head_find_name(list, STR("DGate-Route"));
+    s->route = route != NULL ? route->value : STR("");
+    (void)http_head_remove(list, STR("DGate-Route"));
+    s->hides_credentials = http_head_remove(list, STR("DGate-Hide-Credentials")) > 0;
+}
+
 static bool serve(void *user, struct exchange *x)
 {
     struct module_subrequest *s = user;
     const struct parent *p = s->parent;
     if (s->head == NULL || !complete_head(&x->arena, s->head, p))
         return false;
+    take_options(s);
     x->request = s->head;
     x->peer = p->peer;
     x->listener_port = p->listener_port;
@@ -190,6 +204,16 @@ static bool copy_request(struct parent *p, const struct proxy_request *r)
                         STR_ARG(authority.len > 0 ? authority : STR("localhost")));
 }
 
+static bool describe(struct script_routes *routes, struct str name, struct buf *out)
+{
+    const struct parent *p = container_of(routes, struct parent, routes);
+    const struct proxy_options *o = &p->proxy->options;
+    struct catalog_route *route = o->find_route != NULL
+                                      ? o->find_route(o->on_failure_user, name)
+                                      : catalog_find_route(p->proxy->catalog, p->ns, name);
+    return route != NULL ? module_route_info_write(out, route, &p->head) : buf_add(out, STR("null"));
+}
+
 struct script_routes *module_subrequest_open(void *user)
 {
     static const struct http_client_impl impl = {
@@ -198,6 +222,7 @@ struct script_routes *module_subrequest_open(void *user)
     struct parent *p = mem_alloc(sizeof(*p));
     p->client.impl = &impl;
     p->routes.client = &p->client;
+    p->routes.describe = describe;
     p->refs = 1;
     p->proxy = r->proxy;
     ilist_push(&r->proxy->subrequest_parents, &p->node);
@@ -234,10 +259,30 @@ enum proxy_action module_subrequest_check(struct proxy_request *r)
     return PROXY_NEXT;
 }
 
+static bool is_named(const struct proxy_request *r, struct str encoded)
+{
+    struct buf name;
+    buf_init(&name, encoded.len);
+    const bool is_same =
+        url_decode(&name, encoded, false) && str_eq(buf_str(&name), str_of(r->route->model->name));
+    buf_finish(&name);
+    return is_same;
+}
+
 enum proxy_action module_subrequest_inherit(struct proxy_request *r)
 {
     const struct module_subrequest *s = r->subrequest;
+    if (s->route.len > 0 && !is_named(r, s->route))
+        return proxy_error_reject(r, PROXY_CODE_NO_ROUTE,
+                                  "the request does not match the expected route", no_detail);
     return module_credential_inherit(r, s->head, &root_of(s->parent)->head)
+               ? PROXY_NEXT
+               : proxy_error_out_of_memory(r);
+}
+
+enum proxy_action module_subrequest_hide(struct proxy_request *r)
+{
+    return !r->subrequest->hides_credentials || module_credential_hide(r)
                ? PROXY_NEXT
                : proxy_error_out_of_memory(r);
 }

@@ -17,8 +17,11 @@ struct script_routes *module_subrequest_open(void *user);
 /* Step SUBREQUEST: enforces the limits above, and that the namespace is still the same. */
 enum proxy_action module_subrequest_check(struct proxy_request *r);
 
-/* Step INHERIT_CREDENTIAL: see module_credential.h. */
+/* Step INHERIT_CREDENTIAL: enforces the option route; then see module_credential.h. */
 enum proxy_action module_subrequest_inherit(struct proxy_request *r);
+
+/* Step HIDE_CREDENTIAL: implements the option hideCredentials. */
+enum proxy_action module_subrequest_hide(struct proxy_request *r);
 
 /* Resets all subrequests and prevents new ones, before the proxy is destroyed. */
 void module_subrequest_stop_all(struct proxy *p);

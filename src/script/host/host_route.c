@@ -18,6 +18,31 @@ static JSValueRef route_origin(JSContextRef ctx, JSObjectRef function, JSObjectR
     return jsvalue_text(ctx, routes->origin);
 }
 
+/* describeRoute(handle, name): JSON */
+static JSValueRef describe_route(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                 size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    char text[MODEL_NAME_MAX + 1];
+    struct str name = {0};
+    struct buf out;
+    struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    struct script_routes *routes = script_run_routes(r);
+    if (routes == NULL || routes->is_closed)
+        return jsvalue_throw(ctx, exception, "ctx.describeRoute() is not available here");
+    if (!jsvalue_into(ctx, host_argument(ctx, argc, argv, 1), text, sizeof(text), &name))
+        return jsvalue_text(ctx, STR("null"));
+    buf_init(&out, SCRIPT_STATE_RESULT_MAX);
+    JSValueRef result = routes->describe(routes, name, &out)
+                            ? jsvalue_text(ctx, buf_str(&out))
+                            : jsvalue_throw(ctx, exception, "the description is larger than 8 MiB");
+    buf_finish(&out);
+    return result;
+}
+
 /* caller(handle): JSON, or "" for an anonymous request */
 static JSValueRef caller(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                          const JSValueRef argv[], JSValueRef *exception)
@@ -31,4 +56,4 @@ static JSValueRef caller(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
 }
 
 const struct host_function host_route_functions[] = {
-    {"routeOrigin", route_origin}, {"caller", caller}, {NULL, NULL}};
+    {"routeOrigin", route_origin}, {"describeRoute", describe_route}, {"caller", caller}, {NULL, NULL}};

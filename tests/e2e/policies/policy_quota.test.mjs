@@ -156,7 +156,7 @@ test('a restart loses nothing, and kill -9 only what was not stored yet', async 
     await burst([gateway], '/kept', 20, 4);
     await gateway.stop();
     await restart();
-    const revision = async () => (await gateway.admin('GET', '/api/v1/cluster/status')).json.data.revision;
+    const revision = async () => (await gateway.admin('GET', '/changelog')).json.count;
     const before = await revision();
     assert.deepEqual(await get('/kept'), [501, '100', '79']);
     await until('the timer has stored the count', async () => await revision() > before);

@@ -13,9 +13,10 @@ const FILES = {
             reservation.settle(5);
             return new Response(null, { status: reservation.ok ? 200 : 429 });
         } };`,
-    'pages.test.ts': `import { expect, it, route, setSystemTime, useFakeTimers } from "dgate/test";
+    'pages.test.ts': `import { expect, it, route, setSystemTime, storage, useFakeTimers } from "dgate/test";
         import * as pages from "./pages";
-        it.each([1, 2])("begins with empty counts and follows the fake clock: %s", async () => {
+        it.each([1, 2])("follows the fake clock: %s", async () => {
+            await storage.clear();
             useFakeTimers({ now: "2028-02-29T23:59:00Z" });
             const api = route(pages, { policies: { quota: { name: "pages", unit: "units", limit: 10 } } });
             expect((await api.get("/")).headers.get("X-RateLimit-Remaining")).toBe("5");

@@ -1,0 +1,123 @@
+/* Schema of the mcp policy: its fields and the rules between them. */
+#include <stdio.h>
+
+#include "base/container.h"
+#include "codec/json/json.h"
+#include "model/backends.h"
+#include "model/checks.h"
+#include "model/policies_rules.h"
+#include "policies/policy_schemas.h"
+
+enum { TOOL_NAME_MAX = 128, GROUPS_BYTES_MAX = 256 * 1024, INSTRUCTIONS_MAX = 16 * 1024 };
+
+static enum err_code check_tool(struct str text, struct err *e)
+{
+    bool is_valid = text.len > 0 && text.len <= TOOL_NAME_MAX;
+    for (size_t i = 0; is_valid && i < text.len; i++)
+        is_valid = strchr("abcdefghijklmnopqrstuvwxyz0123456789_-.", str_lower(text.p[i])) != NULL;
+    if (is_valid || str_eq(text, STR("*")))
+        return ERR_OK;
+    return err_set(e, ERR_INVALID, "must be 1 to 128 letters, digits, \"_\", \"-\" and \".\"");
+}
+
+static const struct policies_field fields[] = {
+    {.path = "mcp",
+     .type = POLICIES_SECTION,
+     .is_http_guard = true,
+     .since = 8,
+     .doc = "Model Context Protocol: serves routes as tools; with a service, guards that MCP server"},
+    {.path = "mcp.tools",
+     .type = POLICIES_STRINGS,
+     .max = TOOL_NAME_MAX,
+     .check = check_tool,
+     .default_text = "none",
+     .doc = "tools for every caller: names of routes, or of the service's tools, where * means all"},
+    {.path = "mcp.groups",
+     .type = POLICIES_JSON,
+     .max = GROUPS_BYTES_MAX,
+     .default_text = "none",
+     .doc = "further tools by group of the caller, such as {\"admins\": [\"delete-order\"]}"},
+    {.path = "mcp.instructions",
+     .type = POLICIES_STRING,
+     .max = INSTRUCTIONS_MAX,
+     .default_text = "none",
+     .doc = "without a service: text that tells the model how to use the tools"},
+};
+
+static void check_groups(struct policies_rules *r, json_t *groups)
+{
+    const char *group = NULL;
+    json_t *tools = NULL;
+    if (groups != NULL && json_object_size(groups) == 0)
+        policies_rules_reject(r, "mcp.groups", "must map groups to lists of tools");
+    json_object_foreach(groups, group, tools)
+    {
+        char path[POLICIES_PATH_SIZE / 2];
+        struct err e = {0};
+        const size_t n = json_array_size(tools);
+        enum err_code code = n > 0 && n <= POLICIES_LIST_MAX
+                                 ? checks_name(str_of(group), &e)
+                                 : err_set(&e, ERR_INVALID, "must be a list of 1 to 256 tools");
+        for (size_t i = 0; code == ERR_OK && i < n; i++)
+            code = check_tool(json_text_str(json_array_get(tools, i)), &e);
+        (void)snprintf(path, sizeof(path), "mcp.groups.%.*s", POLICIES_NAME_MAX, group);
+        if (code != ERR_OK)
+            policies_rules_reject(r, path, e.msg);
+    }
+}
+
+static void check_mcp(struct policies_rules *r, const json_t *mcp)
+{
+    if (!r->in->of_route)
+        policies_rules_reject(r, "mcp", "belongs on one route, not on a namespace");
+    if (json_object_get(mcp, "tools") == NULL && json_object_get(mcp, "groups") == NULL)
+        policies_rules_require(r, "mcp.tools", "is required unless groups is set");
+    check_groups(r, json_object_get(mcp, "groups"));
+}
+
+/* Reports the tools of a list that the module could not call. */
+static void check_routes(const struct policies_route_check *c, const char *path,
+                         const json_t *tools)
+{
+    for (size_t i = 0; i < json_array_size(tools); i++) {
+        const char *name = json_string_value(json_array_get(tools, i));
+        const struct model_route *route = c->find_route(c->user, name);
+        const char *problem = NULL;
+        struct err e;
+        bool has_plain_path = false;
+        for (size_t k = 0; route != NULL && k < route->paths.n; k++)
+            has_plain_path = has_plain_path || route->paths.v[k][0] != '~';
+        if (route == NULL)
+            problem = "is not a route of this namespace";
+        else if (json_is_object(json_object_get(route->policies, "mcp")))
+            problem = "is an MCP route itself";
+        else if (!has_plain_path)
+            problem = "has only regular expressions as paths";
+        if (problem != NULL) {
+            (void)err_set(&e, ERR_INVALID, "%s %s", name, problem);
+            c->report(c->user, path, e.msg);
+        }
+    }
+}
+
+static void check_route(const struct policies_route_check *c, const json_t *mcp)
+{
+    const struct model_route *route = c->route;
+    const char *group = NULL;
+    json_t *tools = NULL;
+    if (route->service[0] != '\0' || backends_count(route) > 0) {
+        if (json_object_get(mcp, "instructions") != NULL)
+            c->report(c->user, "mcp.instructions", "has no effect with a service");
+        return;
+    }
+    check_routes(c, "mcp.tools", json_object_get(mcp, "tools"));
+    json_object_foreach(json_object_get(mcp, "groups"), group, tools)
+        check_routes(c, "mcp.groups", tools);
+}
+
+const struct policy_schema mcp_schema = {
+    .fields = fields,
+    .field_count = ARRAY_LEN(fields),
+    .check = check_mcp,
+    .check_route = check_route,
+};
