@@ -59,6 +59,7 @@ soak: deps-test release ## run long load tests that detect memory and file descr
 	node tests/soak/websockets.mjs
 	node tests/soak/bodies.mjs
 	node tests/soak/shared_promises.mjs
+	node tests/soak/llm.mjs
 	node tests/soak/soak.mjs
 
 test-cluster: deps-test release ## inject faults into a cluster for a minute and check linearizability (needs root and Go)
@@ -85,6 +86,7 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/alerts.mjs
 	node tests/interop/step_ca.mjs
 	node tests/interop/packages.mjs
+	node tests/interop/llm.mjs
 
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	node bench/bench.mjs

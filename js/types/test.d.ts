@@ -200,6 +200,11 @@ declare module "dgate/test" {
         upstream?: Answers | Fake;
         /** Service fields, as in the admin API. urls defaults to ["http://upstream.test"]. */
         service?: { urls?: string[]; [field: string]: unknown };
+        /**
+         * Services that modules can choose, by name; upstream answers for all of them. urls defaults
+         * to ["http://NAME.test"]. The route itself then has a service only with `service`.
+         */
+        services?: Record<string, { urls?: string[]; [field: string]: unknown }>;
         /** Other route fields, as in the admin API. */
         [field: string]: unknown;
     }

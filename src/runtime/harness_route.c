@@ -239,6 +239,19 @@ static struct catalog_route *find_route(void *user, struct str name)
     return found;
 }
 
+bool harness_route_add_services(struct harness_route *r, const json_t *services,
+                                struct model_problems *problems)
+{
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        struct model_resource *s = decode_resource(MODEL_SERVICE, json_array_get(services, i),
+                                                   SERVICE_NAME, json_object(), problems);
+        if (s == NULL)
+            return false;
+        catalog_put(r->catalog, s);
+    }
+    return true;
+}
+
 void harness_route_add_target(struct harness_route *r, struct harness_route *target)
 {
     vec_push(&r->targets, target);

@@ -17,6 +17,12 @@ struct harness_route *harness_route_create(struct harness *s, const json_t *fiel
                                            const json_t *service, const struct source_list *modules,
                                            bool real, struct model_problems *problems);
 
+/* Adds services that modules may choose: an array of their fields, or NULL. Returns false and adds
+ * problems on failure. */
+bool harness_route_add_services(struct harness_route *r, const json_t *services,
+                                struct model_problems *problems)
+    __attribute__((warn_unused_result));
+
 /* Lets ctx.fetchRoute() of r's modules reach target, which must outlive r. */
 void harness_route_add_target(struct harness_route *r, struct harness_route *target);
 

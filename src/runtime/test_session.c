@@ -182,6 +182,10 @@ static json_t *make_route(struct test_session *s, const json_t *args, struct err
         add_options(s, args, &problems))
         r = harness_route_create(&s->harness, json_object_get(args, "route"),
                                  json_is_object(service) ? service : NULL, &list, false, &problems);
+    if (r != NULL && !harness_route_add_services(r, json_object_get(args, "services"), &problems)) {
+        harness_route_destroy(r);
+        r = NULL;
+    }
     if (r == NULL) {
         join_problems(&problems, e);
     } else {

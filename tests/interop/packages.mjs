@@ -1,18 +1,18 @@
 // make interop: programs made of popular npm packages, bundled by dgate-cli, must respond on DGate with its default
 // limits as they do on workerd. Arguments select programs by name.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { cli } from '../e2e/lib/cli.mjs';
 import { freePort, until, withGateway } from '../e2e/lib/gateway.mjs';
+import { install, PROJECT } from './packages/install.mjs';
 import { mockHandler } from './packages/mock.mjs';
 
-const PROJECT = resolve('tests/interop/packages');
 const COMPARED_HEADERS = ['content-type', 'content-encoding', 'etag', 'access-control-allow-origin'];
 
 const pem = { publicKeyEncoding: { type: 'spki', format: 'pem' }, privateKeyEncoding: { type: 'pkcs8', format: 'pem' } };
@@ -60,14 +60,6 @@ const PROGRAMS = {
     sentry: [['/a', /"path":"\/sentry\/a".*"RangeError"/]],
     supabase: [['/', /id=eq\.7/]],
 };
-
-function install() {
-    const stamp = join(PROJECT, 'node_modules', '.installed');
-    const lock = readFileSync(join(PROJECT, 'package-lock.json'), 'utf8');
-    if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lock) return;
-    execFileSync(resolve('tools/npm'), ['ci', '--ignore-scripts'], { cwd: PROJECT, stdio: 'inherit' });
-    writeFileSync(stamp, lock);
-}
 
 /** Starts workerd with the bundle. wrangler would provide require() for the node: modules. */
 async function startWorkerd(dir, bundle) {

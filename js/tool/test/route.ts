@@ -29,6 +29,7 @@ export interface RouteOptions {
     routes?: Route[];
     upstream?: Answers | Fake;
     service?: { urls?: string[]; [field: string]: unknown };
+    services?: Record<string, object>;
     [field: string]: unknown;
 }
 
@@ -201,11 +202,12 @@ export class Route {
     readonly #api: string;
     readonly #fields: Record<string, unknown>;
     readonly #service: object | null;
+    readonly #services: object[];
     #id: number | undefined;
     #made: { turn: Turn; id: Promise<number> } | undefined;
 
     constructor(modules: unknown, options: RouteOptions) {
-        const { path, moduleApi = "auto", routes = [], upstream: answers, service, ...fields } = options;
+        const { path, moduleApi = "auto", routes = [], upstream: answers, service, services, ...fields } = options;
         const entries: unknown[] = Array.isArray(modules) ? modules : [modules];
         this.#modules = entries.map((entry) => moduleName(isEntry(entry) ? entry.module : entry));
         this.#options = entries.map(optionsOf);
@@ -213,8 +215,9 @@ export class Route {
         this.#targets = routes;
         this.#api = String(moduleApi);
         this.#fields = path === undefined ? fields : { paths: [path], ...fields };
-        const hasService = answers !== undefined || service !== undefined;
-        if (hasService) this.upstream = answers instanceof Fake ? answers : new Fake(answers ?? 200);
+        this.#services = Object.entries(services ?? {}).map(([name, given]) => ({ urls: [`http://${name}.test`], ...given, name }));
+        const hasService = service !== undefined || (answers !== undefined && services === undefined);
+        if (hasService || services !== undefined) this.upstream = answers instanceof Fake ? answers : new Fake(answers ?? 200);
         this.#service = hasService ? { urls: ["http://upstream.test"], ...service } : null;
     }
 
@@ -234,6 +237,7 @@ export class Route {
             api: this.#api,
             route: this.#fields,
             service: this.#service,
+            services: this.#services,
         });
         if (this.upstream !== undefined) upstreams.set(made.route, this.upstream);
         return (this.#id = made.route);

@@ -1,0 +1,129 @@
+// make interop: the SDKs of OpenAI, Anthropic and Vercel work through the llm policy, against the mock provider.
+import assert from 'node:assert/strict';
+import test, { after, before } from 'node:test';
+import { until } from '../e2e/lib/gateway.mjs';
+import { LlmRig, send, USAGE } from '../e2e/lib/llm_mock.mjs';
+import { install } from './packages/install.mjs';
+
+install();
+const { ai, Anthropic, createOpenAI, OpenAI } = await import('./packages/llm_clients.mjs');
+
+const TEXT = 'Hello wörld';
+const TOKENS = USAGE.input + USAGE.output;
+const SCHEMA = { type: 'object', properties: { city: { type: 'string' } }, required: ['city'] };
+const ask = { model: 'fast', messages: [{ role: 'user', content: 'Hi' }], max_tokens: 100 };
+
+const rig = new LlmRig();
+before(async () => {
+    await rig.start();
+    const models = { fast: [{ service: 'down' }, { service: 'a', model: 'real', secret: 'key-a' }] };
+    await rig.route('ai', models);
+    await rig.route('tight', models, { quota: { name: 'tight', unit: 'tokens', limit: 150 } });
+});
+after(() => rig.stop());
+
+// Returns clients for a new caller. sent() counts their HTTP requests.
+async function connect(route = 'ai', key) {
+    const caller = await rig.caller();
+    let sent = 0;
+    const options = { apiKey: key ?? caller.key, fetch: (...call) => (sent++, fetch(...call)) };
+    const baseURL = `${rig.gateway.proxyUrl}/${route}`;
+    rig.intercept = undefined;
+    return {
+        caller,
+        sent: () => sent,
+        openai: new OpenAI({ ...options, baseURL: `${baseURL}/v1` }),
+        anthropic: new Anthropic({ ...options, baseURL, authToken: null }),
+        vercel: createOpenAI({ ...options, baseURL: `${baseURL}/v1` }),
+    };
+}
+
+test('openai: chat, streams, tool calls, embeddings and models', async () => {
+    const { openai, caller } = await connect();
+    assert.equal((await openai.chat.completions.create(ask)).choices[0].message.content, TEXT);
+    let text = '';
+    for await (const chunk of await openai.chat.completions.create({ ...ask, stream: true })) text += chunk.choices[0].delta.content ?? '';
+    assert.equal(text, TEXT);
+    const tools = [{ type: 'function', function: { name: 'weather', parameters: SCHEMA } }];
+    const called = await openai.chat.completions.stream({ ...ask, tools, stream_options: { include_usage: true } }).finalChatCompletion();
+    assert.deepEqual([called.choices[0].message.tool_calls[0].function.arguments, called.usage.total_tokens], ['{"city":"Oslo"}', TOKENS]);
+    assert.deepEqual([...(await openai.embeddings.create({ model: 'fast', input: 'a' })).data[0].embedding], [0.5, 1]);
+    assert.deepEqual((await openai.models.list()).data.map((model) => model.id), ['fast']);
+    await caller.booked(3 * TOKENS + USAGE.input);
+});
+
+test("openai: responses continue only the caller's own", async () => {
+    const { openai, caller } = await connect();
+    const first = await openai.responses.stream({ model: 'fast', input: 'Hi' }).finalResponse();
+    const next = { model: 'fast', input: 'And?', previous_response_id: first.id };
+    assert.equal((await openai.responses.create(next)).output_text, TEXT);
+    await caller.booked(2 * TOKENS);
+    await assert.rejects((await connect()).openai.responses.create(next), { constructor: OpenAI.BadRequestError, code: 'previous_response_not_found' });
+    await assert.rejects(openai.responses.create({ ...next, background: true }), { constructor: OpenAI.BadRequestError, param: 'background' });
+});
+
+test('anthropic: messages, streams, tool calls and models', async () => {
+    const { anthropic, caller } = await connect();
+    assert.equal((await anthropic.messages.create(ask)).content[0].text, TEXT);
+    assert.equal(await anthropic.messages.stream(ask).finalText(), TEXT);
+    const called = await anthropic.beta.messages.stream({ ...ask, betas: ['a-beta'], tools: [{ name: 'weather', input_schema: SCHEMA }] }).finalMessage();
+    assert.deepEqual([called.content[0].input, called.usage.output_tokens], [{ city: 'Oslo' }, USAGE.output]);
+    const { headers } = rig.requests.at(-1);
+    assert.deepEqual([headers['x-api-key'], headers['anthropic-beta']], ['sk-a', 'a-beta']);
+    assert.deepEqual((await anthropic.models.list()).data.map((model) => model.id), ['fast']);
+    await caller.booked(3 * TOKENS);
+});
+
+test('ai: text, streams and tool calls', async () => {
+    const { vercel, caller } = await connect();
+    for (const model of [vercel.chat('fast'), vercel.responses('fast')]) {
+        assert.equal((await ai.generateText({ model, prompt: 'Hi' })).text, TEXT);
+        const stream = ai.streamText({ model, prompt: 'Hi' });
+        assert.deepEqual([await stream.text, (await stream.usage).totalTokens], [TEXT, TOKENS]);
+    }
+    const tools = { weather: ai.tool({ inputSchema: ai.jsonSchema(SCHEMA), execute: ({ city }) => `rain in ${city}` }) };
+    assert.equal((await ai.streamText({ model: vercel.chat('fast'), prompt: 'Hi', tools }).toolResults)[0].output, 'rain in Oslo');
+    await caller.booked(5 * TOKENS);
+});
+
+test('an abort closes the stream at the provider, and is booked as an estimate', async () => {
+    const { openai, anthropic, vercel, caller } = await connect();
+    let closed = 0;
+    rig.intercept = (request, res, events) => {
+        send(res.on('close', () => closed++), events.slice(0, 2), { isOpen: true });
+        return true;
+    };
+    const streams = [
+        (signal) => openai.chat.completions.create({ ...ask, stream: true }, { signal }),
+        (signal) => anthropic.messages.create({ ...ask, stream: true }, { signal }),
+        (abortSignal) => ai.streamText({ model: vercel.chat('fast'), prompt: 'Hi', abortSignal }).textStream,
+    ];
+    for (const open of streams) {
+        const controller = new AbortController();
+        assert.equal((await (await open(controller.signal))[Symbol.asyncIterator]().next()).done, false);
+        controller.abort();
+    }
+    await until('all three are closed and booked', async () => closed === 3 && (await rig.metric('calls_total', 'estimated')) === 3);
+    const used = await caller.used();
+    assert.ok(used > USAGE.input && used < 300, `${used} tokens`);
+});
+
+test('errors have their classes, and an exhausted budget is not retried', async () => {
+    const wrong = await connect('ai', 'wrong');
+    await assert.rejects(wrong.openai.chat.completions.create(ask), { constructor: OpenAI.AuthenticationError, code: 'key_invalid' });
+    await assert.rejects(wrong.anthropic.messages.create(ask), { constructor: Anthropic.AuthenticationError, type: 'authentication_error' });
+
+    const { openai, anthropic, vercel, caller, sent } = await connect('tight');
+    await assert.rejects(openai.chat.completions.create({ ...ask, model: 'none' }), { constructor: OpenAI.NotFoundError, code: 'model_not_found' });
+    // First the module rejects what does not fit, then the quota policy rejects everything.
+    for (const total of [TOKENS, 2 * TOKENS]) {
+        await openai.chat.completions.create({ ...ask, max_tokens: 1 });
+        await caller.booked(total, 'tight');
+        const before = sent();
+        await assert.rejects(openai.chat.completions.create(ask), { constructor: OpenAI.RateLimitError, type: 'insufficient_quota' });
+        await assert.rejects(anthropic.messages.create(ask), { constructor: Anthropic.RateLimitError, type: 'rate_limit_error' });
+        assert.equal(sent() - before, 2);
+        // This SDK ignores x-should-retry.
+        await assert.rejects(ai.generateText({ model: vercel.chat('fast'), prompt: 'Hi', maxRetries: 0 }), { statusCode: 429, message: /quota/ });
+    }
+});

@@ -1,0 +1,118 @@
+#include "codec/json/json_members.h"
+#include "testing.h"
+
+static void test_pick(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        enum json_members_result result;
+        const char *picked;
+    } cases[] = {
+        {" {} ", JSON_MEMBERS_OK, "{}"},
+        {"{\"x\":{\"task\":1},\"t\\u0061sk\" : [1, {\"a\":\"]\\\\\"}] ,\"n\":-0.1e+2}",
+         JSON_MEMBERS_OK, "{\"t\\u0061sk\":[1, {\"a\":\"]\\\\\"}],\"n\":-0.1e+2}"},
+        {"{\"x\":1,\"X\":2}", JSON_MEMBERS_OK, "{}"},
+        {"{\"x\":1,\"\\u0078\":2}", JSON_MEMBERS_REPEATED, NULL},
+        {"{\"\\ud83d\\ude00\":1,\"\xf0\x9f\x98\x80\":2}", JSON_MEMBERS_REPEATED, NULL},
+        {"{\"Task\":1}", JSON_MEMBERS_CASE, NULL},
+        {"{\"ta\xc5\xbf\\u212a\":1}", JSON_MEMBERS_CASE, NULL},
+        {"{\"task\\u0000\":1}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"task\\ud800\":1}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"task\xff\":1}", JSON_MEMBERS_INVALID, NULL},
+        {"", JSON_MEMBERS_INVALID, NULL},
+        {"[]", JSON_MEMBERS_INVALID, NULL},
+        {"{}{}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":1,}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":[1,]}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":[}]}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":01}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":['\"']}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":{1}}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":1/**/}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"a\":\"\\\"}", JSON_MEMBERS_INVALID, NULL},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct buf out;
+        buf_init(&out, 256);
+        assert_int_equal(json_members_pick(str_of(cases[i].text), STR("[\"task\",\"n\"]"), &out),
+                         cases[i].result);
+        if (cases[i].picked != NULL)
+            assert_string_equal(buf_cstr(&out), cases[i].picked);
+        buf_finish(&out);
+    }
+}
+
+static void test_patch(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"{ }", "{\"a\":2 }"},
+        {" { \"a\" : 1.0 , \"b\":1.0 }\n", " { \"a\" : 2 , \"b\":1.0 }\n"},
+        {"{\"x\":\",\" , \"b\":1}", "{ \"b\":1,\"a\":2}"},
+        {"{\"b\":1,\"x\":1,\"a\":{}}", "{\"b\":1,\"a\":2}"},
+        {"{\"x\":1}", "{\"a\":2}"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct buf out;
+        buf_init(&out, 256);
+        assert_int_equal(
+            json_members_patch(str_of(cases[i][0]), STR("{\"a\":2}"), STR("[\"x\"]"), &out),
+            JSON_MEMBERS_OK);
+        assert_string_equal(buf_cstr(&out), cases[i][1]);
+        buf_finish(&out);
+    }
+}
+
+static enum json_members_result pick_and_clear(struct buf *text, size_t out_max)
+{
+    struct buf out;
+    buf_init(&out, out_max);
+    const enum json_members_result result = json_members_pick(buf_str(text), STR("[]"), &out);
+    buf_finish(&out);
+    buf_finish(text);
+    return result;
+}
+
+static void test_limits(void **state)
+{
+    (void)state;
+    struct buf text;
+    buf_init(&text, 65536);
+    for (int excess = 0; excess < 2; excess++) {
+        for (int i = 0; i < JSON_MEMBERS_MAX + excess; i++)
+            assert_true(buf_addf(&text, "%c\"%d\":0", i == 0 ? '{' : ',', i));
+        assert_true(buf_addf(&text, "}"));
+        assert_int_equal(pick_and_clear(&text, 2),
+                         excess ? JSON_MEMBERS_TOO_MANY : JSON_MEMBERS_OK);
+
+        const int depth = JSON_MEMBERS_DEPTH_MAX + excess;
+        assert_true(buf_addf(&text, "{\"a\":"));
+        for (int i = 0; i < 2 * depth; i++)
+            assert_true(buf_addf(&text, "%c", i < depth ? '[' : ']'));
+        assert_true(buf_addf(&text, "}"));
+        assert_int_equal(pick_and_clear(&text, 1),
+                         excess ? JSON_MEMBERS_INVALID : JSON_MEMBERS_FULL);
+    }
+}
+
+static void test_has_object(void **state)
+{
+    (void)state;
+    const struct str names = STR("[\"a\",\"b\"]");
+    assert_true(json_members_has_object(STR("{\"a\":null,\"b\": {}}"), names));
+    assert_false(json_members_has_object(STR("{\"a\":[{}],\"c\":{\"b\":{}}}"), names));
+    assert_false(json_members_has_object(STR("{\"a\":{}"), names));
+    assert_false(json_members_has_object(STR("[DONE]"), names));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_pick),
+        cmocka_unit_test(test_patch),
+        cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_has_object),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
