@@ -27,9 +27,11 @@ function(dgate_console_bundle name main)
     add_custom_command(
         OUTPUT ${bundle}
         COMMAND ${DGATE_ESBUILD} ${DGATE_CONSOLE_DIR}/${main} --bundle --minify --format=esm --target=es2022
-            --jsx=automatic --jsx-import-source=preact --external:./editor.js --legal-comments=none ${ARGN}
+            --jsx=automatic --jsx-import-source=preact --external:./editor.js --external:./plot.js
+            --legal-comments=none ${ARGN}
             --log-level=error --log-limit=20 --outfile=${bundle} --metafile=${DGATE_JS_DIR}/console_${name}.meta.json
         DEPENDS ${DGATE_CONSOLE_SOURCES} ${DGATE_CONSOLE_DIR}/tsconfig.json ${CMAKE_SOURCE_DIR}/package-lock.json
+            ${DGATE_CONSOLE_EXTRA_DEPENDS}
         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
         COMMENT "Bundling js/console/${main}"
         VERBATIM)
@@ -38,7 +40,17 @@ function(dgate_console_bundle name main)
 endfunction()
 
 dgate_console_bundle(app main.tsx)
-dgate_console_bundle(editor editor.ts)
+dgate_console_bundle(plot plot.ts)
+# The module API, for the editor's completion.
+set(api_table ${DGATE_JS_DIR}/console_api_table.json)
+add_custom_command(
+    OUTPUT ${api_table}
+    COMMAND node ${DGATE_CONSOLE_DIR}/api_table.mjs ${api_table}
+    DEPENDS ${DGATE_CONSOLE_DIR}/api_table.mjs ${CMAKE_SOURCE_DIR}/js/types/dgate.d.ts ${CMAKE_SOURCE_DIR}/js/types/web.d.ts
+    COMMENT "Collecting the module API for the console"
+    VERBATIM)
+set(DGATE_CONSOLE_EXTRA_DEPENDS ${api_table})
+dgate_console_bundle(editor editor.ts --alias:dgate-api-table=${api_table})
 dgate_console_file(page ${DGATE_CONSOLE_DIR}/index.html)
 dgate_console_file(style ${DGATE_CONSOLE_DIR}/style.css)
 dgate_console_file(icon ${DGATE_CONSOLE_DIR}/icon.svg)

@@ -7,19 +7,26 @@ import { startGateway } from '../lib/sides.mjs';
 
 export const names = ['console'];
 
+const SCREENS = [
+    ['#/route', 'a[href^="#/route/default/"]', 'the first of them are shown'],
+    ['', 'section .dot', 'the overview shows what needs attention'],
+];
+
 export async function run({ dir, upstream }) {
     const { gateway, stop } = await startGateway(join(dir, 'dgate-console'), upstream, 'dgate', { routes: 5000 });
     const browser = await driveChromium();
-    const times = [];
-    for (let i = 0; i < RUNS; i++) {
-        const page = await browser.newPage();
-        const began = performance.now();
-        await page.goto(`${gateway.adminUrl}/ui/`, { waitUntil: 'commit' });
-        await page.locator('a[href^="#/route/default/"]').first().waitFor();
-        times.push(performance.now() - began);
-        await page.close();
+    for (const [path, selector, what] of SCREENS) {
+        const times = [];
+        for (let i = 0; i < RUNS; i++) {
+            const page = await browser.newPage();
+            const began = performance.now();
+            await page.goto(`${gateway.adminUrl}/ui/${path}`, { waitUntil: 'commit' });
+            await page.locator(selector).first().waitFor();
+            times.push(performance.now() - began);
+            await page.close();
+        }
+        addValue('console', `console with 5,000 routes, until ${what}`, median(times), 'ms', { target: 1000, note: spread(times).map(Math.round).join('–') });
     }
-    addValue('console', 'console with 5,000 routes, until the first of them are shown', median(times), 'ms', { target: 1000, note: spread(times).map(Math.round).join('–') });
     await browser.close();
     await stop();
 }

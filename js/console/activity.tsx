@@ -1,24 +1,25 @@
 // Activity panel of a route, service or module: statistics, last-hour graphs and faults.
 import { signal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { encodePath, call, get, hasRole, message, type Fields } from './api.js';
-import { backendsOf } from './backends.js';
+import { Endpoints } from './endpoints.js';
 import { examplePath } from './module_test.js';
-import { HourGraphs, type Minute } from './graph.js';
+import { HourGraphs, STATUS_CLASSES, type Minute } from './graph.js';
 import { nameOf, namespaceOf, type Kind } from './kinds.js';
-import { resources, poll, type Stats } from './lists.js';
+import { resources, type Stats } from './lists.js';
+import { pollRouteStatuses, type RouteStatus } from './route_status.js';
+import { usePolled } from './use_api.js';
 import { count, ms } from './format.js';
 import { notify } from './components.js';
 import { healthOf, refreshFaults, faultOf, pollFaults } from './faults.js';
 
-const KINDS_WITH_STATS = ['route', 'service', 'module'];
-
-const Metric = ({ name, value, bad }: { name: string; value: string; bad?: boolean }) => <div class={bad ? 'bad' : ''}><dt>{name}</dt><dd>{value}</dd></div>;
+const Metric = ({ name, value, level = '' }: { name: string; value: string; level?: string }) => <div class={level}><dt>{name}</dt><dd>{value}</dd></div>;
 
 export const StatsSummary = ({ n }: { n: Stats }) => (
     <dl class="facts">
         <Metric name="Requests" value={count(n.requests)} />
-        <Metric name="Errors" value={count(n.errors)} bad={n.errors > 0} />
+        {n.responses ? STATUS_CLASSES.filter(c => c.always || n.responses![c.name] > 0).map(c => <Metric name={c.name} value={count(n.responses![c.name])} level={n.responses![c.name] > 0 ? c.level : ''} />)
+            : <Metric name="Errors" value={count(n.errors)} level={n.errors > 0 ? 'bad' : ''} />}
         <Metric name="Median" value={ms(n.latencyMs.p50)} />
         <Metric name="p99" value={ms(n.latencyMs.p99)} />
     </dl>
@@ -28,14 +29,9 @@ function Upstreams({ value }: { value: Fields }) {
     const health = healthOf(value);
     if (health === undefined) return null;
     return (
-        <ul class="servers" aria-label="Upstreams">
+        <Endpoints urls={health.urls}>
             {health.discovery && <li class="faint">{health.discovery.pending ? 'Looking up' : 'Discovered from'} <span class="mono">{health.discovery.target}</span></li>}
-            {health.urls.map(u => {
-                const notes = [u.backup && 'backup', u.draining && 'draining', u.slowStart && `slow start at ${u.slowStart} %`, u.weight && `weight ${u.weight}`].filter(Boolean).map(n => `, ${n}`).join('');
-                const status = u.state === 'down' ? 'down' : u.ejected ? 'ejected after failures' : u.fails > 0 ? `${u.fails} consecutive failures` : u.state === 'up' ? 'up' : 'not checked';
-                return <li><span class={`dot ${u.state === 'down' || u.ejected ? 'bad' : u.fails > 0 ? 'poor' : u.state === 'up' ? 'good' : 'unknown'}`} /> <span class="mono">{u.url}</span> <span class="faint">{status}{notes}{u.active ? `, ${u.active} active requests` : ''}</span></li>;
-            })}
-        </ul>
+        </Endpoints>
     );
 }
 
@@ -44,7 +40,7 @@ const ports = signal<{ port: number; tlsPort: number } | undefined>(undefined);
 const stringsOf = (v: unknown) => (Array.isArray(v) ? v.map(String) : []);
 
 /** The route's URL: on a host of its namespace's domains, or on any host if "default" has none. */
-function Address({ value }: { value: Fields }) {
+export function Address({ value }: { value: Fields }) {
     useEffect(() => {
         if (ports.value === undefined) get<{ port: number; tlsPort: number }>('proxy').then(a => (ports.value = a.data), () => undefined);
     }, []);
@@ -68,40 +64,46 @@ function Address({ value }: { value: Fields }) {
     return <p>Served at {allowsGet ? <a class="mono" href={url} target="_blank" rel="noreferrer">{url}</a> : <span class="mono">{url}</span>}</p>;
 }
 
-/** Links to the route's modules and service. */
-function Target({ value }: { value: Fields }) {
-    const all = [...stringsOf(value.modules).map(name => ['module', namespaceOf(value), name, name]),
-        ...backendsOf(value).flatMap(b => (b.service ? [['service', b.service.namespace, b.service.name, b.label]] : []))];
-    if (all.length === 0) return null;
-    return <p>Routes to {all.map(([kind, namespace, name, label], i) => <>{i > 0 && ', '}{kind} <a href={`#/${encodePath(kind, namespace, name)}`}>{label}</a></>)}</p>;
-}
-
 async function reenable(route: Fields) {
     await call('DELETE', `switched-off/${encodePath(namespaceOf(route), nameOf(route))}`).catch(e => notify(message(e)));
     await refreshFaults();
 }
 
+export function FaultBanner({ kind, value, status }: { kind: string; value: Fields; status?: RouteStatus }) {
+    const fault = faultOf(kind, value, status);
+    if (fault === undefined) return null;
+    return (
+        <p class={`fault ${fault.level}`} role="status">
+            {fault.text}{' '}
+            {fault.disabled && kind === 'route' && hasRole('editor', namespaceOf(value)) && <button type="button" onClick={() => reenable(value)}>Re-enable</button>}
+        </p>
+    );
+}
+
+/** Statistics and graphs. They need the viewer role in all namespaces. */
+export function Traffic({ kind, value, heading }: { kind: string; value: Fields; heading?: boolean }) {
+    const { data } = usePolled<Stats & { minutes?: Minute[] }>(hasRole('viewer') ? `stats/${encodePath(kind, namespaceOf(value), nameOf(value))}?minutes=60` : undefined);
+    if (data === undefined) return null;
+    return (
+        <>
+            {heading && <h2>Traffic</h2>}
+            <StatsSummary n={data} />
+            {kind !== 'module' && data.minutes && <HourGraphs minutes={data.minutes} />}
+        </>
+    );
+}
+
+/** The side panel of a service or module. */
 export function Activity({ kind, value }: { kind: Kind; value: Fields }) {
-    const [stats] = useState(() => signal<(Stats & { minutes?: Minute[] }) | undefined>(undefined));
-    const hasStats = KINDS_WITH_STATS.includes(kind.name);
-    useEffect(() => (hasStats ? poll(async () => {
-        stats.value = (await get<Stats>(`stats/${encodePath(kind.name, namespaceOf(value), nameOf(value))}?minutes=60`)).data;
-    }) : undefined), [kind, nameOf(value)]);
+    const hasStats = kind.name === 'service' || kind.name === 'module';
     useEffect(() => (hasStats ? pollFaults() : undefined), [hasStats]);
+    useEffect(() => (kind.name === 'service' ? pollRouteStatuses(namespaceOf(value)) : undefined), [kind]);
     if (!hasStats) return null;
-    const fault = faultOf(kind.name, value);
     return (
         <aside aria-label="Activity">
-            {fault && (
-                <p class={`fault ${fault.level}`} role="status">
-                    {fault.text}{' '}
-                    {fault.disabled && kind.name === 'route' && hasRole('editor', namespaceOf(value)) && <button type="button" onClick={() => reenable(value)}>Re-enable</button>}
-                </p>
-            )}
-            {kind.name === 'route' && <><Address value={value} /><Target value={value} /></>}
-            {stats.value && <StatsSummary n={stats.value} />}
+            <FaultBanner kind={kind.name} value={value} />
             {kind.name === 'service' && <Upstreams value={value} />}
-            {kind.name !== 'module' && stats.value?.minutes && <HourGraphs minutes={stats.value.minutes} />}
+            <Traffic kind={kind.name} value={value} />
         </aside>
     );
 }

@@ -7,6 +7,7 @@ interface Props {
     text: string;
     label: string;
     typescript: boolean;
+    api?: string;
     readonly: boolean;
     problems: Diagnostic[];
     changed: (text: string) => void;
@@ -38,7 +39,7 @@ export function Code(p: Props) {
             unmounted = true;
             instance?.close();
         };
-    }, [p.typescript, p.readonly]);
+    }, [p.typescript, p.api, p.readonly]);
     useEffect(() => editor?.show(p.problems), [editor, p.problems]);
     return <div class="editor" ref={host}>{error}</div>;
 }

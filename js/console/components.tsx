@@ -1,6 +1,6 @@
 // Shared components: error box, notification and confirmation dialog.
 import { signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { message, ApiError } from './api.js';
 
 /** Shows an error, with the validation errors that no form field displays. */
@@ -34,6 +34,26 @@ export function Notice() {
             {warnings.map(w => <p>Warning: {w}</p>)}
             {warnings.length > 0 && <button type="button" onClick={() => (notice.value = NO_NOTICE)}>Dismiss</button>}
         </div>
+    );
+}
+
+/** Links to the views of a page. Each tab is the part after base, and a title. */
+export function Tabs({ base, here, tabs }: { base: string; here: string; tabs: string[][] }) {
+    return <nav class="tabs" aria-label="Views">{tabs.map(([id, title]) => <a href={id ? `${base}/${id}` : base} aria-current={id === here ? 'page' : undefined}>{title}</a>)}</nav>;
+}
+
+/** A new token or key, which the server returns only once. */
+export function ShownOnce({ what, secret, back }: { what: string; secret: string; back: string }) {
+    const [copied, setCopied] = useState('');
+    // Browsers offer the clipboard only to pages on HTTPS or localhost.
+    const copy = () => navigator.clipboard.writeText(secret).then(() => setCopied('Copied'), e => setCopied(message(e)));
+    return (
+        <section class="new-token">
+            <h2>{what} created</h2>
+            <p>Copy it now. It will not be shown again.</p>
+            <p><code class="secret">{secret}</code></p>
+            <div class="buttons">{isSecureContext && <button class="main" onClick={copy}>Copy</button>} <a class="button" href={back}>Done</a> <span role="status">{copied}</span></div>
+        </section>
     );
 }
 

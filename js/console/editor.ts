@@ -2,13 +2,14 @@
 // Content-Security-Policy forbids style elements; in a shadow root CodeMirror needs none.
 import { autocompletion, closeBrackets, closeBracketsKeymap, completionKeymap } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
-import { javascript } from '@codemirror/lang-javascript';
+import { javascript, javascriptLanguage } from '@codemirror/lang-javascript';
 import { bracketMatching, HighlightStyle, indentOnInput, indentUnit, syntaxHighlighting } from '@codemirror/language';
 import { lintGutter, lintKeymap, setDiagnostics } from '@codemirror/lint';
 import { highlightSelectionMatches, searchKeymap } from '@codemirror/search';
 import { EditorState } from '@codemirror/state';
 import { drawSelection, EditorView, highlightActiveLine, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
+import { completeApi } from './completion.js';
 
 export interface Diagnostic { line: number; column: number; text: string }
 export interface Editor {
@@ -21,6 +22,8 @@ export interface Options {
     text: string;
     label: string;
     typescript: boolean;
+    /** The module's moduleApi. */
+    api?: string;
     readonly: boolean;
     changed: (text: string) => void;
     save: () => void;
@@ -46,6 +49,9 @@ const theme = EditorView.theme({
     '.cm-activeLine, .cm-activeLineGutter': { backgroundColor: 'color-mix(in srgb, var(--raised) 55%, transparent)' },
     '&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground': { backgroundColor: 'light-dark(#cde8e4, #24514c)' },
     '.cm-tooltip, .cm-panels': { backgroundColor: 'var(--panel)', color: 'var(--text)', border: '1px solid var(--line)' },
+    '.cm-completionDetail': { fontStyle: 'normal', margin: '0', opacity: '.8' },
+    '.cm-completionIcon': { display: 'none' },
+    '.cm-tooltip.cm-tooltip-autocomplete > ul': { fontFamily: 'var(--mono)', maxWidth: 'min(440px, 90vw)', maxHeight: '16em' },
     '.cm-tooltip-autocomplete > ul > li[aria-selected]': { backgroundColor: 'var(--accent)', color: 'var(--on-accent)' },
 });
 
@@ -59,6 +65,7 @@ export function openEditor(host: HTMLElement, o: Options): Editor {
             extensions: [
                 lineNumbers(), lintGutter(), highlightActiveLineGutter(), highlightActiveLine(), highlightSpecialChars(), history(), drawSelection(), indentOnInput(),
                 indentUnit.of('    '), bracketMatching(), closeBrackets(), autocompletion(), highlightSelectionMatches(), javascript({ typescript: o.typescript }),
+                javascriptLanguage.data.of({ autocomplete: completeApi(o.typescript, o.api) }),
                 syntaxHighlighting(colours), theme, EditorState.readOnly.of(o.readonly), EditorView.contentAttributes.of({ 'aria-label': o.label }),
                 keymap.of([
                     { key: 'Mod-s', preventDefault: true, run: () => (o.save(), true) },

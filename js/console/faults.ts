@@ -1,16 +1,17 @@
-// Fault detection for routes, services and modules, from this node's health checks, circuit
-// breakers and error logs.
-import { signal } from '@preact/signals';
+// Fault detection for routes, services and modules, from recent responses and from this node's
+// health checks, circuit breakers and error logs.
+import { computed, signal } from '@preact/signals';
 import { get, type Fields, type Json } from './api.js';
 import { backendsOf } from './backends.js';
 import { nameOf, namespaceOf } from './kinds.js';
 import { keyOf, resources, poll } from './lists.js';
+import { routeStatuses, type RouteStatus } from './route_status.js';
 
 export interface Fault { level: 'bad' | 'poor'; text: string; disabled?: boolean }
-interface Upstream { url: string; state: 'up' | 'down' | 'unknown'; ejected: boolean; fails: number; active: number | null; weight?: number; backup?: boolean; draining?: boolean; slowStart?: number }
+export interface Upstream { url: string; state: 'up' | 'down' | 'unknown'; ejected: boolean; fails: number; active: number | null; weight?: number; backup?: boolean; draining?: boolean; slowStart?: number; lastError?: { time: string; reason: string } }
 interface Discovery { source: string; target: string; pending: boolean; error: { code: string; message: string } | null }
 interface Health { name: string; namespace: string; urls: Upstream[]; discovery?: Discovery }
-interface Line { namespace: string; module?: string; route?: string; text: string; time: string }
+interface Line { namespace: string; module?: string; text: string; time: string }
 
 const RECENT = '10m';
 
@@ -52,7 +53,6 @@ export async function refreshFaults(): Promise<void> {
     }
     for (const line of lines.data) {
         const fault: Fault = { level: 'poor', text: line.text.split('\n')[0] };
-        if (line.route) found.routes.set(keyOf(line.namespace, line.route), fault);
         if (line.module) found.modules.set(keyOf(line.namespace, line.module), fault);
     }
     for (const o of disabled.data) {
@@ -79,12 +79,23 @@ function hasNoTarget(route: Fields): boolean {
     return backendsOf(route).length === 0 && isEmpty(route.modules) && isEmpty(route.policies) && isEmpty(namespace?.policies);
 }
 
-export function faultOf(kind: string, r: Fields): Fault | undefined {
+function responseFault({ health, failure }: RouteStatus): Fault | undefined {
+    if (health !== 'failing' && health !== 'rejecting' && health !== 'degraded') return undefined;
+    return { level: health === 'failing' ? 'bad' : 'poor', text: failure ? `${health}: ${failure.reason}` : health };
+}
+
+/** The faults of routes whose upstream fails, by namespace and upstream URL. */
+const upstreamFaults = computed(() => new Map([...routeStatuses.value.values()].flatMap(s => {
+    const { source, upstream, reason } = s.failure ?? {};
+    return source === 'upstream' && upstream && s.health !== 'rejecting' ? [[keyOf(s.namespace, upstream), { level: 'poor', text: `route ${s.name}: ${reason}` } as Fault] as const] : [];
+})));
+
+export function faultOf(kind: string, r: Fields, status?: RouteStatus): Fault | undefined {
     const key = keyOf(namespaceOf(r), nameOf(r));
-    if (kind === 'service') return services.value.get(key);
+    if (kind === 'service') return services.value.get(key) ?? healthOf(r)?.urls.map(u => upstreamFaults.value.get(keyOf(namespaceOf(r), u.url))).find(Boolean);
     if (kind === 'module') return modules.value.get(key);
     if (hasNoTarget(r)) return { level: 'bad', text: 'no service or module configured' };
-    const routeFault = routes.value.get(key);
     const serviceFault = backendsOf(r).map(b => b.service && services.value.get(keyOf(b.service.namespace, b.service.name))).find(Boolean);
-    return routeFault?.level === 'bad' ? routeFault : (serviceFault ?? routeFault);
+    // A route that responds well is not to blame for one failed attempt of its service.
+    return routes.value.get(key) ?? (status && responseFault(status)) ?? (status?.health === 'healthy' && serviceFault?.level !== 'bad' ? undefined : serviceFault);
 }

@@ -4,11 +4,15 @@ import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import type { Fields, Json, Problem } from './api.js';
 import { ConditionsField } from './conditions.js';
-import { canBeDisabled, REDACTED, labelOf, shapeOf, type Schema } from './schema.js';
+import { policyIdOf, shortFieldsOf, titleOf } from './policies.js';
+import { PolicyCards } from './policy_cards.js';
+import { canBeDisabled, isUnset, REDACTED, labelOf, listSchemaOf, sectionOf, shapeOf, type Schema } from './schema.js';
 import { duration } from './format.js';
 
-interface CommonProps {
+export interface CommonProps {
     problems: Problem[];
+    /** The namespace in which references are looked up. */
+    namespace?: string;
     /** Returns autocomplete suggestions for a field. */
     suggest?: (path: string) => string[];
     readonly?: boolean;
@@ -23,7 +27,9 @@ interface FieldProps extends CommonProps {
     required?: boolean;
 }
 
-const isWithin = (problem: string, path: string) => problem === path || problem.startsWith(`${path}.`) || problem.startsWith(`${path}[`);
+const fieldLabel = (p: FieldProps) => (policyIdOf(p.path)?.startsWith('auth.') && p.schema.properties ? titleOf(policyIdOf(p.path)!) : labelOf(p.schema.alias ?? p.name));
+
+export const isWithin = (problem: string, path: string) => problem === path || problem.startsWith(`${path}.`) || problem.startsWith(`${path}[`);
 const textOf = (v: Json | undefined) => (v === undefined || v === null ? '' : String(v));
 
 /** A control with its label, description and validation errors. */
@@ -31,11 +37,11 @@ function Labelled({ p, errors, children }: { p: FieldProps; errors: Problem[]; c
     const id = useId();
     return (
         <div class="field">
-            <label for={id}>{labelOf(p.name)}{p.required && <span class="required" title="required"> *</span>}</label>
+            <label for={id}>{fieldLabel(p)}{p.required && <span class="required" title="required"> *</span>}</label>
             {children(id, `${id}-about`)}
             <div id={`${id}-about`}>
                 {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
-                {p.value === REDACTED && !p.required && !p.readonly && <button type="button" class="plain" onClick={() => p.set('')}>Remove {labelOf(p.name).toLowerCase()}</button>}
+                {p.value === REDACTED && !p.required && !p.readonly && <button type="button" class="plain" onClick={() => p.set('')}>Remove {fieldLabel(p).toLowerCase()}</button>}
                 {p.schema.description && <p class="about">{p.schema.description}</p>}
             </div>
         </div>
@@ -114,7 +120,7 @@ function CheckboxField(p: FieldProps) {
         <div class="field flag">
             <label for={id}>
                 <input id={id} name={p.path} type="checkbox" checked={p.value === true} disabled={p.readonly} onChange={e => p.set(e.currentTarget.checked)} />
-                {labelOf(p.name)}
+                {fieldLabel(p)}
             </label>
             {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
             {p.schema.description && <p class="about">{p.schema.description}</p>}
@@ -125,31 +131,32 @@ function CheckboxField(p: FieldProps) {
 /** One input per value, plus an empty one to add a value. */
 function ListField(p: FieldProps) {
     const id = useId();
-    const values = Array.isArray(p.value) ? p.value : [];
-    const items = p.schema.items ?? {};
+    const values = Array.isArray(p.value) ? p.value : p.value ? [p.value] : [];
+    const items = listSchemaOf(p.schema)?.items ?? {};
+    const set = (next: Json[]) => p.set(p.schema.anyOf && next.length === 1 ? next[0] : next);
     const numeric = shapeOf(items) === 'number';
     const suggestions = p.suggest?.(p.path) ?? [];
     const change = (i: number, text: string) => {
         const next = [...values];
         if (text === '' && i === values.length - 1) next.pop();
         else next[i] = numeric && text !== '' ? Number(text) : text;
-        p.set(next);
+        set(next);
     };
     const listErrors = p.problems.filter(e => e.path === p.path || (isWithin(e.path, p.path) && !/^\[\d+\]$/.test(e.path.slice(p.path.length))));
     return (
         <fieldset class="field list">
-            <legend>{labelOf(p.name)}{p.required && <span class="required" title="required"> *</span>}</legend>
+            <legend>{fieldLabel(p)}{p.required && <span class="required" title="required"> *</span>}</legend>
             {listErrors.map(e => <p class="error" role="alert">{e.error}</p>)}
             {[...values, ...(p.readonly ? [] : [''])].map((v, i) => {
                 const errors = p.problems.filter(e => e.path === `${p.path}[${i}]`);
                 return (
                     <div key={i}>
                         <span class="entry">
-                            <input aria-label={`${labelOf(p.name)} ${i + 1}`} name={`${p.path}[${i}]`} type={numeric ? 'number' : 'text'} spellcheck={false} autocomplete="off"
+                            <input aria-label={`${fieldLabel(p)} ${i + 1}`} name={`${p.path}[${i}]`} type={numeric ? 'number' : 'text'} spellcheck={false} autocomplete="off"
                                 aria-invalid={errors.length > 0 || (listErrors.length > 0 && i === 0)} disabled={p.readonly} list={suggestions.length > 0 ? `${id}-list` : undefined} value={textOf(v)}
                                 placeholder={i === values.length && i > 0 ? 'add another' : undefined} onInput={e => change(i, e.currentTarget.value)} />
                             {i < values.length && !p.readonly && (
-                                <button type="button" class="plain icon" aria-label={`Remove ${textOf(v)}`} onClick={() => p.set(values.filter((_, k) => k !== i))}>×</button>
+                                <button type="button" class="plain icon" aria-label={`Remove ${textOf(v)}`} onClick={() => set(values.filter((_, k) => k !== i))}>×</button>
                             )}
                         </span>
                         {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
@@ -163,11 +170,11 @@ function ListField(p: FieldProps) {
 }
 
 /** A list of objects: a group of fields for each, and a button that adds one. */
-function EntriesField(p: FieldProps) {
+export function EntriesField(p: FieldProps) {
     const entries = (Array.isArray(p.value) ? p.value : []) as Fields[];
     // Fields keep state, so removing an entry must not hand its fields to the next one.
     const [removals, setRemovals] = useState(0);
-    const label = labelOf(p.name);
+    const label = fieldLabel(p);
     const errorsAt = (path: string) => p.problems.filter(e => e.path === path).map(e => <p class="error" role="alert">{e.error}</p>);
     const remove = (i: number) => {
         setRemovals(removals + 1);
@@ -182,7 +189,7 @@ function EntriesField(p: FieldProps) {
                 <fieldset class="group on" key={`${removals} ${i}`}>
                     <legend>{label} {i + 1}</legend>
                     {errorsAt(`${p.path}[${i}]`)}
-                    <SchemaFields problems={p.problems} suggest={p.suggest} readonly={p.readonly} schema={p.schema.items!} path={`${p.path}[${i}]`} value={entry}
+                    <SectionFields problems={p.problems} namespace={p.namespace} suggest={p.suggest} readonly={p.readonly} schema={p.schema.items!} path={`${p.path}[${i}]`} value={entry}
                         set={v => p.set(entries.map((e, k) => (k === i ? v : e)))} />
                     {!p.readonly && <button type="button" class="plain" name={`${p.path}[${i}]`} onClick={() => remove(i)}>Remove {label.toLowerCase()} {i + 1}</button>}
                 </fieldset>
@@ -204,24 +211,25 @@ function MapField(p: FieldProps) {
         if (pair === null) next.splice(i, 1);
         else next[i] = pair;
         setRows(next);
-        p.set(Object.fromEntries(next.filter(([name]) => name !== '')));
+        const typed = (v: Json) => (shapeOf(item) === 'number' && v !== '' && Number.isFinite(Number(v)) ? Number(v) : v);
+        p.set(Object.fromEntries(next.filter(([name]) => name !== '').map(([name, v]) => [name, typed(v)])));
     };
     const errors = p.problems.filter(e => isWithin(e.path, p.path));
     const defaultValue = item.enum ? String(item.enum.at(-1)) : '';
     return (
         <fieldset class="field list">
-            <legend>{labelOf(p.name)}{p.required && <span class="required" title="required"> *</span>}</legend>
+            <legend>{fieldLabel(p)}{p.required && <span class="required" title="required"> *</span>}</legend>
             {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
             {[...rows, ...(p.readonly ? [] : [['', defaultValue] as [string, Json]])].map(([name, value], i) => (
                 <div class="pair" key={i}>
-                    <input aria-label={`${labelOf(p.name)}: name ${i + 1}`} placeholder={p.name === 'roles' ? 'namespace, or *' : 'name'} spellcheck={false} disabled={p.readonly} value={name}
+                    <input aria-label={`${fieldLabel(p)}: name ${i + 1}`} placeholder={p.name === 'roles' ? 'namespace, or *' : 'name'} spellcheck={false} disabled={p.readonly} value={name}
                         aria-invalid={errors.length > 0} onInput={e => change(i, [e.currentTarget.value, value])} />
                     {item.enum ? (
-                        <select aria-label={`${labelOf(p.name)}: value ${i + 1}`} disabled={p.readonly} value={textOf(value)} onChange={e => change(i, [name, e.currentTarget.value])}>
+                        <select aria-label={`${fieldLabel(p)}: value ${i + 1}`} disabled={p.readonly} value={textOf(value)} onChange={e => change(i, [name, e.currentTarget.value])}>
                             {item.enum.map(o => <option>{String(o)}</option>)}
                         </select>
                     ) : (
-                        <input aria-label={`${labelOf(p.name)}: value ${i + 1}`} placeholder="value" disabled={p.readonly} value={textOf(value)} onInput={e => change(i, [name, e.currentTarget.value])} />
+                        <input aria-label={`${fieldLabel(p)}: value ${i + 1}`} placeholder="value" disabled={p.readonly} value={textOf(value)} onInput={e => change(i, [name, e.currentTarget.value])} />
                     )}
                     {i < rows.length && !p.readonly && <button type="button" class="plain icon" aria-label={`Remove ${name}`} onClick={() => change(i, null)}>×</button>}
                 </div>
@@ -233,14 +241,14 @@ function MapField(p: FieldProps) {
 
 /** A group of fields. A nested section shows its fields only while it is enabled. */
 function GroupField(p: FieldProps) {
-    const inner = p.schema.anyOf?.[0] ?? p.schema;
+    const inner = sectionOf(p.schema);
     const state = p.value === false ? 'off' : p.value === undefined || p.value === null ? 'unset' : 'on';
     const invalid = p.problems.some(e => isWithin(e.path, p.path));
     const errors = p.problems.filter(e => e.path === p.path);
     if (!p.path.includes('.') && !p.schema.anyOf)
         return (
             <fieldset class="field">
-                <legend>{labelOf(p.name)}</legend>
+                <legend>{fieldLabel(p)}</legend>
                 {p.schema.description && <p class="about">{p.schema.description}</p>}
                 {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
                 <SchemaFields {...p} schema={inner} value={(p.value ?? {}) as Fields} set={v => p.set(Object.keys(v).length > 0 ? v : undefined)} />
@@ -249,9 +257,9 @@ function GroupField(p: FieldProps) {
     const switchTo = (next: string) => p.set(next === 'on' ? {} : next === 'off' ? false : undefined);
     return (
         <fieldset class={`group ${state}${invalid ? ' invalid' : ''}`}>
-            <legend>{labelOf(p.name)}</legend>
+            <legend>{fieldLabel(p)}</legend>
             <div class="switch">
-                <select aria-label={`${labelOf(p.name)}: state`} name={p.path} disabled={p.readonly} value={state} onChange={e => switchTo(e.currentTarget.value)}>
+                <select aria-label={`${fieldLabel(p)}: state`} name={p.path} disabled={p.readonly} value={state} onChange={e => switchTo(e.currentTarget.value)}>
                     <option value="unset">not set</option>
                     <option value="on">enabled</option>
                     {canBeDisabled(p.schema) && <option value="off">disabled</option>}
@@ -259,13 +267,13 @@ function GroupField(p: FieldProps) {
                 {p.schema.description && <p class="about">{p.schema.description}</p>}
             </div>
             {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
-            {state === 'on' && <SchemaFields {...p} schema={inner} value={p.value as Fields} set={p.set} />}
+            {state === 'on' && <SectionFields {...p} schema={inner} value={p.value as Fields} set={p.set} />}
         </fieldset>
     );
 }
 
 function Field(p: FieldProps) {
-    if (p.path === `when.${p.name}`) return <ConditionsField label={labelOf(p.name)} value={p.value} set={p.set} readonly={p.readonly} errors={p.problems.filter(e => isWithin(e.path, p.path))} />;
+    if (p.path === `when.${p.name}`) return <ConditionsField label={fieldLabel(p)} value={p.value} set={p.set} readonly={p.readonly} errors={p.problems.filter(e => isWithin(e.path, p.path))} />;
     const shape = shapeOf(p.schema);
     const Shape = shape === 'flag' ? CheckboxField : shape === 'list' ? ListField : shape === 'entries' ? EntriesField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
     return <Shape {...p} />;
@@ -282,7 +290,12 @@ interface FieldsProps extends CommonProps {
 export function SchemaFields({ schema, value, set, path = '', only = () => true, ...rest }: FieldsProps) {
     return (
         <>
-            {Object.entries(schema.properties ?? {}).filter(([name]) => only(name)).map(([name, s]) => (
+            {Object.entries(schema.properties ?? {}).filter(([name]) => only(name)).map(([name, s]) => name === 'policies' ? (
+                <fieldset key={name}>
+                    <legend>Policies</legend>
+                    <PolicyCards problems={rest.problems} namespace={rest.namespace} suggest={rest.suggest} readonly={rest.readonly} schema={schema} value={value} set={set} path={path} />
+                </fieldset>
+            ) : (
                 <Field key={name} {...rest} schema={s} name={name} path={path === '' ? name : `${path}.${name}`} value={value[name]} required={schema.required?.includes(name)}
                     set={v => {
                         const next = { ...value };
@@ -293,4 +306,30 @@ export function SchemaFields({ schema, value, set, path = '', only = () => true,
             ))}
         </>
     );
+}
+
+/** A policy's short form: its main fields and those with a value or an error. A button shows the rest. */
+export function ShortFields({ id, ...p }: FieldsProps & { id: string }) {
+    const [expanded, setExpanded] = useState(false);
+    // A field stays in its place while the user edits or clears it.
+    const shown = useRef(new Set<string>()).current;
+    const names = Object.keys(p.schema.properties ?? {});
+    const matters = (name: string) => !isUnset(p.value[name]) || p.problems.some(e => isWithin(e.path, p.path ? `${p.path}.${name}` : name));
+    if (!expanded) for (const name of [...shortFieldsOf(id, p.schema, p.value), ...names.filter(matters)]) shown.add(name);
+    const others = names.filter(name => !shown.has(name));
+    return (
+        <>
+            <SchemaFields {...p} only={name => shown.has(name)} />
+            {others.length > 0 && !p.readonly && (
+                <button type="button" class="plain expand" aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>{expanded ? 'Fewer' : 'More'} {titleOf(id)} options</button>
+            )}
+            {expanded && <SchemaFields {...p} only={name => others.includes(name)} />}
+        </>
+    );
+}
+
+/** The fields of a nested object: a short form within a policy, otherwise all. */
+function SectionFields(p: FieldsProps) {
+    const id = policyIdOf(p.path ?? '');
+    return id === undefined ? <SchemaFields {...p} /> : <ShortFields {...p} id={id} />;
 }

@@ -19,6 +19,12 @@ export function ago(time: string | number, now = Date.now()): string {
     return s < 10 ? 'just now' : `${Math.floor(s)} s ago`;
 }
 
+/** Formats a time in the future: "in 12 d". */
+export function timeLeft(time: string, now = Date.now()): string {
+    const text = ago(now, new Date(time).getTime());
+    return text.endsWith(' ago') ? `in ${text.slice(0, -' ago'.length)}` : 'now';
+}
+
 const UNITS = [['h', 3.6e12], ['m', 6e10], ['s', 1e9], ['ms', 1e6], ['us', 1e3], ['ns', 1]] as const;
 
 /** Formats nanoseconds as an API duration: 90000000000 is 1m30s. */

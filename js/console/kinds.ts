@@ -12,7 +12,7 @@ export interface Kind {
 }
 
 export const kinds: Kind[] = [
-    { name: 'route', plural: 'Routes', title: 'route', description: 'Routes match requests by path and method and send them to a service or module.', primaryFields: ['name', 'paths', 'methods', 'service', 'modules', 'stripPath'] },
+    { name: 'route', plural: 'Routes', title: 'route', description: 'Routes match requests by path and method and send them to a service or module.', primaryFields: ['name', 'paths', 'methods', 'service', 'modules', 'stripPath', 'policies'] },
     { name: 'service', plural: 'Services', title: 'service', description: 'Services are groups of upstream servers that routes proxy to.', primaryFields: ['name', 'urls', 'healthPath'] },
     { name: 'module', plural: 'Modules', title: 'module', description: 'Modules are JavaScript or TypeScript code that handles or modifies requests and responses.', primaryFields: ['name', 'moduleType'] },
     { name: 'domain', plural: 'Domains', title: 'domain', description: 'Domains map host names to namespaces.', primaryFields: ['name', 'patterns', 'priority', 'acme'] },

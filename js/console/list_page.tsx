@@ -1,5 +1,6 @@
 // List page: all resources of a kind, with live statistics.
 import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { hasRole, canWriteAnywhere, me, type Fields } from './api.js';
 import { backendsOf } from './backends.js';
@@ -10,7 +11,9 @@ import { ErrorBox } from './components.js';
 import { Table, type Column } from './table.js';
 import { ago, count, ms } from './format.js';
 import { ListenerState, pollListeners } from './listener_state.js';
-import { faultOf, pollFaults, type Fault } from './faults.js';
+import { faultOf, healthOf, pollFaults } from './faults.js';
+import { AccessTag, HealthDot } from './indicators.js';
+import { guardsOf, pollRouteStatuses, routeStatuses, type RouteStatus } from './route_status.js';
 
 /** The namespace that lists show; '*' selects all. */
 export const selectedNamespace = signal(localStorage.getItem('dgate-namespace') ?? '*');
@@ -32,15 +35,33 @@ const upstreamsOf = (r: Fields): string => joined(r.urls) || joined(Object.value
 
 function target(r: Fields) {
     const modules = joined(r.modules);
-    return <span class="cut">{[joined(backendsOf(r).map(b => b.label)), modules && `{ ${modules} }`].filter(Boolean).join(' ') || 'policies only'}</span>;
+    return <span>{[joined(backendsOf(r).map(b => b.label)), modules && `{ ${modules} }`].filter(Boolean).join(' ') || 'policies only'}</span>;
 }
 
 /** Returns a route's hosts, and the names in its conditions. */
 const onlyFor = (r: Fields): string => joined([...(r.hosts ?? []) as string[], ...Object.values((r.when ?? {}) as Fields).flatMap(source => Object.keys(source as Fields))]);
 
+const statusOf = (route: Fields): RouteStatus | undefined => routeStatuses.value.get(keyOf(namespaceOf(route), nameOf(route)));
+const accessOf = (route: Fields): string => { const s = statusOf(route); return s?.access === 'guarded' ? `guarded ${guardsOf(s)}` : s?.access ?? ''; };
+
+function Paths({ route }: { route: Fields }) {
+    const methods = joined(route.methods);
+    const conditions = onlyFor(route);
+    return (
+        <>
+            {((route.paths ?? []) as string[]).map((path, i) => <div class="mono">{i === 0 && methods !== '*' && <span class="faint">{methods} </span>}{path.split(/(?=\/)/).map(segment => <>{segment}<wbr /></>)}</div>)}
+            {conditions && <div class="details">only for {conditions}</div>}
+        </>
+    );
+}
+
 /** The columns of each kind, apart from name and statistics. */
 const columnsOf: Record<string, Column<Fields>[]> = {
-    route: [textColumn('paths', 'Paths', 1), textColumn('methods', 'Methods', 2), { id: 'only', label: 'Only for', minor: 2, sortKey: onlyFor, cell: r => <span class="cut">{onlyFor(r)}</span> }, { id: 'target', label: 'Target', minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target }],
+    route: [
+        { id: 'paths', label: 'Paths', wraps: true, minor: 1, sortKey: r => joined(r.paths), cell: r => <Paths route={r} /> },
+        { id: 'access', label: 'Access', wraps: true, width: 100, sortKey: accessOf, cell: r => <AccessTag status={statusOf(r)} /> },
+        { id: 'target', label: 'Target', wraps: true, width: 124, minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target },
+    ],
     service: [{ id: 'urls', label: 'URLs', minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono cut">{upstreamsOf(r)}</span> }],
     module: [textColumn('moduleType', 'Language', 1)],
     domain: [textColumn('patterns', 'Hosts'), { id: 'priority', label: 'Priority', number: true, minor: 1, sortKey: r => Number(r.priority), cell: r => String(r.priority ?? 0) }],
@@ -66,40 +87,57 @@ const DEBOUNCE_MS = 300; // changes within this time cause one reload
 const KINDS_WITH_STATS = ['route', 'service', 'module'];
 const stats = Object.fromEntries(KINDS_WITH_STATS.map(k => [k, signal(new Map<string, Stats>())]));
 
-function statsColumns(statsByKey: Map<string, Stats>): Column<Fields>[] {
+function statsColumns(kind: Kind, statsByKey: Map<string, Stats>): Column<Fields>[] {
     const of = (r: Fields) => statsByKey.get(keyOf(namespaceOf(r), nameOf(r)));
-    const column = (id: string, label: string, minor: 1 | 2 | undefined, value: (n: Stats) => number | undefined, show: (v: number) => string): Column<Fields> => ({
-        id, label, minor, number: true, sortKey: r => value(of(r) ?? ({} as Stats)) ?? -1,
+    const column = (id: string, label: string, minor: 1 | 2 | undefined, value: (n: Stats) => number | undefined, show: (v: number) => ComponentChildren, width = 64): Column<Fields> => ({
+        id, label, minor, width, number: true, sortKey: r => value(of(r) ?? ({} as Stats)) ?? -1,
         cell: r => {
             const v = of(r) && value(of(r)!);
             return v === undefined ? <span class="faint">–</span> : v === 0 ? <span class="faint">0</span> : show(v);
         },
     });
+    const responses = (label: string, level: string, minor: 1 | undefined, ...classes: string[]) =>
+        column(label, label, minor, n => n.responses && classes.reduce((sum, name) => sum + n.responses![name], 0), v => <span class={level}>{count(v)}</span>);
     return [
-        column('rate', 'Req/s', undefined, n => n.rate, v => (v < 0.05 ? '<0.1' : count(v))),
-        column('errors', 'Errors', undefined, n => n.errors, v => count(v)),
-        column('p99', 'p99', 1, n => (n.requests ? n.latencyMs?.p99 : undefined), ms),
-        column('requests', 'Requests', 2, n => n.requests, count),
-        { id: 'used', label: 'Last used', minor: 1, number: true, sortKey: r => of(r)?.lastUsedAt ?? '', cell: r => (of(r)?.lastUsedAt ? ago(of(r)!.lastUsedAt!) : <span class="faint">–</span>) },
+        column('rate', 'Req/s', kind.name === 'route' ? 2 : 1, n => n.rate, v => (v < 0.05 ? '<0.1' : count(v))),
+        ...(kind.name === 'module' ? [column('requests', 'Requests', undefined, n => n.requests, count, 84), column('errors', 'Errors', undefined, n => n.errors, count)]
+            : [responses('2–3xx', '', 1, '1xx', '2xx', '3xx'), responses('4xx', 'poor', kind.name === 'route' ? 1 : undefined, '4xx'), responses('5xx', 'bad', undefined, '5xx')]),
+        column('p99', 'p99', 1, n => (n.requests ? n.latencyMs?.p99 : undefined), ms, 72),
+        { id: 'used', label: 'Last used', minor: 2, width: 92, number: true, sortKey: r => of(r)?.lastUsedAt ?? '', cell: r => (of(r)?.lastUsedAt ? ago(of(r)!.lastUsedAt!) : <span class="faint">–</span>) },
     ];
 }
 
-function Name({ kind, row, all, fault }: { kind: Kind; row: Fields; all: boolean; fault?: Fault }) {
+function Name({ kind, row, all, used }: { kind: Kind; row: Fields; all: boolean; used: boolean }) {
+    const hasHealth = KINDS_WITH_STATS.includes(kind.name);
+    const status = kind.name === 'route' ? statusOf(row) : undefined;
+    const fault = hasHealth ? faultOf(kind.name, row, status) : undefined;
+    const isHealthy = kind.name === 'route' ? status?.health === 'healthy' : used || (kind.name === 'service' && healthOf(row)?.urls.some(u => u.state === 'up') === true);
     return (
-        <span class="name">
-            {kind.name !== 'domain' && KINDS_WITH_STATS.includes(kind.name) && <span class={`dot ${fault ? fault.level : 'good'}`} role="img" aria-label={fault ? `unhealthy: ${fault.text}` : 'healthy'} title={fault?.text} />}
-            <a href={`#/${pathOf(kind, row)}`}>{nameOf(row)}</a>
-            {all && !kind.global && namespaceOf(row) !== 'default' && <span class="faint"> {namespaceOf(row)}</span>}
-            {fault && <span class="reason" title={fault.text}>{fault.text}</span>}
-        </span>
+        <>
+            <span class="name">
+                {hasHealth && <HealthDot fault={fault} isHealthy={isHealthy} />}
+                <span><a href={`#/${pathOf(kind, row)}`}>{nameOf(row)}</a>{all && !kind.global && namespaceOf(row) !== 'default' && <span class="faint"> {namespaceOf(row)}</span>}</span>
+            </span>
+            {kind.name === 'route' && <div class="narrow-only"><Paths route={row} /></div>}
+            {fault && <div class={`reason ${fault.level}`} title={fault.text}>{fault.text}</div>}
+        </>
     );
 }
 
+/** The route list's filters. */
+const FILTERS: Record<string, [title: string, test: (route: Fields) => boolean]> = {
+    '': ['All routes', () => true],
+    unhealthy: ['Unhealthy', r => faultOf('route', r, statusOf(r)) !== undefined],
+    open: ['Open', r => statusOf(r)?.access === 'open'],
+    guarded: ['Guarded', r => statusOf(r)?.access === 'guarded'],
+};
+
 export function ListPage({ kind }: { kind: Kind }) {
     const [text, setText] = useState('');
+    const [filter, setFilter] = useState('');
     const list = resources(kind.name, kind.global ? '*' : selectedNamespace.value).value;
     const hasStats = KINDS_WITH_STATS.includes(kind.name);
-    const statsByKey = hasStats ? stats[kind.name].value : undefined;
+    const statsByKey = hasStats && hasRole('viewer') ? stats[kind.name].value : undefined;
     useEffect(() => {
         let timer: ReturnType<typeof setTimeout> | undefined;
         const unsubscribe = subscribe('topics=changes', (event, data) => {
@@ -112,10 +150,11 @@ export function ListPage({ kind }: { kind: Kind }) {
             unsubscribe();
         };
     }, [kind]);
-    useEffect(() => (hasStats ? pollStats(kind.name, stats[kind.name]) : undefined), [kind]);
+    useEffect(() => (kind.name === 'route' || kind.name === 'service' ? pollRouteStatuses(selectedNamespace.value) : undefined), [kind, selectedNamespace.value]);
+    useEffect(() => (hasStats && hasRole('viewer') ? pollStats(kind.name, stats[kind.name]) : undefined), [kind]);
     useEffect(() => (hasStats ? pollFaults() : undefined), [hasStats]);
     useEffect(() => (kind.name === 'listener' ? pollListeners() : undefined), [kind]);
-    const rows = useMemo(() => {
+    const found = useMemo(() => {
         const words = text.toLowerCase().split(/\s+/).filter(Boolean);
         if (words.length === 0) return list.items;
         return list.items.filter(r => {
@@ -123,23 +162,25 @@ export function ListPage({ kind }: { kind: Kind }) {
             return words.every(w => all.includes(w));
         });
     }, [list, text]);
+    const rows = filter ? found.filter(FILTERS[filter][1]) : found;
     const all = selectedNamespace.value === '*';
     const columns: Column<Fields>[] = [
-        { id: 'name', label: 'Name', sortKey: r => `${nameOf(r)} ${namespaceOf(r)}`, cell: r => <Name kind={kind} row={r} all={all} fault={hasStats ? faultOf(kind.name, r) : undefined} /> },
+        { id: 'name', label: 'Name', wraps: true, sortKey: r => `${nameOf(r)} ${namespaceOf(r)}`, cell: r => <Name kind={kind} row={r} all={all} used={Boolean(statsByKey?.get(keyOf(namespaceOf(r), nameOf(r)))?.requests)} /> },
         ...(columnsOf[kind.name] ?? []),
-        ...(statsByKey ? statsColumns(statsByKey) : []),
+        ...(statsByKey ? statsColumns(kind, statsByKey) : []),
     ];
     return (
         <>
             <header>
                 <h1>{kind.plural}</h1>
                 <input type="search" class="search" placeholder="Search" aria-label={`Search ${kind.plural.toLowerCase()}`} value={text} onInput={e => setText(e.currentTarget.value)} />
-                <span class="faint count" role="status">{text ? `${rows.length} of ${list.count}` : list.count > 0 ? list.count : ''}</span>
+                {kind.name === 'route' && <select class="filter" aria-label="Filter routes" value={filter} onChange={e => setFilter(e.currentTarget.value)}>{Object.entries(FILTERS).map(([id, [title]]) => <option value={id}>{title}</option>)}</select>}
+                <span class="faint count" role="status">{text || filter ? `${rows.length} of ${list.count}` : list.count > 0 ? list.count : ''}</span>
                 {canCreate(kind) && <a class="button main" href={`#/${kind.name}/new`}>New {kind.title}</a>}
             </header>
             {list.state === 'failed' && <ErrorBox error={list.error} />}
             <Table label={kind.plural} rows={rows} columns={columns} keyOf={r => keyOf(namespaceOf(r), nameOf(r))}
-                empty={list.state === 'loading' ? 'Loading …' : text ? 'No matches.' : <EmptyState kind={kind} />} />
+                empty={list.state === 'loading' ? 'Loading …' : text || filter ? 'No matches.' : <EmptyState kind={kind} />} />
         </>
     );
 }

@@ -67,6 +67,8 @@ export interface Stats {
     requests: number;
     errors: number;
     active?: number;
+    /** Counts by status class, such as '2xx', and 'aborted'. Modules have none. */
+    responses?: Record<string, number>;
     latencyMs: { mean: number; p50: number; p90: number; p99: number; p999: number };
     lastUsedAt?: string;
     rate?: number;

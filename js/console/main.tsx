@@ -2,8 +2,14 @@
 import { render, type JSX } from 'preact';
 import { effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { logOut, hasRole, me, message, offline, whoAmI } from './api.js';
+import { canWriteAnywhere, logOut, hasRole, me, message, offline, whoAmI } from './api.js';
 import { kindOf, kinds, nameOf } from './kinds.js';
+import { CallersPage } from './callers_page.js';
+import { CertificatesPage } from './certificates_page.js';
+import { FailuresPage } from './failures_page.js';
+import { OverviewPage } from './overview_page.js';
+import { RoutePage } from './route_page.js';
+import { TracesPage } from './trace_page.js';
 import { cluster, ClusterPage, refreshCluster } from './cluster_page.js';
 import { HistoryPage } from './history_page.js';
 import { ListPage, selectedNamespace } from './list_page.js';
@@ -19,21 +25,30 @@ const currentHash = signal(location.hash);
 addEventListener('hashchange', () => (currentHash.value = location.hash));
 
 /** '#/route/default/a%2Fb' is ['route', 'default', 'a/b']. */
-const partsOf = (hash: string) => hash.replace(/^#\/?/, '').split('/').filter(Boolean).map(decodeURIComponent);
+const partsOf = (hash: string) => (hash.replace(/^#?\/*/, '') || 'overview').split('/').filter(Boolean).map(decodeURIComponent);
 
-/** Pages other than resource lists. */
-const otherPages: Record<string, { title: string; page: () => JSX.Element }> = {
+/** Pages other than resource lists. A page gets the rest of its address. */
+const otherPages: Record<string, { title: string; page: (p: { parts: string[] }) => JSX.Element; isOffered?: () => boolean }> = {
+    overview: { title: 'Overview', page: OverviewPage },
+    callers: { title: 'Callers', page: CallersPage, isOffered: canWriteAnywhere },
+    certificates: { title: 'Certificates', page: CertificatesPage },
+    failures: { title: 'Failures', page: FailuresPage },
+    traces: { title: 'Traces', page: TracesPage, isOffered: canWriteAnywhere },
     stats: { title: 'Statistics', page: StatsPage },
     history: { title: 'History', page: HistoryPage },
-    cluster: { title: 'Cluster', page: ClusterPage },
+    cluster: { title: 'Cluster', page: ClusterPage, isOffered: () => cluster.value !== undefined },
 };
 
 function Screen({ parts }: { parts: string[] }) {
     const Other = otherPages[parts[0]]?.page;
-    if (Other !== undefined) return <Other />;
+    if (Other !== undefined) return <Other parts={parts.slice(1)} />;
+    if (parts[0] === 'route' && parts.length > 1 && parts.join('/') !== 'route/new') {
+        const route = parts.length === 2 ? ['default', parts[1]] : parts.slice(1);
+        return <RoutePage key={JSON.stringify(route.slice(0, 2))} parts={route} />;
+    }
     if (parts[0] === 'document' && parts.length === 4) return <DocumentPage key={parts.join('/')} parts={parts.slice(1)} />;
     if (parts[0] === 'module' && parts.length > 1) return <ModulePage key={parts.join('/')} parts={parts.slice(1)} />;
-    const kind = kindOf(parts[0] ?? 'route');
+    const kind = kindOf(parts[0]);
     if (kind === undefined) return <div class="page"><p>Page not found.</p></div>;
     return parts.length > 1 ? <ResourcePage key={parts.join('/')} kind={kind} parts={parts.slice(1)} /> : <ListPage key={kind.name} kind={kind} />;
 }
@@ -52,7 +67,17 @@ function NamespaceSelect() {
     );
 }
 
-const MAIN_KINDS = 3; // the number of kinds in the first navigation group
+/** The navigation's groups. Pages that they lack go into the second, and kinds into the last. */
+const GROUPS = [['overview', 'route', 'service', 'module'], ['failures', 'traces'], ['callers', 'domain', 'certificates']];
+GROUPS[1].push(...Object.keys(otherPages).filter(name => !GROUPS.flat().includes(name)));
+GROUPS[2].push(...kinds.map(k => k.name).filter(name => !GROUPS.flat().includes(name)));
+
+const titleOf = (name: string) => kindOf(name)?.plural ?? otherPages[name]?.title;
+
+function isOffered(name: string): boolean {
+    if (name === 'user' || name === 'token') return hasRole('admin');
+    return name === 'listener' ? hasRole('viewer') : otherPages[name]?.isOffered?.() ?? true;
+}
 
 function Navigation({ here }: { here: string }) {
     const [open, setOpen] = useState(false);
@@ -61,17 +86,11 @@ function Navigation({ here }: { here: string }) {
     return (
         <nav aria-label="Console" class={open ? 'open' : ''}>
             <div class="brand">
-                <a href="#/route"><img src="icon.svg" alt="" width="22" height="22" /> DGate</a>
+                <a href="#/"><img src="icon.svg" alt="" width="22" height="22" /> DGate</a>
                 <button type="button" class="menu" aria-expanded={open} onClick={() => setOpen(!open)}>Menu</button>
             </div>
             <NamespaceSelect />
-            <ul>
-                {kinds.slice(0, MAIN_KINDS).map(k => link(k.name, k.plural))}
-                {Object.entries(otherPages).filter(([name]) => name !== 'cluster' || cluster.value).map(([name, o]) => link(name, o.title))}
-            </ul>
-            <ul>
-                {kinds.slice(MAIN_KINDS).filter(k => hasRole('admin') || (k.name === 'listener' ? hasRole('viewer') : k.name !== 'user' && k.name !== 'token')).map(k => link(k.name, k.plural))}
-            </ul>
+            {GROUPS.map(names => <ul>{names.filter(isOffered).map(name => link(name, titleOf(name)))}</ul>)}
             {me.value?.authenticated && (
                 <div class="account"><span title={me.value.author}>{me.value.author}</span> <button type="button" class="plain" onClick={() => { clearLists(); void logOut(); }}>Log out</button></div>
             )}
@@ -85,14 +104,14 @@ function App() {
     useEffect(() => {
         // Request the first page's data in parallel with whoami.
         resources('namespace');
-        if (parts.length < 2 && kindOf(parts[0] ?? 'route')) resources(parts[0] ?? 'route', selectedNamespace.value);
+        if (parts.length < 2 && kindOf(parts[0])) resources(parts[0], selectedNamespace.value);
         whoAmI().catch(e => me.value === undefined && setError(message(e)));
     }, []);
     if (me.value === null) return <LogIn />;
     if (me.value === undefined) return <main class="login">{error && <p class="error" role="alert">{error}</p>}</main>;
     return (
         <>
-            <Navigation here={parts[0] ?? 'route'} />
+            <Navigation here={parts[0]} />
             <main>
                 {offline.value && <p class="offline" role="alert">{offline.value}</p>}
                 <Screen parts={parts} />
@@ -104,6 +123,6 @@ function App() {
 
 effect(() => {
     const [kind, ...rest] = partsOf(currentHash.value);
-    document.title = `${[rest.at(-1), kindOf(kind ?? 'route')?.plural ?? otherPages[kind]?.title, 'DGate'].filter(Boolean).join(' · ')}`;
+    document.title = `${[kind === 'route' ? rest[1] ?? rest[0] : rest.at(-1), titleOf(kind), 'DGate'].filter(Boolean).join(' · ')}`;
 });
 render(<App />, document.getElementById('app')!);

@@ -169,7 +169,7 @@ export function ModulePage({ parts }: { parts: string[] }) {
             <div class="workbench">
                 <div class="source">
                     {r.failure && uploadErrors.length === 0 && <ErrorBox error={r.failure.error} shown={p => p !== ''} />}
-                    <Code text={text} label={`Source of ${title}`} typescript={edited.moduleType !== 'javascript'} readonly={readonly} problems={diagnostics}
+                    <Code text={text} label={`Source of ${title}`} typescript={edited.moduleType !== 'javascript'} api={api} readonly={readonly} problems={diagnostics}
                         changed={next => { r.setValue({ ...value, payload: encode(next) }); r.setFailure(undefined); }} save={save} ready={e => (editor.current = e)} />
                     <Problems problems={problems} state={checked.state} name={name} go={p => editor.current?.goTo(p)} />
                 </div>

@@ -1,11 +1,14 @@
-// Quick form for a new route: a path, and an upstream URL or a few lines of JavaScript.
+// Quick form for a new route: a path, an upstream URL or a few lines of JavaScript, and policies.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { call, ApiError, type Fields } from './api.js';
 import { targetNamespace } from './list_page.js';
 import { reload, resources } from './lists.js';
 import { nameOf, namespaceOf } from './kinds.js';
 import { ErrorBox, notify } from './components.js';
-import type { Failure } from './resource_page.js';
+import { RATE_FIELDS } from './policies.js';
+import { PolicyCards } from './policy_cards.js';
+import { suggesterFor, useFirstProblem, type Failure } from './resource_page.js';
+import { withoutEmpty, type Schema } from './schema.js';
 import { linkTo } from './list_page.js';
 
 const SAMPLE = `export const requestHandler = (ctx: any) => {
@@ -24,25 +27,31 @@ function nameFor(path: string, namespace: string): string {
 }
 
 /** Maps the paths of the API's validation errors to this form's fields. */
-const FIELDS: [RegExp, string][] = [[/paths/, 'path'], [/urls/, 'url'], [/payload/, 'code']];
+const FIELDS: [RegExp, string][] = [[/^paths/, 'path'], [/^urls/, 'url'], [/^payload/, 'code']];
 
-export function NewRoute({ showAll }: { showAll: () => void }) {
+/** 'routes[0].paths[0]' becomes 'paths[0]'. */
+const withinResource = (path: string) => path.replace(/^\w+\[0\]\./, '');
+
+export function NewRoute({ schema, showAll }: { schema?: Schema; showAll: () => void }) {
     const namespace = targetNamespace();
     const [path, setPath] = useState('/hello');
     const [target, setTarget] = useState<'module' | 'service'>('module');
     const [url, setUrl] = useState('http://');
     const [code, setCode] = useState(SAMPLE);
+    const [guards, setGuards] = useState<Fields>({}); // policies and rate limit
     const [failure, setFailure] = useState<Failure>();
     const [busy, setBusy] = useState(false);
     const pathInput = useRef<HTMLInputElement>(null);
     useEffect(() => pathInput.current?.focus(), []); // browsers honour autofocus only during page load
-    const problems = failure?.error instanceof ApiError ? failure.error.problems : [];
+    const problems = failure?.error instanceof ApiError ? failure.error.problems.map(p => ({ ...p, path: withinResource(p.path) })) : [];
+    const form = useFirstProblem(failure);
+    const isShown = (at: string) => at.startsWith('policies') || RATE_FIELDS.includes(at) || FIELDS.some(([pattern]) => pattern.test(at));
     const errorsOf = (field: string) => problems.filter(p => FIELDS.find(([pattern]) => pattern.test(p.path))?.[1] === field).map(p => p.error);
     const errors = (field: string) => errorsOf(field).map(text => <p class="error" role="alert" id={`${field}-error`}>{text}</p>);
     const submit = async (event: Event) => {
         event.preventDefault();
         const name = nameFor(path, namespace);
-        const route: Fields = { name, namespace, paths: [path], methods: ['*'], ...(target === 'module' ? { modules: [name] } : { service: name }) };
+        const route: Fields = { name, namespace, paths: [path], methods: ['*'], ...withoutEmpty(guards, schema), ...(target === 'module' ? { modules: [name] } : { service: name }) };
         const body = target === 'module'
             ? { modules: [{ name, namespace, payloadRaw: code }], routes: [route] }
             : { services: [{ name, namespace, urls: [url] }], routes: [route] };
@@ -60,8 +69,8 @@ export function NewRoute({ showAll }: { showAll: () => void }) {
         }
     };
     return (
-        <form onSubmit={submit} noValidate aria-label="New route">
-            {failure && <ErrorBox error={failure.error} shown={p => FIELDS.some(([pattern]) => pattern.test(p))} />}
+        <form ref={form} onSubmit={submit} noValidate aria-label="New route">
+            {failure && <ErrorBox error={failure.error} shown={p => isShown(withinResource(p))} />}
             <div class="field">
                 <label for="path">Path</label>
                 <input id="path" value={path} spellcheck={false} autocomplete="off" ref={pathInput} aria-invalid={errorsOf('path').length > 0} aria-describedby="path-about path-error" onInput={e => setPath(e.currentTarget.value)} />
@@ -85,6 +94,13 @@ export function NewRoute({ showAll }: { showAll: () => void }) {
                     <textarea id="code" class="code" rows={8} spellcheck={false} value={code} aria-invalid={errorsOf('code').length > 0} aria-describedby="code-error" onInput={e => setCode(e.currentTarget.value)} />
                     {errors('code')}
                 </div>
+            )}
+            {schema && (
+                <fieldset>
+                    <legend>Policies</legend>
+                    <p class="about lead">The route is live as soon as it exists, so add authentication and limits now.</p>
+                    <PolicyCards schema={schema} value={guards} set={setGuards} problems={problems} namespace={namespace} suggest={suggesterFor(namespace)} />
+                </fieldset>
             )}
             <div class="buttons">
                 <button class="main" disabled={busy}>{busy ? 'Creating …' : 'Create route'}</button>

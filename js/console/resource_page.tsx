@@ -1,6 +1,7 @@
 // Resource page: a form generated from the schema, the activity panel and deletion.
+import { Fragment } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { call, get, hasRole, canWriteAnywhere, message, ApiError, type ApiResponse, type Fields, type Json } from './api.js';
+import { call, get, hasRole, canWriteAnywhere, ApiError, type ApiResponse, type Fields, type Json } from './api.js';
 import { SchemaFields } from './form.js';
 import { nameOf, pathOf, type Kind } from './kinds.js';
 import { targetNamespace } from './list_page.js';
@@ -8,7 +9,8 @@ import { reload, resources } from './lists.js';
 import { Activity } from './activity.js';
 import { Documents } from './documents.js';
 import { NewRoute } from './new_route.js';
-import { ConfirmDialog, ErrorBox, notify } from './components.js';
+import { ConfirmDialog, ErrorBox, notify, ShownOnce } from './components.js';
+import { RATE_FIELDS } from './policies.js';
 import { withoutEmpty, REDACTED, mergePatch, schemaOf, type Schema } from './schema.js';
 
 export type Failure = { error: unknown } | undefined;
@@ -37,12 +39,13 @@ addEventListener('beforeunload', event => drafts.size > 0 && event.preventDefaul
 
 /** Hook with the editing state of a resource. A new resource has no ETag. */
 export function useResource(kind: Kind, parts: string[], initial: Fields) {
-    const isNew = parts[0] === 'new';
+    const isNew = parts.length === 1 && parts[0] === 'new';
     const [schema, setSchema] = useState<Schema>();
     const [value, setValue] = useState<Fields | undefined>(isNew ? initial : undefined);
     const [etag, setEtag] = useState('');
     const [failure, setFailure] = useState<Failure>();
     const [busy, setBusy] = useState(false);
+    const [loads, setLoads] = useState(0); // fields with a state of their own restart after each load
     const stored = useRef('');
     const path = kind.global ? `${kind.name}/${encodeURIComponent(parts[0])}` : `${kind.name}/${parts.map(encodeURIComponent).join('/')}`;
     const showStored = (data: Fields, tag: string) => {
@@ -58,7 +61,7 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         if (JSON.stringify(next) === stored.current) drafts.delete(path);
         else drafts.set(path, { etag, value: next });
     };
-    const read = () => get<Fields>(path).then(a => showStored(a.data, a.etag), error => setFailure({ error }));
+    const read = () => get<Fields>(path).then(a => { showStored(a.data, a.etag); setLoads(n => n + 1); }, error => setFailure({ error }));
     const open = async () => {
         const draft = drafts.get(path);
         await read();
@@ -66,13 +69,14 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         setValue(draft.value);
         setEtag(draft.etag); // do not overwrite concurrent changes
         drafts.set(path, draft);
+        setLoads(n => n + 1);
     };
     useEffect(() => {
         schemaOf(kind.name).then(setSchema, error => setFailure({ error }));
         if (!isNew) void open();
     }, [path]);
     const save = async (more: Fields = {}): Promise<ApiResponse<Fields> | undefined> => {
-        const fields = withoutEmpty({ ...value, ...more });
+        const fields = withoutEmpty({ ...value, ...more }, schema);
         // The server keeps these rate limits if they are omitted.
         if (!isNew && kind.name === 'route') Object.assign(fields, { rateWindows: [], sharedLimits: [], limitIpv6Prefix: 0, ...fields });
         if (!isNew && kind.name === 'namespace') fields.rateLimits ??= {};
@@ -85,7 +89,7 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         if (!isNew && kind.name === 'route') Object.assign(fields, { hosts: [], when: {}, order: '', ...fields }); // likewise
         // Use PATCH to keep a redacted secret: the patch omits it.
         const usePatch = !isNew && Object.values(fields).includes(REDACTED);
-        const body = usePatch ? mergePatch(schemaFields(withoutEmpty(JSON.parse(stored.current))), schemaFields(fields)) : schemaFields(fields);
+        const body = usePatch ? mergePatch(schemaFields(withoutEmpty(JSON.parse(stored.current), schema)), schemaFields(fields)) : schemaFields(fields);
         setBusy(true);
         try {
             const where = isNew ? kind.name : path;
@@ -108,7 +112,8 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         notify(`Deleted ${kind.title} ${nameOf(value ?? {})}`);
     };
     const changed = isNew || (value !== undefined && JSON.stringify(value) !== stored.current);
-    return { isNew, schema, value, setValue: change, failure, setFailure, busy, save, remove, read, changed };
+    const storedValue = useMemo(() => (stored.current ? JSON.parse(stored.current) as Fields : undefined), [stored.current]);
+    return { isNew, schema, value, stored: storedValue, etag, loads, setValue: change, failure, setFailure, busy, save, remove, read, changed };
 }
 
 export const problemsOf = (failure: Failure) => (failure?.error instanceof ApiError ? failure.error.problems : []);
@@ -122,7 +127,7 @@ export function useFirstProblem(failure: Failure) {
     return form;
 }
 
-function ConflictNotice({ failure, onReload }: { failure: Failure; onReload: () => void }) {
+export function ConflictNotice({ failure, onReload }: { failure: Failure; onReload: () => void }) {
     if (!(failure?.error instanceof ApiError) || failure.error.code !== 'revision_conflict') return null;
     return <p>This resource was changed after you opened it. <button type="button" onClick={onReload}>Load the current version</button></p>;
 }
@@ -131,21 +136,24 @@ function ConflictNotice({ failure, onReload }: { failure: Failure; onReload: () 
 export function ResourceFields({ kind, r, readonly }: { kind: Kind; r: ReturnType<typeof useResource>; readonly: boolean }) {
     const value = r.value!;
     const problems = problemsOf(r.failure);
-    const suggest = useMemo(() => suggesterFor(String(value.namespace ?? 'default')), [value.namespace]);
-    const others = Object.keys(r.schema!.properties ?? {}).filter(n => !kind.primaryFields.includes(n) && !OMITTED_FIELDS.includes(n) && (r.isNew || (n !== 'namespace' && n !== 'name')));
+    const namespace = kind.name !== 'namespace' ? String(value.namespace ?? 'default') : r.isNew ? undefined : nameOf(value);
+    const suggest = useMemo(() => suggesterFor(namespace ?? 'default'), [namespace]);
+    // A route's policy cards include its rate limit. Once the route exists, they have their own tab.
+    const omitted = kind.name === 'route' ? [...RATE_FIELDS, ...(r.isNew ? [] : ['policies'])] : OMITTED_FIELDS;
+    const others = Object.keys(r.schema!.properties ?? {}).filter(n => !kind.primaryFields.includes(n) && !omitted.includes(n) && (r.isNew || (n !== 'namespace' && n !== 'name')));
     const isOpen = others.some(n => problems.some(p => p.path === n || p.path.startsWith(`${n}.`) || p.path.startsWith(`${n}[`)));
     const set = others.filter(n => { const v = value[n] as Json; return n !== 'namespace' && v !== undefined && v !== false && v !== 0 && v !== '' && !(Array.isArray(v) && v.length === 0); });
-    const common = { schema: r.schema!, value, set: r.setValue, problems, suggest, readonly };
+    const common = { schema: r.schema!, value, set: r.setValue, problems, namespace, suggest, readonly };
     return (
-        <>
-            <SchemaFields {...common} only={n => kind.primaryFields.includes(n) && !OMITTED_FIELDS.includes(n) && (r.isNew || n !== 'name')} />
+        <Fragment key={r.loads}>
+            <SchemaFields {...common} only={n => kind.primaryFields.includes(n) && !omitted.includes(n) && (r.isNew || n !== 'name')} />
             {others.length > 0 && (
                 <details class="more" open={isOpen || undefined}>
                     <summary>More settings{set.length > 0 && <span class="faint"> {set.length} set</span>}</summary>
                     <SchemaFields {...common} only={n => others.includes(n)} />
                 </details>
             )}
-        </>
+        </Fragment>
     );
 }
 
@@ -189,7 +197,7 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
                 {!r.isNew && !readonly && r.value && <DeleteButton kind={kind} r={r} />}
             </header>
             <div class="page">
-                {quickForm ? <NewRoute showAll={() => setQuickForm(false)} /> : token ? <NewToken token={token} /> : (
+                {quickForm ? <NewRoute schema={r.schema} showAll={() => setQuickForm(false)} /> : token ? <ShownOnce what="Token" secret={token} back="#/token" /> : (
                     <form ref={form} onSubmit={submit} noValidate aria-label={title}>
                         {r.failure && <ErrorBox error={r.failure.error} shown={path => r.schema?.properties?.[path.split(/[.[]/)[0]] !== undefined} />}
                         <ConflictNotice failure={r.failure} onReload={r.read} />
@@ -205,18 +213,5 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
                 {!r.isNew && r.value && (kind.name === 'collection' ? <Documents collection={r.value} /> : <Activity kind={kind} value={r.value} />)}
             </div>
         </>
-    );
-}
-
-function NewToken({ token }: { token: string }) {
-    const [copied, setCopied] = useState('');
-    const copy = () => navigator.clipboard.writeText(token).then(() => setCopied('Copied'), e => setCopied(message(e)));
-    return (
-        <section class="new-token">
-            <h2>Token created</h2>
-            <p>Copy the token now. It will not be shown again.</p>
-            <p><code class="secret">{token}</code></p>
-            <div class="buttons"><button class="main" onClick={copy}>Copy</button> <a class="button" href="#/token">Done</a> <span role="status">{copied}</span></div>
-        </section>
     );
 }

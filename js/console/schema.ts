@@ -3,6 +3,8 @@ import { get, type Fields, type Json } from './api.js';
 
 export interface Schema {
     type?: string;
+    /** The name for the field's label, if that differs from the stored name. */
+    alias?: string;
     description?: string;
     enum?: Json[];
     const?: Json;
@@ -21,10 +23,40 @@ export interface Schema {
 
 let all: Promise<Record<string, Schema>> | undefined;
 
+export const isMap = (v: Json | undefined): v is Fields => typeof v === 'object' && v !== null && !Array.isArray(v);
+
+/** Returns the object schema of a section that may also be false. */
+export const sectionOf = (s: Schema): Schema => s.anyOf?.[0] ?? s;
+
+/** Returns the list schema of a field that is a list, or that takes one value or a list. */
+export const listSchemaOf = (s: Schema): Schema | undefined => [s, ...s.anyOf ?? []].find(o => o.type === 'array');
+
+/** Removes the aliases of policy fields. Each follows its field, and the output schema lacks it. */
+function foldAliases(input: Schema, output: Schema): void {
+    const fieldsOf = (s: Schema) => sectionOf(s.items ?? s).properties ?? {};
+    const [fields, stored] = [fieldsOf(input), fieldsOf(output)];
+    let previous: Schema | undefined;
+    for (const [name, s] of Object.entries(fields)) {
+        if (stored[name] === undefined && previous !== undefined) {
+            previous.alias = name;
+            delete fields[name];
+        } else if (stored[name] !== undefined) {
+            foldAliases(s, stored[name]);
+            if (s.anyOf && listSchemaOf(s)) foldAliases(listSchemaOf(s)!, stored[name]);
+            previous = s;
+        }
+    }
+}
+
 export function schemaOf(kind: string): Promise<Schema> {
     all ??= get('openapi.json').then(response => (response as unknown as { components: { schemas: Record<string, Schema> } }).components.schemas);
     all.catch(() => (all = undefined));
-    return all.then(schemas => schemas[`${kind[0].toUpperCase()}${kind.slice(1)}Input`]);
+    return all.then(schemas => {
+        const type = `${kind[0].toUpperCase()}${kind.slice(1)}`;
+        const input = schemas[`${type}Input`];
+        if (input.properties?.policies) foldAliases(input.properties.policies, schemas[type].properties!.policies);
+        return input;
+    });
 }
 
 export type Shape = 'text' | 'long' | 'number' | 'flag' | 'choice' | 'list' | 'entries' | 'map' | 'group' | 'duration' | 'json';
@@ -32,7 +64,7 @@ export type Shape = 'text' | 'long' | 'number' | 'flag' | 'choice' | 'list' | 'e
 /** Returns the control type for a schema. A section that can be disabled counts as a group. */
 export function shapeOf(s: Schema): Shape {
     if (s.enum) return 'choice';
-    if (s.anyOf) return s.anyOf[0].type === 'object' ? 'group' : 'duration';
+    if (s.anyOf) return s.anyOf[0].type === 'object' ? 'group' : listSchemaOf(s) ? 'list' : 'duration';
     if (s.properties) return 'group';
     if (s.type === 'array') return s.items?.properties ? 'entries' : 'list';
     if (s.type === 'object' && typeof s.additionalProperties === 'object') return s.additionalProperties.properties ? 'json' : 'map';
@@ -55,7 +87,6 @@ export const REDACTED = '**redacted**';
 
 /** Returns the JSON merge patch (RFC 7396) from before to after. */
 export function mergePatch(before: Fields, after: Fields): Fields {
-    const isMap = (v: Json | undefined): v is Fields => typeof v === 'object' && v !== null && !Array.isArray(v);
     const patch: Fields = {};
     for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
         const [a, b] = [before[name], after[name]];
@@ -68,18 +99,26 @@ export function mergePatch(before: Fields, after: Fields): Fields {
 // Fields that hold the user's own JSON, in which an empty value has a meaning.
 const VERBATIM = ['moduleOptions', 'optionsSchema', 'schema', 'when'];
 
-/** Drops empty fields for the API. Empty sections stay, because their presence may enable them. */
-export function withoutEmpty(fields: Fields): Fields {
-    const clean = (v: Json): Json => {
-        if (Array.isArray(v)) return v.filter(e => e !== '').map(clean);
-        return typeof v === 'object' && v !== null ? withoutEmpty(v) : v;
+/**
+ * Drops empty fields for the API. Empty sections stay, because their presence may enable them. Maps
+ * and JSON values that the schema names stay as they are.
+ */
+export function withoutEmpty(fields: Fields, schema: Schema = {}): Fields {
+    const clean = (v: Json, s: Schema = {}): Json => {
+        if (Array.isArray(v)) return v.filter(e => e !== '').map(e => clean(e, listSchemaOf(s)?.items));
+        return isMap(v) ? withoutEmpty(v, sectionOf(s)) : v;
     };
-    return Object.fromEntries(Object.entries(fields).map(([k, v]) => [k, VERBATIM.includes(k) ? v : clean(v)] as const).filter(([, v]) => !isUnset(v)));
+    return Object.fromEntries(Object.entries(fields).flatMap(([name, v]) => {
+        const s = schema.properties?.[name];
+        const isVerbatim = VERBATIM.includes(name) || (s !== undefined && ['json', 'map'].includes(shapeOf(s)));
+        const result = isVerbatim ? v : clean(v, s);
+        return isUnset(result) && !(isVerbatim && Array.isArray(v)) ? [] : [[name, result]];
+    }));
 }
 
 /** Turns a field name into a label: 'rateLimit' becomes 'Rate limit'. */
 export function labelOf(name: string): string {
     const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
-    const text = words.replace(/\b(url|urls|tls|jwt|jwks|oidc|cors|acme|ca|ttl|http2|id|cpu|json|srv)\b/g, w => (w === 'urls' ? 'URLs' : w.toUpperCase()));
+    const text = words.replace(/\b(url|urls|tls|jwt|jwks|oidc|cors|acme|ca|ttl|http2|id|cpu|json|srv|uri|llm|mcp|api|ip|html)\b/g, w => (w === 'urls' ? 'URLs' : w.toUpperCase()));
     return text[0].toUpperCase() + text.slice(1);
 }

@@ -9,6 +9,10 @@ export interface Column<T> {
     sortKey?: (row: T) => string | number;
     cell: (row: T) => ComponentChildren;
     number?: boolean;
+    /** The cell's text is never cut: the row grows. */
+    wraps?: boolean;
+    /** In pixels. Columns without a width share the rest. */
+    width?: number;
     /** 1: hidden on narrow screens; 2: hidden on medium screens too. */
     minor?: 1 | 2;
 }
@@ -22,7 +26,7 @@ interface Props<T> {
     empty: ComponentChildren;
 }
 
-const ROW_HEIGHT = 34;
+const ROW_HEIGHT = 34; // assumed until a row has been rendered
 const OVERSCAN = 12; // rows rendered outside the viewport
 
 const collator = new Intl.Collator('en', { numeric: true });
@@ -54,9 +58,15 @@ export function Table<T>({ label, rows, columns, keyOf, sort, empty }: Props<T>)
         const all = rows.map(row => ({ row, value: sortKey(row) })).sort((a, b) => compare(a.value, b.value)).map(e => e.row);
         return order.up ? all : all.reverse();
     }, [rows, columns, order]);
-    const first = Math.max(0, Math.min(Math.floor(view.top / ROW_HEIGHT) - OVERSCAN, sorted.length - OVERSCAN));
-    const last = Math.min(sorted.length, Math.ceil((view.top + view.height) / ROW_HEIGHT) + OVERSCAN);
-    const classOf = (c: Column<T>) => [c.number ? 'number' : '', c.minor ? `minor${c.minor}` : ''].join(' ').trim();
+    const heights = useRef(new Map<string, number>()).current;
+    const keys = useMemo(() => sorted.map(keyOf), [sorted]);
+    const tops = [0];
+    for (const key of keys) tops.push(tops.at(-1)! + (heights.get(key) ?? ROW_HEIGHT));
+    const rowAt = (y: number) => Math.max(0, tops.findLastIndex(top => top <= y));
+    const first = Math.max(0, rowAt(view.top) - OVERSCAN);
+    const last = Math.min(sorted.length, rowAt(view.top + view.height) + OVERSCAN);
+    useLayoutEffect(() => box.current?.querySelectorAll('tbody tr:not(.space)').forEach((row, i) => heights.set(keys[first + i], row.getBoundingClientRect().height)));
+    const classOf = (c: Column<T>) => [c.number ? 'number' : '', c.wraps ? 'wraps' : '', c.minor ? `minor${c.minor}` : ''].join(' ').trim();
     const toggleSort = (id: string) => setOrder({ id, up: order.id === id ? !order.up : true });
     return (
         <div class="table" ref={box} tabIndex={0} role="region" aria-label={label}>
@@ -64,20 +74,20 @@ export function Table<T>({ label, rows, columns, keyOf, sort, empty }: Props<T>)
                 <thead>
                     <tr>
                         {columns.map(c => (
-                            <th key={c.id} scope="col" class={classOf(c)} aria-sort={order.id !== c.id ? undefined : order.up !== !!c.number ? 'ascending' : 'descending'}>
+                            <th key={c.id} scope="col" class={classOf(c)} style={c.width ? { width: `${c.width}px` } : undefined} aria-sort={order.id !== c.id ? undefined : order.up !== !!c.number ? 'ascending' : 'descending'}>
                                 {c.sortKey ? <button type="button" onClick={() => toggleSort(c.id)}>{c.label}</button> : c.label}
                             </th>
                         ))}
                     </tr>
                 </thead>
                 <tbody>
-                    {first > 0 && <tr aria-hidden="true" class="space"><td colSpan={columns.length} style={{ height: `${first * ROW_HEIGHT}px` }} /></tr>}
+                    {first > 0 && <tr aria-hidden="true" class="space"><td colSpan={columns.length} style={{ height: `${tops[first]}px` }} /></tr>}
                     {sorted.slice(first, last).map((row, i) => (
                         <tr key={keyOf(row)} aria-rowindex={first + i + 2}>
                             {columns.map(c => <td key={c.id} class={classOf(c)}>{c.cell(row)}</td>)}
                         </tr>
                     ))}
-                    {last < sorted.length && <tr aria-hidden="true" class="space"><td colSpan={columns.length} style={{ height: `${(sorted.length - last) * ROW_HEIGHT}px` }} /></tr>}
+                    {last < sorted.length && <tr aria-hidden="true" class="space"><td colSpan={columns.length} style={{ height: `${tops[sorted.length] - tops[last]}px` }} /></tr>}
                 </tbody>
             </table>
             {sorted.length === 0 && <div class="empty">{empty}</div>}

@@ -18,6 +18,7 @@ enum { DECOMPRESSED_MAX = 4 * 1024 * 1024, ETAG_DIGITS = 32, HEADER_COUNT = 7 };
     X("app.js", "text/javascript; charset=utf-8", console_app)                                     \
     X("app.css", "text/css; charset=utf-8", console_style)                                         \
     X("editor.js", "text/javascript; charset=utf-8", console_editor)                               \
+    X("plot.js", "text/javascript; charset=utf-8", console_plot)                                   \
     X("icon.svg", "image/svg+xml", console_icon)
 
 #define X(name, type, symbol)                                                                      \

@@ -31,6 +31,7 @@
 #include "admin/resources/admin_apply.h"
 #include "admin/resources/admin_backup.h"
 #include "admin/resources/admin_credential.h"
+#include "admin/resources/admin_credential_list.h"
 #include "admin/resources/admin_document.h"
 #include "admin/resources/admin_export.h"
 #include "admin/resources/admin_history.h"
@@ -141,7 +142,11 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/certificates", {.get = admin_certificates_list, .checks_access = true}},
     {"/api/v1/events", {.get = admin_events_open, .by_namespace = true}},
     {"/api/v1/credential",
-     {.post = admin_credential_create, .authorize = admin_authz_any_editor, .idempotent = true}},
+     {.get = admin_credential_list_get,
+      .post = admin_credential_create,
+      .authorize = admin_authz_any_editor,
+      .checks_access = true,
+      .idempotent = true}},
     {"/api/v1/usage", {.get = admin_usage_list, .checks_access = true}},
     {"/api/v1/usage/reset", {.post = admin_usage_reset, .authorize = admin_authz_any_editor}},
     {"/api/v1/backup", {.get = admin_backup_create, .checks_access = true}},

@@ -1,16 +1,14 @@
 // The console in Chromium, against one server. Skipped without Chromium (Debian package chromium).
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { driveChromium, missing } from '../lib/chromium.mjs';
 import { settled, withServers } from '../lib/cluster.mjs';
+import { check, close, openConsole, WAIT, write } from '../lib/console.mjs';
 import { Gateway, request, until } from '../lib/gateway.mjs';
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-const WAIT = 60000; // allows for a slow, busy machine
 const HOSTILE = '<img src=x onerror=document.title=1>';
 const admin = { Authorization: `Basic ${Buffer.from('root:secret').toString('base64')}` };
 
@@ -34,48 +32,12 @@ after(async () => {
     await gateway.remove();
 });
 
-// Opens a page in a fresh browser profile. Any script error or CSP violation fails the test.
-async function open(path = '', server = gateway) {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
-    context.setDefaultTimeout(WAIT);
-    const page = await context.newPage();
-    page.problems = [];
-    page.on('pageerror', error => page.problems.push(error.stack));
-    page.on('console', message => /Content Security Policy|Trusted/.test(message.text()) && page.problems.push(message.text()));
-    await page.goto(`${server.adminUrl}/ui/${path}`);
-    return page;
-}
+const open = (path = '', server = gateway) => openConsole(browser, server, path);
 
 async function logIn(page, user = 'root', password = 'secret') {
     await page.getByLabel('User').fill(user);
     await page.getByLabel('Password').fill(password);
     await page.getByRole('button', { name: 'Log in' }).click();
-}
-
-// Types like a user: with fill(), Chromium inserts style attributes, which the CSP rejects.
-async function write(page, field, text) {
-    await field.focus();
-    await page.keyboard.press('Control+A');
-    await page.keyboard.press('Delete');
-    await page.keyboard.insertText(text);
-}
-
-async function close(page) {
-    assert.deepEqual(page.problems, []);
-    await page.context().close();
-}
-
-// Runs axe in both color schemes, and checks that the page fits a phone screen.
-let checks = 0;
-async function check(page) {
-    const colorScheme = checks++ % 2 === 0 ? 'light' : 'dark';
-    await page.emulateMedia({ colorScheme });
-    await page.context().newCDPSession(page).then(s => s.send('Runtime.evaluate', { expression: AXE }));
-    const found = await page.evaluate(async () => (await globalThis.axe.run()).violations.map(v => [v.id, v.nodes.map(n => n.html.slice(0, 200))]));
-    assert.deepEqual(found, [], `${page.url()} ${colorScheme}`);
-    await page.setViewportSize({ width: 360, height: 700 });
-    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360, page.url());
-    await page.setViewportSize({ width: 1280, height: 800 });
 }
 
 test('static files are precompressed, have ETags and a strict CSP', async () => {
@@ -93,7 +55,7 @@ test('static files are precompressed, have ETags and a strict CSP', async () => 
     assert.deepEqual([first.status, first.headers.location], [303, 'ui/']);
     let size = 0;
     for (const file of ['', 'app.js', 'app.css', 'icon.svg']) size += (await send(`/ui/${file}`, { 'Accept-Encoding': 'gzip' })).bytes.length;
-    assert.ok(size <= 60 * 1024, `${size} bytes before the editor is opened`);
+    assert.ok(size <= 60 * 1024, `${size} bytes for the first screen`);
 });
 
 test('a session needs its cookie and its key, and ends with the account', async () => {
@@ -157,7 +119,7 @@ test('a new user logs in and creates a working route', { skip: missing }, async 
     const response = await gateway.proxy('/hello?name=Ada');
     assert.deepEqual([response.status, response.json], [200, { message: 'Hello, Ada!' }]);
     await check(page);
-    await page.getByRole('complementary').getByRole('link', { name: 'hello', exact: true }).click();
+    await page.getByRole('list', { name: 'Chain' }).getByRole('link', { name: 'hello', exact: true }).click();
     await page.getByRole('textbox', { name: 'Source of hello' }).waitFor();
     await page.getByRole('button', { name: 'Log out' }).click();
     await page.getByLabel('User').waitFor();
@@ -179,6 +141,7 @@ test('lists and forms: counts, search, field errors, updates and deletion', { sk
     await page.getByLabel('Search routes').fill('onerror');
     await row.getByRole('link').click();
     await page.getByRole('heading', { name: HOSTILE }).waitFor();
+    await page.getByRole('link', { name: 'Settings' }).click();
     await page.getByLabel('Paths 2').fill('y');
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByText("must begin with '/'").waitFor();
@@ -188,8 +151,9 @@ test('lists and forms: counts, search, field errors, updates and deletion', { sk
     await page.getByRole('link', { name: 'test' }).waitFor();
     await page.goBack(); // the input is preserved
     assert.equal(await page.getByLabel('Paths 2').inputValue({ timeout: WAIT }), '/y');
-    await page.getByText('More settings').click();
-    await page.getByLabel('CORS: state').selectOption('on');
+    await page.getByRole('link', { name: 'Policies' }).click();
+    await page.getByRole('button', { name: 'Add policy' }).click();
+    await page.getByRole('button', { name: /^CORS/ }).click();
     await page.getByLabel('Origins 1').fill('https://app.example');
     await check(page);
     await page.getByRole('button', { name: 'Save' }).click();
@@ -270,7 +234,7 @@ test('cluster page: nodes, a node failure, and loss of quorum', { skip: missing 
     await settled([a, b, c, d]);
     const page = await open('', d);
     const row = (id) => page.getByRole('listitem').filter({ has: page.getByText(id, { exact: true }) });
-    await page.getByRole('link', { name: 'Cluster' }).click();
+    await page.getByRole('navigation').getByRole('link', { name: 'Cluster' }).click();
     await row('d').getByText('non-voting, this node').waitFor();
     await page.getByText(/^leader\b/).waitFor();
     await c.stop();

@@ -14,6 +14,8 @@ test("the form adds, changes and removes a route's backends", { skip: missing },
         page.setDefaultTimeout(60000);
         await page.goto(`${gateway.adminUrl}/ui/#/route/default/r`);
         await page.getByRole('link', { name: 'blue (9)' }).waitFor();
+        await page.getByRole('link', { name: 'Settings' }).click();
+        await page.locator('[name="backends"]').waitFor({ state: 'attached' });
         await page.locator('details:has([name="backends"])').evaluateAll((all) => all.forEach((details) => (details.open = true)));
         await page.getByRole('button', { name: 'Remove backends 1' }).click();
         await page.getByRole('button', { name: 'Add to backends' }).click();

@@ -16,7 +16,7 @@ test('the route form shows, changes and removes conditions', { skip: missing }, 
             return until('the route is saved', async () => [(await gateway.admin('GET', '/api/v1/route/default/r')).json.data].find(isSaved), 60000);
         };
         page.setDefaultTimeout(60000);
-        await page.goto(`${gateway.adminUrl}/ui/#/route/default/r`);
+        await page.goto(`${gateway.adminUrl}/ui/#/route/default/r/settings`);
         await page.getByText('More settings').click();
         assert.equal(await page.getByLabel('Headers: value 1', { exact: true }).inputValue(), '1\n2');
         await page.getByLabel('Cookies: name 1').fill('beta');

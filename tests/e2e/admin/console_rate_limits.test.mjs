@@ -27,7 +27,7 @@ test('the forms remove rate limits, which a PUT keeps if it omits them', { skip:
             }, 60000);
             await page.getByText('Saved').first().waitFor();
         };
-        await (await open('route/default/r', 'limitIpv6Prefix')).fill('');
+        await (await open('route/default/r/policies', 'limitIpv6Prefix')).fill('');
         for (const value of ['9/1m', 'plan']) await page.getByRole('button', { name: `Remove ${value}` }).click();
         await save('route/r', ['rateWindows', 'sharedLimits', 'limitIpv6Prefix']);
         const limits = await open('namespace/default', 'rateLimits');

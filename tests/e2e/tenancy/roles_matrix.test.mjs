@@ -60,6 +60,7 @@ const EXPECTED = {
     'POST /api/v1/plan': { needs: 'viewer', query: IN_TEAM, body: FILE, inBody: true },
     'POST /api/v1/apply': { needs: 'editor', query: IN_TEAM, body: FILE, inBody: true },
     'POST /api/v1/rollback': { needs: 'viewer', query: IN_TEAM, body: { to: 1e9, onlyPlan: true }, status: 400, inBody: true },
+    'GET /api/v1/credential': { needs: 'editor', query: `${IN_TEAM}&collection=keys` },
     'POST /api/v1/credential': { needs: 'editor', body: { namespace: 'team', collection: 'keys', caller: 'x' }, inBody: true },
     'GET /api/v1/export': { needs: 'viewer', query: IN_TEAM },
     'GET /api/v1/history': { needs: 'viewer', query: IN_TEAM },

@@ -1,0 +1,127 @@
+// Certificates page: all TLS certificates with their expiry, and a form that gives a domain one.
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { call, canWriteAnywhere, encodePath, hasRole, type Fields } from './api.js';
+import { ErrorBox, notify } from './components.js';
+import { SchemaFields } from './form.js';
+import { ago, timeLeft } from './format.js';
+import { Warnings } from './indicators.js';
+import { nameOf, namespaceOf } from './kinds.js';
+import { linkTo, selectedNamespace } from './list_page.js';
+import { reload, resources } from './lists.js';
+import { problemsOf, useFirstProblem, type Failure } from './resource_page.js';
+import type { Schema } from './schema.js';
+import { Table, type Column } from './table.js';
+import { queryOf, usePolled } from './use_api.js';
+
+interface Certificate {
+    kind: 'domain' | 'listener' | 'service' | 'server';
+    namespace?: string;
+    name: string;
+    acme?: boolean;
+    subject?: string;
+    issuer?: string;
+    names?: string[];
+    notAfter?: string;
+    problem?: string;
+    uncoveredHosts?: string[];
+}
+
+const POLL_MS = 10000;
+const PROBLEMS: Record<string, [text: string, level: string] | undefined> = {
+    expired: ['expired', 'bad'], expiring: ['expires soon', 'poor'], not_yet_valid: ['not yet valid', 'bad'], mismatch: ['wrong names', 'bad'], pending: ['not issued yet', 'poor'],
+};
+const pem = (alias: string, description: string): Schema => ({ type: 'string', maxLength: 65536, alias, description });
+const UPLOAD: Schema = { required: ['cert', 'key'], properties: { cert: pem('certificateChain', 'PEM, leaf first'), key: pem('privateKey', 'PEM; the API never returns it') } };
+
+function State({ c }: { c: Certificate }): JSX.Element {
+    const [text, level] = c.problem === undefined ? ['valid', 'good'] : PROBLEMS[c.problem] ?? [c.problem, 'poor'];
+    const expiry = c.notAfter && (Date.parse(c.notAfter) > Date.now() ? `expires ${timeLeft(c.notAfter)}` : ago(c.notAfter));
+    return <><span class={`tag ${level}`}>{text}</span><div class="faint" title={c.notAfter}>{expiry}</div></>;
+}
+
+const columns: Column<Certificate>[] = [
+    {
+        id: 'owner', label: 'Used by', wraps: true, sortKey: c => `${c.kind} ${c.name}`,
+        cell: c => <span class="name">{c.kind === 'server' ? <b>{c.name}</b> : <a href={linkTo(c.kind, c.namespace ?? '', c.name)}>{c.name}</a>} <span class="faint">{c.kind}{c.namespace && c.namespace !== 'default' && ` in ${c.namespace}`}</span></span>,
+    },
+    { id: 'names', label: 'Names', wraps: true, minor: 1, cell: c => <><span class="mono">{c.names?.join(', ') || c.subject}</span>{c.uncoveredHosts?.length ? <div class="error">does not cover {c.uncoveredHosts.join(', ')}</div> : null}</> },
+    { id: 'issuer', label: 'Issuer', wraps: true, minor: 2, sortKey: c => c.issuer ?? '', cell: c => <>{c.issuer} {c.acme && <span class="tag">ACME</span>}</> },
+    { id: 'date', label: 'Valid until', width: 120, minor: 1, sortKey: c => c.notAfter ?? '', cell: c => c.notAfter?.slice(0, 10) },
+    { id: 'state', label: 'State', wraps: true, width: 140, sortKey: c => c.problem ?? 'valid', cell: c => <State c={c} /> },
+    { id: 'action', label: 'Action', number: true, cell: c => c.kind === 'domain' && hasRole('editor', c.namespace) && <a href={`#/certificates/${encodePath(c.namespace!, c.name)}`} aria-label={`Replace the certificate of ${c.name}`}>Replace</a> },
+];
+
+/** domain: NAMESPACE/NAME, percent-encoded. */
+function CertificateForm({ domain }: { domain?: string }): JSX.Element {
+    const [chosen, setChosen] = useState(domain);
+    const [acme, setAcme] = useState(false);
+    const [value, setValue] = useState<Fields>({});
+    const [failure, setFailure] = useState<Failure>();
+    const form = useFirstProblem(failure);
+    useEffect(() => reload('domain'), []);
+    const list = resources('domain', domain ? '*' : selectedNamespace.value).value;
+    const domains = list.items.filter(d => hasRole('editor', namespaceOf(d)));
+    const idOf = (d: Fields): string => encodePath(namespaceOf(d), nameOf(d));
+    const submit = async (event: Event): Promise<void> => {
+        event.preventDefault();
+        try {
+            if (!acme && !(value.cert && value.key)) throw new Error('Paste the certificate chain and its private key.');
+            const { warnings } = await call('PATCH', `domain/${chosen}`, acme ? { acme, cert: null, key: null } : { acme, ...value });
+            reload('domain');
+            notify('Saved and applied', warnings);
+            location.hash = '#/certificates';
+        } catch (error) {
+            setFailure({ error });
+        }
+    };
+    return (
+        <>
+            <header><h1><a class="up" href="#/certificates">Certificates</a> {domain ? 'Replace' : 'Add'} certificate</h1></header>
+            <div class="page">
+                <form ref={form} onSubmit={submit} noValidate aria-label="Certificate">
+                    {failure && <ErrorBox error={failure.error} shown={path => !acme && path in UPLOAD.properties!} />}
+                    <div class="field">
+                        <label for="domain">Domain</label>
+                        <select id="domain" value={chosen ?? ''} onChange={e => setChosen(e.currentTarget.value)}>
+                            <option value="">Choose …</option>
+                            {domains.map(d => <option value={idOf(d)}>{nameOf(d)}: {(d.patterns as string[]).join(', ')}{d.cert || d.acme ? ' (has a certificate)' : ''}</option>)}
+                        </select>
+                        <p class="about">A certificate serves the hosts of a domain. <a href="#/domain/new">Create a domain</a> first if yours is missing.</p>
+                    </div>
+                    <fieldset class="field targets">
+                        <legend>Source</legend>
+                        <label><input type="radio" name="source" checked={!acme} onChange={() => setAcme(false)} /> My own certificate</label>
+                        <label><input type="radio" name="source" checked={acme} onChange={() => setAcme(true)} /> Automatic (ACME)</label>
+                    </fieldset>
+                    {acme ? <p class="about">DGate obtains and renews the certificate. The hosts must resolve to this server. An uploaded certificate is removed.</p>
+                        : <SchemaFields schema={UPLOAD} value={value} set={setValue} problems={problemsOf(failure)} />}
+                    <div class="buttons"><button class="main" disabled={!chosen}>Save</button><a class="button" href="#/certificates">Cancel</a></div>
+                </form>
+            </div>
+        </>
+    );
+}
+
+function CertificateList(): JSX.Element {
+    const [search, setSearch] = useState('');
+    const { data, error, warnings } = usePolled<Certificate[]>(`certificates?${queryOf({ namespace: selectedNamespace.value })}`, { pause: POLL_MS });
+    const rows = (data ?? []).map((c, index) => ({ ...c, index })).filter(c => JSON.stringify(Object.values(c)).toLowerCase().includes(search.toLowerCase()));
+    return (
+        <>
+            <header>
+                <h1>Certificates</h1>
+                <input type="search" class="search" placeholder="Search" aria-label="Search certificates" value={search} onInput={e => setSearch(e.currentTarget.value)} />
+                {canWriteAnywhere() && <a class="button main" href="#/certificates/new">Add certificate</a>}
+            </header>
+            {error !== undefined && <ErrorBox error={error} />}
+            <Warnings of={warnings} />
+            <Table<Certificate & { index: number }> label="Certificates" rows={rows} columns={columns} keyOf={c => String(c.index)} sort="date"
+                empty={data === undefined ? 'Loading …' : search ? 'No matches.' : 'No certificates yet. Domains, listeners and services can have one.'} />
+        </>
+    );
+}
+
+export function CertificatesPage({ parts }: { parts: string[] }): JSX.Element {
+    return parts.length === 0 ? <CertificateList /> : <CertificateForm key={parts.join('/')} domain={parts.length > 1 ? encodePath(parts[0], parts[1]) : undefined} />;
+}

@@ -1,0 +1,134 @@
+// Overview, the landing page: what needs attention, and the last hour's traffic.
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { StatsSummary } from './activity.js';
+import { canWriteAnywhere, get, hasRole, type ApiResponse } from './api.js';
+import { cluster, refreshCluster } from './cluster_page.js';
+import { ErrorBox } from './components.js';
+import { HourGraphs, type Minute } from './graph.js';
+import { StatusCode, Warnings } from './indicators.js';
+import { kindOf } from './kinds.js';
+import { linkTo, selectedNamespace } from './list_page.js';
+import { poll, type Stats } from './lists.js';
+import type { RequestFailure } from './route_status.js';
+import { queryOf, usePolled } from './use_api.js';
+
+interface Finding {
+    check: string;
+    severity: 'error' | 'warning' | 'info';
+    kind: string;
+    namespace?: string;
+    name?: string;
+    node?: string;
+    message: string;
+    hint?: string;
+    failure?: RequestFailure;
+}
+
+const POLL_MS = 5000;
+const FIRST_FINDINGS = 20;
+const COUNTED_KINDS = ['route', 'service', 'module', 'domain'];
+const LEVELS = { error: 'bad', warning: 'poor', info: 'unknown' };
+
+/** Returns the text and the address of the page that explains a finding. */
+function subjectOf(f: Finding): [string, string] {
+    if (f.check === 'unmatched_requests') return ['Requests without a route', '#/failures/unmatched'];
+    if (f.check === 'tls_handshakes_failing') return ['TLS handshakes', '#/failures/unmatched'];
+    if (f.check.startsWith('certificate_')) return [`Certificate of ${f.kind} ${f.name ?? ''}`, '#/certificates'];
+    if (f.kind === 'cluster') return [(f.node ?? f.name) ? `Node ${f.node ?? f.name}` : 'Cluster', '#/cluster'];
+    if (kindOf(f.kind) && f.name) return [`${f.kind[0].toUpperCase()}${f.kind.slice(1)} ${f.name}`, linkTo(f.kind, f.namespace ?? '', f.name)];
+    return ['Server', '#/stats'];
+}
+
+function Item({ f }: { f: Finding }): JSX.Element {
+    const [subject, link] = subjectOf(f);
+    return (
+        <li>
+            <span class={`dot ${LEVELS[f.severity]}`} role="img" aria-label={f.severity} />
+            <div>
+                <p class="what"><a href={link}>{subject}</a> <span class="faint">{[f.namespace !== 'default' && f.namespace, f.kind !== 'cluster' && f.node && `node ${f.node}`].filter(Boolean).join(', ')}</span></p>
+                <p>{f.message}</p>
+                {f.hint && <p class="details">{f.hint}</p>}
+            </div>
+            {f.failure && <StatusCode status={f.failure.status} />}
+        </li>
+    );
+}
+
+function Findings({ label, data, count = 0, none }: { label: string; data: Finding[]; count?: number; none: string }): JSX.Element {
+    const [showAll, setShowAll] = useState(false);
+    const shown = showAll ? data : data.slice(0, FIRST_FINDINGS);
+    if (data.length === 0) return <p class="card name"><span class="dot good" />{none}</p>;
+    return (
+        <>
+            <ul class="items" aria-label={label}>{shown.map(f => <Item f={f} />)}</ul>
+            {shown.length < data.length ? <p><button type="button" onClick={() => setShowAll(true)}>Show {data.length - shown.length} more</button></p>
+                : count > data.length && <p class="about">{count - data.length} more are not listed.</p>}
+        </>
+    );
+}
+
+/** The checks of `dgate-cli doctor` that "Needs attention" lacks. */
+function ConfigurationCheck({ query, known }: { query: string; known: Finding[] }): JSX.Element {
+    const [result, setResult] = useState<ApiResponse<Finding[]>>();
+    const [error, setError] = useState<unknown>();
+    const run = (): Promise<void> => get<Finding[]>(`doctor?${query}`).then(r => { setResult(r); setError(undefined); }, setError);
+    const keyOf = (f: Finding): string => [f.check, f.kind, f.namespace, f.name].join('\n');
+    const shown = new Set(known.map(keyOf));
+    const others = result?.data.filter(f => !shown.has(keyOf(f)));
+    return (
+        <section>
+            <div class="sub"><h2>Likely mistakes</h2><button type="button" onClick={run}>Check the configuration</button></div>
+            {error !== undefined && <ErrorBox error={error} />}
+            {others ? <Findings label="Likely mistakes" data={others} count={(result!.count ?? 0) - result!.data.length + others.length} none="No mistakes found." />
+                : <p class="about">Finds shadowed routes and domains, open routes beside guarded ones, and unused services.</p>}
+        </section>
+    );
+}
+
+function ResourceCount({ kind, query }: { kind: string; query: string }): JSX.Element {
+    const { count } = usePolled<unknown>(`${kind}?${query}&limit=1`, { isFinal: () => true });
+    return <div><dt>{kindOf(kind)!.plural}</dt><dd>{count === undefined ? '–' : <a href={`#/${kind}`}>{count.toLocaleString('en')}</a>}</dd></div>;
+}
+
+function ClusterSummary(): JSX.Element {
+    useEffect(() => poll(refreshCluster, POLL_MS), []);
+    const members = cluster.value?.members ?? [];
+    const up = members.filter(n => n.alive).length;
+    return <div class={up < members.length || !cluster.value?.can_write ? 'bad' : ''}><dt>Nodes up</dt><dd><a href="#/cluster">{up} of {members.length}</a></dd></div>;
+}
+
+export function OverviewPage(): JSX.Element {
+    const query = queryOf({ namespace: selectedNamespace.value });
+    const attention = usePolled<Finding[]>(`attention?${query}`, { pause: POLL_MS });
+    const stats = usePolled<Stats & { minutes?: Minute[] }>(hasRole('viewer') ? 'stats/server?minutes=60' : undefined, { pause: POLL_MS }).data;
+    return (
+        <>
+            <header><h1>Overview</h1>{canWriteAnywhere() && <a class="button main" href="#/route/new">New route</a>}</header>
+            <div class="screen columns">
+                <div>
+                    <section>
+                        <h2>Needs attention {attention.count ? <span class="tag">{attention.count}</span> : null}</h2>
+                        {attention.error !== undefined && <ErrorBox error={attention.error} />}
+                        <Warnings of={attention.warnings} />
+                        {attention.data ? <Findings label="Needs attention" data={attention.data} count={attention.count} none="Nothing needs attention." /> : attention.error === undefined && <p class="faint">Loading …</p>}
+                    </section>
+                    <ConfigurationCheck key={query} query={query} known={attention.data ?? []} />
+                </div>
+                <div>
+                    <section>
+                        <h2>Resources</h2>
+                        <dl class="facts">{COUNTED_KINDS.map(kind => <ResourceCount kind={kind} query={query} />)}{cluster.value && <ClusterSummary />}</dl>
+                    </section>
+                    {stats && (
+                        <section>
+                            <h2>Traffic{selectedNamespace.value !== '*' && ' of all namespaces'}</h2>
+                            <StatsSummary n={stats} />
+                            {stats.minutes && <HourGraphs minutes={stats.minutes} />}
+                        </section>
+                    )}
+                </div>
+            </div>
+        </>
+    );
+}

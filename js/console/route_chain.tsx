@@ -1,0 +1,80 @@
+// Route chain: the stations of a request, from the listener to the endpoints.
+import type { ComponentChildren, JSX } from 'preact';
+import type { Fields } from './api.js';
+import { Endpoints } from './endpoints.js';
+import type { Upstream } from './faults.js';
+import { nameOf, namespaceOf } from './kinds.js';
+import { linkTo } from './list_page.js';
+import { RATE_LIMIT, rateSummaryOf, summaryOf, titleOf } from './policies.js';
+import type { RequestFailure } from './route_status.js';
+
+interface Step { type: 'policy' | 'limits' | 'module'; name: string; inherited?: boolean; config?: Fields; missing?: boolean; disabled?: boolean }
+interface Backend { service?: string; namespace?: string; status?: number; weight?: number; via?: string; missing?: boolean; endpoints?: Upstream[] }
+
+export interface Chain {
+    listeners: { name?: string; protocol: string; port: number; mtls?: boolean; missing?: boolean }[];
+    domains: { name: string; patterns: string[]; mtls?: boolean }[];
+    steps: Step[];
+    disabledPolicies: string[];
+    backends: Backend[];
+}
+
+interface StationProps { kind: string; title: ComponentChildren; tags?: (string | false | undefined)[]; problem?: string | false; children?: ComponentChildren }
+
+function Station({ kind, title, tags = [], problem, children }: StationProps): JSX.Element {
+    return (
+        <li class={problem ? 'failing' : ''}>
+            <span class="kind">{kind}</span>
+            <div>
+                <p class="what">{title} {tags.filter(Boolean).map(t => <><span class="tag">{t}</span> </>)}{problem && <span class="tag bad">{problem}</span>}</p>
+                {children}
+            </div>
+        </li>
+    );
+}
+
+const listOf = (v: unknown): string => (Array.isArray(v) ? v.join(', ') : '');
+
+/** failure: the one that explains the route's current health. Its station is marked. */
+export function RouteChain({ route, chain, failure }: { route: Fields; chain: Chain; failure?: RequestFailure }): JSX.Element {
+    const namespace = namespaceOf(route);
+    const mark = failure && (failure.status ? `${failure.status} from here` : 'fails here');
+    const step = (s: Step): JSX.Element => {
+        const problem = s.missing ? 'missing' : s.disabled ? 'disabled' : failure?.source === s.type && (s.type === 'limits' || failure.name === s.name) && mark;
+        if (s.type === 'module') return <Station kind="Module" title={<a href={linkTo('module', namespace, s.name)}>{s.name}</a>} problem={problem} />;
+        const isLimit = s.type === 'limits';
+        const page = s.inherited ? linkTo('namespace', '', namespace) : `${linkTo('route', namespace, nameOf(route))}/policies`;
+        return (
+            <Station kind="Policy" title={<a href={page}>{titleOf(isLimit ? RATE_LIMIT : s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem}>
+                <p class="details">{isLimit ? rateSummaryOf(s.config ?? {}) : summaryOf(s.config)}</p>
+            </Station>
+        );
+    };
+    const backend = (b: Backend): JSX.Element => {
+        if (b.service === undefined) return <Station kind="Backend" title={`Status ${b.status}`} tags={[b.weight !== undefined && `weight ${b.weight}`]} />;
+        const home = b.namespace ?? namespace;
+        const isOnly = chain.backends.length === 1;
+        const isFailing = failure?.source === 'upstream' && (isOnly || b.endpoints?.some(u => u.url === failure.upstream));
+        const label = `${home === namespace ? '' : `${home}/`}${b.service}${b.weight === undefined || isOnly ? '' : ` (${b.weight})`}`;
+        return (
+            <Station kind="Service" title={<a href={linkTo('service', home, b.service)}>{label}</a>} tags={[b.via]} problem={b.missing ? 'missing' : isFailing && mark}>
+                {b.endpoints && <Endpoints urls={b.endpoints} />}
+            </Station>
+        );
+    };
+    return (
+        <>
+            <ol class="chain card" aria-label="Chain">
+                {chain.listeners.map(l => <Station kind="Listener" tags={[l.mtls && 'mTLS']} problem={l.missing && 'missing'}
+                    title={<>{l.name && <a href={linkTo('listener', '', l.name)}>{l.name}</a>} {!l.missing && `${l.protocol.toUpperCase()} on port ${l.port}`}</>} />)}
+                {chain.domains.map(d => <Station kind="Domain" title={<a href={linkTo('domain', namespace, d.name)}>{d.name}</a>} tags={[d.mtls && 'mTLS']}><p class="details mono">{listOf(d.patterns)}</p></Station>)}
+                <Station kind="Match" title={<span class="mono">{listOf(route.methods).replace('*', 'any method')} {listOf(route.paths)}</span>} tags={[route.stripPath === true && 'strips the path']}>
+                    {(route.hosts || route.when) && <p class="details">{summaryOf({ ...(route.hosts ? { hosts: route.hosts } : {}), ...(route.when as Fields) })}</p>}
+                </Station>
+                {chain.steps.map(step)}
+                {chain.backends.map(backend)}
+            </ol>
+            {chain.disabledPolicies.length > 0 && <p class="about">This route disables the namespace's policies: {chain.disabledPolicies.map(titleOf).join(', ')}.</p>}
+        </>
+    );
+}

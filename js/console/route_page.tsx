@@ -1,0 +1,113 @@
+// Route page: an overview with health, failures and the chain; policies, settings and traces in tabs.
+import type { JSX } from 'preact';
+import { useEffect, useMemo } from 'preact/hooks';
+import { Address, FaultBanner, Traffic } from './activity.js';
+import { encodePath, hasRole, type Fields } from './api.js';
+import { ErrorBox, notify, Tabs } from './components.js';
+import { FailureList } from './failures.js';
+import { faultOf, pollFaults } from './faults.js';
+import { AccessTag, HealthDot, Warnings } from './indicators.js';
+import { kindOf } from './kinds.js';
+import { reload } from './lists.js';
+import { RATE_FIELDS } from './policies.js';
+import { PolicyCards } from './policy_cards.js';
+import { ConflictNotice, DeleteButton, problemsOf, ResourceFields, suggesterFor, useFirstProblem, useResource } from './resource_page.js';
+import { RouteChain, type Chain } from './route_chain.js';
+import type { RequestFailure, RouteStatus } from './route_status.js';
+import { TracePanel } from './trace_page.js';
+import { queryOf, usePolled, type Polled } from './use_api.js';
+
+type Status = RouteStatus & { chain: Chain };
+
+function RecentResponses({ status: { recent, node } }: { status: RouteStatus }): JSX.Element | null {
+    if (recent === undefined) return null;
+    const parts = [[recent.ok, 'succeeded'], [recent.clientErrors, 'with 4xx'], [recent.serverErrors, 'with 5xx']].filter(([n]) => n);
+    return <p>Recent responses{node && ` on node ${node}`}: {parts.map(p => p.join(' ')).join(', ')}.</p>;
+}
+
+function Overview({ route, status }: { route: Fields; status: Polled<Status> }): JSX.Element {
+    const failures = usePolled<RequestFailure[]>(`failures?${queryOf({ namespace: String(route.namespace), route: String(route.name) })}`);
+    const error = status.error ?? failures.error;
+    return (
+        <div class="screen">
+            {error !== undefined && <ErrorBox error={error} />}
+            <Warnings of={status.warnings} />
+            <div class="intro">
+                <FaultBanner kind="route" value={route} status={status.data} />
+                {route.summary && <p>{String(route.summary)}</p>}
+                <Address value={route} />
+                {status.data && <RecentResponses status={status.data} />}
+            </div>
+            <div class="columns">
+                <div>
+                    {failures.data && failures.data.length > 0 && <section><h2>Recent failures</h2><FailureList failures={failures.data} /></section>}
+                    {status.data && <section><h2>Chain</h2><RouteChain route={route} chain={status.data.chain} failure={status.data.failure} /></section>}
+                    {failures.data?.length === 0 && <p class="about">No failures are recorded.</p>}
+                </div>
+                <div><Traffic kind="route" value={route} heading /></div>
+            </div>
+        </div>
+    );
+}
+
+function Editor({ r, tab, readonly }: { r: ReturnType<typeof useResource>; tab: string; readonly: boolean }): JSX.Element {
+    const form = useFirstProblem(r.failure);
+    const namespace = String(r.value!.namespace);
+    const suggest = useMemo(() => suggesterFor(namespace), [namespace]);
+    const isShown = (path: string): boolean => {
+        const [field] = path.split(/[.[]/);
+        return r.schema?.properties?.[field] !== undefined && (field === 'policies' || RATE_FIELDS.includes(field)) === (tab === 'policies');
+    };
+    const submit = async (event: Event): Promise<void> => {
+        event.preventDefault();
+        const saved = await r.save();
+        if (saved) notify('Saved and applied', saved.warnings);
+    };
+    return (
+        <div class="page">
+            <form ref={form} onSubmit={submit} noValidate aria-label={tab}>
+                {r.failure && <ErrorBox error={r.failure.error} shown={isShown} />}
+                <ConflictNotice failure={r.failure} onReload={r.read} />
+                {r.schema && (tab === 'settings' ? <ResourceFields kind={kindOf('route')!} r={r} readonly={readonly} />
+                    : <PolicyCards key={r.loads} schema={r.schema} value={r.value!} set={r.setValue} problems={problemsOf(r.failure)} namespace={namespace} suggest={suggest} readonly={readonly} />)}
+                {!readonly && (
+                    <div class="buttons">
+                        <button class="main" disabled={r.busy || !r.changed}>Save</button>
+                        {r.changed && <button type="button" onClick={r.read}>Discard changes</button>}
+                    </div>
+                )}
+            </form>
+        </div>
+    );
+}
+
+/** parts: namespace, name, tab and a trace's ID. */
+export function RoutePage({ parts: [namespace, name, tab = '', trace] }: { parts: string[] }): JSX.Element {
+    const kind = kindOf('route')!;
+    const r = useResource(kind, [namespace, name], {});
+    const base = `#/route/${encodePath(namespace, name)}`;
+    const status = usePolled<Status>(r.stored && `route-status/${encodePath(namespace, name)}`, { version: r.etag });
+    const readonly = !hasRole('editor', namespace);
+    useEffect(pollFaults, []);
+    useEffect(() => reload('namespace'), []); // its policies are inherited
+    const content = (route: Fields): JSX.Element => {
+        if (tab === 'policies' || tab === 'settings') return <Editor key={tab} r={r} tab={tab} readonly={readonly} />;
+        if (tab === 'trace') return <TracePanel base={`${base}/trace`} id={trace} namespace={namespace} route={name} />;
+        return <>{r.failure && <div class="intro screen"><ErrorBox error={r.failure.error} /></div>}<Overview route={route} status={status} /></>;
+    };
+    return (
+        <>
+            <header>
+                <div class="title">
+                    <h1><a class="up" href="#/route">Routes</a> {name}</h1>
+                    {r.stored && status.data && <HealthDot fault={faultOf('route', r.stored, status.data)} isHealthy={status.data.health === 'healthy'} />}
+                    <AccessTag status={status.data} />
+                    {r.changed && <span class="tag poor">edits not applied</span>}
+                </div>
+                {!readonly && r.stored && <DeleteButton kind={kind} r={r} />}
+            </header>
+            <Tabs base={base} here={tab} tabs={[['', 'Overview'], ['policies', 'Policies'], ['settings', 'Settings'], ...(hasRole('editor', namespace) ? [['trace', 'Trace']] : [])]} />
+            {r.stored && r.value ? content(r.stored) : <div class="page">{r.failure && <ErrorBox error={r.failure.error} />}</div>}
+        </>
+    );
+}

@@ -1,0 +1,41 @@
+// Hook that keeps one admin API response up to date.
+import { useEffect, useState } from 'preact/hooks';
+import { get, type ApiResponse } from './api.js';
+import { poll } from './lists.js';
+
+export interface Polled<T> extends Partial<ApiResponse<T>> { error?: unknown }
+
+interface Options<T> {
+    pause?: number;
+    /** Ends the polling once the data cannot change any more. */
+    isFinal?: (data: T) => boolean;
+    /** A change requests the data again at once. */
+    version?: unknown;
+}
+
+/** Polls a path, or nothing without one. After an error, the last data stays. */
+export function usePolled<T>(path: string | undefined, { pause, isFinal, version }: Options<T> = {}): Polled<T> {
+    const [state, setState] = useState<Polled<T> & { path?: string }>({});
+    useEffect(() => {
+        if (path === undefined) return undefined;
+        let isCurrent = true;
+        const stop = poll(async () => {
+            try {
+                const response = await get<T>(path);
+                if (isCurrent) setState({ ...response, path });
+                if (isFinal?.(response.data)) stop();
+            } catch (error) {
+                if (isCurrent) setState(old => ({ ...(old.path === path ? old : {}), error, path }));
+            }
+        }, pause);
+        return () => {
+            isCurrent = false;
+            stop();
+        };
+    }, [path, version]);
+    return state.path === path ? state : {};
+}
+
+/** Builds a query string from the parameters that have a value. */
+export const queryOf = (parameters: Record<string, string | undefined>): string =>
+    Object.entries(parameters).filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(value!)}`).join('&');
