@@ -176,8 +176,8 @@ static enum table_role role_of(const char *name)
     static const char *const names[] = {"name", "id", "namespace", "collection", "node", NULL};
     static const char *const texts[] = {"paths",   "patterns", "urls",   "url", "reason",
                                         "problem", "error",    "detail", NULL};
-    static const char *const major[] = {"methods", "service", "port",   "protocol",
-                                        "roles",   "state",   "status", NULL};
+    static const char *const major[] = {"methods", "service", "port",   "protocol", "roles",
+                                        "state",   "tags",    "status", NULL};
     static const char *const minor[] = {
         "policies", "summary", "description",   "parameters", "moduleOptions", "cert", "clientCa",
         "tlsCa",    "tlsCert", "optionsSchema", NULL};

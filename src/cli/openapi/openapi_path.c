@@ -54,19 +54,30 @@ static bool add_parameters(struct openapi_path *p, struct buf *pattern, struct s
     return add_parameter(p, pattern, name);
 }
 
+/* Consumes one character, or a run of "*". Where patterns give it a meaning, an expression matches
+ * it. Two captures cannot be adjacent, so a neighbouring parameter takes the "*" instead. */
+static bool add_literal(struct buf *pattern, struct str *rest)
+{
+    const char c = rest->p[0];
+    size_t n = 1;
+    while (c == '*' && n < rest->len && rest->p[n] == '*')
+        n++;
+    *rest = str_skip(*rest, n);
+    const bool precedes_name =
+        rest->len > 0 && (isalnum((unsigned char)rest->p[0]) || rest->p[0] == '_');
+    if (c == '*' && (str_ends(buf_str(pattern), STR("}")) || str_starts(*rest, STR("{"))))
+        return true;
+    if (c == '*' || (c == ':' && precedes_name && str_ends(buf_str(pattern), STR("/"))))
+        return buf_addf(pattern, "{literal.%zu:\\%c{%zu}}", pattern->len, c, n);
+    return c == '{' || c == '}' ? buf_addf(pattern, "%%%02X", c) : buf_addf(pattern, "%c", c);
+}
+
 static bool write_pattern(struct openapi_path *p, struct str rest, struct buf *pattern)
 {
     bool ok = true;
     while (ok && rest.len > 0) {
-        const char c = rest.p[0];
-        if (c == '{' && str_contains(rest, STR("}"))) {
-            ok = add_parameters(p, pattern, &rest);
-            continue;
-        }
-        const bool is_syntax =
-            c == '*' || c == '{' || c == '}' || (c == ':' && str_ends(buf_str(pattern), STR("/")));
-        ok = is_syntax ? buf_addf(pattern, "%%%02X", c) : buf_add(pattern, str_slice(rest, 0, 1));
-        rest = str_skip(rest, 1);
+        ok = rest.p[0] == '{' && str_contains(rest, STR("}")) ? add_parameters(p, pattern, &rest)
+                                                              : add_literal(pattern, &rest);
     }
     return ok;
 }

@@ -17,6 +17,7 @@ const TRANSCRIPTS = [
     { page: 'docs/guides/modules/versions.md' },
     { page: 'docs/guides/migration/from-kong.md' },
     { page: 'docs/guides/migration/from-nginx.md' },
+    { page: 'docs/guides/migration/from-openapi.md' },
 ];
 
 const blocksOf = (page, kind) =>
