@@ -95,7 +95,7 @@ interface Endpoint {
     eventBytes: number; // about what an event has besides its text
 }
 
-const CHAT: Endpoint = { path: "/chat/completions", watch: { member: "usage", only: ["usage", "choices"] }, eventBytes: 280 };
+const CHAT: Endpoint = { path: "/chat/completions", watch: { member: "usage", only: ["usage"] }, eventBytes: 280 };
 const RESPONSES: Endpoint = { path: "/responses", watch: { member: ["usage", "response"], only: ["usage", "response", "id"] }, eventBytes: 240 };
 const EMBEDDINGS: Endpoint = { path: "/embeddings", watch: { member: "usage", only: ["usage"] }, eventBytes: Infinity };
 const MESSAGES: Endpoint = { path: "/messages", watch: { member: ["usage", "message"], only: ["usage", "message"] }, eventBytes: 120 };
@@ -487,7 +487,8 @@ export function responseModifier(ctx: Context): void {
     const status = (call.status = upstream.statusCode);
     if (status < 200) throw new Error("the provider switched protocols: its usage cannot be counted");
     if (status < 300) {
-        upstream.watchEvents({ ...call.endpoint.watch, onEvent: (event: UsageEvent) => onEvent(ctx, call, event) });
+        const { member, only } = call.endpoint.watch;
+        upstream.watchEvents({ member, only: call.hidesUsage ? ["usage", "choices"] : only, onEvent: (event: UsageEvent) => onEvent(ctx, call, event) });
     } else if (status === 429 || status >= 500) {
         pause(call.target, upstream.headers);
         fallBack(ctx, call, String(status));

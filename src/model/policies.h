@@ -30,8 +30,8 @@ struct policies_field {
     const char *alias; /* standard name for the last part of path, accepted on input; or NULL */
     enum policies_type type;
     bool required;
-    int64_t min;                  /* INT; DURATION in ns */
-    int64_t max;                  /* the same; for strings, in bytes; a SECTION may be a list of so many */
+    int64_t min; /* INT; DURATION in ns */
+    int64_t max; /* the same; for strings, in bytes; a SECTION may be a list of so many */
     policies_check_fn check;      /* validates each string; may be NULL */
     policies_check_fn check_name; /* validates each key of a MAP */
     /* STRING: rejects a new value. Older releases accepted what it rejects, so a value that is

@@ -159,7 +159,8 @@ static json_t *read_number(struct reading *r, const struct policies_field *f, co
         report(r, at, "must be %lld to %lld", (long long)f->min, (long long)f->max);
     else if (!islessgreater(n, (double)(int64_t)n))
         return json_integer((int64_t)n);
-    else if (fabs(n) > 1e9 || islessgreater(n, (double)(int64_t)(n * 1e6 + (n < 0 ? -0.5 : 0.5)) / 1e6))
+    else if (fabs(n) > 1e9 ||
+             islessgreater(n, (double)(int64_t)(n * 1e6 + (n < 0 ? -0.5 : 0.5)) / 1e6))
         report(r, at, "must have at most six decimals");
     else
         return json_real(n);

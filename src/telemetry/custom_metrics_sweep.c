@@ -23,19 +23,29 @@ struct sweep {
     bool is_changed; /* a module has changed since the last pass began */
 };
 
-static void check(const struct sweep *s, struct store_read *read,
-                  const struct node_metrics_series *series)
+/* Returns 0 if the resource does not exist. */
+static uint64_t revision_of(struct store_read *read, struct model_ref ref)
 {
-    const struct model_ref ref = {
-        .kind = MODEL_MODULE, .ns = str_of(series->ns), .name = str_of(series->module)};
     struct buf key;
     struct str value = {0};
     buf_init(&key, STORE_KEY_MAX);
     const bool exists =
         model_key(&key, &ref) && store_get(read, STORE_RESOURCES, buf_str(&key), &value);
-    node_metrics_expire(s->table, series->id, exists ? store_value_revision(value) : 0,
-                        now_wall_ms());
     buf_finish(&key);
+    return exists ? store_value_revision(value) : 0;
+}
+
+/* A shipped module is not in the store. Its series last as long as the namespace. */
+static void check(const struct sweep *s, struct store_read *read,
+                  const struct node_metrics_series *series)
+{
+    const struct str ns = str_of(series->ns);
+    const struct str name = str_of(series->module);
+    uint64_t revision =
+        revision_of(read, (struct model_ref){.kind = MODEL_MODULE, .ns = ns, .name = name});
+    if (revision == 0 && str_starts(name, STR("policies.")))
+        revision = revision_of(read, (struct model_ref){.kind = MODEL_NAMESPACE, .name = ns});
+    node_metrics_expire(s->table, series->id, revision, now_wall_ms());
 }
 
 static void on_timer(struct timeout *t)

@@ -216,11 +216,11 @@ static void describe(const void *config, json_t *section, const struct http_head
 {
     const struct auth_config *a = config;
     (void)request;
-    (void)json_object_set_new(description, "auth",
-                              json_pack("{s:b, s:o, s:o}", "optional", a->is_optional, "groups",
-                                        policies_fields_list(section, "auth.groups"), "scopes",
-                                        policies_fields_list(json_object_get(section, "jwt"),
-                                                             "auth.jwt.scopes")));
+    (void)json_object_set_new(
+        description, "auth",
+        json_pack("{s:b, s:o, s:o}", "optional", a->is_optional, "groups",
+                  policies_fields_list(section, "auth.groups"), "scopes",
+                  policies_fields_list(json_object_get(section, "jwt"), "auth.jwt.scopes")));
 }
 
 const struct policy_type auth_policy = {

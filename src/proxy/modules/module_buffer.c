@@ -2,7 +2,10 @@
 
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/module_call.h"
 #include "proxy/proxy_error.h"
+
+enum { RESERVE_MAX = 512 * 1024 };
 
 /* Fails with 413 for a request body, or 502 for a response body. Only the latter calls
  * errorHandler. */
@@ -50,6 +53,8 @@ enum proxy_action module_buffer_request(struct proxy_request *r)
         u->may_send = true;
         if (u->buffer.max < max + PROXY_WINDOW)
             u->buffer.max = max + PROXY_WINDOW;
+        if (length > 0 && length <= RESERVE_MAX) /* growing would copy the body once more */
+            (void)!buf_reserve(&u->buffer, (size_t)length);
         restart_body_timer(r);
     }
     /* Grant one byte more than the limit, to detect an oversized body. */
@@ -65,6 +70,21 @@ void module_buffer_request_data(struct proxy_request *r, struct str data)
         u->over_limit = true;
     else
         restart_body_timer(r);
+}
+
+void module_buffer_release_request(struct proxy_request *r)
+{
+    struct proxy_upload *u = &r->upload;
+    struct proxy_modules *m = r->modules;
+    if (!u->buffered || !u->end_sent)
+        return;
+    buf_finish(&u->buffer);
+    buf_finish(&m->sent_bodies[SCRIPT_REQUEST_BODY]);
+    buf_finish(&m->x.request_body.written);
+    m->x.request_body = (struct script_body){0};
+    u->replacement = (struct str){0};
+    u->replayable = false;
+    u->sent = 0;
 }
 
 bool module_buffer_wants_response(const struct proxy_request *r)

@@ -20,4 +20,8 @@ enum proxy_action module_buffer_response(struct proxy_request *r);
 void module_buffer_request_data(struct proxy_request *r, struct str data);
 void module_buffer_response_data(struct proxy_request *r, struct str data);
 
+/* Frees a buffered request body that was sent, before a response that may last long. Modules cannot
+ * read it afterwards. */
+void module_buffer_release_request(struct proxy_request *r);
+
 #endif

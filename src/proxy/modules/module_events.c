@@ -15,6 +15,7 @@
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/modules/module_bodies.h"
+#include "proxy/modules/module_buffer.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/proxy_error.h"
@@ -110,6 +111,7 @@ bool module_events_begin(struct proxy_request *r)
     w->is_in_memory = response->from_memory;
     response->from_memory = false;
     r->flow.is_watched = true;
+    module_buffer_release_request(r);
     module_events_data(r, body);
     return true;
 }

@@ -82,7 +82,11 @@ export async function runLlmLoad(rig, seed, count) {
         agent.destroy();
     }
     const calls = (model, ...labels) => rig.metric('calls_total', 'target="a/m"', `model="${model}"`, ...labels);
-    await until('all calls are booked', async () => (await calls('stays')) + (await calls('leaves')) >= count);
+    await until('all calls are booked', async () => {
+        const [stays, leaves] = [await calls('stays'), await calls('leaves')];
+        assert.ok(stays + leaves >= count, `${JSON.stringify({ stays, leaves })} of ${JSON.stringify(totals)}`);
+        return true;
+    });
     assert.deepEqual([await calls('stays'), await calls('stays', 'reported'), await calls('leaves')], [totals.stays, totals.stays, totals.leaves]);
     assert.equal(await calls('leaves', 'usage="none"'), 0);
     await callers.stays.booked(totals.tokens);

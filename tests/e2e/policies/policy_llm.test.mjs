@@ -313,6 +313,15 @@ test('a changed copy of the shipped module works as an ordinary module', async (
     end();
     await caller.booked(TOKENS);
     assert.deepEqual(errorOf(await rig.gateway.proxy('/copy/v1/embeddings')), [401, 'credential_required']);
+
+    // The series of a deleted module are freed, but not those of a shipped one.
+    const calls = (module) => rig.metric('calls_total', `module="${module}"`);
+    assert.equal(await calls('my-llm'), 1);
+    await begin();
+    await caller.post(CHAT, { model: 'one' });
+    for (const path of ['route/copy', 'module/my-llm']) await rig.gateway.admin('DELETE', `/api/v1/${path}`);
+    await until('the series are freed', async () => (await calls('my-llm')) === 0);
+    assert.ok((await calls('policies.llm')) > 0);
 });
 
 test("the policy runs after the route's modules, and follows its namespace", async () => {
