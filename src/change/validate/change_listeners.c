@@ -67,7 +67,7 @@ static struct entry *find(struct check *c, struct str name)
 
 /* --- listeners --- */
 
-/* What was stored must restore and apply again under a narrower configuration. */
+/* A stored listener must restore and apply again under a narrower configuration. */
 static void check_port(struct check *c, const struct change_part *part)
 {
     const int64_t port = part->resource->listener.port;

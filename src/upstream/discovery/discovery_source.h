@@ -12,7 +12,7 @@
 struct loop;
 struct resolver;
 
-/* What control lends to sources. It outlives them. */
+/* The environment of sources. It outlives them. */
 struct discovery_source_env {
     struct loop *loop;
     struct resolver *resolver;
