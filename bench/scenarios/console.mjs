@@ -14,6 +14,15 @@ const SCREENS = [
 
 export async function run({ dir, upstream }) {
     const { gateway, stop } = await startGateway(join(dir, 'dgate-console'), upstream, 'dgate', { routes: 5000 });
+    for (const path of ['route-status', 'attention', 'doctor']) {
+        const durations = [];
+        for (let i = 0; i < RUNS; i++) {
+            const began = performance.now();
+            await gateway.admin('GET', `/api/v1/${path}`);
+            durations.push(performance.now() - began);
+        }
+        addValue('console', `GET /api/v1/${path} with 5,000 routes`, median(durations), 'ms', { target: path === 'doctor' ? 1000 : 200 });
+    }
     const browser = await driveChromium();
     for (const [path, selector, what] of SCREENS) {
         const times = [];

@@ -105,10 +105,10 @@ enum admin_metrics_routes {
 };
 
 struct admin_options {
-    struct loop *loop;                     /* borrowed */
-    struct store *store;                   /* borrowed */
-    struct change_sink *changes;           /* borrowed */
-    struct engine *engine;                 /* borrowed, for quota/quota_store.h */
+    struct loop *loop;           /* borrowed */
+    struct store *store;         /* borrowed */
+    struct change_sink *changes; /* borrowed */
+    struct engine *engine;       /* borrowed, for quota/quota_store.h */
     int64_t usage_days;
     struct admin_auth_config_options auth; /* copied */
     /* Serve only /healthz, /readyz and, if metrics is set, /metrics. Needs no store. */

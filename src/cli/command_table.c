@@ -22,13 +22,16 @@
 #include "cli/dev/schema_command.h"
 #include "cli/kong/import_command.h"
 #include "cli/ops/cluster_command.h"
+#include "cli/ops/doctor_command.h"
 #include "cli/ops/encryption_command.h"
 #include "cli/ops/events_command.h"
+#include "cli/ops/failures_command.h"
 #include "cli/ops/health_command.h"
 #include "cli/ops/logs_command.h"
 #include "cli/ops/stats_command.h"
 #include "cli/ops/status_command.h"
 #include "cli/ops/top_command.h"
+#include "cli/ops/trace_command.h"
 #include "cli/ops/usage_command.h"
 #include "cli/ops/version_command.h"
 
@@ -44,6 +47,9 @@ const struct command *const command_table[] = {&apply_command,
                                                &restore_command,
                                                &dev_command,
                                                &logs_command,
+                                               &failures_command,
+                                               &trace_command,
+                                               &doctor_command,
                                                &events_command,
                                                &stats_command,
                                                &top_command,

@@ -15,7 +15,9 @@
 #include "cli/kind_usage.h"
 #include "cli/kubectl_words.h"
 #include "cli/ops/events_command.h"
+#include "cli/ops/failures_command.h"
 #include "cli/ops/logs_command.h"
+#include "cli/ops/trace_command.h"
 #include "cli/resource/action_table.h"
 #include "cli/term/field_text.h"
 #include "cli/term/kind_names.h"
@@ -328,6 +330,8 @@ static void complete(struct completion *c, const char *before)
         offer_operands(c);
     } else if (c->usage == context_command.usage) {
         offer_context_words(c);
+    } else if (c->usage == trace_command.usage || c->usage == failures_command.usage) {
+        offer_names(c, MODEL_ROUTE);
     } else if (c->usage == logs_command.usage) {
         offer_names(c, MODEL_MODULE);
     } else if (c->usage == events_command.usage) {

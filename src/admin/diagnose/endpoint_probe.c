@@ -5,6 +5,7 @@
 
 #include "admin/admin_lookup.h"
 #include "admin/admin_response.h"
+#include "admin/admin_share.h"
 #include "admin/diagnose/node_gather.h"
 #include "base/container.h"
 #include "base/mem.h"
@@ -17,7 +18,8 @@
 #include "upstream/upstream_url.h"
 
 enum {
-    PROBES_MAX = 2, /* requests at once */
+    PROBES_MAX = 8, /* requests at once */
+    PROBES_PER_ACCOUNT = 2,
     TARGETS_MAX = 1000,
     CONNECTING_MAX = 64,
     CONNECT_MS = 3000,
@@ -175,12 +177,17 @@ static void on_timeout(struct timeout *t)
     json_decref(results);
 }
 
+static size_t probes_of(const struct admin_request *rq)
+{
+    return rq->probe != NULL ? 1 : 0;
+}
+
 void endpoint_probe_start(struct admin_request *rq, endpoint_probe_fn done)
 {
     struct admin *a = rq->admin;
-    if (a->probes >= PROBES_MAX || a->options.client == NULL) {
-        admin_response_error(rq, ADMIN_CODE_BUSY, "%d connection tests are running: try again",
-                             PROBES_MAX);
+    if (a->probes >= PROBES_MAX || admin_share_held(rq, probes_of) >= PROBES_PER_ACCOUNT ||
+        a->options.client == NULL) {
+        admin_response_error(rq, ADMIN_CODE_BUSY, "other connection tests are running: try again");
         return;
     }
     struct store_read *read = admin_request_snapshot(rq);

@@ -34,4 +34,9 @@ bool event_stream_has_ended(const struct event_stream *s, enum exit_status *stat
 enum exit_status event_stream_follow(struct client *c, const char *path, event_stream_fn on_event,
                                      void *user);
 
+/* The same, and calls on_tick once a second while the stream is connected. */
+enum exit_status event_stream_follow_ticking(struct client *c, const char *path,
+                                             event_stream_fn on_event, void (*on_tick)(void *user),
+                                             void *user);
+
 #endif

@@ -17,8 +17,7 @@ static long long number_of(const json_t *object, const char *key)
     return json_integer_value(json_object_get(object, key));
 }
 
-/* Appends the local time, with the date unless it is today. */
-static bool add_time(struct buf *b, struct str text)
+bool log_text_add_time(struct buf *b, struct str text)
 {
     struct tm utc = {0};
     struct tm local = {0};
@@ -73,7 +72,7 @@ static bool add_request(struct buf *b, const json_t *line)
 static bool add_line(struct buf *b, const json_t *line, const char *source)
 {
     const struct str node = text_of(line, "node");
-    return add_time(b, text_of(line, "time")) &&
+    return log_text_add_time(b, text_of(line, "time")) &&
            (node.len == 0 || buf_addf(b, " [%.*s]", STR_ARG(node))) &&
            (source != NULL || buf_addf(b, " %-5.*s", STR_ARG(text_of(line, "level")))) &&
            add_location(b, line, source) && buf_add(b, STR(" ")) &&
@@ -100,7 +99,7 @@ static bool add_change(struct buf *b, const json_t *change)
     const json_t *items = json_object_get(change, "items");
     const struct str author = text_of(change, "author");
     const long long more = number_of(change, "more");
-    bool ok = add_time(b, text_of(change, "time")) &&
+    bool ok = log_text_add_time(b, text_of(change, "time")) &&
               buf_addf(b, " change %lld", number_of(change, "revision"));
     if (items == NULL)
         ok = ok && add_item(b, change);

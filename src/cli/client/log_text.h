@@ -16,6 +16,9 @@ bool log_text_add(struct buf *b, const json_t *line, const char *source)
 /* Appends "14:02:15 change 812 put route default/users by ada". */
 bool log_text_add_change(struct buf *b, const json_t *change) __attribute__((warn_unused_result));
 
+/* Appends an RFC 3339 time as local time, with the date unless it is today. */
+bool log_text_add_time(struct buf *b, struct str text) __attribute__((warn_unused_result));
+
 /* Returns the style for the line's log level. */
 enum terminal_style log_text_style(const json_t *line);
 

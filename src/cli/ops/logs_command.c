@@ -7,6 +7,7 @@
 #include "cli/client/api_call.h"
 #include "cli/client/event_stream.h"
 #include "cli/client/log_print.h"
+#include "cli/ops/log_failures.h"
 #include "cli/term/diag.h"
 #include "cli/term/terminal.h"
 #include "codec/url.h"
@@ -18,7 +19,7 @@ enum { PATH_MAX_BYTES = 65536, LIMIT_DEFAULT = 100, LIMIT_MAX = 1000 };
 
 static const struct usage_option OPTIONS[] = {
     [LEVEL] = {"--level", NULL, "LEVEL", "minimum level: debug, info, warn or error"},
-    [ROUTE] = {"--route", NULL, "NAME", "show only lines for this route"},
+    [ROUTE] = {"--route", NULL, "NAME", "show only lines for this route, and its last failures"},
     [REQUEST] = {"--request", NULL, "ID",
                  "show only lines for this request (the response's X-Request-Id)"},
     [SINCE] = {"--since", NULL, "TIME",
@@ -46,6 +47,14 @@ struct query {
     bool follows;
 };
 
+/* The source of the failures among the lines. */
+struct failures {
+    const struct global_options *globals;
+    struct client *client; /* NULL: the query has no failures */
+    struct log_failures_filter filter;
+    json_t *known; /* while following: the lines of the last request for them */
+};
+
 static bool add_parameter(struct buf *path, const char *name, const char *value)
 {
     return value == NULL || (buf_addf(path, "&%s=", name) && url_encode(path, str_of(value)));
@@ -67,13 +76,39 @@ static bool write_path(struct buf *path, const struct query *q, const char *ns,
 
 static void on_event(void *user, const char *name, json_t *data)
 {
-    const struct global_options *g = user;
+    const struct failures *f = user;
     if (strcmp(name, "log") == 0)
-        log_print_line(g->format, data);
+        log_print_line(f->globals->format, data);
     else if (strcmp(name, "dropped") == 0)
         log_print_dropped(data);
     else if (strcmp(name, "nodes") == 0)
         log_print_missing_nodes(data);
+}
+
+static bool is_known(const struct failures *f, const json_t *line)
+{
+    for (size_t i = 0; i < json_array_size(f->known); i++) {
+        if (json_equal(json_array_get(f->known, i), line))
+            return true;
+    }
+    return false;
+}
+
+/* Prints the failures that are new or were repeated. A module's exception is in its own log. */
+static void on_tick(void *user)
+{
+    struct failures *f = user;
+    json_t *lines = log_failures_fetch(f->client, &f->filter);
+    if (lines == NULL)
+        return;
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        const json_t *code = json_object_get(json_object_get(line, "failure"), "code");
+        if (!is_known(f, line) && !str_eq(str_of(json_string_value(code)), STR("module_failed")))
+            log_print_line(f->globals->format, line);
+    }
+    json_decref(f->known);
+    f->known = lines;
 }
 
 /* Reports modules that do not exist and have no recent logs. */
@@ -107,15 +142,27 @@ static enum exit_status check_modules(struct client *c, const char *ns, const st
     return status;
 }
 
-static enum exit_status show(struct global_options *g, struct client *c, const char *path)
+static void add_failures(const struct failures *f, json_t *lines, uint64_t limit)
+{
+    json_t *failures = log_failures_fetch(f->client, &f->filter);
+    log_failures_merge(lines, failures);
+    json_decref(failures);
+    while (json_array_size(lines) > limit)
+        (void)json_array_remove(lines, 0);
+}
+
+static enum exit_status show(const struct failures *f, struct client *c, const char *path,
+                             uint64_t limit)
 {
     struct client_response response = {0};
     size_t i = 0;
     const json_t *line = NULL;
     const struct client_request get = {.method = "GET", .path = path};
     enum exit_status status = api_call_send(c, &get, &response);
+    if (status == EXIT_STATUS_OK && f->client != NULL)
+        add_failures(f, json_object_get(response.json, "data"), limit);
     json_array_foreach(json_object_get(response.json, "data"), i, line)
-        log_print_line(g->format, line);
+        log_print_line(f->globals->format, line);
     if (status == EXIT_STATUS_OK)
         status = report_unknown_modules(response.json);
     if (status == EXIT_STATUS_OK && i == 0 && terminal_is_stdout())
@@ -139,11 +186,23 @@ static enum exit_status query_logs(struct global_options *g, const struct query 
         status = diag_usage("the request URL is too long");
     if (status == EXIT_STATUS_OK) {
         struct client *c = client_create(&t, g->verbose);
+        struct failures f = {.globals = g,
+                             .filter = {t.ns, q->filters[ROUTE], q->filters[REQUEST],
+                                        q->filters[SINCE], q->filters[NODES], q->filters[LEVEL],
+                                        q->filters[GREP]}};
+        if (a->operands.n == 0 && (f.filter.route != NULL || f.filter.request != NULL))
+            f.client = client_create(&t, g->verbose);
         if (q->follows && a->operands.n > 0)
             status = check_modules(c, t.ns, a);
-        if (status == EXIT_STATUS_OK)
-            status = q->follows ? event_stream_follow(c, buf_cstr(&path), on_event, g)
-                                : show(g, c, buf_cstr(&path));
+        if (status == EXIT_STATUS_OK && q->follows) {
+            status = event_stream_follow_ticking(c, buf_cstr(&path), on_event,
+                                                 f.client != NULL ? on_tick : NULL, &f);
+        } else if (status == EXIT_STATUS_OK) {
+            status = show(&f, c, buf_cstr(&path), q->limit);
+        }
+        json_decref(f.known);
+        if (f.client != NULL)
+            client_destroy(f.client);
         client_destroy(c);
     }
     buf_finish(&path);

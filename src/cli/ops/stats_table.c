@@ -9,7 +9,7 @@
 #include "cli/term/kind_names.h"
 #include "codec/json/json.h"
 
-enum { CELL_SIZE = 336, NAME_MAX_BYTES = 8192, COLUMNS = 12 };
+enum { CELL_SIZE = 336, NAME_MAX_BYTES = 8192, COLUMNS = 13 };
 enum { ROUND_FROM = 100, KIB = 1024 };
 
 const char *stats_table_kind(const char *word)
@@ -34,10 +34,11 @@ struct table *stats_table_create(uint64_t seconds)
         "KIND",     "NAME",    seconds > 0 ? "REQ/S" : "REQUESTS",
         "ERRORS",   "ACTIVE",  "MEAN",
         "P50",      "P99",     "P99.9",
-        "UPSTREAM", "MODULES", seconds > 0 ? "SENT/S" : "SENT"};
+        "UPSTREAM", "MODULES", seconds > 0 ? "SENT/S" : "SENT",
+        "4XX"};
     static const enum table_role roles[COLUMNS] = {
-        TABLE_NAME,  TABLE_NAME,  TABLE_MAJOR, TABLE_MAJOR,  TABLE_NORMAL, TABLE_MINOR,
-        TABLE_MAJOR, TABLE_MAJOR, TABLE_MINOR, TABLE_NORMAL, TABLE_MINOR,  TABLE_MINOR};
+        TABLE_NAME,  TABLE_NAME,  TABLE_MAJOR,  TABLE_MAJOR, TABLE_NORMAL, TABLE_MINOR, TABLE_MAJOR,
+        TABLE_MAJOR, TABLE_MINOR, TABLE_NORMAL, TABLE_MINOR, TABLE_MINOR,  TABLE_MAJOR};
     struct table *t = table_create(COLUMNS);
     for (size_t i = 0; i < COLUMNS; i++) {
         table_add(t, str_of(headings[i]));
@@ -121,6 +122,7 @@ void stats_table_add(struct table *t, const char *kind, const json_t *row, uint6
     add_time(t, number_of(row, "upstreamMs") / divisor);
     add_time(t, number_of(row, is_module ? "processorMs" : "modulesMs") / divisor);
     add_bytes(t, number_of(row, "sentBytes"), seconds);
+    add_count(t, number_of(json_object_get(row, "responses"), "4xx"), 0);
 }
 
 void stats_table_add_all(struct table *t, const char *kind, const json_t *list, uint64_t seconds)

@@ -9,6 +9,7 @@
 #include "cli/resource/endpoints_action.h"
 #include "cli/resource/explain_action.h"
 #include "cli/resource/get_action.h"
+#include "cli/resource/health_action.h"
 #include "cli/resource/list_action.h"
 #include "cli/resource/patch_action.h"
 #include "cli/resource/promote_action.h"
@@ -19,9 +20,9 @@
 #include "cli/resource/status_action.h"
 
 const struct action *const action_table[] = {
-    &create_action,  &delete_action,  &list_action,      &get_action, &patch_action,
-    &edit_action,    &promote_action, &purge_action,     &run_action, &schedule_action,
-    &explain_action, &status_action,  &endpoints_action, NULL};
+    &create_action,  &delete_action,  &list_action,      &get_action,    &patch_action,
+    &edit_action,    &promote_action, &purge_action,     &run_action,    &schedule_action,
+    &explain_action, &status_action,  &endpoints_action, &health_action, NULL};
 
 const struct action *action_table_find(const char *name)
 {

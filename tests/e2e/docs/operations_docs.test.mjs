@@ -12,6 +12,7 @@ import { follow } from '../lib/transcript.mjs';
 
 const TRANSCRIPTS = [
     { page: 'docs/guides/operations/backup.md', section: 'Through the admin API' },
+    { page: 'docs/guides/operations/debugging-requests.md' },
     { page: 'docs/guides/operations/monitoring.md' },
     { page: 'docs/guides/operations/troubleshooting.md' },
     { page: 'docs/guides/modules/versions.md' },

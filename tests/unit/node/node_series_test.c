@@ -266,6 +266,31 @@ static void test_ten_thousand_routes_fit_into_20_mib(void **state)
     assert_true(node_series_size(10000, 32) < 20 << 20);
 }
 
+static void assert_recent(uint32_t slot, int64_t now_ms, struct node_series_recent expected)
+{
+    const struct node_series_recent r = node_series_read_recent(&series, slot, now_ms);
+    assert_memory_equal(&r, &expected, sizeof(r));
+}
+
+static void test_recent_failures_are_displaced_or_expire(void **state)
+{
+    (void)state;
+    const uint32_t slot = find(100);
+    node_series_add_success(&series, slot);
+    node_series_add_failure(&series, slot, true, 1);
+    node_series_add_failure(&series, slot, false, 1);
+    assert_recent(slot, NODE_SERIES_RECENT_MS, (struct node_series_recent){1, 1, 1});
+    const int64_t later = 1 + NODE_SERIES_RECENT_MS;
+    assert_recent(slot, later, (struct node_series_recent){1, 0, 0});
+    node_series_add_failure(&series, slot, true, later);
+    assert_recent(slot, later, (struct node_series_recent){1, 1, 0});
+    for (int i = 0; i < NODE_SERIES_RECENT; i++)
+        node_series_add_success(&series, slot);
+    assert_recent(slot, later, (struct node_series_recent){NODE_SERIES_RECENT, 0, 0});
+    assert_true(free_slot(slot));
+    assert_recent(slot, later, (struct node_series_recent){0});
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -275,6 +300,7 @@ int main(void)
         TEST(test_freed_counts_move_to_parent),
         TEST(test_parent_freed_first),
         TEST(test_free_many),
+        TEST(test_recent_failures_are_displaced_or_expire),
         TEST(test_overflow_series),
         TEST(test_freed_slot_is_reset_and_reused),
         TEST(test_reset_worker_in_flight),

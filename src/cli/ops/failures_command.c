@@ -1,0 +1,126 @@
+#include "cli/ops/failures_command.h"
+
+#include <stdio.h>
+
+#include "base/container.h"
+#include "cli/client/api_call.h"
+#include "cli/client/api_query.h"
+#include "cli/client/print.h"
+#include "cli/ops/report_text.h"
+#include "cli/term/diag.h"
+
+enum { STATUS, REQUEST, SINCE, LIMIT, NODES, UNMATCHED, OPTION_COUNT };
+
+enum { INDENT = 4 };
+
+static const struct usage_option OPTIONS[] = {
+    [STATUS] = {"--status", NULL, "LIST", "only these statuses or classes, such as 5xx or 401,429"},
+    [REQUEST] = {"--request", NULL, "ID", "only this request (the response's X-Request-Id)"},
+    [SINCE] = {"--since", NULL, "TIME", "only failures newer than a duration (10m) or time"},
+    [LIMIT] = {"--limit", NULL, "NUMBER", "number of recent failures to show (default: 20)"},
+    [NODES] = {"--nodes", NULL, "WHICH", "in a cluster: all (default), or local for one node"},
+    [UNMATCHED] = {"--unmatched", NULL, NULL,
+                   "only requests that matched no route, and failed TLS handshakes"},
+};
+
+static const struct usage USAGE = {
+    .program = "dgate-cli failures",
+    .synopsis = "[ROUTE] [OPTION]...",
+    .summary = "show why recent requests failed",
+    .text = "Each route keeps its last failures. Without ROUTE, this shows those of all routes and "
+            "of requests that matched no route, the newest last.",
+    .options = OPTIONS,
+    .option_count = ARRAY_LEN(OPTIONS),
+};
+
+static void print_failure(const json_t *f)
+{
+    char origin[REPORT_TEXT_PART_SIZE];
+    char route[REPORT_TEXT_PART_SIZE];
+    char status[REPORT_TEXT_PART_SIZE] = "";
+    char repeats[REPORT_TEXT_PART_SIZE] = "";
+    const long long number = json_integer_value(json_object_get(f, "status"));
+    const long long count = json_integer_value(json_object_get(f, "count"));
+    const char *method = report_text_of(f, "method");
+    const bool has_route = json_object_get(f, "route") != NULL;
+    if (number != 0)
+        (void)snprintf(status, sizeof(status), "%lld ", number);
+    if (count > 1)
+        (void)snprintf(repeats, sizeof(repeats), "  (%lld times)", count);
+    report_text_print(
+        TERMINAL_BOLD, INDENT, "%s  %s  %s%s  %s%s%s%s%s", report_text_origin(f, origin),
+        has_route ? report_text_name(f, "route", route) : "(no route)", status,
+        report_text_of(f, "code"), method, method[0] != '\0' ? " " : "",
+        has_route ? "" : report_text_of(f, "host"), report_text_of(f, "path"), repeats);
+    report_text_print(TERMINAL_PLAIN, INDENT, "%*s%s", INDENT, "", report_text_of(f, "reason"));
+}
+
+/* Tells a misspelled route from one without failures. */
+static enum exit_status report_none(struct client *c, const char *ns, const char *route)
+{
+    struct client_response response = {0};
+    const struct model_ref ref = {.kind = MODEL_ROUTE, .ns = str_of(ns), .name = str_of(route)};
+    enum exit_status status = EXIT_STATUS_OK;
+    if (route != NULL && strcmp(ns, "*") != 0)
+        status = api_call_resource(c, &(struct client_request){.method = "GET"}, &ref, &response);
+    client_response_finish(&response);
+    if (status == EXIT_STATUS_OK)
+        diag_note("no recent failures match");
+    if (status == EXIT_STATUS_OK && route != NULL)
+        diag_hint("run dgate-cli failures --unmatched for requests that did not reach a route");
+    return status;
+}
+
+static enum exit_status show(struct client *c, const struct global_options *g, const char *ns,
+                             const char *route, const char *const values[OPTION_COUNT])
+{
+    struct client_response response = {0};
+    const struct api_query_parameter query[] = {{"namespace", ns},
+                                                {"route", route},
+                                                {"status", values[STATUS]},
+                                                {"request", values[REQUEST]},
+                                                {"since", values[SINCE]},
+                                                {"limit", values[LIMIT]},
+                                                {"nodes", values[NODES]},
+                                                {"unmatched", values[UNMATCHED]},
+                                                {NULL, NULL}};
+    enum exit_status status = api_query_get(c, "/api/v1/failures", query, &response);
+    const json_t *list = json_object_get(response.json, "data");
+    if (status == EXIT_STATUS_OK && json_array_size(list) == 0)
+        status = report_none(c, ns, route);
+    if (status == EXIT_STATUS_OK && !report_text_is_wanted(g->format))
+        print_value(g->format, list);
+    for (size_t i = json_array_size(list); report_text_is_wanted(g->format) && i-- > 0;)
+        print_failure(json_array_get(list, i));
+    client_response_finish(&response);
+    return status;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    struct arguments a;
+    struct target t = {0};
+    const char *values[OPTION_COUNT] = {[LIMIT] = "20"};
+    int option = 0;
+    arguments_init(&a, &USAGE, args);
+    a.common = &global_options_usage;
+    while ((option = global_options_next(g, &a)) >= 0)
+        values[option] = option == UNMATCHED ? "true" : a.value;
+    const bool is_help = global_options_print_info(option, &USAGE);
+    enum exit_status status = option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : EXIT_STATUS_OK;
+    if (status == EXIT_STATUS_OK && !is_help)
+        status = command_check_operands(&a, values[UNMATCHED] != NULL ? 0 : 1);
+    if (status == EXIT_STATUS_OK && !is_help)
+        status = target_resolve(g, &t);
+    if (status == EXIT_STATUS_OK && !is_help) {
+        const char *route = a.operands.n > 0 ? a.operands.v[0] : NULL;
+        struct client *c = client_create(&t, g->verbose);
+        status = show(c, g, t.ns == NULL && route != NULL ? "default" : t.ns, route, values);
+        client_destroy(c);
+    }
+    target_finish(&t);
+    arguments_finish(&a);
+    return status;
+}
+
+const struct command failures_command = {.usage = &USAGE, .run = run};

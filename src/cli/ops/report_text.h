@@ -1,0 +1,30 @@
+/* Report output for failures, traces and findings: lines of untrusted text from JSON objects. */
+#ifndef CLI_OPS_REPORT_TEXT_H
+#define CLI_OPS_REPORT_TEXT_H
+
+#include <jansson.h>
+
+#include "cli/client/global_options.h"
+#include "cli/term/exit_status.h"
+#include "cli/term/terminal.h"
+
+enum { REPORT_TEXT_PART_SIZE = 256 };
+
+/* Returns a string member, or "". */
+const char *report_text_of(const json_t *o, const char *name);
+
+/* Writes "NAMESPACE/NAME" to out, without the namespace if that is "default", and returns it. name
+ * is the member that has the name. */
+const char *report_text_name(const json_t *o, const char *name, char out[REPORT_TEXT_PART_SIZE]);
+
+/* Writes the local time of the member "time" and, in a cluster, " [NODE]". */
+const char *report_text_origin(const json_t *o, char out[REPORT_TEXT_PART_SIZE]);
+
+/* Prints an escaped line. On a terminal it wraps at spaces, and continues at column indent. */
+void report_text_print(enum terminal_style style, size_t indent, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Returns true for the formats that print text; a pipe does not change that. */
+bool report_text_is_wanted(enum global_options_format format);
+
+#endif

@@ -1,0 +1,207 @@
+/* Starts a trace session, and polls it until it ends. Ctrl-C stops the session. */
+#include "cli/ops/trace_command.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/container.h"
+#include "cli/client/api_call.h"
+#include "cli/client/log_print.h"
+#include "cli/ops/report_text.h"
+#include "cli/ops/trace_text.h"
+#include "cli/term/diag.h"
+#include "cli/term/interrupt.h"
+#include "codec/json/json.h"
+
+/* The first FILTERS options are sent as members of the same name. */
+enum { STATUS, METHOD, PATH, FILTERS, COUNT = FILTERS, SECONDS, UNMATCHED, HEADERS, HEADER, QUERY };
+
+enum { COUNT_MAX = 20, SECONDS_MAX = 600, POLL_MS = 200, CLUSTER_POLL_MS = 1000 };
+
+static const struct usage_option OPTIONS[] = {
+    [STATUS] = {"--status", NULL, "LIST", "only these statuses or classes, such as 5xx or 401,429"},
+    [METHOD] = {"--method", NULL, "METHOD", "only requests with this method"},
+    [PATH] = {"--path", NULL, "PREFIX", "only paths that start with this text"},
+    [COUNT] = {"--count", NULL, "NUMBER", "end after this many requests (default: 5, at most 20)"},
+    [SECONDS] = {"--seconds", NULL, "NUMBER", "end after this time (default: 60, at most 600)"},
+    [UNMATCHED] = {"--unmatched", NULL, NULL, "only requests that match no route"},
+    [HEADERS] = {"--headers", NULL, NULL, "also list all request and response headers"},
+    [HEADER] = {"--show-header", NULL, "NAME", "add a header to the safe list; repeatable"},
+    [QUERY] = {"--show-query", NULL, "NAME", "add a query parameter to the safe list; repeatable"},
+};
+
+static const struct usage USAGE = {
+    .program = "dgate-cli trace",
+    .synopsis = "[ROUTE] [OPTION]...",
+    .summary = "record the next requests on all nodes, step by step",
+    .text = "Shows the route, each policy's and module's decision, changed headers and each "
+            "upstream attempt, with times. Without ROUTE, it records any request of the namespace. "
+            "Header and query values are hidden unless they are on the safe list. It needs the "
+            "editor role. --output json prints one JSON object per line.",
+    .options = OPTIONS,
+    .option_count = ARRAY_LEN(OPTIONS),
+    .status = "0 requests were recorded, 1 none matched or an error, 4 server unavailable",
+};
+
+struct watch {
+    struct client *client;
+    enum global_options_format format;
+    bool with_headers;
+    char path[REPORT_TEXT_PART_SIZE];
+    size_t count;
+    json_t *printed; /* an array */
+    bool is_recording;
+};
+
+static bool was_printed(const struct watch *w, const json_t *trace)
+{
+    for (size_t i = 0; i < json_array_size(w->printed); i++) {
+        if (json_equal(json_array_get(w->printed, i), trace))
+            return true;
+    }
+    return false;
+}
+
+/* Missing nodes were reported at the start, so warnings are not repeated. */
+static enum exit_status print_new(struct watch *w, const char *method)
+{
+    struct client_response response = {0};
+    const struct client_request request = {.method = method, .path = w->path};
+    enum exit_status status = client_send(w->client, &request, &response);
+    if (status == EXIT_STATUS_OK)
+        status = api_call_check(&response);
+    const json_t *session = json_object_get(response.json, "data");
+    const json_t *traces = json_object_get(session, "requests");
+    for (size_t i = 0; i < json_array_size(traces) && json_array_size(w->printed) < w->count; i++) {
+        json_t *trace = json_array_get(traces, i);
+        if (was_printed(w, trace))
+            continue;
+        (void)json_array_append(w->printed, trace);
+        if (w->format == GLOBAL_OPTIONS_JSON)
+            log_print_line(w->format, trace);
+        else
+            trace_text_print(trace, w->with_headers);
+    }
+    (void)fflush(stdout);
+    w->is_recording = strcmp(report_text_of(session, "state"), "recording") == 0;
+    client_response_finish(&response);
+    return status;
+}
+
+static enum exit_status follow(struct watch *w, int signals, int interval_ms)
+{
+    struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = STDOUT_FILENO}};
+    enum exit_status status = EXIT_STATUS_OK;
+    w->is_recording = true;
+    while (status == EXIT_STATUS_OK && w->is_recording) {
+        if (poll(fds, ARRAY_LEN(fds), interval_ms) > 0)
+            return print_new(w, "DELETE");
+        status = print_new(w, "GET");
+    }
+    return status;
+}
+
+static enum exit_status record(struct watch *w, const json_t *body)
+{
+    struct client_response response = {0};
+    const struct client_request post = {.method = "POST", .path = "/api/v1/traces", .body = body};
+    enum exit_status status = api_call_send(w->client, &post, &response);
+    if (status != EXIT_STATUS_OK)
+        return status;
+    const int signals = interrupt_catch();
+    const json_t *session = json_object_get(response.json, "data");
+    const bool is_cluster = json_object_get(response.json, "missingNodes") != NULL;
+    w->count = (size_t)json_integer_value(json_object_get(session, "count"));
+    (void)snprintf(w->path, sizeof(w->path), "/api/v1/traces/%s", report_text_of(session, "id"));
+    diag_note("waiting up to %lld s for %zu request%s; Ctrl-C stops",
+              (long long)json_integer_value(json_object_get(session, "seconds")), w->count,
+              w->count == 1 ? "" : "s");
+    client_response_finish(&response);
+    w->printed = json_array();
+    status = follow(w, signals, is_cluster ? CLUSTER_POLL_MS : POLL_MS);
+    if (status == EXIT_STATUS_OK && json_array_size(w->printed) == 0) {
+        diag_error("no request matched");
+        diag_hint("run dgate-cli failures for earlier ones, and for requests without a route");
+        status = EXIT_STATUS_FAILED;
+    }
+    json_decref(w->printed);
+    if (signals >= 0)
+        (void)close(signals);
+    return status;
+}
+
+static void append(json_t *body, const char *name, const char *value)
+{
+    if (json_object_get(body, name) == NULL)
+        (void)json_object_set_new(body, name, json_array());
+    (void)json_array_append_new(json_object_get(body, name), json_text_string(str_of(value)));
+}
+
+/* Returns false after reporting a usage error. */
+static bool read_option(const struct arguments *a, int option, json_t *body, struct watch *w)
+{
+    const char *name = OPTIONS[option].name + 2;
+    uint64_t n = 0;
+    if (option < FILTERS)
+        (void)json_object_set_new(body, name, json_text_string(str_of(a->value)));
+    else if (option == UNMATCHED)
+        (void)json_object_set_new(body, name, json_true());
+    else if (option == HEADERS)
+        w->with_headers = true;
+    else if (option == HEADER || option == QUERY)
+        append(body, option == HEADER ? "showHeaders" : "showQuery", a->value);
+    else if (arguments_number(a, option, 1, option == COUNT ? COUNT_MAX : SECONDS_MAX, &n))
+        (void)json_object_set_new(body, name, json_integer((json_int_t)n));
+    else
+        return false;
+    w->with_headers = w->with_headers || option == HEADER;
+    return true;
+}
+
+static enum exit_status start(struct global_options *g, const struct arguments *a, json_t *body,
+                              struct watch *w)
+{
+    struct target t = {0};
+    enum exit_status status = command_check_operands(a, 1);
+    if (status == EXIT_STATUS_OK &&
+        (g->format == GLOBAL_OPTIONS_YAML || g->format == GLOBAL_OPTIONS_NAME))
+        status = diag_usage("trace supports only text output and --output json");
+    if (status == EXIT_STATUS_OK)
+        status = target_resolve(g, &t);
+    if (status == EXIT_STATUS_OK) {
+        if (t.ns != NULL)
+            (void)json_object_set_new(body, "namespace", json_text_string(str_of(t.ns)));
+        if (a->operands.n > 0)
+            (void)json_object_set_new(body, "route", json_text_string(str_of(a->operands.v[0])));
+        w->format = g->format;
+        w->client = client_create(&t, g->verbose);
+        status = record(w, body);
+        client_destroy(w->client);
+    }
+    target_finish(&t);
+    return status;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    struct arguments a;
+    struct watch w = {0};
+    json_t *body = json_object();
+    int option = 0;
+    arguments_init(&a, &USAGE, args);
+    a.common = &global_options_usage;
+    do {
+        option = global_options_next(g, &a);
+    } while (option >= 0 && read_option(&a, option, body, &w));
+    enum exit_status status = EXIT_STATUS_OK;
+    if (option == ARGUMENTS_END)
+        status = start(g, &a, body, &w);
+    else if (!global_options_print_info(option, &USAGE))
+        status = EXIT_STATUS_USAGE;
+    json_decref(body);
+    arguments_finish(&a);
+    return status;
+}
+
+const struct command trace_command = {.usage = &USAGE, .run = run};

@@ -1,0 +1,114 @@
+#include "cli/ops/trace_text.h"
+
+#include <stdio.h>
+
+#include "base/buf.h"
+#include "cli/ops/report_text.h"
+
+enum { STEP_INDENT = 22, INDENT = 2, TEXT_MAX = 32 * 1024 };
+
+#define HIDDEN "***"
+
+static const char *value_of(const json_t *o)
+{
+    return json_object_get(o, "value") != NULL ? report_text_of(o, "value") : HIDDEN;
+}
+
+static double ms_of(const json_t *o, const char *name)
+{
+    return json_number_value(json_object_get(o, name));
+}
+
+static bool add_status(struct buf *b, const json_t *o)
+{
+    const long long status = json_integer_value(json_object_get(o, "status"));
+    return status == 0 || buf_addf(b, " %lld", status);
+}
+
+static void print_title(const json_t *trace)
+{
+    char origin[REPORT_TEXT_PART_SIZE];
+    const json_t *query = json_object_get(trace, "query");
+    const bool has_response = json_integer_value(json_object_get(trace, "status")) != 0;
+    struct buf b;
+    buf_init(&b, TEXT_MAX);
+    bool ok = buf_addf(&b, "%s %s%s", report_text_of(trace, "method"),
+                       report_text_of(trace, "host"), report_text_of(trace, "path"));
+    for (size_t i = 0; ok && i < json_array_size(query); i++) {
+        const json_t *p = json_array_get(query, i);
+        ok = buf_addf(&b, "%c%s=%s", i == 0 ? '?' : '&', report_text_of(p, "name"), value_of(p));
+    }
+    (void)!(buf_addf(&b, " ->%s", has_response ? "" : " no response") && add_status(&b, trace));
+    report_text_print(TERMINAL_BOLD, INDENT, "%s %s in %.2f ms", report_text_origin(trace, origin),
+                      buf_cstr(&b), ms_of(trace, "durationMs"));
+    report_text_print(TERMINAL_DIM, INDENT, "  request %s from %s",
+                      report_text_of(trace, "request"), report_text_of(trace, "client"));
+    buf_finish(&b);
+}
+
+static void print_headers(const json_t *headers, char direction)
+{
+    for (size_t i = 0; i < json_array_size(headers); i++) {
+        const json_t *h = json_array_get(headers, i);
+        report_text_print(TERMINAL_PLAIN, 2 * (size_t)INDENT, "  %c %s: %s", direction,
+                          report_text_of(h, "name"), value_of(h));
+    }
+}
+
+static void print_changes(const json_t *changes)
+{
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *c = json_array_get(changes, i);
+        const char *change = report_text_of(c, "change");
+        const bool is_removed = strcmp(change, "removed") == 0;
+        report_text_print(TERMINAL_DIM, STEP_INDENT + INDENT, "%*s%s %s header %s%s%s",
+                          STEP_INDENT + INDENT, "", change, report_text_of(c, "of"),
+                          report_text_of(c, "name"), is_removed ? "" : ": ",
+                          is_removed ? "" : value_of(c));
+    }
+}
+
+/* The cause below the steps has the last error's text already. */
+static void print_step(const json_t *step, const json_t *failure, bool with_headers)
+{
+    const char *type = report_text_of(step, "type");
+    const char *name = report_text_of(step, "name");
+    const char *phase = report_text_of(step, "phase");
+    const char *code = report_text_of(step, "code");
+    const char *detail = report_text_of(step, "detail");
+    const bool is_cause = code[0] != '\0' && strcmp(code, report_text_of(failure, "code")) == 0;
+    struct buf b;
+    buf_init(&b, TEXT_MAX);
+    (void)!(buf_add(&b, str_of(type)) && (strcmp(name, type) == 0 || buf_addf(&b, " %s", name)) &&
+            (phase[0] == '\0' || buf_addf(&b, " (%s)", phase)) &&
+            buf_addf(&b, ": %s", report_text_of(step, "outcome")) && add_status(&b, step) &&
+            (code[0] == '\0' || buf_addf(&b, " %s", code)) &&
+            (detail[0] == '\0' || is_cause || buf_addf(&b, ", %s", detail)));
+    report_text_print(code[0] != '\0' ? TERMINAL_RED : TERMINAL_PLAIN, STEP_INDENT,
+                      "%10.2f%10.2f  %s", ms_of(step, "startMs"), ms_of(step, "durationMs"),
+                      buf_cstr(&b));
+    if (with_headers || strcmp(type, "policy") == 0 || strcmp(type, "module") == 0)
+        print_changes(json_object_get(step, "headers"));
+    buf_finish(&b);
+}
+
+void trace_text_print(const json_t *trace, bool with_headers)
+{
+    const json_t *steps = json_object_get(trace, "steps");
+    const json_t *failure = json_object_get(trace, "failure");
+    print_title(trace);
+    if (with_headers)
+        print_headers(json_object_get(trace, "requestHeaders"), '>');
+    report_text_print(TERMINAL_DIM, 0, "%10s%10s  %s", "AT (ms)", "TOOK", "STEP");
+    for (size_t i = 0; i < json_array_size(steps); i++)
+        print_step(json_array_get(steps, i), failure, with_headers);
+    if (with_headers)
+        print_headers(json_object_get(trace, "responseHeaders"), '<');
+    if (json_is_true(json_object_get(trace, "truncated")))
+        report_text_print(TERMINAL_DIM, INDENT, "  the trace is too large; parts are left out");
+    if (failure != NULL) {
+        report_text_print(TERMINAL_RED, INDENT, "  cause: %s: %s", report_text_of(failure, "code"),
+                          report_text_of(failure, "reason"));
+    }
+    (void)putchar('\n');
+}

@@ -1,0 +1,162 @@
+#include "cli/resource/health_action.h"
+
+#include <stdio.h>
+
+#include "base/container.h"
+#include "cli/client/api_call.h"
+#include "cli/client/api_query.h"
+#include "cli/client/command.h"
+#include "cli/client/print.h"
+#include "cli/term/diag.h"
+#include "cli/term/table.h"
+#include "cli/term/terminal.h"
+#include "codec/json/json.h"
+
+#define SUMMARY "show the endpoints of services, and why they are down"
+
+enum { TEXT_SIZE = 1024 };
+
+static const struct usage USAGE = {
+    .program = "dgate-cli service health",
+    .synopsis = "[NAME] [OPTION]...",
+    .summary = SUMMARY,
+    .text = "Without NAME, it shows all services. An endpoint is down if its active health checks "
+            "fail, ejected after maxFails failed requests, and failing if its last request failed. "
+            "In a cluster, this is the view of the node that you are connected to.",
+};
+
+static struct str text_of(const json_t *o, const char *name)
+{
+    return json_text_str(json_object_get(o, name));
+}
+
+static void add_row(struct table *t, const json_t *service, struct str url, struct str health,
+                    struct str reason)
+{
+    char name[TEXT_SIZE];
+    const struct str ns = text_of(service, "namespace");
+    const bool is_default = str_eq(ns, STR("default"));
+    (void)snprintf(name, sizeof(name), "%.*s%s%.*s", STR_ARG(is_default ? STR("") : ns),
+                   is_default ? "" : "/", STR_ARG(text_of(service, "name")));
+    table_add(t, str_of(name));
+    table_add(t, url);
+    table_add(t, health);
+    table_add(t, reason);
+}
+
+static void add_endpoint(struct table *t, const json_t *service, const json_t *endpoint)
+{
+    const json_t *error = json_object_get(endpoint, "lastError");
+    const bool is_ejected = json_is_true(json_object_get(endpoint, "ejected"));
+    const bool is_failing = is_ejected || json_is_true(json_object_get(error, "current"));
+    const bool is_check = str_eq(text_of(error, "source"), STR("check"));
+    struct str health = text_of(endpoint, "state");
+    char reason[TEXT_SIZE] = "";
+    if (is_failing && !str_eq(health, STR("down")))
+        health = is_ejected ? STR("ejected") : STR("failing");
+    if (is_failing)
+        (void)snprintf(reason, sizeof(reason), "%s%.*s", is_check ? "health check: " : "",
+                       STR_ARG(text_of(error, "reason")));
+    add_row(t, service, text_of(endpoint, "url"), health, str_of(reason));
+}
+
+static void print_table(const json_t *services)
+{
+    static const char *const headings[] = {"SERVICE", "ENDPOINT", "HEALTH", "REASON"};
+    struct table *t = table_create(ARRAY_LEN(headings));
+    for (size_t i = 0; i < ARRAY_LEN(headings); i++) {
+        table_add(t, str_of(headings[i]));
+        table_set_role(t, i, i + 1 < ARRAY_LEN(headings) ? TABLE_NAME : TABLE_TEXT);
+    }
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        const json_t *service = json_array_get(services, i);
+        const json_t *urls = json_object_get(service, "urls");
+        const json_t *discovery = json_object_get(service, "discovery");
+        const json_t *error = json_object_get(discovery, "error");
+        for (size_t k = 0; k < json_array_size(urls); k++)
+            add_endpoint(t, service, json_array_get(urls, k));
+        if (json_is_object(error))
+            add_row(t, service, STR("(discovery)"), STR("failing"), text_of(error, "message"));
+        else if (json_array_size(urls) == 0)
+            add_row(t, service, STR("(discovery)"), STR("unknown"), STR("no endpoints yet"));
+    }
+    table_print(t, terminal_width());
+    table_destroy(t);
+}
+
+static enum exit_status fetch_all(struct client *c, const char *ns, json_t *services)
+{
+    enum exit_status status = EXIT_STATUS_OK;
+    bool has_more = true;
+    while (status == EXIT_STATUS_OK && has_more) {
+        struct client_response response = {0};
+        char offset[STR_DIGITS_MAX + 1];
+        (void)snprintf(offset, sizeof(offset), "%zu", json_array_size(services));
+        const struct api_query_parameter query[] = {
+            {"namespace", ns}, {"limit", "1000"}, {"offset", offset}, {NULL, NULL}};
+        status = api_query_get(c, "/api/v1/service-health", query, &response);
+        json_t *page = json_object_get(response.json, "data");
+        (void)json_array_extend(services, page);
+        has_more = json_array_size(page) > 0 &&
+                   (json_int_t)json_array_size(services) <
+                       json_integer_value(json_object_get(response.json, "count"));
+        client_response_finish(&response);
+    }
+    return status;
+}
+
+static enum exit_status fetch_one(struct client *c, const char *ns, const char *name,
+                                  json_t *services)
+{
+    struct client_response response = {0};
+    const struct model_ref ref = {.kind = MODEL_SERVICE, .ns = str_of(ns), .name = str_of(name)};
+    const enum exit_status status = api_call_named(c, &(struct client_request){.method = "GET"},
+                                                   "/api/v1/service-health", &ref, "", &response);
+    (void)json_array_append(services, json_object_get(response.json, "data"));
+    client_response_finish(&response);
+    return status;
+}
+
+static enum exit_status show(struct global_options *g, const char *name)
+{
+    struct target t = {0};
+    json_t *services = json_array();
+    enum exit_status status = target_resolve(g, &t);
+    if (status == EXIT_STATUS_OK) {
+        struct client *c = client_create(&t, g->verbose);
+        status = name != NULL ? fetch_one(c, t.ns, name, services) : fetch_all(c, t.ns, services);
+        client_destroy(c);
+    }
+    if (status == EXIT_STATUS_OK && print_shows_all_fields(g->format))
+        print_value(g->format, name != NULL ? json_array_get(services, 0) : services);
+    else if (status == EXIT_STATUS_OK && json_array_size(services) == 0)
+        diag_note("No services found");
+    else if (status == EXIT_STATUS_OK)
+        print_table(services);
+    json_decref(services);
+    target_finish(&t);
+    return status;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    struct arguments a;
+    bool help_shown = false;
+    enum exit_status status = command_parse(g, &USAGE, args, &a, &help_shown);
+    if (status == EXIT_STATUS_OK && !help_shown)
+        status = command_check_operands(&a, 1);
+    if (status == EXIT_STATUS_OK && !help_shown)
+        status = show(g, a.operands.n > 0 ? a.operands.v[0] : NULL);
+    arguments_finish(&a);
+    return status;
+}
+
+static const struct command command = {.usage = &USAGE, .run = run};
+
+const struct action health_action = {
+    .name = "health",
+    .summary = SUMMARY,
+    .flags = ACTION_NAME,
+    .kinds = 1U << MODEL_SERVICE,
+    .command = &command,
+};
