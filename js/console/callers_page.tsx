@@ -27,6 +27,7 @@ const COMMON: Record<string, Schema> = {
     groups: { type: 'array', items: { type: 'string' }, description: 'a route can admit only callers of certain groups' },
     expires: text('a duration from now, or a date; empty: never', '90d'),
     rateLimit: { type: 'integer', minimum: 1, description: 'replaces the rate limit of routes that limit by caller' },
+    quota: { type: 'number', minimum: 0, description: 'replaces the limit of quota policies' },
 };
 const FORMS: Record<string, { title: string; schema: Schema }> = {
     key: { title: 'API key', schema: { required: ['caller'], properties: { caller: text('the name that upstreams and logs see; a caller may have several keys'), ...COMMON } } },
@@ -98,8 +99,8 @@ function Credentials({ namespace, collection, all }: { namespace: string; collec
         reload('credential');
     };
     const columns: Column<Credential>[] = [
-        { id: 'caller', label: 'Caller', sortKey: callerOf, cell: c => <b>{callerOf(c)}</b> },
-        { id: 'id', label: 'Credential', sortKey: c => c.id, cell: c => <span title={c.id}>{describe(c)}</span> },
+        { id: 'caller', label: 'Caller', wraps: true, sortKey: callerOf, cell: c => <b>{callerOf(c)}</b> },
+        { id: 'id', label: 'Credential', wraps: true, sortKey: c => c.id, cell: c => <span title={c.id}>{describe(c)}</span> },
         { id: 'groups', label: 'Groups', minor: 1, sortKey: c => c.groups.join(), cell: c => c.groups.join(', ') },
         { id: 'limit', label: 'Rate limit', minor: 2, number: true, sortKey: c => c.rateLimit ?? 0, cell: c => c.rateLimit ?? <span class="faint">–</span> },
         { id: 'expires', label: 'Expires', minor: 1, sortKey: c => c.expires ?? 'never', cell: c => <Expiry time={c.expires} /> },

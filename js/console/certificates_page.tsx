@@ -43,7 +43,7 @@ function State({ c }: { c: Certificate }): JSX.Element {
 const columns: Column<Certificate>[] = [
     {
         id: 'owner', label: 'Used by', wraps: true, sortKey: c => `${c.kind} ${c.name}`,
-        cell: c => <span class="name">{c.kind === 'server' ? <b>{c.name}</b> : <a href={linkTo(c.kind, c.namespace ?? '', c.name)}>{c.name}</a>} <span class="faint">{c.kind}{c.namespace && c.namespace !== 'default' && ` in ${c.namespace}`}</span></span>,
+        cell: c => <><span class="name">{c.kind === 'server' ? <b>{c.name}</b> : <a href={linkTo(c.kind, c.namespace ?? '', c.name)}>{c.name}</a>}</span><span class="faint">{c.kind}{c.namespace && c.namespace !== 'default' && ` in ${c.namespace}`}</span></>,
     },
     { id: 'names', label: 'Names', wraps: true, minor: 1, cell: c => <><span class="mono">{c.names?.join(', ') || c.subject}</span>{c.uncoveredHosts?.length ? <div class="error">does not cover {c.uncoveredHosts.join(', ')}</div> : null}</> },
     { id: 'issuer', label: 'Issuer', wraps: true, minor: 2, sortKey: c => c.issuer ?? '', cell: c => <>{c.issuer} {c.acme && <span class="tag">ACME</span>}</> },

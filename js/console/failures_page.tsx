@@ -10,7 +10,7 @@ import { queryOf, usePolled } from './use_api.js';
 
 const LIMIT = 100;
 const VIEWS: [id: string, title: string, filter: Record<string, string>][] = [
-    ['', 'All', {}], ['5xx', 'Server errors', { status: '5xx' }], ['4xx', 'Client errors', { status: '4xx' }], ['unmatched', 'Without a route', { unmatched: 'true' }],
+    ['', 'All', {}], ['5xx', '5xx', { status: '5xx' }], ['4xx', '4xx', { status: '4xx' }], ['unmatched', 'Without a route', { unmatched: 'true' }],
 ];
 
 export function FailuresPage({ parts: [view = ''] }: { parts: string[] }): JSX.Element {

@@ -9,6 +9,7 @@ export function count(n: number): string {
 
 export function ms(n: number): string {
     if (n >= 1000) return `${digits.format(n / 1000)} s`;
+    if (n > 0 && n < 0.05) return '<0.1 ms';
     return `${n >= 10 ? Math.round(n) : digits.format(n)} ms`;
 }
 

@@ -34,8 +34,9 @@ const textColumn = (id: string, label: string, minor?: 1 | 2): Column<Fields> =>
 const upstreamsOf = (r: Fields): string => joined(r.urls) || joined(Object.values(r.discover ?? {})[0]);
 
 function target(r: Fields) {
-    const modules = joined(r.modules);
-    return <span>{[joined(backendsOf(r).map(b => b.label)), modules && `{ ${modules} }`].filter(Boolean).join(' ') || 'policies only'}</span>;
+    const [services, modules] = [joined(backendsOf(r).map(b => b.label)), joined(r.modules)];
+    if (services === '' && modules === '') return <span class="faint">policies only</span>;
+    return <>{services}{modules && <div class="details">module {modules}</div>}</>;
 }
 
 /** Returns a route's hosts, and the names in its conditions. */
@@ -62,7 +63,7 @@ const columnsOf: Record<string, Column<Fields>[]> = {
         { id: 'access', label: 'Access', wraps: true, width: 100, sortKey: accessOf, cell: r => <AccessTag status={statusOf(r)} /> },
         { id: 'target', label: 'Target', wraps: true, width: 124, minor: 2, sortKey: r => `${joined(backendsOf(r).map(b => b.label))}${joined(r.modules)}`, cell: target },
     ],
-    service: [{ id: 'urls', label: 'URLs', minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono cut">{upstreamsOf(r)}</span> }],
+    service: [{ id: 'urls', label: 'URLs', wraps: true, minor: 1, sortKey: upstreamsOf, cell: r => <span class="mono">{upstreamsOf(r)}</span> }],
     module: [textColumn('moduleType', 'Language', 1)],
     domain: [textColumn('patterns', 'Hosts'), { id: 'priority', label: 'Priority', number: true, minor: 1, sortKey: r => Number(r.priority), cell: r => String(r.priority ?? 0) }],
     listener: [
@@ -106,6 +107,8 @@ function statsColumns(kind: Kind, statsByKey: Map<string, Stats>): Column<Fields
         { id: 'used', label: 'Last used', minor: 2, width: 92, number: true, sortKey: r => of(r)?.lastUsedAt ?? '', cell: r => (of(r)?.lastUsedAt ? ago(of(r)!.lastUsedAt!) : <span class="faint">–</span>) },
     ];
 }
+
+const hasSucceeded = (n?: Stats) => n !== undefined && n.requests > (n.responses ? n.responses['4xx'] + n.responses['5xx'] : n.errors);
 
 function Name({ kind, row, all, used }: { kind: Kind; row: Fields; all: boolean; used: boolean }) {
     const hasHealth = KINDS_WITH_STATS.includes(kind.name);
@@ -165,7 +168,7 @@ export function ListPage({ kind }: { kind: Kind }) {
     const rows = filter ? found.filter(FILTERS[filter][1]) : found;
     const all = selectedNamespace.value === '*';
     const columns: Column<Fields>[] = [
-        { id: 'name', label: 'Name', wraps: true, sortKey: r => `${nameOf(r)} ${namespaceOf(r)}`, cell: r => <Name kind={kind} row={r} all={all} used={Boolean(statsByKey?.get(keyOf(namespaceOf(r), nameOf(r)))?.requests)} /> },
+        { id: 'name', label: 'Name', wraps: true, sortKey: r => `${nameOf(r)} ${namespaceOf(r)}`, cell: r => <Name kind={kind} row={r} all={all} used={hasSucceeded(statsByKey?.get(keyOf(namespaceOf(r), nameOf(r))))} /> },
         ...(columnsOf[kind.name] ?? []),
         ...(statsByKey ? statsColumns(kind, statsByKey) : []),
     ];

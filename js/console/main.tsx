@@ -22,7 +22,10 @@ import { ResourcePage } from './resource_page.js';
 import { StatsPage } from './stats_page.js';
 
 const currentHash = signal(location.hash);
-addEventListener('hashchange', () => (currentHash.value = location.hash));
+addEventListener('hashchange', () => {
+    currentHash.value = location.hash;
+    document.querySelector('main')?.scrollTo(0, 0);
+});
 
 /** '#/route/default/a%2Fb' is ['route', 'default', 'a/b']. */
 const partsOf = (hash: string) => (hash.replace(/^#?\/*/, '') || 'overview').split('/').filter(Boolean).map(decodeURIComponent);

@@ -28,6 +28,7 @@ interface Finding {
 const POLL_MS = 5000;
 const FIRST_FINDINGS = 20;
 const COUNTED_KINDS = ['route', 'service', 'module', 'domain'];
+const CLI_HINT = 'see dgate-cli'; // the finding's link replaces such a hint
 const LEVELS = { error: 'bad', warning: 'poor', info: 'unknown' };
 
 /** Returns the text and the address of the page that explains a finding. */
@@ -48,7 +49,7 @@ function Item({ f }: { f: Finding }): JSX.Element {
             <div>
                 <p class="what"><a href={link}>{subject}</a> <span class="faint">{[f.namespace !== 'default' && f.namespace, f.kind !== 'cluster' && f.node && `node ${f.node}`].filter(Boolean).join(', ')}</span></p>
                 <p>{f.message}</p>
-                {f.hint && <p class="details">{f.hint}</p>}
+                {f.hint && !f.hint.startsWith(CLI_HINT) && <p class="details">{f.hint}</p>}
             </div>
             {f.failure && <StatusCode status={f.failure.status} />}
         </li>

@@ -11,8 +11,9 @@ export const RATE_FIELDS = ['rateLimit', 'ratePeriod', 'rateBurst', 'rateWindows
 const AUTHENTICATION = 'Authentication';
 const TRAFFIC = 'Access and traffic';
 const MESSAGES = 'Requests and responses';
+const AI = 'AI';
 const OTHER = 'More';
-export const CATEGORIES = [AUTHENTICATION, TRAFFIC, MESSAGES, OTHER];
+export const CATEGORIES = [AUTHENTICATION, TRAFFIC, MESSAGES, AI, OTHER];
 
 /** Title, category and the fields that the short form shows, by path below `policies`. */
 const KNOWN = new Map<string, [title: string, category: string, fields?: string[]]>([
@@ -35,6 +36,8 @@ const KNOWN = new Map<string, [title: string, category: string, fields?: string[
     ['redirect', ['Redirect', MESSAGES, ['to', 'status']]],
     ['respond', ['Fixed response', MESSAGES, ['status', 'text']]],
     ['static', ['Static files', MESSAGES, ['fallback']]],
+    ['llm', ['LLM', AI]],
+    ['mcp', ['MCP', AI]],
     ['compress', ['Compression', MESSAGES, ['encodings']]],
 ]);
 const DEFAULT_FIELD_COUNT = 4;

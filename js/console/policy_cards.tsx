@@ -1,13 +1,13 @@
 // Policy cards: a short form for each policy of a route, backend or namespace, and the button that
 // opens the picker.
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { call, encodePath, message, type Fields, type Json } from './api.js';
 import { notify } from './components.js';
 import { EntriesField, isWithin, ShortFields, type CommonProps } from './form.js';
 import { nameOf } from './kinds.js';
 import { reload, resources } from './lists.js';
-import { choicesOf, hasRateLimit, needsCredentials, RATE_FIELDS, RATE_LIMIT, summaryOf, titleOf } from './policies.js';
+import { choicesOf, hasRateLimit, needsCredentials, RATE_FIELDS, RATE_LIMIT, rateSummaryOf, summaryOf, titleOf } from './policies.js';
 import { PolicyPicker } from './policy_picker.js';
 import { isMap, listSchemaOf, sectionOf, type Schema } from './schema.js';
 
@@ -21,10 +21,11 @@ interface Props extends CommonProps {
 
 const DEFAULT_COLLECTION = 'callers';
 
-function Card({ id, note, actions, children }: { id: string; note?: string; actions: ComponentChildren; children?: ComponentChildren }): JSX.Element {
+function Card({ id, note, actions, summary, children }: { id: string; note?: string; actions: ComponentChildren; summary?: string; children?: ComponentChildren }): JSX.Element {
     return (
         <div class="card policy" role="group" aria-label={titleOf(id)} data-policy={id}>
             <div class="sub"><span><b>{titleOf(id)}</b> {note && <span class="tag">{note}</span>}</span><span>{actions}</span></div>
+            {summary && <p class="about">{summary}</p>}
             {children}
         </div>
     );
@@ -42,7 +43,8 @@ function MissingCollection({ namespace, name }: { namespace: string; name: strin
 export function PolicyCards({ schema, value, set, path = '', ...common }: Props): JSX.Element {
     const box = useRef<HTMLDivElement>(null);
     const [picking, setPicking] = useState(false);
-    const [added, setAdded] = useState<{ id: string }>();
+    const [focused, setFocused] = useState<{ id: string }>();
+    const opened = useRef(new Set<string>()).current; // other cards show only a summary
     const all = schema.properties!.policies;
     const own = isMap(value.policies) ? value.policies : {};
     const base = path === '' ? 'policies' : `${path}.policies`;
@@ -51,13 +53,16 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
     const isRoute = schema.properties![RATE_LIMIT] !== undefined;
     const inherited = (isRoute && resources('namespace').value.items.find(n => nameOf(n) === namespace)?.policies || {}) as Fields;
     const limited = useRef(false); // the card stays while the user clears a field
-    limited.current ||= isRoute && (hasRateLimit(value) || common.problems.some(e => RATE_FIELDS.some(n => isWithin(e.path, n))));
-    useEffect(() => {
-        const card = added && box.current?.querySelector(`[data-policy="${added.id.split('.')[0]}"]`);
-        const method = added?.id.includes('.') ? card?.querySelector<HTMLElement>(`input[name^="${base}.${added.id}."]`) : undefined;
+    const hasRateError = common.problems.some(e => RATE_FIELDS.some(n => isWithin(e.path, n)));
+    limited.current ||= isRoute && (hasRateLimit(value) || hasRateError);
+    for (const name of Object.keys(own)) if (common.problems.some(e => isWithin(e.path, `${base}.${name}`))) opened.add(name);
+    if (isRoute && hasRateError) opened.add(RATE_LIMIT);
+    useLayoutEffect(() => {
+        const card = focused && box.current?.querySelector(`[data-policy="${focused.id.split('.')[0]}"]`);
+        const method = focused?.id.includes('.') ? card?.querySelector<HTMLElement>(`input[name^="${base}.${focused.id}."]`) : undefined;
         (method ?? card?.querySelector<HTMLElement>('input, textarea, select'))?.focus();
         card?.scrollIntoView({ block: 'nearest' });
-    }, [added]);
+    }, [focused]);
 
     const change = (name: string, next: Json | undefined): void => {
         const policies = { ...own, [name]: next } as Fields;
@@ -66,10 +71,15 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
         if (Object.keys(policies).length === 0) delete result.policies;
         set(result);
     };
+    const open = (id: string): void => {
+        opened.add(id.split('.')[0]);
+        setFocused({ id });
+    };
     const add = (id?: string): void => {
         setPicking(false);
         if (id === undefined) return;
         const [name, method] = id.split('.');
+        open(id);
         // A route's policy replaces the inherited one as a whole, so start from that.
         const start = own[name] || inherited[name] || {};
         if (Array.isArray(start)) return change(name, start);
@@ -78,7 +88,6 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
             section.credentials ??= nameOf(collections.find(c => c.visibility === 'private') ?? { name: DEFAULT_COLLECTION });
         if (id === RATE_LIMIT) set({ ...value, rateLimit: 100, ratePeriod: '1m' });
         else change(name, section);
-        setAdded({ id });
     };
     const isAdded = (id: string): boolean => {
         const [name, method] = id.split('.');
@@ -91,6 +100,7 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
     };
     const action = (text: string, id: string, run: () => void): JSX.Element | false =>
         !common.readonly && <button type="button" class="plain" aria-label={`${text} ${titleOf(id)}`} onClick={run}>{text}</button>;
+    const edit = (id: string): JSX.Element => <button type="button" class="plain" aria-label={`${common.readonly ? 'Show' : 'Edit'} ${titleOf(id)}`} onClick={() => open(id)}>{common.readonly ? 'Show' : 'Edit'}</button>;
     const errorsAt = (at: string): JSX.Element[] => common.problems.filter(e => e.path === at).map(e => <p class="error" role="alert">{e.error}</p>);
 
     const card = ([name, s]: [string, Schema]): JSX.Element | null => {
@@ -100,6 +110,7 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
         const list = listSchemaOf(s); // some policies may occur several times
         const note = inherited[name] ? 'overrides the namespace' : undefined;
         const remove = action('Remove', name, () => change(name, undefined));
+        if (section && !opened.has(name)) return <Card key={name} id={name} note={note} summary={summaryOf(section)} actions={<>{edit(name)}{remove}</>} />;
         if (Array.isArray(section) && list)
             return <Card key={name} id={name} note={note} actions={remove}><EntriesField {...common} name={name} schema={list} path={`${base}.${name}`} value={section} set={v => change(name, v)} /></Card>;
         if (isMap(section))
@@ -111,11 +122,7 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
                 </Card>
             );
         if (!inherited[name]) return null;
-        return (
-            <Card key={name} id={name} note="inherited" actions={<>{action('Override', name, () => add(name))}{action('Disable', name, () => change(name, false))}</>}>
-                <p class="about">{summaryOf(inherited[name])}</p>
-            </Card>
-        );
+        return <Card key={name} id={name} note="inherited" summary={summaryOf(inherited[name])} actions={<>{action('Override', name, () => add(name))}{action('Disable', name, () => change(name, false))}</>} />;
     };
     const cards = Object.entries(all.properties ?? {}).map(card).filter(Boolean);
     const limits: Schema = { properties: Object.fromEntries(Object.entries(schema.properties!).filter(([name]) => RATE_FIELDS.includes(name))) };
@@ -123,7 +130,8 @@ export function PolicyCards({ schema, value, set, path = '', ...common }: Props)
         <div class="field" ref={box}>
             {errorsAt(base)}
             {cards}
-            {limited.current && (
+            {limited.current && !opened.has(RATE_LIMIT) && <Card id={RATE_LIMIT} summary={rateSummaryOf(value)} actions={<>{edit(RATE_LIMIT)}{action('Remove', RATE_LIMIT, removeLimit)}</>} />}
+            {limited.current && opened.has(RATE_LIMIT) && (
                 <Card id={RATE_LIMIT} actions={action('Remove', RATE_LIMIT, removeLimit)}>
                     <ShortFields {...common} id={RATE_LIMIT} schema={limits} path="" value={value} set={set} />
                 </Card>

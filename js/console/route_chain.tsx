@@ -19,14 +19,14 @@ export interface Chain {
     backends: Backend[];
 }
 
-interface StationProps { kind: string; title: ComponentChildren; tags?: (string | false | undefined)[]; problem?: string | false; children?: ComponentChildren }
+interface StationProps { kind: string; title: ComponentChildren; tags?: (string | false | undefined)[]; problem?: string | false; summary?: string; children?: ComponentChildren }
 
-function Station({ kind, title, tags = [], problem, children }: StationProps): JSX.Element {
+function Station({ kind, title, tags = [], problem, summary, children }: StationProps): JSX.Element {
     return (
         <li class={problem ? 'failing' : ''}>
             <span class="kind">{kind}</span>
             <div>
-                <p class="what">{title} {tags.filter(Boolean).map(t => <><span class="tag">{t}</span> </>)}{problem && <span class="tag bad">{problem}</span>}</p>
+                <p class="what">{title} {tags.filter(Boolean).map(t => <><span class="tag">{t}</span> </>)}{problem && <span class="tag bad">{problem}</span>} <span class="details">{summary}</span></p>
                 {children}
             </div>
         </li>
@@ -34,6 +34,8 @@ function Station({ kind, title, tags = [], problem, children }: StationProps): J
 }
 
 const listOf = (v: unknown): string => (Array.isArray(v) ? v.join(', ') : '');
+
+const alternatives = (all: JSX.Element[]): JSX.Element[] => all.map((e, i) => <>{i > 0 && <span class="faint"> or </span>}{e}</>);
 
 /** failure: the one that explains the route's current health. Its station is marked. */
 export function RouteChain({ route, chain, failure }: { route: Fields; chain: Chain; failure?: RequestFailure }): JSX.Element {
@@ -44,11 +46,8 @@ export function RouteChain({ route, chain, failure }: { route: Fields; chain: Ch
         if (s.type === 'module') return <Station kind="Module" title={<a href={linkTo('module', namespace, s.name)}>{s.name}</a>} problem={problem} />;
         const isLimit = s.type === 'limits';
         const page = s.inherited ? linkTo('namespace', '', namespace) : `${linkTo('route', namespace, nameOf(route))}/policies`;
-        return (
-            <Station kind="Policy" title={<a href={page}>{titleOf(isLimit ? RATE_LIMIT : s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem}>
-                <p class="details">{isLimit ? rateSummaryOf(s.config ?? {}) : summaryOf(s.config)}</p>
-            </Station>
-        );
+        return <Station kind="Policy" title={<a href={page}>{titleOf(isLimit ? RATE_LIMIT : s.name)}</a>} tags={[s.inherited && `inherited from ${namespace}`]} problem={problem}
+            summary={isLimit ? rateSummaryOf(s.config ?? {}) : summaryOf(s.config)} />;
     };
     const backend = (b: Backend): JSX.Element => {
         if (b.service === undefined) return <Station kind="Backend" title={`Status ${b.status}`} tags={[b.weight !== undefined && `weight ${b.weight}`]} />;
@@ -65,12 +64,12 @@ export function RouteChain({ route, chain, failure }: { route: Fields; chain: Ch
     return (
         <>
             <ol class="chain card" aria-label="Chain">
-                {chain.listeners.map(l => <Station kind="Listener" tags={[l.mtls && 'mTLS']} problem={l.missing && 'missing'}
-                    title={<>{l.name && <a href={linkTo('listener', '', l.name)}>{l.name}</a>} {!l.missing && `${l.protocol.toUpperCase()} on port ${l.port}`}</>} />)}
-                {chain.domains.map(d => <Station kind="Domain" title={<a href={linkTo('domain', namespace, d.name)}>{d.name}</a>} tags={[d.mtls && 'mTLS']}><p class="details mono">{listOf(d.patterns)}</p></Station>)}
-                <Station kind="Match" title={<span class="mono">{listOf(route.methods).replace('*', 'any method')} {listOf(route.paths)}</span>} tags={[route.stripPath === true && 'strips the path']}>
-                    {(route.hosts || route.when) && <p class="details">{summaryOf({ ...(route.hosts ? { hosts: route.hosts } : {}), ...(route.when as Fields) })}</p>}
-                </Station>
+                <Station kind="Listener" problem={chain.listeners.some(l => l.missing) && 'missing'} title={alternatives(chain.listeners.map(l => (
+                    <>{l.name && <a href={linkTo('listener', '', l.name)}>{l.name}</a>} {!l.missing && `${l.protocol.toUpperCase()} on port ${l.port}`}{l.mtls && ' with mTLS'}</>
+                )))} />
+                {chain.domains.length > 0 && <Station kind="Domain" title={alternatives(chain.domains.map(d => <><a href={linkTo('domain', namespace, d.name)}>{listOf(d.patterns)}</a>{d.mtls && ' with mTLS'}</>))} />}
+                <Station kind="Match" title={<span class="mono">{listOf(route.methods).replace('*', 'any method')} {listOf(route.paths)}</span>} tags={[route.stripPath === true && 'strips the path']}
+                    summary={summaryOf({ ...(route.hosts ? { hosts: route.hosts } : {}), ...(route.when as Fields) })} />
                 {chain.steps.map(step)}
                 {chain.backends.map(backend)}
             </ol>

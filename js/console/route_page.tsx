@@ -1,6 +1,6 @@
 // Route page: an overview with health, failures and the chain; policies, settings and traces in tabs.
 import type { JSX } from 'preact';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { Address, FaultBanner, Traffic } from './activity.js';
 import { encodePath, hasRole, type Fields } from './api.js';
 import { ErrorBox, notify, Tabs } from './components.js';
@@ -25,6 +25,20 @@ function RecentResponses({ status: { recent, node } }: { status: RouteStatus }):
     return <p>Recent responses{node && ` on node ${node}`}: {parts.map(p => p.join(' ')).join(', ')}.</p>;
 }
 
+const FIRST_FAILURES = 4;
+
+function RecentFailures({ failures }: { failures: RequestFailure[] }): JSX.Element {
+    const [showAll, setShowAll] = useState(false);
+    const shown = showAll ? failures : failures.slice(0, FIRST_FAILURES);
+    return (
+        <section>
+            <h2>Recent failures</h2>
+            <FailureList failures={shown} />
+            {shown.length < failures.length && <button type="button" onClick={() => setShowAll(true)}>Show {failures.length - shown.length} more</button>}
+        </section>
+    );
+}
+
 function Overview({ route, status }: { route: Fields; status: Polled<Status> }): JSX.Element {
     const failures = usePolled<RequestFailure[]>(`failures?${queryOf({ namespace: String(route.namespace), route: String(route.name) })}`);
     const error = status.error ?? failures.error;
@@ -40,7 +54,7 @@ function Overview({ route, status }: { route: Fields; status: Polled<Status> }):
             </div>
             <div class="columns">
                 <div>
-                    {failures.data && failures.data.length > 0 && <section><h2>Recent failures</h2><FailureList failures={failures.data} /></section>}
+                    {failures.data && failures.data.length > 0 && <RecentFailures failures={failures.data} />}
                     {status.data && <section><h2>Chain</h2><RouteChain route={route} chain={status.data.chain} failure={status.data.failure} /></section>}
                     {failures.data?.length === 0 && <p class="about">No failures are recorded.</p>}
                 </div>

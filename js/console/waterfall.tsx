@@ -39,6 +39,7 @@ export interface Trace {
     steps: Step[];
 }
 
+const CHANGES_SHOWN = 3; // a step with more shows them on a click
 const LEVELS: Record<string, string | undefined> = { failed: 'bad', aborted: 'bad', rejected: 'poor', retried: 'poor' };
 
 const levelOf = (s: Step): string => LEVELS[s.outcome] ?? ((s.status ?? 0) >= 500 ? 'bad' : (s.status ?? 0) >= 400 ? 'poor' : '');
@@ -48,6 +49,7 @@ const Value = ({ of }: { of: Pair }): JSX.Element => (of.value === undefined ? <
 
 function Row({ s, total }: { s: Step; total: number }): JSX.Element {
     const percent = (n: number): string => `${Math.min(100, 100 * n / total)}%`;
+    const changes = s.headers?.map(h => <p class="details">{h.change} {h.of} header <span class="mono">{h.name}{h.change !== 'removed' && <>: <Value of={h} /></>}</span></p>) ?? [];
     const isNamed = s.name !== '' && s.name !== s.type;
     return (
         <li class={levelOf(s)}>
@@ -56,7 +58,7 @@ function Row({ s, total }: { s: Step; total: number }): JSX.Element {
             <span class="track" role="img" aria-label={`starts at ${time(s.startMs)}`} title={`starts at ${time(s.startMs)}`}><i style={{ left: percent(s.startMs), width: percent(s.durationMs) }} /></span>
             <span class="took">{time(s.durationMs)}</span>
             {(s.detail || s.code) && <p class="outcome">{s.detail} {s.code && <span class="faint mono">{s.code}</span>}</p>}
-            {s.headers?.map(h => <p class="details">{h.change} {h.of} header <span class="mono">{h.name}{h.change !== 'removed' && <>: <Value of={h} /></>}</span></p>)}
+            {changes.length > CHANGES_SHOWN ? <details class="details"><summary>{changes.length} header changes</summary>{changes}</details> : changes}
         </li>
     );
 }

@@ -99,6 +99,15 @@ static void allow_disabled_sections(json_t *all)
     (void)json_object_set_new(all, "properties", wrapped);
 }
 
+/* The keyword "default" would make the field required in some generated clients. */
+static json_t *description_of(const struct policies_field *f)
+{
+    const char *value = f->default_value != NULL ? f->default_value : f->default_text;
+    if (value == NULL || f->type == POLICIES_BOOL)
+        return json_string(f->doc);
+    return json_sprintf("%s (default: %s)", f->doc, value);
+}
+
 static json_t *all_sections(bool with_aliases)
 {
     const struct policies_table table = policies_fields();
@@ -108,7 +117,7 @@ static json_t *all_sections(bool with_aliases)
         const char *name = NULL;
         json_t *in = parent_schema(all, f->path, &name);
         json_t *schema = value_schema(f);
-        (void)json_object_set_new(schema, "description", json_string(f->doc));
+        (void)json_object_set_new(schema, "description", description_of(f));
         (void)json_object_set_new(json_object_get(in, "properties"), name, schema);
         if (with_aliases && f->alias != NULL) /* shared, so a section's alias gets its fields */
             (void)json_object_set(json_object_get(in, "properties"), f->alias, schema);

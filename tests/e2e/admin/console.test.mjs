@@ -244,6 +244,8 @@ test('cluster page: nodes, a node failure, and loss of quorum', { skip: missing 
     await b.killAll();
     await page.getByText('no quorum: this node serves').waitFor();
     await check(page);
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.getByRole('list', { name: 'Needs attention' }).getByText('no quorum').waitFor();
     await close(page);
 }));
 

@@ -69,7 +69,6 @@ test('the credential list has callers, but no secrets and no other documents', a
     assert.deepEqual((await list('collection=c&offset=1&limit=1')).json.data.map((c) => c.id), [id]);
     assertError(await list('collection=none'), coded('not_found'));
     assertError(await list(''), coded('collection_required'));
-    await gateway.admin('DELETE', '/api/v1/collection/list/c');
 });
 
 test('a new route is guarded from its first revision, and a caller gets and loses a key', { skip }, async () => {
@@ -131,6 +130,28 @@ test('the picker offers every policy of the schema, and JWT has a short form', {
     assert.deepEqual((await stored('route/jwt')).policies, { ...untouched, auth: { jwt: { issuer: 'https://id.example', audience: 'shop', scopes: ['read'] } } });
 });
 
+test('fields and policies that take one value or a list', { skip }, async () => {
+    const auth = { credentials: 'keys', key: { header: 'X-A' } };
+    await gateway.put('collection', { name: 'keys', visibility: 'private' });
+    await gateway.put('route', { name: 'plans', paths: ['/plans'], methods: ['GET'], policies: { auth, quota: { name: 'daily', limit: 10, per: 'day' } } });
+    await go('route/default/plans/policies');
+    await click('Edit Authentication');
+    await page.getByText('(default: X-Api-Key)').waitFor();
+    await page.getByLabel('Header 2').fill('X-B');
+    await click('Edit Quota');
+    await click('Add another Quota');
+    const second = card('Quota 2');
+    await second.getByRole('button', { name: 'More Quota options' }).click();
+    for (const [name, value] of Object.entries({ name: 'monthly', limit: '99', unit: 'cost' })) await second.locator(`[name$=".${name}"]`).fill(value);
+    await second.getByLabel('Groups: name 1').fill('gold');
+    await second.getByLabel('Groups: value 1').fill('1.5');
+    await save();
+    assert.deepEqual((await stored('route/plans')).policies, {
+        auth: { ...auth, key: { header: ['X-A', 'X-B'] } },
+        quota: [{ name: 'daily', limit: 10, per: 'day' }, { name: 'monthly', limit: 99, unit: 'cost', groups: { gold: 1.5 } }],
+    });
+});
+
 test('a route overrides, disables and inherits the policy of its namespace', { skip }, async () => {
     const cors = { origins: ['https://app.example'] };
     await gateway.put('namespace', { name: 'shop', policies: { cors } });
@@ -168,6 +189,9 @@ test('a domain gets a certificate, and the overview warns before it expires', { 
     await page.getByRole('row').filter({ hasText: 'www.example' }).getByText(/^expires in [12] d$/).waitFor();
     assert.equal((await stored('domain/www')).cert.trim(), cert.trim());
     await check(page);
+    await click('Overview', 'link');
+    await click('Certificate of domain www', 'link');
+    await page.getByText('expires soon').waitFor();
 });
 
 test('the editor completes the module API', { skip }, async () => {

@@ -12,8 +12,9 @@ test('the forms remove rate limits, which a PUT keeps if it omits them', { skip:
     try {
         const page = await browser.newPage();
         page.setDefaultTimeout(60000);
-        const open = async (path, name) => {
+        const open = async (path, name, button) => {
             await page.goto(`${gateway.adminUrl}/ui/#/${path}`);
+            if (button) await page.getByRole('button', { name: button }).click();
             const field = page.locator(`[name="${name}"]`);
             await field.waitFor({ state: 'attached' });
             await page.locator('details').evaluateAll((all) => all.forEach((details) => (details.open = true)));
@@ -27,7 +28,7 @@ test('the forms remove rate limits, which a PUT keeps if it omits them', { skip:
             }, 60000);
             await page.getByText('Saved').first().waitFor();
         };
-        await (await open('route/default/r/policies', 'limitIpv6Prefix')).fill('');
+        await (await open('route/default/r/policies', 'limitIpv6Prefix', 'Edit Rate limit')).fill('');
         for (const value of ['9/1m', 'plan']) await page.getByRole('button', { name: `Remove ${value}` }).click();
         await save('route/r', ['rateWindows', 'sharedLimits', 'limitIpv6Prefix']);
         const limits = await open('namespace/default', 'rateLimits');
