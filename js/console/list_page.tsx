@@ -103,7 +103,7 @@ function statsColumns(kind: Kind, statsByKey: Map<string, Stats>): Column<Fields
         column('rate', 'Req/s', kind.name === 'route' ? 2 : 1, n => n.rate, v => (v < 0.05 ? '<0.1' : count(v))),
         ...(kind.name === 'module' ? [column('requests', 'Requests', undefined, n => n.requests, count, 84), column('errors', 'Errors', undefined, n => n.errors, count)]
             : [responses('2–3xx', '', 1, '1xx', '2xx', '3xx'), responses('4xx', 'poor', kind.name === 'route' ? 1 : undefined, '4xx'), responses('5xx', 'bad', undefined, '5xx')]),
-        column('p99', 'p99', 1, n => (n.requests ? n.latencyMs?.p99 : undefined), ms, 72),
+        column('p99', 'p99', 1, n => (n.requests ? n.latencyMs?.p99 : undefined), ms, 80),
         { id: 'used', label: 'Last used', minor: 2, width: 92, number: true, sortKey: r => of(r)?.lastUsedAt ?? '', cell: r => (of(r)?.lastUsedAt ? ago(of(r)!.lastUsedAt!) : <span class="faint">–</span>) },
     ];
 }
@@ -153,9 +153,10 @@ export function ListPage({ kind }: { kind: Kind }) {
             unsubscribe();
         };
     }, [kind]);
-    useEffect(() => (kind.name === 'route' || kind.name === 'service' ? pollRouteStatuses(selectedNamespace.value) : undefined), [kind, selectedNamespace.value]);
-    useEffect(() => (hasStats && hasRole('viewer') ? pollStats(kind.name, stats[kind.name]) : undefined), [kind]);
-    useEffect(() => (hasStats ? pollFaults() : undefined), [hasStats]);
+    const isLive = hasStats && list.items.length > 0; // polling must not delay the first rows
+    useEffect(() => (isLive && kind.name !== 'module' ? pollRouteStatuses(selectedNamespace.value) : undefined), [isLive, selectedNamespace.value]);
+    useEffect(() => (isLive && hasRole('viewer') ? pollStats(kind.name, stats[kind.name]) : undefined), [isLive]);
+    useEffect(() => (isLive ? pollFaults() : undefined), [isLive]);
     useEffect(() => (kind.name === 'listener' ? pollListeners() : undefined), [kind]);
     const found = useMemo(() => {
         const words = text.toLowerCase().split(/\s+/).filter(Boolean);

@@ -81,13 +81,13 @@ export function Table<T>({ label, rows, columns, keyOf, sort, empty }: Props<T>)
                     </tr>
                 </thead>
                 <tbody>
-                    {first > 0 && <tr aria-hidden="true" class="space"><td colSpan={columns.length} style={{ height: `${tops[first]}px` }} /></tr>}
+                    {first > 0 && <tr aria-hidden="true" class="space"><td style={{ height: `${tops[first]}px` }} /></tr>}
                     {sorted.slice(first, last).map((row, i) => (
                         <tr key={keyOf(row)} aria-rowindex={first + i + 2}>
                             {columns.map(c => <td key={c.id} class={classOf(c)}>{c.cell(row)}</td>)}
                         </tr>
                     ))}
-                    {last < sorted.length && <tr aria-hidden="true" class="space"><td colSpan={columns.length} style={{ height: `${tops[sorted.length] - tops[last]}px` }} /></tr>}
+                    {last < sorted.length && <tr aria-hidden="true" class="space"><td style={{ height: `${tops[sorted.length] - tops[last]}px` }} /></tr>}
                 </tbody>
             </table>
             {sorted.length === 0 && <div class="empty">{empty}</div>}

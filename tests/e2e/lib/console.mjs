@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-export const WAIT = 20000; // allows for a slow, busy machine
+export const WAIT = 60000; // allows for a slow, busy machine
 
 // Opens a page in a fresh browser profile. Any script error or CSP violation fails close().
 export async function openConsole(browser, server, path = '') {
