@@ -40,7 +40,9 @@ const RESPONSES = [
     { name: 'policy-gzip', title: '10 KB of JSON compressed by gzip, level 1', path: '/gzip/list', load: { args: ['-H', 'Accept-Encoding: gzip'] }, target: 1 },
 ];
 
-export const names = [...AUTH_METHODS, ...RESPONSES].map((s) => s.name);
+const QUOTA_TARGET = 1;
+
+export const names = [...[...AUTH_METHODS, ...RESPONSES].map((s) => s.name), 'policy-quota'];
 
 async function startIssuer() {
     const jwk = { ...keys.publicKey.export({ format: 'jwk' }), kid: 'one', alg: 'RS256', use: 'sig' };
@@ -63,6 +65,15 @@ async function measureAuth({ gateway, ...side }, wanted) {
         const rows = await compare(sides, { args: ['-H', s.field(made.json.data.key)] }, 'without');
         addLoad(s.name, `${s.title}, proxied`, rows);
         addDifference(s.name, `${s.title}: CPU that it adds to a request`, rows[0], 'without', OVERHEAD_TARGET);
+    }
+    if (wanted('policy-quota')) {
+        const { auth, field } = AUTH_METHODS[0];
+        await route('policy-quota', { auth, quota: { name: 'plan', limit: 1e12 } });
+        await route('policy-no-quota', { auth });
+        const sides = [['with it', 'policy-quota'], ['without', 'policy-no-quota']].map(([name, path]) => ({ ...side, name, url: `${side.url}/${path}/small` }));
+        const rows = await compare(sides, { args: ['-H', field(made.json.data.key)] }, 'without');
+        addLoad('policy-quota', 'quota of an API key, proxied', rows);
+        addDifference('policy-quota', 'quota: CPU that it adds to a request', rows[0], 'without', QUOTA_TARGET);
     }
     issuer.close();
 }

@@ -51,6 +51,7 @@ struct replica {
     struct scoreboard_worker *page;
     struct store *store; /* NULL until opened */
     struct store_read *read;
+    uint64_t usage_changes; /* applied changes that only store quota counts */
     struct ipc *link; /* NULL while disconnected */
     struct timeout reconnect;
     struct timeout control_wait;
@@ -237,6 +238,18 @@ static bool any_affects_catalog(struct ipc_reader in, uint64_t count)
     return false;
 }
 
+static bool is_only_usage(struct ipc_reader in, uint64_t count)
+{
+    for (uint64_t i = 0; i < count; i++) {
+        const uint64_t table = ipc_read_u64(&in);
+        struct str key = ipc_read_bytes(&in);
+        if (in.bad || table != STORE_ENTRIES ||
+            !system_entries_key_is(key, SYSTEM_ENTRIES_USAGE, &key))
+            return false;
+    }
+    return count > 0;
+}
+
 /* Applies a MESSAGE_STATE. Returns false if it is malformed. */
 static bool apply_state(struct replica *r, struct ipc_reader *in)
 {
@@ -251,6 +264,7 @@ static bool apply_state(struct replica *r, struct ipc_reader *in)
         return true;
     }
     if (!any_affects_catalog(*in, count)) {
+        r->usage_changes += is_only_usage(*in, count) ? 1 : 0;
         confirm(r, revision);
         return true;
     }
@@ -632,7 +646,7 @@ void replica_state(struct replica *r, const struct script_state_request *request
 
 uint64_t replica_revision(const struct replica *r)
 {
-    return r->applied;
+    return r->applied - r->usage_changes;
 }
 
 void replica_call(struct replica *r, uint64_t op, struct str args, script_state_done done,

@@ -55,7 +55,8 @@ json_t *replica_system_entry(struct replica *r, enum system_entries_kind kind, s
 struct store_read *replica_snapshot(struct replica *r, struct err *e)
     __attribute__((warn_unused_result));
 
-/* Returns the revision being served. */
+/* Returns a number that rises with each applied change, except those that only store quota counts.
+ * These come every second, and must not empty the caches of callers. */
 uint64_t replica_revision(const struct replica *r);
 
 /* Sends one of MESSAGES_CALL_* to the control process. done is as for replica_state(). */

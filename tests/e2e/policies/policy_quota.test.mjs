@@ -9,6 +9,7 @@ import { burst, clockAt, quotaRoute, usage } from '../lib/quotas.mjs';
 import { withTwoTeams } from '../lib/teams.mjs';
 
 const clock = clockAt('2035-01-30T10:10:00Z');
+clock.env.DGATE_SHIM_SUSPEND = '1'; // the store's clock moves too
 const auth = { credentials: 'callers', key: {} };
 let gateway;
 
@@ -184,6 +185,11 @@ test('periods follow the calendar, and old days expire', async () => {
     assert.deepEqual(await days('to=2035-01-30'), ['2035-01-30 2']);
     clock.set('2035-03-12T12:00:00Z');
     assert.deepEqual(await days('from=2035-01'), ['2035-01-31 1', '2035-02-01 1']);
+    clock.set('2035-03-20T12:00:00Z');
+    await gateway.stop();
+    gateway.config.limits.usage_days = 400; // shows whatever is still stored
+    await restart();
+    await until('January is deleted', async () => (await days('from=2035-01')).join() === '2035-02-01 1');
 });
 
 test('names, reports and resets are per namespace', () => withTwoTeams({}, async (teams) => {

@@ -1,0 +1,166 @@
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "node/node_quotas.h"
+#include "testing.h"
+
+/* A table of one set, and a store that has the same count for every key. */
+struct world {
+    struct node_quotas q;
+    struct node_quotas_stored stored;
+    bool is_unreadable;
+    struct node_quotas_loader loader;
+    char key[64];
+    struct node_quotas_record records[NODE_QUOTAS_WAYS];
+};
+
+static bool load(void *user, struct str key, uint64_t writer, struct node_quotas_stored *ret)
+{
+    const struct world *w = user;
+    (void)key;
+    (void)writer;
+    *ret = w->stored;
+    return !w->is_unreadable;
+}
+
+static int set_up(void **state)
+{
+    struct world *w = mem_alloc(sizeof(*w));
+    const size_t size = (node_quotas_size(NODE_QUOTAS_WAYS) + 63) / 64 * 64;
+    void *memory = aligned_alloc(64, size);
+    if (memory == NULL)
+        abort();
+    node_quotas_attach(&w->q, memset(memory, 0, size), NODE_QUOTAS_WAYS, true);
+    node_quotas_set_writer(&w->q, 2);
+    w->loader = (struct node_quotas_loader){load, w};
+    *state = w;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct world *w = *state;
+    free(w->q.header);
+    free(w);
+    return 0;
+}
+
+static struct node_quotas_booking booking(struct world *w, char ns, int caller)
+{
+    const int len = snprintf(w->key, sizeof(w->key), "%c%c%d", ns, 0, caller);
+    return (struct node_quotas_booking){.key = {w->key, (size_t)len},
+                                        .caller = STR("ada"),
+                                        .per = NODE_QUOTAS_MONTH,
+                                        .amount = 1,
+                                        .limit = 100};
+}
+
+static struct node_quotas_result book(struct world *w, const struct node_quotas_booking *b)
+{
+    return node_quotas_book(&w->q, b, &w->loader);
+}
+
+static enum node_quotas_status take(struct world *w, char ns, int caller)
+{
+    const struct node_quotas_booking b = booking(w, ns, caller);
+    return book(w, &b).status;
+}
+
+static size_t flush(struct world *w)
+{
+    node_quotas_begin_flush(&w->q);
+    const size_t n = node_quotas_collect(&w->q, 0, w->records);
+    for (size_t i = 0; i < n; i++)
+        node_quotas_confirm(&w->q, &w->records[i]);
+    return n;
+}
+
+static void test_full_table_rejects_and_leaves_a_share(void **state)
+{
+    struct world *w = *state;
+    for (int i = 0; i < NODE_QUOTAS_SHARE; i++)
+        assert_int_equal(take(w, 'a', i), NODE_QUOTAS_OK);
+    assert_int_equal(take(w, 'a', 99), NODE_QUOTAS_BUSY);
+    for (int i = NODE_QUOTAS_SHARE; i < NODE_QUOTAS_WAYS; i++)
+        assert_int_equal(take(w, 'b', i), NODE_QUOTAS_OK);
+    assert_int_equal(take(w, 'c', 0), NODE_QUOTAS_BUSY);
+    assert_int_equal(take(w, 'a', 0), NODE_QUOTAS_OK);
+    assert_int_equal(flush(w), NODE_QUOTAS_WAYS);
+    w->is_unreadable = true;
+    assert_int_equal(take(w, 'c', 0), NODE_QUOTAS_BUSY);
+    w->is_unreadable = false;
+    w->stored.own.month = 60;
+    w->stored.others.month = 39;
+    assert_int_equal(take(w, 'c', 0), NODE_QUOTAS_OK);
+    assert_int_equal(take(w, 'c', 0), NODE_QUOTAS_EXCEEDED);
+}
+
+static void test_block_returns_with_the_stored_record(void **state)
+{
+    struct world *w = *state;
+    struct node_quotas_booking b = booking(w, 'a', 0);
+    b.block = 4;
+    assert_false(book(w, &b).needs_flush);
+    assert_true(book(w, &b).needs_flush);
+    assert_int_equal(node_quotas_collect(&w->q, 0, w->records), 1);
+    assert_false(book(w, &b).needs_flush);
+    assert_int_equal(book(w, &b).used, 4);
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_BUSY);
+    node_quotas_confirm(&w->q, &w->records[0]);
+    node_quotas_confirm(&w->q, &w->records[0]);
+    assert_int_equal(book(w, &b).used, 5);
+    assert_int_equal(book(w, &b).used, 6);
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_BUSY);
+    assert_int_equal(flush(w), 1);
+    assert_int_equal(flush(w), 0);
+}
+
+static void test_late_write_is_repaired(void **state)
+{
+    struct world *w = *state;
+    const struct node_quotas_booking b = booking(w, 'a', 0);
+    assert_int_equal(book(w, &b).used, 1);
+    assert_int_equal(flush(w), 1);
+    w->stored.own = w->records[0].counts;
+    w->stored.others.month = 10;
+    node_quotas_refresh(&w->q, b.key, &w->loader);
+    assert_int_equal(flush(w), 0);
+    assert_int_equal(book(w, &b).used, 12);
+    assert_int_equal(flush(w), 1);
+    node_quotas_refresh(&w->q, STR(""), &w->loader); /* the store has the first record again */
+    assert_int_equal(flush(w), 1);
+    assert_int_equal(w->records[0].counts.month, 2);
+}
+
+static void test_correction_goes_to_its_own_period(void **state)
+{
+    struct world *w = *state;
+    struct node_quotas_booking b = booking(w, 'a', 0);
+    b.per = NODE_QUOTAS_HOUR;
+    b.amount = 50;
+    b.hour_index = 23;
+    assert_int_equal(book(w, &b).used, 50);
+    b.hour_index = 24;
+    assert_int_equal(book(w, &b).used, 50);
+    b.mode = NODE_QUOTAS_CORRECT;
+    b.amount = -20;
+    b.hour_index = 23;
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_OK);
+    assert_int_equal(flush(w), 1);
+    const struct node_quotas_counts *c = &w->records[0].counts;
+    assert_int_equal(node_quotas_sum(c, NODE_QUOTAS_HOUR, 24), 50);
+    assert_int_equal(node_quotas_sum(c, NODE_QUOTAS_DAY, 23), 30);
+    assert_int_equal(node_quotas_sum(c, NODE_QUOTAS_MONTH, 24), 80);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_full_table_rejects_and_leaves_a_share, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_block_returns_with_the_stored_record, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_late_write_is_repaired, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_correction_goes_to_its_own_period, set_up, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
