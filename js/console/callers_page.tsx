@@ -28,6 +28,7 @@ const COMMON: Record<string, Schema> = {
     expires: text('a duration from now, or a date; empty: never', '90d'),
     rateLimit: { type: 'integer', minimum: 1, description: 'replaces the rate limit of routes that limit by caller' },
     quota: { type: 'number', minimum: 0, description: 'replaces the limit of quota policies' },
+    quota: { type: 'object', additionalProperties: { type: 'number' }, description: "the caller's own limits, by quota name" },
 };
 const FORMS: Record<string, { title: string; schema: Schema }> = {
     key: { title: 'API key', schema: { required: ['caller'], properties: { caller: text('the name that upstreams and logs see; a caller may have several keys'), ...COMMON } } },

@@ -20,6 +20,7 @@ import { ModulePage } from './module_page.js';
 import { Notice } from './components.js';
 import { ResourcePage } from './resource_page.js';
 import { StatsPage } from './stats_page.js';
+import { UsagePage } from './usage_page.js';
 
 const currentHash = signal(location.hash);
 addEventListener('hashchange', () => {
@@ -38,6 +39,7 @@ const otherPages: Record<string, { title: string; page: (p: { parts: string[] })
     failures: { title: 'Failures', page: FailuresPage },
     traces: { title: 'Traces', page: TracesPage, isOffered: canWriteAnywhere },
     stats: { title: 'Statistics', page: StatsPage },
+    usage: { title: 'Usage', page: UsagePage },
     history: { title: 'History', page: HistoryPage },
     cluster: { title: 'Cluster', page: ClusterPage, isOffered: () => cluster.value !== undefined },
 };
