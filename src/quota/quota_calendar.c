@@ -9,7 +9,9 @@ enum { HOURS_PER_DAY = 24, FIRST_YEAR = 1970, LAST_YEAR = 9999, MONTHS = 12 };
 /* Returns the days from 1970-01-01 to the first of the month, which may be 13. */
 static int64_t days_before(int64_t year, int64_t month)
 {
-    enum { DAYS_TO_1970 = 719468 }; /* from 0000-03-01; years that begin in March end in leap days */
+    enum {
+        DAYS_TO_1970 = 719468
+    }; /* from 0000-03-01; years that begin in March end in leap days */
     const int64_t y = month <= 2 ? year - 1 : year;
     const int64_t m = month <= 2 ? month + 9 : month - 3;
     return 365 * y + y / 4 - y / 100 + y / 400 + (153 * m + 2) / 5 - DAYS_TO_1970;

@@ -126,7 +126,8 @@ static bool load_record(void *user, struct str store_key, struct str value)
     return l->is_valid;
 }
 
-bool quota_record_load(struct store_read *read, struct str key, uint64_t writer, struct node_quotas_stored *ret)
+bool quota_record_load(struct store_read *read, struct str key, uint64_t writer,
+                       struct node_quotas_stored *ret)
 {
     struct loading l = {writer, ret, true};
     struct buf prefix;

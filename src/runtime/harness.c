@@ -123,8 +123,8 @@ static void open_cache(struct harness *s)
 /* Proxies keep a pointer to the table, so it is not in the segment that harness_clear() replaces. */
 static void open_quotas(struct harness *s)
 {
-    const struct node_segment_options options = {
-        .workers = 1, .quotas = (uint32_t)s->config->limits.node_quotas};
+    const struct node_segment_options options = {.workers = 1,
+                                                 .quotas = (uint32_t)s->config->limits.node_quotas};
     struct err e = {0};
     int fd = -1;
     if (node_segment_create(&options, &fd, &s->quotas, &e) != ERR_OK) {

@@ -24,9 +24,9 @@ static const struct {
     const char *name;
     bool is_stored;
 } fields[] = {
-    {"namespace", false}, {"collection", false}, {"user", false},   {"password", true},
-    {"caller", true},     {"groups", true},      {"expires", true}, {"rateLimit", true},
-    {"quota", true},
+    {"namespace", false}, {"collection", false}, {"user", false},
+    {"password", true},   {"caller", true},      {"groups", true},
+    {"expires", true},    {"rateLimit", true},   {"quota", true},
 };
 
 static void check_names(json_t *body, struct model_problems *problems)

@@ -23,7 +23,7 @@ enum { CHUNK_RECORDS = 500 };
 struct admin_usage {
     struct loop_task task;
     struct admin_request *rq;
-    json_t *body; /* of a reset; NULL: this is a report */
+    json_t *body;  /* of a reset; NULL: this is a report */
     struct str ns; /* the filters; empty: all */
     struct str quota;
     struct str caller;
@@ -64,7 +64,8 @@ static void send_rows(struct admin_usage *u, bool is_last)
 {
     struct exchange *x = u->rq->x;
     struct http_header v[] = {
-        {STR("Content-Type"), u->rows.is_csv ? STR("text/csv; charset=utf-8") : STR("application/json"),
+        {STR("Content-Type"),
+         u->rows.is_csv ? STR("text/csv; charset=utf-8") : STR("application/json"),
          HTTP_HEADER_CONTENT_TYPE},
         {STR("Date"), exchange_date(), HTTP_HEADER_DATE},
         {STR("X-Content-Type-Options"), STR("nosniff"), HTTP_HEADER_OTHER},

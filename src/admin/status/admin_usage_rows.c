@@ -9,8 +9,8 @@ enum { NAMESPACE, QUOTA, CALLER, CALLER_ID, WHEN, USED, UNIT, LIMIT, RESETS_AT, 
 
 static const char *column_name(const struct admin_usage_rows *w, size_t column)
 {
-    static const char *const names[COLUMNS] = {
-        "namespace", "quota", "caller", "callerId", NULL, "used", "unit", "limit", "resetsAt"};
+    static const char *const names[COLUMNS] = {"namespace", "quota", "caller", "callerId", NULL,
+                                               "used",      "unit",  "limit",  "resetsAt"};
     static const char *const when[] = {"day", "month", "per"};
     return column == WHEN ? when[w->by] : names[column];
 }
@@ -34,7 +34,8 @@ static bool is_one_of(char c, const char *set)
 /* Spreadsheets run a cell that begins with one of these characters, also after white space. */
 static bool begins_formula(struct str text)
 {
-    static const char *const starts[] = {"=", "+", "-", "@", "\uff1d", "\uff0b", "\uff0d", "\uff20"};
+    static const char *const starts[] = {"=",      "+",      "-",      "@",
+                                         "\uff1d", "\uff0b", "\uff0d", "\uff20"};
     while (text.len > 0 && ((unsigned char)text.p[0] <= ' ' || text.p[0] == '"'))
         text = str_skip(text, 1);
     for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++) {

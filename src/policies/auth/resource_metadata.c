@@ -138,10 +138,9 @@ static enum proxy_action respond(struct proxy_request *r, struct catalog_namespa
         !http_head_set(&headers, a, STR("Access-Control-Allow-Origin"), STR("*")))
         return proxy_error_out_of_memory(r);
     (void)http_head_remove(&headers, STR("Access-Control-Allow-Credentials"));
-    const bool fits = is_preflight
-                          ? http_head_set(&headers, a, STR("Access-Control-Allow-Headers"),
-                                          STR("*, Authorization"))
-                          : write_document(ns, resource, a, &body);
+    const bool fits = is_preflight ? http_head_set(&headers, a, STR("Access-Control-Allow-Headers"),
+                                                   STR("*, Authorization"))
+                                   : write_document(ns, resource, a, &body);
     if (!fits)
         return proxy_error_out_of_memory(r);
     return proxy_response_send_local(r, is_preflight ? 204 : 200, &headers,

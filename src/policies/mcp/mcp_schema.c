@@ -25,13 +25,15 @@ static const struct policies_field fields[] = {
      .type = POLICIES_SECTION,
      .is_http_guard = true,
      .since = 8,
-     .doc = "Model Context Protocol: serves routes as tools; with a service, guards that MCP server"},
+     .doc =
+         "Model Context Protocol: serves routes as tools; with a service, guards that MCP server"},
     {.path = "mcp.tools",
      .type = POLICIES_STRINGS,
      .max = TOOL_NAME_MAX,
      .check = check_tool,
      .default_text = "none",
-     .doc = "tools for every caller: names of routes, or of the service's tools, where * means all"},
+     .doc =
+         "tools for every caller: names of routes, or of the service's tools, where * means all"},
     {.path = "mcp.groups",
      .type = POLICIES_JSON,
      .max = GROUPS_BYTES_MAX,

@@ -46,9 +46,9 @@ static struct str describe_module_rules(const struct quota_config *c)
     buf_init(&b, MODULE_RULES_MAX);
     for (size_t i = 0; i < c->count; i++) {
         if (!c->rules[i].counts_requests)
-            fits = fits && buf_addf(&b, "%s{\"name\":\"%.*s\",\"unit\":\"%.*s\"}",
-                                    b.len > 0 ? "," : "[", STR_ARG(c->rules[i].name),
-                                    STR_ARG(c->rules[i].unit));
+            fits = fits &&
+                   buf_addf(&b, "%s{\"name\":\"%.*s\",\"unit\":\"%.*s\"}", b.len > 0 ? "," : "[",
+                            STR_ARG(c->rules[i].name), STR_ARG(c->rules[i].unit));
     }
     fits = fits && (b.len == 0 || buf_add(&b, STR("]")));
     assert(fits);
@@ -90,7 +90,8 @@ int64_t quota_config_limit(const struct quota_config *c, size_t i,
         return limit;
     for (size_t k = 0; rule->groups != NULL && k < json_array_size(caller->groups); k++) {
         const struct str group = json_text_str(json_array_get(caller->groups, k));
-        const int64_t n = amount_of(json_object_getn(rule->groups, group.p, group.len), rule->is_cost);
+        const int64_t n =
+            amount_of(json_object_getn(rule->groups, group.p, group.len), rule->is_cost);
         limit = n > limit ? n : limit;
     }
     return limit >= 0 ? limit : rule->limit;

@@ -80,8 +80,8 @@ static void forget_if_deleted(const struct quota_job *j, struct str key)
 static bool load(void *store, struct str key, uint64_t writer, struct node_quotas_stored *ret)
 {
     struct store_read *read = NULL;
-    const bool ok = store_read_begin(store, &read, NULL) == ERR_OK &&
-                    quota_record_load(read, key, writer, ret);
+    const bool ok =
+        store_read_begin(store, &read, NULL) == ERR_OK && quota_record_load(read, key, writer, ret);
     store_read_end(read);
     return ok;
 }

@@ -60,9 +60,9 @@ static enum node_quotas_status book(struct quota_ledger *l, enum node_quotas_mod
         .block = l->env.is_clustered ? quota_config_block(rule, line->limit) : 0,
     };
     const struct node_quotas_loader loader = {load, &l->env};
-    const struct node_quotas_result result = l->env.table != NULL
-                                                 ? node_quotas_book(l->env.table, &b, &loader)
-                                                 : (struct node_quotas_result){NODE_QUOTAS_BUSY, -1, false};
+    const struct node_quotas_result result =
+        l->env.table != NULL ? node_quotas_book(l->env.table, &b, &loader)
+                             : (struct node_quotas_result){NODE_QUOTAS_BUSY, -1, false};
     line->used = result.used;
     if (result.needs_flush && l->env.request_flush != NULL)
         l->env.request_flush(l->env.user);
@@ -171,7 +171,8 @@ static char *write_id(char *at, const struct policy_caller *c)
 struct quota_ledger *quota_ledger_create(const struct proxy_request *r,
                                          const struct quota_config *config)
 {
-    const size_t size = sizeof(struct quota_ledger) + config->count * sizeof(struct quota_ledger_line);
+    const size_t size =
+        sizeof(struct quota_ledger) + config->count * sizeof(struct quota_ledger_line);
     struct quota_ledger *l = mem_alloc(size + QUOTA_RECORD_ID_MAX + NODE_QUOTAS_NAME_MAX);
     l->script = (struct script_quotas){.refs = 1,
                                        .list = config->module_rules,

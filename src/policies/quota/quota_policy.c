@@ -108,8 +108,8 @@ static bool yields_to_rate_limit(const struct proxy_request *r, const struct quo
     const struct http_header *h =
         r->limits != NULL ? http_head_find_name(&r->limits->headers, REMAINING) : NULL;
     uint64_t tokens = 0;
-    return h != NULL && l->failed == l->config->count &&
-           str_to_u64(h->value, INT64_MAX, &tokens) && (int64_t)tokens < remaining_of(line);
+    return h != NULL && l->failed == l->config->count && str_to_u64(h->value, INT64_MAX, &tokens) &&
+           (int64_t)tokens < remaining_of(line);
 }
 
 static bool set(struct http_headers *headers, struct arena *a, struct str name, int64_t n,

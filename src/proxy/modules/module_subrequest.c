@@ -211,7 +211,8 @@ static bool describe(struct script_routes *routes, struct str name, struct buf *
     struct catalog_route *route = o->find_route != NULL
                                       ? o->find_route(o->on_failure_user, name)
                                       : catalog_find_route(p->proxy->catalog, p->ns, name);
-    return route != NULL ? module_route_info_write(out, route, &p->head) : buf_add(out, STR("null"));
+    return route != NULL ? module_route_info_write(out, route, &p->head)
+                         : buf_add(out, STR("null"));
 }
 
 struct script_routes *module_subrequest_open(void *user)

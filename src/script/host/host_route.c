@@ -55,5 +55,7 @@ static JSValueRef caller(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     return jsvalue_text(ctx, r->x != NULL ? r->x->caller : str_of(r->caller));
 }
 
-const struct host_function host_route_functions[] = {
-    {"routeOrigin", route_origin}, {"describeRoute", describe_route}, {"caller", caller}, {NULL, NULL}};
+const struct host_function host_route_functions[] = {{"routeOrigin", route_origin},
+                                                     {"describeRoute", describe_route},
+                                                     {"caller", caller},
+                                                     {NULL, NULL}};

@@ -52,7 +52,7 @@ struct replica {
     struct store *store; /* NULL until opened */
     struct store_read *read;
     uint64_t usage_changes; /* applied changes that only store quota counts */
-    struct ipc *link; /* NULL while disconnected */
+    struct ipc *link;       /* NULL while disconnected */
     struct timeout reconnect;
     struct timeout control_wait;
     struct timeout retry; /* retries a failed load */

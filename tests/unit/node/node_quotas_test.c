@@ -157,8 +157,10 @@ static void test_correction_goes_to_its_own_period(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_full_table_rejects_and_leaves_a_share, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_block_returns_with_the_stored_record, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_full_table_rejects_and_leaves_a_share, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_block_returns_with_the_stored_record, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_late_write_is_repaired, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_correction_goes_to_its_own_period, set_up, tear_down),
     };

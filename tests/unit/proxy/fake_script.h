@@ -196,6 +196,12 @@ bool script_program_reads_response_body(const struct script_program *p)
     return p->snapshot.reads_response_body;
 }
 
+bool script_program_may_retry(const struct script_program *p)
+{
+    (void)p;
+    return false;
+}
+
 struct script_run *script_run_create(struct script_program *p, struct script_exchange *x)
 {
     struct script_run *r = mem_alloc(sizeof(*r));
