@@ -27,7 +27,6 @@ const COMMON: Record<string, Schema> = {
     groups: { type: 'array', items: { type: 'string' }, description: 'a route can admit only callers of certain groups' },
     expires: text('a duration from now, or a date; empty: never', '90d'),
     rateLimit: { type: 'integer', minimum: 1, description: 'replaces the rate limit of routes that limit by caller' },
-    quota: { type: 'number', minimum: 0, description: 'replaces the limit of quota policies' },
     quota: { type: 'object', additionalProperties: { type: 'number' }, description: "the caller's own limits, by quota name" },
 };
 const FORMS: Record<string, { title: string; schema: Schema }> = {
