@@ -186,11 +186,15 @@ static enum exit_status convert(const struct global_options *g, const struct req
     while (f->detect != NULL && !f->detect(value))
         f++;
     const unsigned foreign = r->given & ~f->options & ~(1U << SPLIT);
+    if (json_is_null(value))
+        return diag_usage("%s is empty", r->path);
     if (foreign != 0)
         return diag_usage("%s has no effect on %s", OPTIONS[__builtin_ctz(foreign)].name, f->name);
     json_t *all = f->convert(r, value, &report, &e);
     const enum exit_status status =
         all != NULL ? write_output(g, r, all, &report) : diag_usage("%s: %s", r->path, e.msg);
+    if (all == NULL && f->detect == NULL && json_object_get(value, "_format_version") == NULL)
+        diag_hint("an OpenAPI specification must have the field openapi");
     json_decref(all);
     kong_report_finish(&report);
     return status;

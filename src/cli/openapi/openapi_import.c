@@ -1,14 +1,14 @@
 /* Each route holds a copy of the schemas and examples that it shares with others, so the output
- * could grow with operations times schemas. A pass therefore stops at a budget that is linear in the
- * specification. The next pass omits the schemas' descriptions, and each later one halves what a
- * route may hold. */
+ * could grow with operations times schemas. A pass therefore stops at a budget that is linear in
+ * the specification. The next pass omits the schemas' descriptions, and gives each route as much
+ * less as the share of the converted paths suggests. */
 #include "cli/openapi/openapi_import.h"
 
 #include "cli/openapi/openapi_route.h"
 #include "cli/openapi/openapi_security.h"
 #include "codec/json/json.h"
 
-enum { OUTPUT_MIN = 8 * 1024 * 1024, OUTPUT_FACTOR = 4, WORK_FACTOR = 8, TITLE_SIZE = 33 };
+enum { OUTPUT_MIN = 8 * 1024 * 1024, OUTPUT_FACTOR = 4, WORK_FACTOR = 4, TITLE_SIZE = 33 };
 
 static const char FIELDS[] =
     "openapi info jsonSchemaDialect servers paths components security tags externalDocs $schema";
@@ -53,9 +53,10 @@ static void finish_pass(struct openapi_pass *pass)
     json_decref(pass->matches);
 }
 
-/* Returns false at the budget. */
-static bool run_pass(struct openapi_pass *pass, struct openapi_node paths)
+/* Returns the number of paths that were converted within the budget. */
+static size_t run_pass(struct openapi_pass *pass, struct openapi_node paths)
 {
+    size_t done = 0;
     pass->routes = json_array();
     pass->services = json_object();
     pass->names = json_object();
@@ -73,9 +74,10 @@ static bool run_pass(struct openapi_pass *pass, struct openapi_node paths)
         else
             openapi_route_add_all(pass, template, item);
         if (pass->size > output_max(pass) || pass->work > pass->work_max)
-            return false;
+            break;
+        done++;
     }
-    return true;
+    return done;
 }
 
 static json_t *collect(struct openapi_pass *pass)
@@ -114,12 +116,29 @@ static void report_savings(struct openapi_pass *pass)
     }
 }
 
+/* Prepares the next pass after one that did done of all paths. Returns false if it cannot save
+ * more. */
+static bool save_more(struct openapi_pass *next, size_t done, size_t all)
+{
+    const bool had_descriptions = next->keeps_descriptions;
+    const size_t before = next->limit;
+    const size_t fitting = before * done / all * 3 / 4;
+    next->keeps_descriptions = false;
+    if (had_descriptions && done > all / 3)
+        return true;
+    next->limit = fitting < before / 2 ? fitting : before / 2;
+    if (next->limit < OPENAPI_IMPORT_SCHEMA_MIN)
+        next->limit = OPENAPI_IMPORT_SCHEMA_MIN;
+    return had_descriptions || next->limit < before;
+}
+
 static json_t *convert(struct openapi_pass next, struct openapi_node paths,
                        struct kong_report *report, struct err *e)
 {
-    while (next.limit >= OPENAPI_IMPORT_SCHEMA_MIN) {
+    for (bool can_retry = true; can_retry;) {
         struct openapi_pass pass = next;
-        if (run_pass(&pass, paths)) {
+        const size_t done = run_pass(&pass, paths);
+        if (done == json_object_size(paths.json)) {
             json_t *all = collect(&pass);
             report_savings(&pass);
             *report = pass.report;
@@ -128,8 +147,7 @@ static json_t *convert(struct openapi_pass next, struct openapi_node paths,
             return all;
         }
         finish_pass(&pass);
-        next.limit /= next.keeps_descriptions ? 1 : 2;
-        next.keeps_descriptions = false;
+        can_retry = save_more(&next, done, json_object_size(paths.json));
     }
     (void)err_set(e, ERR_TOO_LARGE,
                   "its references expand to more than %zu bytes; import fewer operations at a time",

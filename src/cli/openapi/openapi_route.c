@@ -192,9 +192,11 @@ static void add_route(struct openapi_operation *op, const struct openapi_path *p
     struct openapi_pass *pass = op->pass;
     json_t *key = json_sprintf("%s %s", op->method, json_string_value(path->key));
     json_t *first = json_object_get(pass->matches, json_string_value(key));
+    json_t *name = first != NULL ? json_incref(json_object_get(first, "name"))
+                                 : make_name(op, json_string_value(key));
     op->policies = json_object();
-    op->route = json_pack("{s:o,s:[O],s:[s]}", "name", make_name(op, json_string_value(key)),
-                          "paths", path->pattern, "methods", op->method);
+    op->route =
+        json_pack("{s:o,s:[O],s:[s]}", "name", name, "paths", path->pattern, "methods", op->method);
     if (json_object_size(path->query) > 0)
         (void)json_object_set_new(op->route, "when", json_pack("{s:O}", "query", path->query));
     convert(op, path);

@@ -9,7 +9,13 @@
 #include "cli/openapi/openapi_keyword.h"
 #include "codec/json/json.h"
 
-enum { INHERITANCE_MAX = 8, DESCRIPTION_MAX = 1024, SHOWN_MAX = 100 };
+enum {
+    INHERITANCE_MAX = 8,
+    INHERITED_MAX = 4096,
+    LOOKUP_COST = 8,
+    DESCRIPTION_MAX = 1024,
+    SHOWN_MAX = 100
+};
 
 #define NO_DEFINITION SIZE_MAX
 
@@ -54,7 +60,7 @@ static void report(const struct openapi_schema *s, const struct place *at, bool 
 
 static struct openapi_node target_of(struct openapi_schema *s, struct openapi_node node)
 {
-    note_work(s, 1 + json_string_length(json_object_get(node.json, "$ref")));
+    note_work(s, LOOKUP_COST + json_string_length(json_object_get(node.json, "$ref")));
     return openapi_file_resolve(s->op->pass->file, node, NULL);
 }
 
@@ -80,14 +86,22 @@ static void collect_read_only(struct openapi_schema *s, struct openapi_node node
         if (is_read_only(s, (struct openapi_node){json_object_iter_value(it), node.file}))
             (void)json_object_set_new(names, json_object_iter_key(it), json_true());
     }
-    if (depth == INHERITANCE_MAX)
+    if (depth == INHERITANCE_MAX || *steps == 0)
         return;
     if (json_object_get(node.json, "$ref") != NULL)
         collect_read_only(s, target_of(s, node), names, depth + 1, steps);
     for (size_t i = 0; i < json_array_size(parts.json) && *steps > 0; i++) {
         --*steps;
+        note_work(s, LOOKUP_COST);
         collect_read_only(s, openapi_file_element(parts, i), names, depth + 1, steps);
     }
+}
+
+static bool may_require(const json_t *schema)
+{
+    return json_object_get(schema, "required") != NULL ||
+           json_object_get(schema, "allOf") != NULL || json_object_get(schema, "anyOf") != NULL ||
+           json_object_get(schema, "oneOf") != NULL;
 }
 
 static bool requires_any(struct openapi_schema *s, const json_t *schema, const json_t *names)
@@ -470,9 +484,9 @@ static json_t *convert(struct openapi_schema *s, struct openapi_node node, struc
     }
     json_t *out = json_object();
     json_t *read_only = at.is_inherited ? NULL : json_object();
-    size_t steps = s->left;
+    size_t steps = INHERITED_MAX;
     if (read_only != NULL) {
-        if (json_object_get(node.json, "$ref") == NULL || json_object_size(node.json) > 1)
+        if (may_require(node.json))
             collect_read_only(s, node, read_only, 0, &steps);
         note_work(s, json_object_size(at.read_only));
         (void)json_object_update(read_only, json_text_unconst(at.read_only));

@@ -127,7 +127,7 @@ static json_t *attempt(struct openapi_schema s, const struct openapi_parameters 
 {
     json_t *validate = json_object();
     size_t left = s.op->pass->limit;
-    s.left = left + left / 2;
+    s.left = left + left / 4;
     openapi_parameters_validate(&s, parameters, validate);
     if (b->schemas.n > 0)
         add_body(&s, b, validate);
@@ -137,25 +137,32 @@ static json_t *attempt(struct openapi_schema s, const struct openapi_parameters 
     return NULL;
 }
 
+/* Tries growing depths, because the sizes grow fast and only the last attempt is then large. */
 static json_t *attempt_partial(struct openapi_operation *op,
                                const struct openapi_parameters *parameters, const struct body *b)
 {
-    static const unsigned depths[] = {DEPTH_MAX, 24, 16, 12, 9, 7, 5, 4, 3, 2, 1, 0};
+    static const unsigned depths[] = {0, 1, 2, 3, 4, 5, 7, 9, 12, 16, 24, DEPTH_MAX};
     const bool can_raise = op->pass->limit == op->pass->options->schema_max;
     const char *hint = can_raise ? "; raise --schema-max and limits.schema_max" : "";
-    for (size_t i = 0; i < ARRAY_LEN(depths); i++) {
-        const struct openapi_schema s = {.op = op, .depth_max = depths[i], .is_partial = true};
+    json_t *best = NULL;
+    size_t n = 0;
+    for (; n < ARRAY_LEN(depths); n++) {
+        const struct openapi_schema s = {.op = op, .depth_max = depths[n], .is_partial = true};
         json_t *validate = attempt(s, parameters, b);
-        if (validate != NULL) {
-            kong_report_unsupported(&op->pass->report, op->where,
-                                    "its schemas exceed %zu bytes or %d levels, so only %u levels "
-                                    "are checked%s",
-                                    op->pass->limit, DEPTH_MAX, depths[i] + 1, hint);
-            return validate;
-        }
+        if (validate == NULL)
+            break;
+        json_decref(best);
+        best = validate;
     }
-    openapi_operation_close(op, "its schemas exceed %zu bytes%s", op->pass->limit, hint);
-    return NULL;
+    if (n == 0) {
+        openapi_operation_close(op, "its schemas exceed %zu bytes%s", op->pass->limit, hint);
+    } else {
+        kong_report_unsupported(
+            &op->pass->report, op->where,
+            "its schemas exceed %zu bytes or %d levels, so only %u levels are checked%s",
+            op->pass->limit, DEPTH_MAX, depths[n - 1] + 1, hint);
+    }
+    return best;
 }
 
 void openapi_validate_add(struct openapi_operation *op, const struct openapi_parameters *parameters)
