@@ -128,7 +128,7 @@ static const char *locate(const struct openapi_file *f, const char *from, struct
     static const char outside[] = "it is outside the specification's folder";
     if (str_index(name, ':', 0) < str_index(name, '/', 0) || str_starts(name, STR("//")))
         return "URLs are not fetched; save the file in the specification's folder";
-    if (f->folder == NULL)
+    if (f->folder == NULL || from == NULL)
         return "a specification from a pipe cannot refer to other files";
     if (str_starts(name, STR("/")) || str_has_control(name))
         return outside;

@@ -27,13 +27,14 @@ static enum err_code read_version(const json_t *root, bool *is_3_0, struct err *
     const struct str minor = text.len > 3 && text.p[3] == '.' ? str_slice(text, 0, 3) : text;
     enum err_code rc = ERR_OK;
     *is_3_0 = str_eq(minor, STR("3.0"));
-    if (given == NULL)
+    if (given == NULL) {
         rc = err_set(e, ERR_INVALID,
                      "Swagger 2.0 is not supported; convert it to OpenAPI 3 first, for example "
                      "with npx swagger2openapi");
-    else if (!*is_3_0 && !str_eq(minor, STR("3.1")))
+    } else if (!*is_3_0 && !str_eq(minor, STR("3.1"))) {
         rc = err_set(e, ERR_INVALID, "openapi: version \"%.*s\" is not supported, only 3.0 and 3.1",
                      STR_ARG(text));
+    }
     json_decref(number);
     return rc;
 }

@@ -7,6 +7,7 @@
 
 enum { PATTERN_MAX = 16 * 1024 };
 
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): each is a list of words */
 static const char *const NAMES[] = {
     [OPENAPI_KEYWORD_SCHEMA] = "items additionalProperties not if then else contains propertyNames "
                                "unevaluatedItems unevaluatedProperties",
@@ -31,6 +32,7 @@ static const char *const NAMES[] = {
         "$recursiveAnchor $dynamicAnchor contentEncoding contentMediaType contentSchema summary",
     [OPENAPI_KEYWORD_UNSUPPORTED] = "$dynamicRef dependencies additionalItems",
 };
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 enum openapi_keyword openapi_keyword_of(const char *name)
 {

@@ -80,10 +80,11 @@ static json_t *number_of(const json_t *schema)
     const double low = json_number_value(min) + (min == above || json_is_true(above) ? 1 : 0);
     const double high = json_number_value(max) - (max == below || json_is_true(below) ? 1 : 0);
     double n = json_is_number(min) && low > 0 ? low : 0;
-    if (json_is_number(max) && high < n)
+    if (json_is_number(max) && high < n) {
         n = json_is_number(min) && high < low
                 ? json_number_value(min) / 2 + json_number_value(max) / 2
                 : high;
+    }
     const bool is_whole =
         n > -safe && n < safe && !((double)(json_int_t)n < n) && !((double)(json_int_t)n > n);
     return is_whole ? json_integer((json_int_t)n) : json_real(n);

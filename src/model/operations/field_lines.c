@@ -4,8 +4,8 @@
 
 #include "codec/base64.h"
 #include "codec/json/json.h"
+#include "codec/json/line_diff.h"
 #include "codec/json/yaml_write.h"
-#include "codec/line_diff.h"
 
 enum { NESTED_MAX = 1024 * 1024 };
 

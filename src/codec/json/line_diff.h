@@ -1,6 +1,6 @@
-/* Line diff: the lines that differ between two texts, with their context. */
-#ifndef CODEC_LINE_DIFF_H
-#define CODEC_LINE_DIFF_H
+/* Line diff: the lines that differ between two texts, with their context, as JSON. */
+#ifndef CODEC_JSON_LINE_DIFF_H
+#define CODEC_JSON_LINE_DIFF_H
 
 #include <jansson.h>
 

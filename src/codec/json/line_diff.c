@@ -1,7 +1,7 @@
 /* Myers' greedy algorithm ("An O(ND) Difference Algorithm and Its Variations") compares what lies
  * between the common beginning and the common end. If that takes too many edits or steps, the whole
  * middle counts as replaced. */
-#include "codec/line_diff.h"
+#include "codec/json/line_diff.h"
 
 #include <assert.h>
 #include <stdlib.h>
