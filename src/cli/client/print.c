@@ -173,9 +173,10 @@ static bool is_listed(const char *name, const char *const *names)
 /* Ranks a column by its heading. */
 static enum table_role role_of(const char *name)
 {
-    static const char *const names[] = {"name", "id", "namespace", "collection", "node", NULL};
-    static const char *const texts[] = {"paths",   "patterns", "urls",   "url", "reason",
-                                        "problem", "error",    "detail", NULL};
+    static const char *const names[] = {"name", "id",     "namespace", "collection",
+                                        "node", "caller", "quota",     NULL};
+    static const char *const texts[] = {"paths",   "patterns", "urls",   "url",  "reason",
+                                        "problem", "error",    "detail", "used", NULL};
     static const char *const major[] = {"methods", "service", "port",   "protocol", "roles",
                                         "state",   "tags",    "status", NULL};
     static const char *const minor[] = {

@@ -186,8 +186,8 @@ static enum exit_status convert(const struct global_options *g, const struct req
     while (f->detect != NULL && !f->detect(value))
         f++;
     const unsigned foreign = r->given & ~f->options & ~(1U << SPLIT);
-    if (json_is_null(value))
-        return diag_usage("%s is empty", r->path);
+    if (!json_is_object(value))
+        return diag_usage("%s: expected an object with openapi or _format_version", r->path);
     if (foreign != 0)
         return diag_usage("%s has no effect on %s", OPTIONS[__builtin_ctz(foreign)].name, f->name);
     json_t *all = f->convert(r, value, &report, &e);
