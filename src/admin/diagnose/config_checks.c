@@ -13,6 +13,7 @@
 #include "model/backends.h"
 #include "model/model_listener.h"
 #include "model/policies.h"
+#include "route/path_pattern.h"
 
 enum { KEY_SIZE = 1200 };
 
@@ -75,7 +76,7 @@ static const char *key_of(const struct model_route *r, size_t i, char out[KEY_SI
     if (i < r->paths.n) {
         const char *path = r->paths.v[i];
         const size_t n = 1 + strcspn(path + 1, "/");
-        const bool is_literal = strcspn(path, "*{:") >= n;
+        const bool is_literal = strcspn(path, "*{:") >= n && n <= PATH_PATTERN_TEXT_MAX;
         (void)snprintf(out, KEY_SIZE, "%.*s/", is_literal ? (int)n : 0, path);
         return path[0] == '/' ? out : NULL;
     }
