@@ -15,6 +15,12 @@ struct wanted {
     size_t n;
 };
 
+/* The names of the members so far. */
+struct seen {
+    uint64_t hashes[JSON_MEMBERS_MAX];
+    size_t n;
+};
+
 struct cursor {
     struct str text;
     size_t at;
@@ -223,11 +229,11 @@ static enum likeness compare(struct str a, struct str b)
     return a.len == b.len ? found : DIFFERENT;
 }
 
-/* Records the name of member number count. A collision of the hashes only rejects the object. */
-static enum json_members_result note_name(uint64_t *hashes, size_t count, struct str name)
+/* Records the name of a member. A collision of the hashes only rejects the object. */
+static enum json_members_result note_name(struct seen *seen, struct str name)
 {
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    if (count > JSON_MEMBERS_MAX)
+    if (seen->n == JSON_MEMBERS_MAX)
         return JSON_MEMBERS_TOO_MANY;
     while (name.len > 0) {
         const uint32_t c = take_character(&name);
@@ -235,10 +241,10 @@ static enum json_members_result note_name(uint64_t *hashes, size_t count, struct
             return JSON_MEMBERS_INVALID;
         hash = (hash ^ c) * UINT64_C(0x100000001b3);
     }
-    for (size_t i = 0; i + 1 < count; i++)
-        if (hashes[i] == hash)
+    for (size_t i = 0; i < seen->n; i++)
+        if (seen->hashes[i] == hash)
             return JSON_MEMBERS_REPEATED;
-    hashes[count - 1] = hash;
+    seen->hashes[seen->n++] = hash;
     return JSON_MEMBERS_OK;
 }
 
@@ -287,18 +293,19 @@ static bool add_member(struct buf *out, bool is_first, const struct member *m)
 
 enum json_members_result json_members_pick(struct str object, struct str names, struct buf *out)
 {
-    uint64_t hashes[JSON_MEMBERS_MAX] __attribute__((uninitialized));
+    struct seen seen __attribute__((uninitialized));
     struct wanted w __attribute__((uninitialized));
     struct cursor c = {.text = object};
     struct member m;
     size_t picked = 0;
+    seen.n = 0;
     w.n = 0;
     if (!add_names(&w, names))
         return JSON_MEMBERS_TOO_MANY;
     bool fits = buf_add(out, STR("{"));
     while (next_member(&c, &m)) {
         size_t index = 0;
-        enum json_members_result result = note_name(hashes, c.count, m.name);
+        enum json_members_result result = note_name(&seen, m.name);
         if (result == JSON_MEMBERS_OK)
             result = find(&w, m.name, &index);
         if (result != JSON_MEMBERS_OK)
@@ -313,17 +320,18 @@ enum json_members_result json_members_pick(struct str object, struct str names, 
 
 static enum json_members_result patch(struct str object, struct wanted *w, struct buf *out)
 {
-    uint64_t hashes[JSON_MEMBERS_MAX] __attribute__((uninitialized));
+    struct seen seen __attribute__((uninitialized));
     struct cursor c = {.text = object};
     struct member m;
     size_t written = 0;
+    seen.n = 0;
     size_t copied = str_index(object, '{', 0) + 1; /* the end of the previous member */
     if (copied > object.len)
         return JSON_MEMBERS_INVALID;
     bool fits = buf_add(out, str_slice(object, 0, copied));
     for (; next_member(&c, &m); copied = c.at) {
         size_t index = 0;
-        enum json_members_result result = note_name(hashes, c.count, m.name);
+        enum json_members_result result = note_name(&seen, m.name);
         if (result == JSON_MEMBERS_OK)
             result = find(w, m.name, &index);
         if (result != JSON_MEMBERS_OK)
