@@ -161,6 +161,7 @@ export class LlmRig {
 
     /** Sums the series of dgate_custom_llm_NAME that have all of these labels. */
     async metric(name, ...labels) {
+        await this.gateway.proxy('/'); // the worker has then finished what it was counting
         const samples = (await metrics(this.gateway)).families.get(`dgate_custom_llm_${name}`)?.samples ?? {};
         return Object.entries(samples).reduce((sum, [key, value]) => sum + (labels.every((label) => key.includes(label)) ? value : 0), 0);
     }
