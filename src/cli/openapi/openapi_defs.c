@@ -38,7 +38,7 @@ static char *make_name(struct openapi_defs *d, struct str ref)
             name[n - 1] = '-';
         name[n] = '\0';
     }
-    n = strlen(name);
+    n = strnlen(name, NAME_LENGTH_MAX);
     if (json_object_get(d->names, name) != NULL)
         (void)snprintf(name + n, sizeof(name) - n, ".%zu", d->n);
     (void)json_object_set_new(d->names, name, json_true());

@@ -180,7 +180,7 @@ static json_t *child_of(json_t *parent, struct str token)
     for (size_t i = 0; i < token.len; i++) {
         const struct str rest = str_skip(token, i);
         const bool is_slash = str_starts(rest, STR("~1"));
-        key[n++] = rest.p[0];
+        key[n++] = token.p[i];
         if (is_slash)
             key[n - 1] = '/';
         i += is_slash || str_starts(rest, STR("~0"));

@@ -69,7 +69,8 @@ static bool add_literal(struct buf *pattern, struct str *rest)
         return true;
     if (c == '*' || (c == ':' && precedes_name && str_ends(buf_str(pattern), STR("/"))))
         return buf_addf(pattern, "{literal.%zu:\\%c{%zu}}", pattern->len, c, n);
-    return c == '{' || c == '}' ? buf_addf(pattern, "%%%02X", c) : buf_addf(pattern, "%c", c);
+    return c == '{' || c == '}' ? buf_addf(pattern, "%%%02X", (unsigned)c)
+                                : buf_addf(pattern, "%c", c);
 }
 
 static bool write_pattern(struct openapi_path *p, struct str rest, struct buf *pattern)

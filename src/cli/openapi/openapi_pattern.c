@@ -64,7 +64,8 @@ static int32_t read_number(struct scan *s)
     const size_t end = has_braces ? str_index(s->rest, '}', 2) + 1 : fixed;
     if (end > s->rest.len)
         return INVALID;
-    const int32_t value = hex_value(str_slice(s->rest, 2 + has_braces, end - has_braces));
+    const int32_t value =
+        hex_value(has_braces ? str_slice(s->rest, 3, end - 1) : str_slice(s->rest, 2, end));
     if (value >= 0xD800 && value <= 0xDFFF)
         return INVALID;
     replace(s, 2, has_braces || fixed == 6 ? STR("\\u") : STR("\\x"));
