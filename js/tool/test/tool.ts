@@ -30,7 +30,7 @@ export type ToolEvent = UpstreamEvent | ResponseEvent;
 
 // src/runtime/test_session.c answers these.
 export type Question =
-    | { op: "route"; modules: string[]; options: (object | null)[]; targets: number[]; api: string; route: object; service: object | null }
+    | { op: "route"; modules: string[]; options: (object | null)[]; targets: number[]; api: string; route: object; service: object | null; services: object[] }
     | {
           op: "request";
           route: number;
