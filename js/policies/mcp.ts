@@ -12,7 +12,8 @@ interface Options {
     instructions?: string;
 }
 type Ctx = Context<Options>;
-type Json = Record<string, any>;
+type Value = any; // eslint-disable-line @typescript-eslint/no-explicit-any -- parsed JSON
+type Json = Record<string, Value>;
 
 /** A JSON-RPC message of the client. A notification has no id, and a response no method. */
 interface Message {
@@ -45,7 +46,7 @@ class RpcError extends Error {
 }
 
 const isObject = (value: unknown): value is Json => typeof value === "object" && value !== null && !Array.isArray(value);
-const membersOf = (value: unknown): Map<string, any> => new Map(isObject(value) ? Object.entries(value) : []);
+const membersOf = (value: unknown): Map<string, Value> => new Map(isObject(value) ? Object.entries(value) : []);
 
 function sendError(ctx: Ctx, id: Message["id"], error: unknown): void {
     if (!(error instanceof RpcError)) throw error;
@@ -238,7 +239,7 @@ export function responseModifier(ctx: Ctx): void {
     const upstream = ctx.upstream();
     if (ctx.get<Message>(MESSAGE)?.method !== "tools/list" || upstream?.statusCode !== 200) return;
     const tools = toolsOf(ctx);
-    if (tools.has("*") && ctx.options.tools?.includes("*")) return;
+    if (ctx.options.tools?.includes("*")) return;
     const isEventStream = /^text\/event-stream/i.test(upstream.headers.get("Content-Type"));
     if (upstream.body !== null) upstream.setBody(upstream.body.pipeThrough(filterStream(tools, isEventStream)));
 }
@@ -268,10 +269,10 @@ const SCHEMA_MAPS = ["properties", "patternProperties", "dependentSchemas", "dep
 const LITERALS = ["const", "enum", "default", "examples", "example"];
 const RESERVED_HEADERS = /^(authorization|cookie|host|accept|accept-encoding|content-.*|transfer-encoding|connection|upgrade|te|dgate-.*)$/i;
 
-const mapValues = (object: Json, fn: (value: any, key: string) => unknown): Json =>
+const mapValues = (object: Json, fn: (value: Value, key: string) => unknown): Json =>
     Object.fromEntries(Object.entries(object).map(([key, value]) => [key, fn(value, key)]));
 
-function rewriteRefs(schema: unknown, rewrite: (ref: string) => string): any {
+function rewriteRefs(schema: unknown, rewrite: (ref: string) => string): Value {
     if (Array.isArray(schema)) return schema.map((element) => rewriteRefs(element, rewrite));
     if (!isObject(schema)) return schema;
     return mapValues(schema, (value, key) => {

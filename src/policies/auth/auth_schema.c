@@ -461,10 +461,11 @@ static void check_metadata(struct policies_rules *r, const json_t *jwt)
     }
     if (!are_urls)
         policies_rules_reject(r, "auth.jwt.resource", "needs an issuer, and each must be a URL");
-    if (!are_tokens || bytes > POLICIES_STRING_MAX)
+    if (!are_tokens || bytes > POLICIES_STRING_MAX) {
         policies_rules_reject(r, "auth.jwt.scopes",
                               "with resource, must have no spaces, quotes or \"\\\", and at most "
                               "2048 bytes in all");
+    }
 }
 
 static void check_jwt(struct policies_rules *r, const json_t *jwt)

@@ -72,10 +72,11 @@ static const struct auth_config_jwt *jwt_of(const struct policy *p)
 
 static bool matches(void *user, const struct policy *p)
 {
-    const struct search *s = user;
+    struct search *s = user;
     const struct auth_config_jwt *j = jwt_of(p);
     if (j == NULL)
         return false;
+    s->resource = j->resource;
     const struct url url = parse(j->resource);
     return str_eq(without_slash(url.path), s->path) &&
            (s->host.len == 0 || str_eq_nocase(url.host, s->host));
@@ -168,5 +169,5 @@ enum proxy_action resource_metadata_serve(struct proxy_request *r)
     r->ns = NULL;
     if (proxy_policy_run(r, POLICY_ACCESS) != PROXY_NEXT)
         return PROXY_JUMP;
-    return respond(r, ns, jwt_of(p)->resource);
+    return respond(r, ns, s.resource);
 }

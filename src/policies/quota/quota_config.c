@@ -45,10 +45,11 @@ static struct str describe_module_rules(const struct quota_config *c)
     bool fits = true;
     buf_init(&b, MODULE_RULES_MAX);
     for (size_t i = 0; i < c->count; i++) {
-        if (!c->rules[i].counts_requests)
+        if (!c->rules[i].counts_requests) {
             fits = fits &&
                    buf_addf(&b, "%s{\"name\":\"%.*s\",\"unit\":\"%.*s\"}", b.len > 0 ? "," : "[",
                             STR_ARG(c->rules[i].name), STR_ARG(c->rules[i].unit));
+        }
     }
     fits = fits && (b.len == 0 || buf_add(&b, STR("]")));
     assert(fits);

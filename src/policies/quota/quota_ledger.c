@@ -161,9 +161,11 @@ static char *write_id(char *at, const struct policy_caller *c)
     struct str id = c != NULL ? c->id : ANONYMOUS;
     if (prefix.len > 0)
         id = c->limit_key;
-    if (prefix.len + id.len > QUOTA_RECORD_ID_MAX || str_index(id, '\0', 0) < id.len)
-        id = credential_id(id, digest);
     (void)str_copy_to(&at, prefix);
+    if (prefix.len + id.len > QUOTA_RECORD_ID_MAX || str_index(id, '\0', 0) < id.len) {
+        (void)str_copy_to(&at, STR("sha256:"));
+        id = str_skip(credential_id(id, digest), STR(CREDENTIAL_KEY).len);
+    }
     (void)str_copy_to(&at, id);
     return at;
 }

@@ -20,7 +20,7 @@ const stored = async (gateway, kind, name) => (await gateway.admin('GET', `/api/
 test('invalid policies are rejected with their path and the allowed values', () => withService(async (gateway) => {
     const rows = [
         [{ cros: cors }, invalid('policies.cros', 'unknown_field', 'cors')],
-        [{ quota: {} }, invalid('policies.quota', 'unknown_field', 'access')],
+        [{ budget: {} }, invalid('policies.budget', 'unknown_field', 'access')],
         [{ cors: { origin: ['*'] } }, invalid('policies.cors.origin', 'unknown_field', 'origins')],
         [{ cors: {} }, invalid('policies.cors.origins', 'required', 'origins')],
         [{ cors: true }, invalid('policies.cors', 'invalid_value')],

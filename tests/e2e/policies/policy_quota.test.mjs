@@ -71,6 +71,16 @@ test("the limit is the credential's, else the highest of its groups, else the ro
     assertError(await gateway.admin('POST', '/api/v1/credential', { collection: 'callers', caller: 'x', quota: { plan: -1 } }), invalid('quota', 'invalid_value'));
 });
 
+test('credentials with one limitKey share a count, however long it is', async () => {
+    await gateway.put('route', quotaRoute('rotated', { name: 'rotated', limit: 5 }, { policies: { auth } }));
+    for (const remaining of ['4', '3']) {
+        const { id, key } = (await gateway.admin('POST', '/api/v1/credential', { collection: 'callers', caller: 'acme' })).json.data;
+        await gateway.put('document', { id, collection: 'callers', data: { caller: 'acme', limitKey: 'x'.repeat(500) } });
+        assert.deepEqual(await get('/rotated', { headers: { 'X-Api-Key': key } }), [501, '5', remaining]);
+    }
+    assert.deepEqual(await used('rotated'), [2]);
+});
+
 test('a request that one of several quotas rejects counts in none, and a quota without a limit only counts', async () => {
     await gateway.put('route', quotaRoute('several', [{ name: 'all' }, { name: 'large', limit: 100 }, { name: 'small', limit: 2, per: 'hour' }]));
     const responses = [];
