@@ -317,7 +317,7 @@ interface DGateService {
     /** The upstream URLs; empty with service discovery. */
     readonly urls: readonly string[];
     /** Service discovery: the DNS name of the SRV records ("": none), and the endpoints' scheme. */
-    readonly discover: { readonly srv: string; readonly scheme: string };
+    readonly discover: { readonly srv: string; readonly kubernetes: string; readonly scheme: string };
     /** URLs that get requests only when the other endpoints fail. */
     readonly backupUrls: readonly string[];
     /** URLs that keep their sticky sessions but get no new clients. */

@@ -61,6 +61,7 @@ struct change_request {
      * authors other than global admins. It does not limit a restore, and a rollback only later. */
     bool is_from_module;
     bool is_rollback;
+    bool is_derived; /* its source is the record: the change log lists no items or values */
     struct change_idempotency idempotency;
     /* restore only: fails with CHANGED if a logged change follows this revision */
     uint64_t last_change;
@@ -132,6 +133,7 @@ struct change_ports {
 struct change_options {
     struct change_ports ports;
     bool default_namespace; /* "default" exists implicitly (disable_default_namespace is unset) */
+    bool has_kubernetes;    /* services may use discover.kubernetes */
     const struct model_strings *directories; /* see model/directories.h; borrowed; NULL: none */
     uint32_t conflict_retries;
     uint32_t pending_max; /* maximum of pending changes; further ones fail with UNAVAILABLE */

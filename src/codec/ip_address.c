@@ -175,3 +175,19 @@ bool ip_address_is_private(const struct ip_address *a)
         return v4_is_private(b + 2);
     return in_ranges(b, ranges, ARRAY_LEN(ranges));
 }
+
+bool ip_address_is_link_local(const struct ip_address *a)
+{
+    static const struct range v4[] = {
+        {{169, 254}, 16}, {{100, 100, 100, 200}, 32}, /* Alibaba Cloud */
+    };
+    static const struct range v6[] = {
+        {{0xfe, 0x80}, 10},
+        {{0xfd, 0x00, 0x0e, 0xc2}, 32}, /* AWS */
+        {{0xfd, 0x20, 0x00, 0xce}, 32}, /* Google Cloud */
+    };
+    static const uint8_t nat64[12] = {0, 0x64, 0xff, 0x9b};
+    if (is_v4(a) || memcmp(a->bytes, nat64, sizeof(nat64)) == 0)
+        return in_ranges(a->bytes + sizeof(nat64), v4, ARRAY_LEN(v4));
+    return in_ranges(a->bytes, v6, ARRAY_LEN(v6));
+}

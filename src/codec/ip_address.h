@@ -56,4 +56,8 @@ struct str ip_address_text(const struct ip_address *a, char ret[IP_ADDRESS_TEXT_
  * includes NAT64 and 6to4 addresses that embed such an IPv4 address (RFC 6052, RFC 3056). */
 bool ip_address_is_private(const struct ip_address *a);
 
+/* Returns true if a is link-local, or another address of a cloud's instance metadata service. This
+ * includes NAT64 addresses that embed such an IPv4 address. */
+bool ip_address_is_link_local(const struct ip_address *a);
+
 #endif

@@ -109,6 +109,7 @@ struct fetch_options http_setup_fetch(const struct config *c, struct resolver *r
         .streams_max = (uint32_t)l->upstream_streams,
         .idle_max = (uint32_t)l->fetch_idle_connections,
         .deny_private = c->proxy.disable_private_ips,
+        .deny_link_local = c->kubernetes.enabled,
     };
     options.limits.head_max = (uint32_t)l->fetch_header_max;
     return options;

@@ -179,6 +179,39 @@ struct config_cluster {
     enum config_compaction compaction;
 };
 
+/* Where the Services of Gateways are. */
+enum config_services { CONFIG_SERVICES_GATEWAY_NAMESPACE, CONFIG_SERVICES_OWN_NAMESPACE };
+
+enum config_service_type {
+    CONFIG_SERVICE_LOAD_BALANCER,
+    CONFIG_SERVICE_NODE_PORT,
+    CONFIG_SERVICE_CLUSTER_IP,
+};
+
+/* The Kubernetes controller. Loading fills in api_server, namespace and module_namespaces, and adds
+ * the ports to proxy.listener_ports. */
+struct config_kubernetes {
+    bool enabled;
+    char *api_server; /* an https URL */
+    char *token_file;
+    char *ca_file;
+    char *namespace; /* of the pod */
+    char *controller_name;
+    char *ingress_class;       /* "": Ingresses are not served */
+    int64_t ingress_http_port; /* the pod's ports behind 80 and 443 of service */
+    int64_t ingress_https_port;
+    char *ingress_default_certificate; /* "NAMESPACE/NAME" of a Secret; "": none */
+    char *service;       /* the Service that selects the pods; also the name of the Lease */
+    char *pod_selector;  /* "KEY=VALUE,..."; "": none */
+    char *gateway_ports; /* "FIRST-LAST" */
+    enum config_services services;
+    enum config_service_type service_type;
+    struct model_strings module_namespaces; /* names or "*" */
+    bool external_names;
+    int64_t lease_duration_ms;
+    int64_t watch_timeout_ms;
+};
+
 struct config {
     char *file; /* NULL: built-in defaults */
     char *version;
@@ -293,6 +326,7 @@ struct config {
     } test_server;
 
     struct config_cluster cluster;
+    struct config_kubernetes kubernetes;
     struct config_limits limits;
 
     /* {"namespaces": [...], ...} with payload and certificate files inlined. Entries are in the

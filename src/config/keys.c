@@ -6,6 +6,7 @@
 #include "codec/socket_path.h"
 #include "config/address.h"
 #include "config/config.h"
+#include "config/kubernetes_keys.h"
 #include "config/text_checks.h"
 #include "encryption/keyring.h"
 #include "model/checks.h"
@@ -101,6 +102,19 @@ static const struct keys_word access_logs[] = {
     {"off", CONFIG_ACCESS_LOG_OFF},
     {"text", CONFIG_ACCESS_LOG_TEXT},
     {"json", CONFIG_ACCESS_LOG_JSON},
+    {NULL, 0},
+};
+
+static const struct keys_word service_places[] = {
+    {"gateway_namespace", CONFIG_SERVICES_GATEWAY_NAMESPACE},
+    {"own_namespace", CONFIG_SERVICES_OWN_NAMESPACE},
+    {NULL, 0},
+};
+
+static const struct keys_word service_types[] = {
+    {"LoadBalancer", CONFIG_SERVICE_LOAD_BALANCER},
+    {"NodePort", CONFIG_SERVICE_NODE_PORT},
+    {"ClusterIP", CONFIG_SERVICE_CLUSTER_IP},
     {NULL, 0},
 };
 
@@ -503,6 +517,66 @@ const struct keys_key keys_all[] = {
     TRANSLATED("cluster.initial_members", "`cluster.join` and `cluster.bootstrap`",
                "initial members of DGate 2's cluster"),
     TRANSLATED("cluster.discovery", "`cluster.join`", "DGate 2's member discovery"),
+
+    MAP("kubernetes", "Gateway API and Ingress controller"),
+    KEY("kubernetes.enabled", KEYS_BOOL, kubernetes.enabled,
+        .doc = "take the resources from the Kubernetes API; implies storage.type memory, "
+               "admin.read_only and no history"),
+    KEY("kubernetes.api_server", KEYS_STRING, kubernetes.api_server, .max = PATH_BYTES,
+        .check = kubernetes_keys_check_server,
+        .doc = "https URL of the API server; empty: from $KUBERNETES_SERVICE_HOST and "
+               "$KUBERNETES_SERVICE_PORT"),
+    KEY("kubernetes.token_file", KEYS_STRING, kubernetes.token_file, .max = PATH_BYTES,
+        .default_text = KUBERNETES_KEYS_ACCOUNT_DIR "/token", .check = text_checks_path,
+        .doc = "file with the service account token; read every minute and after a 401"),
+    KEY("kubernetes.ca_file", KEYS_STRING, kubernetes.ca_file, .max = PATH_BYTES,
+        .default_text = KUBERNETES_KEYS_ACCOUNT_DIR "/ca.crt", .check = text_checks_path,
+        .doc = "PEM file with the CA bundle of the API server; read every minute"),
+    KEY("kubernetes.namespace", KEYS_STRING, kubernetes.namespace, .max = NODE_BYTES,
+        .check = kubernetes_keys_check_optional_name,
+        .doc = "namespace of the pod; empty: from the file \"namespace\" beside token_file"),
+    KEY("kubernetes.service", KEYS_STRING, kubernetes.service, .default_text = "dgate",
+        .max = NODE_BYTES, .check = kubernetes_keys_check_name,
+        .doc = "Service in that namespace that selects the pods; also the name of the Lease"),
+    KEY("kubernetes.controller_name", KEYS_STRING, kubernetes.controller_name, .max = HOST_BYTES,
+        .default_text = "dgate.io/gateway-controller", .check = kubernetes_keys_check_controller,
+        .guards = true, .doc = "controllerName of the GatewayClasses to serve"),
+    KEY("kubernetes.ingress_class", KEYS_STRING, kubernetes.ingress_class, .max = NODE_BYTES,
+        .default_text = "dgate", .check = kubernetes_keys_check_optional_name, .guards = true,
+        .doc = "IngressClass to serve; empty: no Ingresses"),
+    KEY("kubernetes.ingress_http_port", KEYS_INT, kubernetes.ingress_http_port,
+        .default_int = 10080, .min = 1, .max = UINT16_MAX,
+        .doc = "port of the pod behind port 80 of kubernetes.service"),
+    KEY("kubernetes.ingress_https_port", KEYS_INT, kubernetes.ingress_https_port,
+        .default_int = 10443, .min = 1, .max = UINT16_MAX, .doc = "the same for port 443"),
+    KEY("kubernetes.ingress_default_certificate", KEYS_STRING,
+        kubernetes.ingress_default_certificate, .max = DIRECTORY_BYTES,
+        .check = kubernetes_keys_check_reference,
+        .doc = "NAMESPACE/NAME of the TLS Secret for Ingress hosts that have none"),
+    KEY("kubernetes.gateway_ports", KEYS_STRING, kubernetes.gateway_ports, .max = NODE_BYTES,
+        .default_text = "20000-29999", .check = model_listener_check_range,
+        .doc = "ports of the pod behind the ports of the Gateways' Services"),
+    KEY("kubernetes.pod_selector", KEYS_STRING, kubernetes.pod_selector, .max = PATH_BYTES,
+        .check = kubernetes_keys_check_selector,
+        .doc = "labels of the pods as KEY=VALUE,KEY=VALUE, for the Services in their namespace; "
+               "empty: no Service has a selector"),
+    KEY("kubernetes.services", KEYS_WORD, kubernetes.services, .words = service_places,
+        .doc = "where the Service of each Gateway is; only in own_namespace does it have a "
+               "selector"),
+    KEY("kubernetes.service_type", KEYS_WORD, kubernetes.service_type, .words = service_types,
+        .guards = true, .doc = "type of those Services"),
+    KEY("kubernetes.module_namespaces", KEYS_STRINGS, kubernetes.module_namespaces,
+        .max = NODE_BYTES, .check = kubernetes_keys_check_namespace_rule, .guards = true,
+        .doc = "namespaces that may have modules, or \"*\"; absent: kubernetes.namespace"),
+    KEY("kubernetes.external_names", KEYS_BOOL, kubernetes.external_names,
+        .doc = "allow Services of type ExternalName as backends"),
+    KEY("kubernetes.lease_duration_ms", KEYS_MS, kubernetes.lease_duration_ms,
+        .default_int = 15 * SECOND, .min = SECOND, .max = HOUR,
+        .doc = "time after which another pod takes over from a leader that does not renew its "
+               "Lease"),
+    KEY("kubernetes.watch_timeout_ms", KEYS_MS, kubernetes.watch_timeout_ms, .default_int = MINUTE,
+        .min = SECOND, .max = HOUR,
+        .doc = "duration of one watch request; one that is silent a quarter longer is replaced"),
 
     MAP("limits", "limits and timeouts; sizes are in bytes unless the name says otherwise"),
     NUMBER(request_line_max, 16 * KIB, 256, MIB, "maximum size of the request line"),

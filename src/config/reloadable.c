@@ -11,6 +11,7 @@ static const char *const RESTART_KEYS[] = {
     "workers",
     "storage.type",
     "storage.dir",
+    "kubernetes.enabled",
     "proxy.host",
     "proxy.port",
     "proxy.tls",

@@ -28,6 +28,7 @@ void static_dirs_private_paths(const struct config *c, struct model_strings *out
         c->admin.tls.key_file,
         c->cluster.key_file,
         c->cluster.password_file,
+        c->kubernetes.enabled ? c->kubernetes.token_file : NULL,
     };
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
         add_path(out, paths[i]);

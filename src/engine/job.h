@@ -16,6 +16,7 @@ struct broadcast;
 struct buf;
 struct change_sink;
 struct config;
+struct endpoint_slices;
 struct engine;
 struct engine_applied;
 struct fetch_options;
@@ -51,6 +52,7 @@ struct job_env {
     const struct fetch_options *fetch;
     const struct admin_cluster_host *cluster; /* with local, for admin/admin_node_call.h */
     const struct admin_node_env *local;
+    struct endpoint_slices *slices; /* NULL: not on Kubernetes */
 };
 
 enum job_start {

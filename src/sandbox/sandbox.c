@@ -1,6 +1,7 @@
 #include "sandbox/sandbox.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,6 +89,20 @@ enum err_code sandbox_check(const struct config *c, struct err *e)
     return ERR_OK;
 }
 
+/* Tries the file, because many settings can open its directory, such as $SSL_CERT_FILE. */
+static enum err_code check_token(const struct config *c, struct err *e)
+{
+    const int fd =
+        c->kubernetes.enabled ? open(c->kubernetes.token_file, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
+        return ERR_OK;
+    (void)close(fd);
+    return err_set(e, ERR_FORBIDDEN,
+                   "the sandbox does not protect kubernetes.token_file: keep %s out of /etc, /usr, "
+                   "sandbox.read_paths and the directory of $SSL_CERT_FILE",
+                   c->kubernetes.token_file);
+}
+
 enum err_code sandbox_enter(const struct config *c, const struct sandbox_profile *p, struct err *e)
 {
     for (size_t i = 0; sandbox_is_enabled(c) && i < ARRAY_LEN(LAYERS); i++) {
@@ -98,6 +113,8 @@ enum err_code sandbox_enter(const struct config *c, const struct sandbox_profile
         } else if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 || !layer->apply(c, p)) {
             return err_set(e, ERR_INTERNAL, "cannot enter the sandbox (sandbox.mode): %s: %s",
                            layer->name, strerrordesc_np(errno));
+        } else if (layer->apply == file_rules_apply && check_token(c, e) != ERR_OK) {
+            return ERR_FORBIDDEN;
         }
     }
     return ERR_OK;

@@ -41,6 +41,7 @@
 #include "change/validate/change_claims.h"
 #include "change/validate/change_compile.h"
 #include "change/validate/change_directories.h"
+#include "change/validate/change_discovery.h"
 #include "change/validate/change_effects.h"
 #include "change/validate/change_hosts.h"
 #include "change/validate/change_limits.h"
@@ -90,6 +91,7 @@ struct change {
     bool dry_run;
     bool is_restore;
     bool is_rollback;
+    bool is_derived;
     bool has_share; /* the namespaces' shares of the store apply */
     struct store_shares_claim share;
     uint64_t last_change; /* precondition of a restore */
@@ -281,6 +283,7 @@ static enum err_code make_plan(struct change *c)
         .is_restore = c->is_restore,
         /* The log has no shares, and overwriting a large resource would fill the rest with it. */
         .is_brief = c->has_share && store_shares_is_tight(c->sink->shares, read),
+        .is_derived = c->is_derived,
         .time = c->time,
     };
     input.guards = change_view_guards(c->view, &input.guard_count);
@@ -351,6 +354,7 @@ static void check(struct change *c)
     model_problems_finish(&c->result.warnings);
     change_check_run(c->view, s->facts, c->parts.v, c->parts.n, &c->result);
     change_sockets_check(s->options.unix_sockets, c->parts.v, c->parts.n, &c->result);
+    change_discovery_check(s->options.has_kubernetes, c->parts.v, c->parts.n, &c->result);
     if (c->set[0] != '\0' && !c->adopt)
         change_set_check(c->parts.v, c->parts.n, str_of(c->set), &c->result.problems);
     if (c->result.problems.n == 0 && e->code == ERR_OK)
@@ -678,6 +682,7 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
     c->dry_run = request->dry_run;
     c->is_restore = request->is_restore;
     c->is_rollback = request->is_rollback;
+    c->is_derived = request->is_derived;
     c->has_share = !request->is_restore &&
                    (request->is_from_module || roles_everywhere(request->roles) != ROLES_ADMIN);
     c->last_change = request->last_change;

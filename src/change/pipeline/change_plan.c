@@ -258,6 +258,10 @@ static bool write_log(struct change_plan *p, size_t max_bytes, enum change_log_d
     buf_init(&text, max_bytes);
     if (p->in.is_brief)
         most = CHANGE_LOG_BRIEF;
+    if (p->in.is_derived) {
+        most = CHANGE_LOG_LEAST;
+        least = CHANGE_LOG_LEAST;
+    }
     for (int detail = (int)most; detail >= (int)least && !fits; detail--)
         fits = change_log_write(&text, &head, p->in.parts, p->in.n, (enum change_log_detail)detail);
     if (fits)

@@ -24,7 +24,8 @@ struct change_plan_input {
     uint64_t set_revision;
     const struct change_idempotency_record *record; /* idempotency record to write; NULL: none */
     bool is_restore;                                /* logged even if no part differs */
-    bool is_brief; /* the log entry leaves out "before" and "after" */
+    bool is_brief;   /* the log entry leaves out "before" and "after" */
+    bool is_derived; /* it also leaves out the items */
     const char *time;
 };
 

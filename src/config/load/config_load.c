@@ -9,6 +9,7 @@
 #include "config/etcd_login.h"
 #include "config/file_text.h"
 #include "config/key_names.h"
+#include "config/kubernetes_keys.h"
 #include "config/legacy_keys.h"
 #include "config/load/encryption_keys.h"
 #include "config/load/file_tree.h"
@@ -41,6 +42,7 @@ static struct config *build(json_t *tree, const char *path, struct report *r)
     struct config *c = mem_alloc(sizeof(*c));
     c->file = path == NULL ? NULL : mem_strdup(path);
     reader_read(tree, c, r);
+    kubernetes_keys_resolve(tree, c, r);
     char *dir = file_text_directory(path == NULL ? "" : path);
     const char *default_ns = c->disable_default_namespace ? NULL : "default";
     json_t *loaded = resources_load(c->init_resources, dir, default_ns, r);

@@ -221,6 +221,9 @@ static const char *deny_reason(const struct client_dial *d, const union resolver
     struct ip_address ip;
     if (o->deny_private && ip_address_from_sockaddr(&a->any, &ip) && ip_address_is_private(&ip))
         return "a private address (proxy.client_transport.disable_private_ips)";
+    if (o->deny_link_local && ip_address_from_sockaddr(&a->any, &ip) &&
+        ip_address_is_link_local(&ip))
+        return "a link-local address (kubernetes.enabled)";
     const char *reason = protected_listener_deny_reason(d->target.deny, &a->any);
     return reason != NULL ? reason : protected_listener_deny_reason(o->deny_listeners, &a->any);
 }

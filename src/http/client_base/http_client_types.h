@@ -76,6 +76,7 @@ struct http_client_options {
     uint32_t idle_max;    /* idle connections over all hosts; 0: unlimited */
     uint64_t outdated_ms; /* stop using an address once DNS has omitted it this long; 0: a minute */
     bool deny_private;    /* deny addresses that match ip_address_is_private() */
+    bool deny_link_local; /* the same for ip_address_is_link_local() */
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */
     struct socket_path_rules unix_sockets;           /* those that each tenant may connect to */
     struct resolver *resolver;                       /* borrowed; must outlive the client */

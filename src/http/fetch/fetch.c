@@ -643,6 +643,7 @@ struct fetch_pool *fetch_pool_create(struct loop *loop, const struct fetch_optio
         .sized_streams = true,
         .idle_max = options->idle_max,
         .deny_private = options->deny_private,
+        .deny_link_local = options->deny_link_local,
         .deny_listeners = options->deny_listeners,
         .resolver = options->resolver,
     };

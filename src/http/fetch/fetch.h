@@ -27,6 +27,7 @@ struct fetch_options {
     uint32_t streams_max;        /* long responses outside connections_max, per host and port */
     uint32_t idle_max;           /* idle connections over all hosts */
     bool deny_private;           /* deny addresses that match ip_address_is_private() */
+    bool deny_link_local;        /* the same for ip_address_is_link_local() */
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */
 };
 

@@ -55,6 +55,7 @@
 #include "server/jobs/file_watch.h"
 #include "server/join/cluster_files.h"
 #include "server/server_certs.h"
+#include "upstream/discovery/endpoint_slices.h"
 
 enum {
     RETIRE_IDLE_MS = 200,
@@ -512,6 +513,7 @@ static void start_jobs(struct control *c)
     c->local.journal = c->journal;
     c->cluster_host = cluster_admin_host(c->cluster_admin);
     c->fetch = http_setup_fetch(c->launch->config, c->resolver);
+    c->slices = c->launch->config->kubernetes.enabled ? endpoint_slices_create() : NULL;
     c->job_env = (struct job_env){.loop = c->loop,
                                   .config = c->launch->config,
                                   .resolver = c->resolver,
@@ -526,7 +528,8 @@ static void start_jobs(struct control *c)
                                   .client = c->client,
                                   .cluster = &c->cluster_host,
                                   .local = &c->local,
-                                  .fetch = &c->fetch};
+                                  .fetch = &c->fetch,
+                                  .slices = c->slices};
     job_runner_start(c->jobs, JOB_START_STORE_OPEN, &c->job_env);
 }
 
@@ -582,6 +585,7 @@ static void finish(struct control *c)
     scoreboard_unmap(c->scoreboard);
     job_runner_stop(c->jobs, JOB_STOP_EXIT);
     job_runner_destroy(c->jobs);
+    endpoint_slices_destroy(c->slices);
     loop_destroy(c->loop);
 }
 

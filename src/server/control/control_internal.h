@@ -15,6 +15,7 @@ struct control {
     struct scoreboard *scoreboard;
     struct node_segment *node;
     struct resolver *resolver;
+    struct endpoint_slices *slices; /* lent to jobs; NULL: not on Kubernetes */
     struct job_runner *jobs;
     struct job_env job_env;
     struct http_client *client; /* lent to jobs */

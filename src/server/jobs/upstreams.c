@@ -29,7 +29,7 @@ static void *create_job(const struct job_env *env)
 {
     struct upstreams *u = mem_alloc(sizeof(*u));
     const struct discovery_options discovery = {
-        .env = {.loop = env->loop, .resolver = env->resolver},
+        .env = {.loop = env->loop, .resolver = env->resolver, .slices = env->slices},
         .store = env->store,
         .node = env->node,
         .deny_private = env->config->proxy.disable_private_ips,

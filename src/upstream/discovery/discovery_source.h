@@ -9,6 +9,7 @@
 #include "base/str.h"
 #include "node/node_endpoints.h"
 
+struct endpoint_slices;
 struct loop;
 struct resolver;
 
@@ -16,6 +17,7 @@ struct resolver;
 struct discovery_source_env {
     struct loop *loop;
     struct resolver *resolver;
+    struct endpoint_slices *slices; /* NULL: not on Kubernetes */
 };
 
 /* A source's report. Everything is borrowed during the call. */
