@@ -11,7 +11,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
 .PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
-.PHONY: test-arm64 test-mixed install uninstall types deb image test-packages
+.PHONY: test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -69,6 +69,9 @@ test-cluster: deps-test release ## inject faults into a cluster for a minute and
 test-mixed: deps-test release ## test upgrades and mixed-version clusters; builds the earlier release from git history
 	tools/test-e2e tests/mixed/*.test.mjs
 
+test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
+	tests/kubernetes/run
+
 soak-cluster: deps-test release ## like test-cluster, with 500 faults: three and five nodes, etcd 3.4 to 3.6
 	for version in 3.5 3.6; do DGATE_ETCD=$$(tools/etcd $$version) tools/test-e2e tests/e2e/cluster/cluster_{quota,recovery}.test.mjs; done
 	FAULTS=100 NODES=3 SEED=3 ETCD=3.4,3.5,3.6 node tests/cluster/run.mjs
@@ -88,6 +91,9 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	node bench/bench.mjs
+
+bench-kubernetes: deps-test release ## benchmark the Kubernetes controller against Traefik (needs root, Go and micromamba)
+	bench/kubernetes/run
 
 install: release ## install under PREFIX (/usr/local); keeps an existing /etc/dgate/config.yaml
 	DESTDIR=$(DESTDIR) cmake --install $(BUILD) --prefix $(PREFIX) --strip
@@ -126,4 +132,4 @@ clean: ## remove build/
 	rm -rf $(BUILD)
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -1,0 +1,32 @@
+{{- /* It exists without Ingresses, too: the leader copies its EndpointSlices for the Gateways. */ -}}
+{{- $service := .Values.service -}}
+{{- $type := ternary $service.type "ClusterIP" .Values.ingress.enabled -}}
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "dgate.metadata" . | nindent 2 }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  type: {{ $type }}
+  {{- if gt (len .Values.listenAddresses) 1 }}
+  ipFamilyPolicy: PreferDualStack
+  {{- end }}
+  {{- if and (ne $type "ClusterIP") $service.externalTrafficPolicy }}
+  externalTrafficPolicy: {{ $service.externalTrafficPolicy }}
+  {{- end }}
+  {{- range $key, $value := pick $service "loadBalancerClass" "loadBalancerIP" "loadBalancerSourceRanges" }}
+  {{- if and (eq $type "LoadBalancer") $value }}
+  {{ $key }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
+  selector:
+    {{- include "dgate.selector" . | nindent 4 }}
+  ports:
+    - name: http
+      port: 80
+      targetPort: http
+    - name: https
+      port: 443
+      targetPort: https

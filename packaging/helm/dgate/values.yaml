@@ -1,0 +1,89 @@
+# docs/reference/kubernetes-chart.md describes every value.
+
+image:
+  repository: dgate
+  tag: "" # the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+fullnameOverride: ""
+replicas: 2
+workers: 2
+logLevel: info
+listenAddresses: [0.0.0.0]
+
+# Each release in a cluster needs its own controller name and classes.
+controllerName: dgate.io/gateway-controller
+
+gatewayClass:
+  create: true # needs the Gateway API's CRDs
+  name: dgate
+
+gateways:
+  services: gateway_namespace # or own_namespace
+  serviceType: LoadBalancer
+  externalNames: false
+
+ingress:
+  enabled: true
+  className: dgate
+  isDefaultClass: false
+  defaultCertificate: "" # NAMESPACE/NAME of a TLS Secret
+
+# The Service of all Ingresses. With ingress.enabled false, its type is ClusterIP.
+service:
+  type: LoadBalancer
+  annotations: {}
+  externalTrafficPolicy: ""
+  loadBalancerClass: ""
+  loadBalancerIP: ""
+  loadBalancerSourceRanges: []
+
+# Namespaces that may have modules, or ["*"]. null: the release's namespace.
+moduleNamespaces: null
+
+shutdown:
+  delaySeconds: 5
+  graceSeconds: 25
+
+# More keys of dgate-server. They override the chart's.
+config: {}
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+
+resources:
+  requests:
+    cpu: 100m
+    memory: 128Mi
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  seccompProfile:
+    type: RuntimeDefault
+
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
+topologySpreadConstraints: [] # empty: spread over nodes where possible
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
