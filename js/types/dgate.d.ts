@@ -390,6 +390,8 @@ interface DGateService {
     readonly tlsServerName: string;
     /** True if the `Host` that the upstream gets replaces that name. */
     readonly tlsServerNameFromHost: boolean;
+    /** DNS names or URIs of which the upstream's certificate must have one. */
+    readonly tlsSubjectNames: readonly string[];
     /** True if https upstreams may negotiate HTTP/2. */
     readonly http2: boolean;
     readonly http2Only: boolean;

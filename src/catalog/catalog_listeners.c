@@ -11,6 +11,7 @@
 #include "catalog/listener_certificates.h"
 #include "http/tls/tls_client_ca.h"
 #include "model/model_listener.h"
+#include "model/route_match.h"
 #include "route/router.h"
 
 /* The routes that compete for a request or a connection. */
@@ -120,6 +121,40 @@ static bool route_precedes(const void *a, const void *b)
     return (order != 0 ? order : strcmp(x->name, y->name)) < 0;
 }
 
+/* The list is sorted by precedence. */
+static void wait_in_table(struct attachment *a)
+{
+    struct ilist_node *before = &a->table->waiting.head;
+    while (before->next != &a->table->waiting.head &&
+           route_precedes(container_of(before->next, struct attachment, waiting)->route, a->route))
+        before = before->next;
+    ilist_insert_after(before, &a->waiting);
+}
+
+static void register_waiting(struct table *t)
+{
+    ilist_for_each_safe (n, next, &t->waiting) {
+        if (catalog_route_register(container_of(n, struct attachment, waiting)->route, t->router))
+            ilist_remove(n);
+    }
+}
+
+/* With allNamespaces, a write is not compared with the other namespaces. So the routes that may
+ * conflict with a enter the table again, in an order on which all workers agree. */
+static void settle_conflict(struct catalog_listener *l, const struct attachment *a)
+{
+    hmap_for_each (n, &l->attachments) {
+        struct attachment *other = container_of(n, struct attachment, node);
+        if (other->table != a->table || ilist_linked(&other->waiting) ||
+            other->route->model->paths.n == 0 ||
+            !route_match_conflict(other->route->model, a->route->model))
+            continue;
+        catalog_route_unregister(other->route, a->table->router);
+        wait_in_table(other);
+    }
+    register_waiting(a->table);
+}
+
 static void enter(struct catalog_listener *l, struct attachment *a)
 {
     const struct model_route *route = a->route->model;
@@ -131,9 +166,12 @@ static void enter(struct catalog_listener *l, struct attachment *a)
         host_map_add(&a->table->streams, &route->match.hosts, a->route, route_precedes);
     } else if (!catalog_route_register(a->route, a->table->router)) {
         log_warn("proxy",
-                 "route %s/%s is not served on listener %s: another route has one of its paths",
+                 "route %s/%s and another one have the same path on listener %s: only one of them "
+                 "is served",
                  route->ns, route->name, l->name);
-        ilist_push(&a->table->waiting, &a->waiting);
+        wait_in_table(a);
+        if (l->resource->listener.all_namespaces)
+            settle_conflict(l, a);
     }
 }
 
@@ -149,10 +187,7 @@ static void leave(struct catalog_listener *l, struct attachment *a)
         host_map_remove(&t->streams, &a->route->model->match.hosts, a->route);
     else
         catalog_route_unregister(a->route, t->router);
-    ilist_for_each_safe (n, next, &t->waiting) {
-        if (catalog_route_register(container_of(n, struct attachment, waiting)->route, t->router))
-            ilist_remove(n);
-    }
+    register_waiting(t);
     if (--t->count > 0)
         return;
     hmap_remove(&l->tables, &t->node);
@@ -234,20 +269,27 @@ static void set_tls(struct catalog_listener *l, const struct model_listener *mod
     char label[MODEL_LABEL_SIZE];
     const struct str bundle = model != NULL ? str_of(model->client_ca) : STR("");
     const bool required = model != NULL && model->client_cert == MODEL_CLIENT_CERT_REQUIRED;
+    const bool is_lenient = model != NULL && model->client_cert == MODEL_CLIENT_CERT_FALLBACK;
     listener_certificates_destroy(l->certificates);
     l->certificates = model != NULL ? listener_certificates_create(model) : NULL;
-    if (l->client_ca != NULL && tls_client_ca_equals(l->client_ca, bundle, required))
+    if (l->client_ca != NULL && tls_client_ca_equals(l->client_ca, bundle, required) &&
+        tls_client_ca_is_lenient(l->client_ca) == is_lenient)
         return;
     l->owner->mtls_count -= l->client_ca != NULL;
     tls_client_ca_release(l->client_ca);
     model_ref_label(&(struct model_ref){.kind = MODEL_LISTENER, .name = str_of(l->name)}, label);
-    l->client_ca = bundle.len > 0 ? tls_client_ca_create(label, bundle, required) : NULL;
+    l->client_ca = NULL;
+    if (bundle.len > 0) {
+        l->client_ca = is_lenient ? tls_client_ca_create_lenient(label, bundle)
+                                  : tls_client_ca_create(label, bundle, required);
+    }
     l->owner->mtls_count += l->client_ca != NULL;
 }
 
 static bool has_same_tables(const struct model_resource *a, const struct model_resource *b)
 {
     if (a == NULL || b == NULL || a->listener.strict_methods != b->listener.strict_methods ||
+        a->listener.all_namespaces != b->listener.all_namespaces ||
         a->listener.namespaces.n != b->listener.namespaces.n)
         return false;
     for (size_t i = 0; i < a->listener.namespaces.n; i++) {

@@ -4,6 +4,7 @@
 #include "codec/http/http_head.h"
 #include "codec/url.h"
 #include "model/model.h"
+#include "model/model_listener.h"
 
 static enum err_code check_name(struct str text, size_t max, struct err *e)
 {
@@ -142,4 +143,15 @@ enum err_code checks_secret(struct str text, struct err *e)
         return err_set(e, ERR_INVALID,
                        "is the placeholder for a redacted value; give the real secret");
     return ERR_OK;
+}
+
+enum err_code checks_subject_name(struct str text, struct err *e)
+{
+    const bool is_uri = str_contains(text, STR("://")) && !str_starts(text, STR(":")) &&
+                        !str_has_control(text) && !str_contains(text, STR(" "));
+    if (is_uri || model_listener_check_host(text, NULL) == ERR_OK)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "must be a DNS name in lower case, *.suffix, or a URI such as "
+                   "spiffe://example.org/orders");
 }

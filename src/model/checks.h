@@ -43,4 +43,7 @@ enum err_code checks_health_path(struct str text, struct err *e);
 /* A secret: anything but the MODEL_REDACTED placeholder. */
 enum err_code checks_secret(struct str text, struct err *e);
 
+/* A subject alternative name: a DNS name, "*.suffix", or a URI. */
+enum err_code checks_subject_name(struct str text, struct err *e);
+
 #endif

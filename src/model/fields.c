@@ -61,6 +61,13 @@ static const struct fields_choice client_certs[] = {
     {NULL, 0},
 };
 
+static const struct fields_choice listener_client_certs[] = {
+    {"required", MODEL_CLIENT_CERT_REQUIRED},
+    {"optional", MODEL_CLIENT_CERT_OPTIONAL},
+    {"fallback", MODEL_CLIENT_CERT_FALLBACK},
+    {NULL, 0},
+};
+
 static const struct fields_choice redirects[] = {
     {"host", MODEL_REDIRECTS_HOST},
     {"paths", MODEL_REDIRECTS_PATHS},
@@ -417,6 +424,17 @@ static const struct fields_field service_fields[] = {
     BOOL_FIELD("tlsServerNameFromHost", "tls_server_name_from_host",
                service.tls_server_name_from_host, .output = FIELDS_OMIT_EMPTY, .since = 6,
                .doc = "use the Host that the upstream gets for SNI and certificate verification"),
+    {.name = "tlsSubjectNames",
+     .alias = "tls_subject_names",
+     .type = FIELDS_STRINGS,
+     .output = FIELDS_OMIT_EMPTY,
+     .flags = FIELDS_UNIQUE | FIELDS_KEEP_IF_OMITTED,
+     AT(service.tls_subject_names),
+     .max = TEXT_MAX,
+     .check = checks_subject_name,
+     .since = 8,
+     .doc = "DNS names or URIs, such as SPIFFE IDs, of which the upstream's certificate must have "
+            "one, instead of the server name; omitted: unchanged"},
     {.name = "tlsCert",
      .alias = "tls_cert",
      .type = FIELDS_STRING,
@@ -948,6 +966,10 @@ static const struct fields_field listener_fields[] = {
      .since = 7,
      .doc = "namespaces whose routes may attach and share its hosts, or \"*\" alone: every "
             "namespace, each for the hosts of its own domains"},
+    BOOL_FIELD("allNamespaces", "all_namespaces", listener.all_namespaces,
+               .output = FIELDS_OMIT_EMPTY, .since = 8,
+               .doc = "the routes of every namespace may attach, and share hosts with those of "
+                      "namespaces"),
     {.name = "publicPort",
      .alias = "public_port",
      .type = FIELDS_INT,
@@ -998,9 +1020,10 @@ static const struct fields_field listener_fields[] = {
      .type = FIELDS_ENUM,
      .output = FIELDS_OMIT_EMPTY,
      AT(listener.client_cert),
-     .choices = client_certs,
+     .choices = listener_client_certs,
      .since = 7,
-     .doc = "whether a client certificate is required; an optional one is still verified"},
+     .doc = "whether a client certificate is required; an optional one is still verified; "
+            "fallback: an invalid one counts as none"},
     CONFIG_FILE_FIELD("clientCaFile", "client_ca_file", pem_file),
     BOOL_FIELD("strictMethods", "strict_methods", listener.strict_methods,
                .output = FIELDS_OMIT_EMPTY, .since = 7,

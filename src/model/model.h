@@ -83,7 +83,11 @@ struct model_namespace {
     struct model_strings tags;
 };
 
-enum model_client_cert { MODEL_CLIENT_CERT_REQUIRED, MODEL_CLIENT_CERT_OPTIONAL };
+enum model_client_cert {
+    MODEL_CLIENT_CERT_REQUIRED,
+    MODEL_CLIENT_CERT_OPTIONAL,
+    MODEL_CLIENT_CERT_FALLBACK, /* listeners only: an invalid certificate counts as none */
+};
 
 struct model_domain {
     char *name;
@@ -130,6 +134,7 @@ struct model_listener {
     char *client_ca;
     int64_t client_cert; /* enum model_client_cert */
     bool strict_methods;
+    bool all_namespaces; /* every namespace counts as one of namespaces */
     struct model_strings tags;
 };
 
@@ -214,7 +219,8 @@ struct model_service {
     char *tls_key;
     char *tls_server_name; /* "": the URL's host */
     bool tls_server_name_from_host;
-    bool http2; /* offer HTTP/2 to TLS upstreams */
+    struct model_strings tls_subject_names; /* empty: the server name is verified */
+    bool http2;                             /* offer HTTP/2 to TLS upstreams */
     bool http2_only;
     int64_t proxy_protocol; /* version; 0: none */
     bool health_connect;    /* the active health check only connects */

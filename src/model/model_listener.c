@@ -75,7 +75,7 @@ bool model_listener_is_open(const struct model_listener *l)
 
 bool model_listener_admits(const struct model_listener *l, struct str ns)
 {
-    return model_listener_is_open(l) || has(&l->namespaces, ns);
+    return l->all_namespaces || model_listener_is_open(l) || has(&l->namespaces, ns);
 }
 
 bool model_listener_has_route(const char *listener, const struct model_route *route)

@@ -7,14 +7,23 @@
 #include "model/service_url.h"
 #include "upstream/upstream_url.h"
 
+enum { SUBJECT_NAMES_MAX = 1024 * 1024 };
+
 struct tls_client_config *upstream_transport_tls_config(const struct model_service *s)
 {
-    return tls_client_config_create(&(struct tls_client_config_source){
+    struct buf names;
+    buf_init(&names, SUBJECT_NAMES_MAX);
+    for (size_t i = 0; i < s->tls_subject_names.n; i++)
+        (void)!buf_addf(&names, "%s ", s->tls_subject_names.v[i]);
+    struct tls_client_config *config = tls_client_config_create(&(struct tls_client_config_source){
         .ca_pem = str_of(s->tls_ca),
         .cert = str_of(s->tls_cert),
         .key = str_of(s->tls_key),
         .name = str_of(s->tls_server_name),
+        .subject_names = buf_str(&names),
     });
+    buf_finish(&names);
+    return config;
 }
 
 /* Returns the host of authority if it is a DNS name, else an empty string. OpenSSL would read a

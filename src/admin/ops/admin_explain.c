@@ -241,7 +241,9 @@ static json_t *explain_listener(struct job *j)
         is_readable |= may_read(j, str_of(is_open ? name : model->namespaces.v[i]));
     if (!is_readable)
         return NULL;
-    for (size_t i = 0; i < model->namespaces.n; i++)
+    if (model->all_namespaces)
+        load(j, MODEL_ROUTE, STR(""), put_route);
+    for (size_t i = 0; i < model->namespaces.n && !model->all_namespaces; i++)
         load(j, MODEL_ROUTE, str_of(is_open ? name : model->namespaces.v[i]), put_route);
     if (!model_listener_is_http(model))
         return explain_stream(j, name);

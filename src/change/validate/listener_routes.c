@@ -88,14 +88,15 @@ static void collect_lost(struct walk *w, const struct model_listener *before,
                          const struct model_listener *after)
 {
     const bool keeps_protocol = after != NULL && after->protocol == before->protocol;
-    if (keeps_protocol && model_listener_is_open(after))
+    const bool admitted_all = before->all_namespaces || model_listener_is_open(before);
+    if (keeps_protocol && (after->all_namespaces || model_listener_is_open(after)))
         return;
-    if (model_listener_is_open(before)) {
+    if (admitted_all) {
         collect(w, STR("default")); /* it exists without being stored */
         change_view_each(w->request->view, &(struct model_ref){.kind = MODEL_NAMESPACE},
                          on_namespace, w);
     }
-    for (size_t i = 0; i < before->namespaces.n && !model_listener_is_open(before); i++) {
+    for (size_t i = 0; i < before->namespaces.n && !admitted_all; i++) {
         const struct str ns = str_of(before->namespaces.v[i]);
         if (!keeps_protocol || !model_listener_admits(after, ns))
             collect(w, ns);

@@ -570,8 +570,8 @@ void tls_shutdown(struct tls *t)
 
 struct str tls_client_certificate(struct tls *t)
 {
-    X509 *x =
-        t->client_ca != NULL && t->peer_der == NULL ? SSL_get0_peer_certificate(t->ssl) : NULL;
+    const bool is_verified = t->client_ca != NULL && SSL_get_verify_result(t->ssl) == X509_V_OK;
+    X509 *x = is_verified && t->peer_der == NULL ? SSL_get0_peer_certificate(t->ssl) : NULL;
     const int n = x != NULL ? i2d_X509(x, &t->peer_der) : 0;
     if (n > 0)
         t->peer_der_len = (size_t)n;

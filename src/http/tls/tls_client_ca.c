@@ -15,6 +15,7 @@ enum { CRL_CHECK_MS = 24 * 60 * 60 * 1000 };
 struct tls_client_ca {
     uint32_t refs;
     bool required;
+    bool is_lenient;
     bool parsed;
     char *owner;
     char *ca_pem;
@@ -30,6 +31,13 @@ struct tls_client_ca *tls_client_ca_create(const char *owner, struct str ca_pem,
     t->required = required;
     t->owner = mem_strdup(owner);
     t->ca_pem = mem_dup(ca_pem.p, ca_pem.len);
+    return t;
+}
+
+struct tls_client_ca *tls_client_ca_create_lenient(const char *owner, struct str ca_pem)
+{
+    struct tls_client_ca *t = tls_client_ca_create(owner, ca_pem, false);
+    t->is_lenient = true;
     return t;
 }
 
@@ -58,6 +66,11 @@ bool tls_client_ca_equals(const struct tls_client_ca *t, struct str ca_pem, bool
 bool tls_client_ca_is_required(const struct tls_client_ca *t)
 {
     return t->required;
+}
+
+bool tls_client_ca_is_lenient(const struct tls_client_ca *t)
+{
+    return t->is_lenient;
 }
 
 static STACK_OF(X509_NAME) * names_of(X509_STORE *store)
@@ -122,6 +135,14 @@ static void check_crls(struct tls_client_ca *t)
         log_warn("tls", "%s: clientCa: %s", t->owner, report.problem);
 }
 
+/* The error stays in the connection's verify result. */
+static int continue_anyway(int is_valid, X509_STORE_CTX *context)
+{
+    (void)is_valid;
+    (void)context;
+    return 1;
+}
+
 /* Disables resumption: a session from another host would skip client authentication. */
 bool tls_client_ca_request(struct tls_client_ca *t, struct ssl_st *s)
 {
@@ -132,6 +153,7 @@ bool tls_client_ca_request(struct tls_client_ca *t, struct ssl_st *s)
     check_crls(t);
     (void)SSL_set_options(s, SSL_OP_NO_TICKET);
     SSL_set_client_CA_list(s, SSL_dup_CA_list(t->names));
-    SSL_set_verify(s, SSL_VERIFY_PEER | (t->required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0), NULL);
+    SSL_set_verify(s, SSL_VERIFY_PEER | (t->required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+                   t->is_lenient ? continue_anyway : NULL);
     return true;
 }

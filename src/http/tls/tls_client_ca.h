@@ -13,6 +13,11 @@ struct tls_client_ca;
 /* ca_pem is copied, and parsed on first use. An invalid client certificate always fails the
  * handshake; a missing one only if required is set. owner names the domain in the log. */
 struct tls_client_ca *tls_client_ca_create(const char *owner, struct str ca_pem, bool required);
+
+/* The same for a CA with which every client completes the handshake. An invalid certificate counts
+ * as none. */
+struct tls_client_ca *tls_client_ca_create_lenient(const char *owner, struct str ca_pem);
+
 struct tls_client_ca *tls_client_ca_ref(struct tls_client_ca *t);
 void tls_client_ca_release(struct tls_client_ca *t); /* t may be NULL */
 
@@ -20,6 +25,7 @@ void tls_client_ca_release(struct tls_client_ca *t); /* t may be NULL */
 bool tls_client_ca_equals(const struct tls_client_ca *t, struct str ca_pem, bool required);
 
 bool tls_client_ca_is_required(const struct tls_client_ca *t);
+bool tls_client_ca_is_lenient(const struct tls_client_ca *t);
 
 /* Requests a client certificate in a handshake that has just begun. Logs the reason and returns
  * false if the CA cannot be parsed: no client can then be admitted. */

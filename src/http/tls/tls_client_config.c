@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <openssl/evp.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +17,7 @@ struct tls_client_config {
     char *cert;
     char *key;
     char *name;
+    char *subject_names;
     X509_STORE *store;               /* NULL: the system's CA bundle */
     struct certificate *client_cert; /* NULL: none */
     bool has_ca;
@@ -25,7 +27,8 @@ struct tls_client_config {
 /* Hashes each length too, so that the boundaries are unambiguous. */
 static void make_id(const struct tls_client_config_source *source, unsigned char *id)
 {
-    const struct str all[] = {source->ca_pem, source->cert, source->key, source->name};
+    const struct str all[] = {source->ca_pem, source->cert, source->key, source->name,
+                              source->subject_names};
     EVP_MD_CTX *digest = EVP_MD_CTX_new();
     bool ok = digest != NULL && EVP_DigestInit_ex(digest, EVP_sha256(), NULL) == 1;
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
@@ -43,7 +46,9 @@ static char *copy(struct str s)
 
 struct tls_client_config *tls_client_config_create(const struct tls_client_config_source *source)
 {
-    if (source->ca_pem.len + source->cert.len + source->key.len + source->name.len == 0)
+    if (source->ca_pem.len + source->cert.len + source->key.len + source->name.len +
+            source->subject_names.len ==
+        0)
         return NULL;
     struct tls_client_config *t = mem_alloc(sizeof(*t));
     t->refs = 1;
@@ -51,6 +56,7 @@ struct tls_client_config *tls_client_config_create(const struct tls_client_confi
     t->cert = copy(source->cert);
     t->key = copy(source->key);
     t->name = copy(source->name);
+    t->subject_names = copy(source->subject_names);
     t->has_ca = source->ca_pem.len > 0;
     make_id(source, t->id);
     return t;
@@ -82,6 +88,7 @@ void tls_client_config_release(struct tls_client_config *t)
     wipe_source(t);
     certificate_free_ca_bundle(t->store);
     certificate_unref(t->client_cert);
+    free(t->subject_names);
     free(t->name);
     free(t);
 }
@@ -118,12 +125,81 @@ static void parse_source(struct tls_client_config *t)
     wipe_source(t);
 }
 
+/* --- subject alternative names --- */
+
+static bool has_uri(X509 *cert, struct str uri)
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+    bool found = false;
+    for (int i = 0; !found && i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        const ASN1_IA5STRING *text = name->d.uniformResourceIdentifier;
+        found = name->type == GEN_URI &&
+                str_eq(uri, (struct str){(const char *)ASN1_STRING_get0_data(text),
+                                         (size_t)ASN1_STRING_length(text)});
+    }
+    GENERAL_NAMES_free(names);
+    return found;
+}
+
+/* For OpenSSL, a name with a leading dot stands for its subdomains. */
+static bool has_subject_name(X509 *cert, struct str name)
+{
+    if (str_contains(name, STR(":")))
+        return has_uri(cert, name);
+    name = str_skip(name, str_starts(name, STR("*.")) ? 1 : 0);
+    return X509_check_host(cert, name.p, name.len, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1;
+}
+
+/* The index of a connection's own copy of the names. */
+static int names_index = -1;
+
+static void free_names(void *ssl, void *names, CRYPTO_EX_DATA *data, int index, long number,
+                       void *user)
+{
+    (void)ssl;
+    (void)data;
+    (void)index;
+    (void)number;
+    (void)user;
+    free(names);
+}
+
+static int verify_subject(int is_valid, X509_STORE_CTX *context)
+{
+    if (is_valid != 1 || X509_STORE_CTX_get_error_depth(context) != 0)
+        return is_valid;
+    const SSL *s = X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx());
+    const struct str names = str_of(SSL_get_ex_data(s, names_index));
+    for (size_t from = 0, to = 0; from < names.len; from = to + 1) {
+        to = str_index(names, ' ', from);
+        if (has_subject_name(X509_STORE_CTX_get0_cert(context), str_slice(names, from, to)))
+            return 1;
+    }
+    X509_STORE_CTX_set_error(context, X509_V_ERR_HOSTNAME_MISMATCH);
+    return 0;
+}
+
+static void require_subject(const struct tls_client_config *t, SSL *s)
+{
+    char *names = mem_strdup(t->subject_names);
+    if (names_index < 0)
+        names_index = SSL_get_ex_new_index(0, NULL, NULL, NULL, free_names);
+    if (SSL_set_ex_data(s, names_index, names) != 1)
+        free(names); /* no name matches then */
+    (void)SSL_set1_host(s, NULL);
+    (void)X509_VERIFY_PARAM_set1_ip(SSL_get0_param(s), NULL, 0);
+    SSL_set_verify(s, SSL_VERIFY_PEER, verify_subject);
+}
+
 enum err_code tls_client_config_apply(struct tls_client_config *t, struct ssl_st *s, struct err *e)
 {
     if (t->ca_pem != NULL)
         parse_source(t);
     if (t->error.code != ERR_OK)
         return err_set(e, t->error.code, "%s", t->error.msg);
+    if (t->subject_names[0] != '\0' && SSL_get_verify_mode(s) != SSL_VERIFY_NONE)
+        require_subject(t, s);
     if (t->store != NULL) {
         (void)SSL_set1_verify_cert_store(s, t->store);
         /* A configured CA is a trust anchor, even if it is an intermediate. */

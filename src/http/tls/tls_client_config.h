@@ -15,6 +15,9 @@ struct tls_client_config_source {
     struct str cert;   /* PEM: the client certificate chain for key */
     struct str key;
     struct str name; /* replaces the host in SNI and verification */
+    /* Subject alternative names, each followed by a space. If the peer is verified, it must have
+     * one of them instead of the name. */
+    struct str subject_names;
 };
 
 enum { TLS_CLIENT_CONFIG_ID_SIZE = 32 };

@@ -251,6 +251,8 @@ static void check_listener(struct rules *r, const struct model_listener *l)
         report(r, "publicPort", "needs protocol http or https");
     if (l->protocol == MODEL_LISTENER_TCP && l->hosts.n > 0)
         report(r, "hosts", "needs protocol http, https or tls: a TCP connection names no host");
+    if (l->all_namespaces && model_listener_is_open(l))
+        report(r, "allNamespaces", "needs a name in namespaces, for requests without a route");
     if (l->protocol == MODEL_LISTENER_TCP && model_listener_is_open(l))
         report(r, "namespaces", "must be names with protocol tcp: no host selects a namespace");
 }
@@ -267,6 +269,8 @@ bool relations_check(const struct model_resource *r, const char *base,
         rules.broken = !service_upstream_check(&r->service, base, problems) || rules.broken;
         if (r->service.tls_ca[0] != '\0' && r->service.tls_skip_verify)
             report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
+        if (r->service.tls_subject_names.n > 0 && r->service.tls_skip_verify)
+            report(&rules, "tlsSubjectNames", "has no effect with tlsSkipVerify");
     } else if (r->kind == MODEL_ROUTE) {
         check_limits(&rules, &r->route);
         rules.broken = !rate_limits_check_route(r, base, problems) || rules.broken;

@@ -183,14 +183,15 @@ bool cors_config_set_response_headers(const struct cors_config *c, const struct 
                                       struct arena *a, struct http_headers *fields)
 {
     const struct str origin = value_of(request, STR("Origin"));
+    const bool is_wildcard = c->any && !c->credentials; /* browsers reject it with credentials */
     remove_cors_headers(fields);
     /* Caches must separate responses by origin, including requests without one. */
-    if (!c->any && !http_head_add(fields, a, STR("Vary"), STR("Origin")))
+    if (!is_wildcard && !http_head_add(fields, a, STR("Vary"), STR("Origin")))
         return false;
     if (origin.len == 0 || !cors_config_allows(c, origin))
         return true;
     return http_head_add(fields, a, STR("Access-Control-Allow-Origin"),
-                         c->any ? STR("*") : origin) &&
+                         is_wildcard ? STR("*") : origin) &&
            (!c->credentials ||
             http_head_add(fields, a, STR("Access-Control-Allow-Credentials"), STR("true"))) &&
            add(fields, a, STR("Access-Control-Expose-Headers"), buf_str(&c->expose));

@@ -94,10 +94,16 @@ static const struct policies_field fields[] = {
     {.path = "cors.credentials",
      .type = POLICIES_BOOL,
      .default_value = "false",
-     .doc = "allow cookies and HTTP authentication; not with origin \"*\""},
+     .doc = "allow cookies and HTTP authentication; with origin \"*\", only with "
+            "anyOriginWithCredentials"},
+    {.path = "cors.anyOriginWithCredentials",
+     .type = POLICIES_BOOL,
+     .default_value = "false",
+     .since = 8,
+     .doc = "permit credentials with origin \"*\": every site can then act as the user"},
     {.path = "cors.maxAge",
      .type = POLICIES_DURATION,
-     .max = NS_PER_DAY,
+     .max = INT32_MAX * NS_PER_S,
      .default_value = "10m",
      .doc = "how long browsers may cache a preflight response"},
 };
@@ -105,11 +111,18 @@ static const struct policies_field fields[] = {
 static void check_cors(struct policies_rules *r, const json_t *cors)
 {
     const json_t *origins = json_object_get(cors, "origins");
-    if (!policies_rules_contains(origins, STR("*")))
+    const bool is_any = policies_rules_contains(origins, STR("*"));
+    const bool has_credentials = json_is_true(json_object_get(cors, "credentials"));
+    const bool is_permitted = json_is_true(json_object_get(cors, "anyOriginWithCredentials"));
+    if (is_permitted && (!is_any || !has_credentials)) {
+        policies_rules_reject(r, "cors.anyOriginWithCredentials",
+                              "has no effect without credentials and origin \"*\"");
+    }
+    if (!is_any)
         return;
     if (json_array_size(origins) > 1)
         policies_rules_reject(r, "cors.origins", "\"*\" must be the only origin");
-    if (json_is_true(json_object_get(cors, "credentials"))) {
+    if (has_credentials && !is_permitted) {
         policies_rules_reject(r, "cors.credentials",
                               "cannot be combined with origin \"*\": any site could act as the "
                               "user; list the origins");

@@ -3,6 +3,8 @@
 #include "model/policies_checks.h"
 #include "policies/policy_schemas.h"
 
+enum { VALUE_MAX = 8192 };
+
 static const struct policies_field fields[] = {
     {.path = "headers",
      .type = POLICIES_SECTION,
@@ -13,14 +15,14 @@ static const struct policies_field fields[] = {
      .doc = "changes to the upstream request, applied after modules"},
     {.path = "headers.request.set",
      .type = POLICIES_MAP,
-     .max = POLICIES_STRING_MAX,
+     .max = VALUE_MAX,
      .check = policies_checks_header_value,
      .has_variables = true,
      .check_name = policies_checks_settable_header,
      .doc = "headers to set, replacing any of the same name"},
     {.path = "headers.request.add",
      .type = POLICIES_MAP,
-     .max = POLICIES_STRING_MAX,
+     .max = VALUE_MAX,
      .check = policies_checks_header_value,
      .has_variables = true,
      .check_name = policies_checks_settable_header,
@@ -35,14 +37,14 @@ static const struct policies_field fields[] = {
      .doc = "changes to responses, including the gateway's own errors"},
     {.path = "headers.response.set",
      .type = POLICIES_MAP,
-     .max = POLICIES_STRING_MAX,
+     .max = VALUE_MAX,
      .check = policies_checks_header_value,
      .has_variables = true,
      .check_name = policies_checks_settable_header,
      .doc = "headers to set, replacing any of the same name"},
     {.path = "headers.response.add",
      .type = POLICIES_MAP,
-     .max = POLICIES_STRING_MAX,
+     .max = VALUE_MAX,
      .check = policies_checks_header_value,
      .has_variables = true,
      .check_name = policies_checks_settable_header,

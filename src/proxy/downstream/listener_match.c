@@ -53,7 +53,8 @@ enum proxy_action listener_match_namespace(struct proxy_request *r)
                                   (struct str){0});
     }
     r->ns = proxy_listener_namespace(r);
-    if (r->ns != NULL && catalog_listeners_model(l)->namespaces.n > 1)
+    const struct model_listener *model = r->ns != NULL ? catalog_listeners_model(l) : NULL;
+    if (model != NULL && (model->namespaces.n > 1 || model->all_namespaces))
         use_namespace_of_route(r);
     return PROXY_NEXT;
 }

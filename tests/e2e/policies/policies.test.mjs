@@ -29,7 +29,7 @@ test('invalid policies are rejected with their path and the allowed values', () 
         [{ cors: { origins: ['*'], credentials: true } }, invalid('policies.cors.credentials', 'invalid_value', 'origin', '"*"')],
         [{ cors: { origins: ['*', 'https://a.example'] } }, invalid('policies.cors.origins', 'invalid_value', '"*"', 'origin')],
         [{ cors: { ...cors, maxAge: 600 } }, invalid('policies.cors.maxAge', 'invalid_value')],
-        [{ cors: { ...cors, maxAge: '48h' } }, invalid('policies.cors.maxAge', 'invalid_value', '0s', '86400s')],
+        [{ cors: { ...cors, maxAge: '600000h' } }, invalid('policies.cors.maxAge', 'invalid_value', '0s', '2147483647s')],
         [{ access: { allow: ['10.0.0.0/99'] } }, invalid('policies.access.allow[0]', 'invalid_value', 'CIDR')],
         [{ access: {} }, invalid('policies.access', 'invalid_value', 'allow', 'deny')],
         [{ headers: { request: { set: { Host: 'x' } } } }, invalid('policies.headers.request.set.Host', 'invalid_value')],
