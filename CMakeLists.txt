@@ -29,7 +29,7 @@ include(cmake/console.cmake)
 
 # One static library per folder of src/, in the layer order of src/LAYERS. A library links only
 # those before it.
-set(DGATE_FOLDERS base io node codec auth encryption store model route journal http script engine cluster etcd change config bundle
+set(DGATE_FOLDERS base io node codec auth encryption store model route kube journal http script engine cluster etcd change config bundle
     sandbox upstream acme policy catalog proxy process policies common telemetry admin)
 # The policies' schemas belong to the model library, so that the CLI has them without the proxy.
 file(GLOB_RECURSE DGATE_POLICY_SCHEMAS CONFIGURE_DEPENDS
@@ -45,6 +45,7 @@ foreach(folder IN LISTS DGATE_FOLDERS)
     else()
         list(REMOVE_ITEM sources ${DGATE_POLICY_SCHEMAS})
     endif()
+    list(FILTER sources EXCLUDE REGEX "/src/kube/(client|control)/") # the CLI links the rest
     add_library(dgate_${folder} STATIC ${sources})
     dgate_compile_options(dgate_${folder})
     target_link_libraries(dgate_${folder} PUBLIC ${DGATE_LOWER_LAYERS} ${DGATE_LIBS_${folder}})

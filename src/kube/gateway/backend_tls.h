@@ -1,0 +1,15 @@
+/* BackendTLSPolicies: TLS from the gateway to a port of a Service. */
+#ifndef KUBE_GATEWAY_BACKEND_TLS_H
+#define KUBE_GATEWAY_BACKEND_TLS_H
+
+#include "kube/kube_run.h"
+
+/* Returns the policy for a port, or NULL: {fields} for the service resource, or {problem}. Sets
+ * *has_any if the Service has a policy on any port. */
+const json_t *backend_tls_find(struct kube_run *t, struct kube_key service, const char *port_name,
+                               bool *has_any);
+
+/* Makes the Gateway an ancestor in the status of the Service's policies. */
+void backend_tls_add_ancestor(struct kube_run *t, struct kube_key service, struct kube_key gateway);
+
+#endif

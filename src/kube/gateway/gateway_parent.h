@@ -1,0 +1,30 @@
+/* Route parents: the listeners of one Gateway or ListenerSet. The node adds their resources. Its
+ * result has no certificates, so that a renewal does not touch the routes. */
+#ifndef KUBE_GATEWAY_GATEWAY_PARENT_H
+#define KUBE_GATEWAY_GATEWAY_PARENT_H
+
+#include "kube/kube_run.h"
+
+/* Returns NULL if the parent is absent or not ours, and otherwise:
+ *
+ *   gateway     {ns, name}
+ *   problem     why it is not accepted, if so
+ *   clientKey   the Gateway's Secret for backends (struct kube_backend); [] if that is invalid
+ *   clientProblem
+ *   listeners   each with:
+ *     name, port, hostname, protocol, passthrough
+ *     kinds, namespaces                        the routes that may attach
+ *     conflict, accepted, refs, programmed     the problem of each condition, if it has one
+ *     overlaps                                 a listener on its port has some of its hosts
+ *     valid                                    only its port may still be missing
+ *     resource                                 its name, if it is served */
+const json_t *gateway_parent_of(struct kube_run *t, struct kube_key parent);
+
+/* Returns the mailbox to which the routes of a listener post. */
+struct kube_key gateway_parent_routes(struct kube_run *t, struct kube_key parent,
+                                      const char *listener);
+
+/* Returns true if some host matches both. Each is exact, "*.suffix", or "" for any. */
+bool gateway_parent_hosts_meet(const char *a, const char *b);
+
+#endif

@@ -1,0 +1,209 @@
+#include "kube/gateway/gateway_plan.h"
+
+#include "codec/ip_address.h"
+#include "kube/gateway/gateway_service.h"
+#include "kube/gateway/namespace_rule.h"
+#include "kube/kube_json.h"
+
+struct plan {
+    struct kube_run *t;
+    json_t *owners;
+    json_t *families; /* by port: that of the listeners so far */
+    json_t *hosts;    /* by "PORT HOST" */
+    json_t *ports;
+};
+
+const json_t *gateway_plan_of(struct kube_run *t, struct kube_key gateway)
+{
+    return kube_run_result(t, KUBE_KEY(KUBE_GATEWAY_PLAN, gateway.ns, gateway.name));
+}
+
+const char *gateway_plan_owner(struct kube_run *t, struct kube_key owner)
+{
+    return kube_run_format(t, "%s/%s/%s", kube_kind_of(owner.kind)->name, owner.ns, owner.name);
+}
+
+bool gateway_plan_parent_of(const json_t *set, struct kube_key *ret)
+{
+    const json_t *ref = kube_json_at(set, "spec.parentRef");
+    *ret = KUBE_KEY(KUBE_GATEWAY,
+                    kube_json_text_or(ref, "namespace", kube_json_text(set, "metadata.namespace")),
+                    kube_json_text(ref, "name"));
+    return strcmp(kube_json_text_or(ref, "group", KUBE_GATEWAY_GROUP), KUBE_GATEWAY_GROUP) == 0 &&
+           strcmp(kube_json_text_or(ref, "kind", "Gateway"), "Gateway") == 0 && ref != NULL;
+}
+
+/* --- conflicts --- */
+
+/* Listeners of one family can share a port. Returns NULL for an unknown protocol. */
+static const char *family_of(const json_t *listener)
+{
+    if (kube_json_is(listener, "protocol", "HTTPS") || kube_json_is(listener, "protocol", "TLS"))
+        return "HTTPS or TLS";
+    if (kube_json_is(listener, "protocol", "HTTP") || kube_json_is(listener, "protocol", "TCP"))
+        return kube_json_text(listener, "protocol");
+    return NULL;
+}
+
+bool gateway_plan_supports(const json_t *listener)
+{
+    const int64_t port = kube_json_int(listener, "port", 0);
+    return family_of(listener) != NULL && port > 0 && port <= UINT16_MAX;
+}
+
+static const char *port_of(struct kube_run *t, const json_t *listener)
+{
+    return kube_run_format(t, "%d", (int)kube_json_int(listener, "port", 0));
+}
+
+static const char *host_of(const json_t *listener)
+{
+    return kube_json_is(listener, "protocol", "TCP") ? "" : kube_json_text(listener, "hostname");
+}
+
+static const char *host_key(struct kube_run *t, const json_t *listener)
+{
+    return kube_run_format(t, "%s %s", port_of(t, listener), host_of(listener));
+}
+
+static struct kube_problem conflict(struct kube_run *t, const json_t *listener, const char *family,
+                                    bool has_same_host)
+{
+    struct kube_problem p = {0};
+    if (family != NULL && strcmp(family, family_of(listener)) != 0) {
+        (void)kube_run_fail(t, &p, "ProtocolConflict", "another listener has port %s for %s",
+                            port_of(t, listener), family);
+    } else if (has_same_host) {
+        (void)kube_run_fail(t, &p, "HostnameConflict",
+                            "another listener has port %s and the same hostname",
+                            port_of(t, listener));
+    }
+    return p;
+}
+
+static struct kube_problem conflict_with_earlier(const struct plan *p, const json_t *listener)
+{
+    return conflict(p->t, listener,
+                    json_string_value(json_object_get(p->families, port_of(p->t, listener))),
+                    json_object_get(p->hosts, host_key(p->t, listener)) != NULL);
+}
+
+/* Within one object, no listener wins a conflict. */
+static struct kube_problem conflict_among(struct kube_run *t, const json_t *listeners,
+                                          const json_t *listener)
+{
+    struct kube_problem p = {0};
+    kube_json_each (other, listeners) {
+        if (p.reason == NULL && other != listener &&
+            kube_json_int(other, "port", 0) == kube_json_int(listener, "port", 0))
+            p = conflict(t, listener, family_of(other),
+                         strcmp(host_of(other), host_of(listener)) == 0);
+    }
+    return p;
+}
+
+static void take(struct plan *p, const json_t *listener)
+{
+    const int64_t port = kube_json_int(listener, "port", 0);
+    size_t at = 0;
+    kube_json_set(p->hosts, host_key(p->t, listener), json_true());
+    if (json_object_get(p->families, port_of(p->t, listener)) != NULL)
+        return;
+    kube_json_set_text(p->families, port_of(p->t, listener), family_of(listener));
+    while (kube_json_int(json_array_get(p->ports, at), "", INT64_MAX) < port)
+        at++;
+    (void)json_array_insert_new(p->ports, at, json_integer(port));
+}
+
+static void add_owner(struct plan *p, struct kube_key key, const json_t *owner)
+{
+    json_t *conflicts = kube_json_object_in(p->owners, gateway_plan_owner(p->t, key));
+    json_t *candidates = kube_run_hold(p->t, json_array());
+    kube_json_each (listener, kube_json_at(owner, "spec.listeners")) {
+        if (!gateway_plan_supports(listener))
+            continue;
+        const struct kube_problem problem = conflict_with_earlier(p, listener);
+        kube_json_set(conflicts, kube_json_text(listener, "name"), kube_json_from_problem(problem));
+        if (problem.reason == NULL)
+            kube_json_push(candidates, kube_json_share(listener));
+    }
+    kube_json_each (listener, candidates) {
+        const struct kube_problem problem = conflict_among(p->t, candidates, listener);
+        kube_json_set(conflicts, kube_json_text(listener, "name"), kube_json_from_problem(problem));
+        if (problem.reason == NULL)
+            take(p, listener);
+    }
+}
+
+/* The posts are sorted by age, which is the precedence of ListenerSets. */
+static void add_sets(struct plan *p, struct kube_key key, const json_t *gateway)
+{
+    const json_t *rule = kube_json_at(gateway, "spec.allowedListeners.namespaces");
+    kube_json_each (post, kube_run_posts(p->t, KUBE_KEY(KUBE_SETS_OF_GATEWAY, key.ns, key.name))) {
+        const struct kube_key set = {KUBE_LISTENER_SET, kube_json_text(post, "ns"),
+                                     kube_json_text(post, "name")};
+        if (namespace_rule_admits(p->t, rule, "None", key.ns, set.ns))
+            add_owner(p, set, kube_run_get(p->t, set));
+    }
+}
+
+/* --- the Gateway --- */
+
+static void check_addresses(struct kube_run *t, const json_t *gateway, struct kube_problem *problem)
+{
+    kube_json_each (address, kube_json_at(gateway, "spec.addresses")) {
+        const char *type = kube_json_text_or(address, "type", "IPAddress");
+        const char *value = kube_json_text(address, "value");
+        struct ip_address parsed;
+        if (strcmp(type, "IPAddress") != 0) {
+            (void)kube_run_fail(t, problem, "UnsupportedAddress",
+                                "addresses must have the type IPAddress, not %s", type);
+        } else if (value[0] != '\0' && !ip_address_parse(str_of(value), &parsed)) {
+            (void)kube_run_fail(t, problem, "UnsupportedAddress", "%s is no IP address", value);
+        } else if (kube_json_at(address, "routability") != NULL) {
+            (void)kube_run_fail(t, problem, "UnsupportedAddress", "routability is not supported");
+        }
+    }
+}
+
+/* Returns false if the Gateway is not ours. One whose class is gone keeps its Service, and so its
+ * address. */
+static bool check_class(struct kube_run *t, struct kube_key key, const json_t *gateway,
+                        struct kube_problem *problem)
+{
+    const struct kube_key class = {KUBE_GATEWAY_CLASS, "",
+                                   kube_json_text(gateway, "spec.gatewayClassName")};
+    const json_t *result = kube_run_result(t, class);
+    if (result != NULL) {
+        *problem = kube_json_problem(result, "problem");
+        return true;
+    }
+    (void)kube_run_fail(t, problem, "Pending", "GatewayClass %s does not exist", class.name);
+    return kube_run_get(t, class) == NULL && gateway_service_of(t, key) != NULL;
+}
+
+static void translate(struct kube_run *t, const json_t *object)
+{
+    const struct kube_key key = {KUBE_GATEWAY, kube_run_key(t).ns, kube_run_key(t).name};
+    const json_t *gateway = kube_run_get(t, key);
+    struct kube_problem problem = {0};
+    (void)object;
+    if (gateway == NULL || !check_class(t, key, gateway, &problem))
+        return;
+    if (kube_json_at(gateway, "spec.infrastructure.parametersRef") != NULL) {
+        (void)kube_run_fail(t, &problem, "InvalidParameters",
+                            "infrastructure has a parametersRef, and DGate takes no parameters");
+    }
+    check_addresses(t, gateway, &problem);
+    struct plan p = {.t = t,
+                     .owners = json_object(),
+                     .families = kube_run_hold(t, json_object()),
+                     .hosts = kube_run_hold(t, json_object()),
+                     .ports = json_array()};
+    add_owner(&p, key, gateway);
+    add_sets(&p, key, gateway);
+    kube_run_set_result(t, json_pack("{s:o*, s:o, s:o}", "problem", kube_json_from_problem(problem),
+                                     "ports", p.ports, "owners", p.owners));
+}
+
+const struct kube_kind gateway_plan_kind = {.name = "GatewayPlan", .translate = translate};

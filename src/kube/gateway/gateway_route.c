@@ -1,0 +1,191 @@
+/* HTTPRoutes, GRPCRoutes, TLSRoutes and TCPRoutes. Each match of each rule becomes one route
+ * resource, which lists the listeners. Only where the rule acts differently on some of them, there
+ * is one for each variant.
+ *
+ * A resource has the route's own hostnames: the listener does the intersection, and a more specific
+ * hostname keeps its precedence.
+ *
+ * A rule that cannot be served as written still takes its requests, and responds 500. Otherwise a
+ * broader rule would serve them without its filters. Only a match that cannot be expressed is
+ * dropped. */
+#include "codec/json/json.h"
+#include "kube/gateway/route_parents.h"
+#include "kube/gateway/rule_action.h"
+#include "kube/gateway/rule_match.h"
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+#include "model/fields.h"
+
+enum { MATCHES_PER_RULE_MAX = 1000 }; /* for the order; the API allows 64 */
+
+struct route {
+    struct kube_run *t;
+    const json_t *object;
+    struct route_parents parents;
+    json_t *host_lists; /* the hostnames in lists that fit a resource; at least one */
+    struct kube_problem refs;
+    struct kube_problem invalid;
+    bool has_valid_rule;
+};
+
+/* One resource. */
+struct place {
+    size_t rule;
+    size_t match;
+    size_t variant;
+    const json_t *listeners;
+    const json_t *hosts;
+};
+
+static const char *prefix_of(enum kube_kind_id kind)
+{
+    if (kind == KUBE_HTTP_ROUTE || kind == KUBE_GRPC_ROUTE)
+        return kind == KUBE_HTTP_ROUTE ? "http" : "grpc";
+    return kind == KUBE_TLS_ROUTE ? "tls" : "tcp";
+}
+
+static json_t *host_lists_of(struct kube_run *t, const json_t *object)
+{
+    json_t *seen = kube_run_hold(t, json_object());
+    json_t *lists = kube_run_hold(t, json_pack("[[]]"));
+    kube_json_each (host, kube_json_at(object, "spec.hostnames")) {
+        if (json_object_get(seen, kube_json_text(host, "")) != NULL)
+            continue;
+        if (json_object_size(seen) == json_array_size(lists) * FIELDS_LIST_MAX)
+            kube_json_push(lists, json_array());
+        kube_json_set(seen, kube_json_text(host, ""), json_true());
+        kube_json_push(json_array_get(lists, json_array_size(lists) - 1), kube_json_share(host));
+    }
+    return lists;
+}
+
+static void set_invalid(struct route *r, size_t rule, struct kube_problem problem,
+                        const char *consequence)
+{
+    if (problem.reason != NULL) {
+        (void)kube_run_fail(r->t, &r->invalid, problem.reason, "Dropped Rule %zu (%s): %s", rule,
+                            consequence, problem.message);
+    }
+}
+
+/* Returns NULL, or why the resource cannot be added. */
+static const char *add_resource(const struct route *r, const struct place *at, const json_t *match,
+                                const json_t *action)
+{
+    struct kube_run *t = r->t;
+    const struct kube_key key = kube_run_key(t);
+    json_t *resource = kube_run_hold(t, json_copy(json_text_unconst(action)));
+    const char *name =
+        kube_run_format(t, "%s:%s:%zu:%zu", prefix_of(key.kind), key.name, at->rule, at->match);
+    if (at->variant > 0)
+        name = kube_run_format(t, "%s:%zu", name, at->variant);
+    kube_json_set_text(resource, "name", kube_name_fit(t, name, MODEL_NAME_MAX));
+    kube_json_set_text(resource, "namespace", key.ns);
+    kube_json_set(resource, "listeners", kube_json_share(at->listeners));
+    kube_json_set(resource, "hosts", kube_json_share(at->hosts));
+    kube_json_set_text(resource, "order",
+                       kube_name_order(t, r->object, at->rule * MATCHES_PER_RULE_MAX + at->match));
+    const char *error = rule_context_is_http(t) ? rule_match_apply(t, match, resource) : NULL;
+    return error != NULL ? error : kube_run_add(t, MODEL_ROUTE, json_incref(resource));
+}
+
+/* Returns true if any match is served with the action. */
+static bool add_matches(struct route *r, struct place at, const json_t *rule, const json_t *action)
+{
+    const json_t *matches = kube_json_at(rule, "matches");
+    const size_t count = json_array_size(matches) > 0 ? json_array_size(matches) : 1;
+    bool is_served = false;
+    for (at.match = 0; at.match < count && at.match < MATCHES_PER_RULE_MAX; at.match++) {
+        const json_t *match = json_array_get(matches, at.match);
+        const char *error = add_resource(r, &at, match, action);
+        is_served = is_served || error == NULL;
+        if (error == NULL)
+            continue;
+        const char *of_match =
+            add_resource(r, &at, match, kube_run_hold(r->t, rule_action_closed()));
+        set_invalid(r, at.rule,
+                    (struct kube_problem){"UnsupportedValue", of_match != NULL ? of_match : error},
+                    of_match != NULL ? "a match is ignored" : "its requests fail");
+    }
+    return is_served;
+}
+
+/* Adds the listener to the variant that has the action: {action, listeners}. */
+static void add_to_variants(json_t *variants, const json_t *action, const json_t *listener)
+{
+    for (size_t i = 0; i < json_array_size(variants); i++) {
+        json_t *variant = json_array_get(variants, i);
+        json_t *listeners = json_object_get(variant, "listeners");
+        if (json_array_size(listeners) < FIELDS_LIST_MAX &&
+            json_equal(json_object_get(variant, "action"), action) != 0) {
+            kube_json_push(listeners, kube_json_share(listener));
+            return;
+        }
+    }
+    kube_json_push(variants, json_pack("{s:O, s:[O]}", "action", action, "listeners", listener));
+}
+
+static void add_rule(struct route *r, size_t index, const json_t *rule)
+{
+    json_t *variants = kube_run_hold(r->t, json_array());
+    struct place at = {.rule = index};
+    bool is_valid = false;
+    for (size_t i = 0; i < r->parents.targets.n; i++) {
+        struct rule_context c = {
+            .t = r->t, .rule = rule, .target = &r->parents.targets.v[i], .refs = &r->refs};
+        const json_t *listener = kube_json_at(c.target->listener, "resource");
+        const bool is_closed = !rule_action_build(&c);
+        set_invalid(r, index, c.invalid, "its requests fail");
+        is_valid = is_valid || c.invalid.reason == NULL || !is_closed;
+        if (listener != NULL)
+            add_to_variants(variants, c.route, listener);
+    }
+    bool is_served = json_array_size(variants) == 0;
+    kube_json_each (variant, variants) {
+        at.listeners = kube_json_at(variant, "listeners");
+        kube_json_each (hosts, r->host_lists) {
+            at.hosts = hosts;
+            is_served = add_matches(r, at, rule, kube_json_at(variant, "action")) || is_served;
+            at.variant++;
+        }
+    }
+    r->has_valid_rule = r->has_valid_rule || (is_valid && is_served);
+}
+
+static json_t *status_of(const struct route *r, const struct route_parents_entry *parent)
+{
+    const struct kube_problem accepted =
+        parent->problem.reason != NULL || r->has_valid_rule ? parent->problem : r->invalid;
+    json_t *conditions = json_pack("[o, o]", kube_json_verdict(r->object, "Accepted", accepted),
+                                   kube_json_verdict(r->object, "ResolvedRefs", r->refs));
+    if (accepted.reason == NULL && r->invalid.reason != NULL)
+        kube_json_push(conditions,
+                       kube_json_condition(r->object, "PartiallyInvalid", true, r->invalid));
+    return json_pack("{s:O, s:s, s:o}", "parentRef", parent->ref, "controllerName",
+                     kube_run_options(r->t)->controller_name, "conditions", conditions);
+}
+
+static void translate(struct kube_run *t, const json_t *object)
+{
+    struct route r = {.t = t, .object = object, .host_lists = host_lists_of(t, object)};
+    const json_t *rules = kube_json_at(object, "spec.rules");
+    json_t *statuses = json_array();
+    route_parents_init(&r.parents, t, object);
+    for (size_t i = 0; r.parents.n > 0 && i < json_array_size(rules); i++)
+        add_rule(&r, i, json_array_get(rules, i));
+    for (size_t i = 0; i < r.parents.n; i++)
+        kube_json_push(statuses, status_of(&r, &r.parents.v[i]));
+    kube_run_status(t, json_pack("{s:o}", "parents", statuses));
+    route_parents_finish(&r.parents);
+}
+
+#define ROUTE_KIND(kind, plural)                                                                   \
+    {                                                                                              \
+        .name = (kind), .group = KUBE_GATEWAY_GROUP, .version = "v1", .resource = (plural),        \
+        .has_status = true, .translate = translate                                                 \
+    }
+
+const struct kube_kind gateway_route_http = ROUTE_KIND("HTTPRoute", "httproutes");
+const struct kube_kind gateway_route_grpc = ROUTE_KIND("GRPCRoute", "grpcroutes");
+const struct kube_kind gateway_route_tls = ROUTE_KIND("TLSRoute", "tlsroutes");
+const struct kube_kind gateway_route_tcp = ROUTE_KIND("TCPRoute", "tcproutes");

@@ -1,0 +1,124 @@
+#include "kube/gateway/gateway_tls.h"
+
+#include "codec/x509/certificate_list.h"
+#include "kube/gateway/reference_grant.h"
+#include "kube/kube_json.h"
+#include "kube/kube_tls.h"
+
+static struct kube_key key_of(const json_t *gateway)
+{
+    return KUBE_KEY(KUBE_GATEWAY, kube_json_text(gateway, "metadata.namespace"),
+                    kube_json_text(gateway, "metadata.name"));
+}
+
+static struct kube_key target_of(enum kube_kind_id kind, struct kube_key from, const json_t *ref)
+{
+    return KUBE_KEY(kind, kube_json_text_or(ref, "namespace", from.ns),
+                    kube_json_text(ref, "name"));
+}
+
+void gateway_tls_append(struct kube_run *t, json_t *resource, const char *field, const char *pem)
+{
+    kube_json_set_text(resource, field,
+                       kube_run_format(t, "%s%s", kube_json_text(resource, field), pem));
+}
+
+/* The result has no cert if the reference is invalid. */
+static struct kube_tls_pem key_pair_of(struct kube_run *t, struct kube_key from, const json_t *ref,
+                                       const char *reason, struct kube_problem *problem)
+{
+    const struct kube_key secret = target_of(KUBE_SECRET, from, ref);
+    struct kube_tls_pem pem = {0};
+    if (!kube_json_is(ref, "group", "") ||
+        strcmp(kube_json_text_or(ref, "kind", "Secret"), "Secret") != 0) {
+        (void)kube_run_fail(t, problem, reason, "the certificate %s must be a Secret", secret.name);
+    } else if (reference_grant_allows(t, from, secret, problem)) {
+        pem = kube_tls_key_pair(t, secret.ns, secret.name);
+    }
+    if (pem.error != NULL)
+        (void)kube_run_fail(t, problem, reason, "%s", pem.error);
+    return pem;
+}
+
+bool gateway_tls_certificates(struct kube_run *t, struct kube_key owner, const json_t *listener,
+                              json_t *resource, struct kube_problem *problem)
+{
+    static const char reason[] = "InvalidCertificateRef";
+    size_t count = 0;
+    kube_json_each (ref, kube_json_at(listener, "tls.certificateRefs")) {
+        const struct kube_tls_pem pem = key_pair_of(t, owner, ref, reason, problem);
+        if (pem.cert == NULL || strstr(kube_json_text(resource, "cert"), pem.cert) != NULL)
+            continue;
+        if (++count > CERTIFICATE_LIST_MAX) {
+            (void)kube_run_fail(t, problem, reason, "only the first %d certificates are used",
+                                CERTIFICATE_LIST_MAX);
+            break;
+        }
+        gateway_tls_append(t, resource, "cert", pem.cert);
+        gateway_tls_append(t, resource, "key", pem.key);
+    }
+    return count > 0 || kube_run_fail(t, problem, reason, "tls.certificateRefs is required");
+}
+
+bool gateway_tls_ca_kind(const json_t *ref, enum kube_kind_id *ret)
+{
+    *ret = kube_json_is(ref, "kind", "Secret") ? KUBE_SECRET : KUBE_CONFIG_MAP;
+    return kube_json_is(ref, "group", "") && kube_json_is(ref, "kind", kube_kind_of(*ret)->name);
+}
+
+static const json_t *validation_of(const json_t *gateway, int64_t port)
+{
+    kube_json_each (entry, kube_json_at(gateway, "spec.tls.frontend.perPort")) {
+        if (kube_json_int(entry, "port", 0) == port)
+            return kube_json_at(entry, "tls.validation");
+    }
+    return kube_json_at(gateway, "spec.tls.frontend.default.validation");
+}
+
+static bool is_insecure(const json_t *validation)
+{
+    return kube_json_is(validation, "mode", "AllowInsecureFallback");
+}
+
+bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, int64_t port,
+                           json_t *resource, struct kube_problem *problem)
+{
+    const json_t *validation = validation_of(gateway, port);
+    kube_json_each (ref, kube_json_at(validation, "caCertificateRefs")) {
+        struct kube_key target = target_of(KUBE_CONFIG_MAP, key_of(gateway), ref);
+        struct kube_tls_pem pem = {0};
+        if (!gateway_tls_ca_kind(ref, &target.kind)) {
+            (void)kube_run_fail(t, problem, "InvalidCACertificateKind",
+                                "the CA %s must be a ConfigMap or a Secret", target.name);
+        } else if (reference_grant_allows(t, key_of(gateway), target, problem)) {
+            pem = kube_tls_ca_bundle(t, target);
+        }
+        if (pem.error != NULL)
+            (void)kube_run_fail(t, problem, "InvalidCACertificateRef", "%s", pem.error);
+        if (pem.cert != NULL)
+            gateway_tls_append(t, resource, "clientCa", pem.cert);
+    }
+    if (is_insecure(validation))
+        kube_json_set_text(resource, "clientCert", "fallback");
+    return validation == NULL || kube_json_at(resource, "clientCa") != NULL;
+}
+
+bool gateway_tls_has_insecure_fallback(const json_t *gateway)
+{
+    kube_json_each (entry, kube_json_at(gateway, "spec.tls.frontend.perPort")) {
+        if (is_insecure(kube_json_at(entry, "tls.validation")))
+            return true;
+    }
+    return is_insecure(kube_json_at(gateway, "spec.tls.frontend.default.validation"));
+}
+
+json_t *gateway_tls_client_key(struct kube_run *t, const json_t *gateway,
+                               struct kube_problem *problem)
+{
+    const json_t *ref = kube_json_at(gateway, "spec.tls.backend.clientCertificateRef");
+    const struct kube_key secret = target_of(KUBE_SECRET, key_of(gateway), ref);
+    if (ref == NULL ||
+        key_pair_of(t, key_of(gateway), ref, "InvalidClientCertificateRef", problem).cert == NULL)
+        return NULL;
+    return json_pack("[s, s]", secret.ns, secret.name);
+}

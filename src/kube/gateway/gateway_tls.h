@@ -1,0 +1,30 @@
+/* Gateway TLS: the certificates of listeners, client certificate validation, and the Gateway's own
+ * certificate for backends. */
+#ifndef KUBE_GATEWAY_GATEWAY_TLS_H
+#define KUBE_GATEWAY_GATEWAY_TLS_H
+
+#include "kube/kube_run.h"
+
+/* These add the valid references to a listener resource, and set *problem for an invalid one. They
+ * return false if the listener must not be served. */
+bool gateway_tls_certificates(struct kube_run *t, struct kube_key owner, const json_t *listener,
+                              json_t *resource, struct kube_problem *problem);
+bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, int64_t port,
+                           json_t *resource, struct kube_problem *problem);
+
+/* Returns true if any port accepts clients without a valid certificate. */
+bool gateway_tls_has_insecure_fallback(const json_t *gateway);
+
+/* Returns a new [namespace, name] of the Secret for backends, or NULL if there is none or it is
+ * invalid. */
+json_t *gateway_tls_client_key(struct kube_run *t, const json_t *gateway,
+                               struct kube_problem *problem) __attribute__((warn_unused_result));
+
+/* Reads the kind of a reference to a CA bundle. Returns false unless it is a ConfigMap or Secret. */
+bool gateway_tls_ca_kind(const json_t *ref, enum kube_kind_id *ret)
+    __attribute__((warn_unused_result));
+
+/* Appends PEM text to a member of a resource. */
+void gateway_tls_append(struct kube_run *t, json_t *resource, const char *field, const char *pem);
+
+#endif

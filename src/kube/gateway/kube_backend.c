@@ -1,0 +1,215 @@
+/* A backend is a derived node in the route's namespace, whose name is its arguments as JSON. */
+#include "kube/gateway/kube_backend.h"
+
+#include <inttypes.h>
+
+#include "codec/json/json.h"
+#include "kube/gateway/backend_tls.h"
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+#include "kube/kube_tls.h"
+#include "kube/rule_extensions.h"
+
+enum { ARGUMENTS_MAX = 1024 * 1024 };
+
+struct backend {
+    struct kube_run *t;
+    struct kube_backend given;
+    const json_t *service;
+    const json_t *port;
+    json_t *resource;
+    bool has_tls_policies;
+    struct kube_problem problem;
+};
+
+struct kube_backend_result kube_backend_resolve(struct kube_run *t, const struct kube_backend *b)
+{
+    const json_t *arguments = kube_run_hold(
+        t, json_pack("{s:s, s:s, s:I, s:s, s:i, s:b, s:O*, s:O*}", "ns", b->ns, "name", b->name,
+                     "port", (json_int_t)b->port, "portName",
+                     b->port == 0 && b->port_name != NULL ? b->port_name : "", "protocol",
+                     (int)b->protocol, "tls", b->uses_tls, "key", b->client_key, "fields",
+                     json_object_size(b->fields) > 0 ? b->fields : NULL));
+    const json_t *result = NULL;
+    struct buf name;
+    buf_init(&name, ARGUMENTS_MAX);
+    if (arguments != NULL && json_text_write(&name, arguments))
+        result = kube_run_result(t, KUBE_KEY(KUBE_BACKEND, b->route_ns, buf_cstr(&name)));
+    buf_finish(&name);
+    if (result == NULL)
+        return (struct kube_backend_result){.problem = {"UnsupportedValue", "settings too large"}};
+    return (struct kube_backend_result){
+        .service = kube_json_text_or(result, "service", NULL),
+        .problem = kube_json_problem(result, "problem"),
+        .has_tls_policies = json_is_true(kube_json_at(result, "policies")),
+    };
+}
+
+static struct kube_key service_key(const struct backend *b)
+{
+    return KUBE_KEY(KUBE_SERVICE, b->given.ns, b->given.name);
+}
+
+static bool is_external(const struct backend *b)
+{
+    return kube_json_is(b->service, "spec.type", "ExternalName");
+}
+
+static const char *port_text(const struct backend *b)
+{
+    return b->given.port != 0 ? kube_run_format(b->t, "%" PRId64, b->given.port)
+                              : b->given.port_name;
+}
+
+static bool find_port(struct backend *b)
+{
+    const struct kube_backend *g = &b->given;
+    b->service = kube_run_get(b->t, service_key(b));
+    if (b->service == NULL) {
+        return kube_run_fail(b->t, &b->problem, "BackendNotFound", "Service %s/%s does not exist",
+                             g->ns, g->name);
+    }
+    if (is_external(b) && !kube_run_options(b->t)->allows_external_names) {
+        return kube_run_fail(b->t, &b->problem, "InvalidKind",
+                             "Service %s/%s has the type ExternalName, which needs "
+                             "kubernetes.external_names",
+                             g->ns, g->name);
+    }
+    kube_json_each (port, kube_json_at(b->service, "spec.ports")) {
+        if (strcmp(kube_json_text_or(port, "protocol", "TCP"), "TCP") == 0 &&
+            (g->port != 0 ? kube_json_int(port, "port", 0) == g->port
+                          : g->port_name[0] != '\0' && kube_json_is(port, "name", g->port_name)))
+            b->port = port;
+    }
+    return b->port != NULL || (is_external(b) && g->port != 0) ||
+           kube_run_fail(b->t, &b->problem, "BackendNotFound", "Service %s/%s has no TCP port %s",
+                         g->ns, g->name, port_text(b));
+}
+
+static bool add_client_key(struct backend *b)
+{
+    const json_t *key = b->given.client_key;
+    if (key == NULL)
+        return true;
+    const struct kube_tls_pem pem =
+        kube_tls_key_pair(b->t, kube_json_text(json_array_get(key, 0), ""),
+                          kube_json_text(json_array_get(key, 1), ""));
+    kube_json_set_text(b->resource, "tlsCert", pem.cert);
+    kube_json_set_text(b->resource, "tlsKey", pem.key);
+    return pem.cert != NULL || kube_run_fail(b->t, &b->problem, "InvalidClientCertificateRef",
+                                             "the client certificate for Service %s/%s is invalid",
+                                             b->given.ns, b->given.name);
+}
+
+/* Sets given.uses_tls if a policy applies. */
+static bool add_tls(struct backend *b)
+{
+    if (b->given.protocol == KUBE_BACKEND_PASSTHROUGH)
+        return true;
+    const json_t *policy = backend_tls_find(b->t, service_key(b), kube_json_text(b->port, "name"),
+                                            &b->has_tls_policies);
+    if (kube_json_at(policy, "problem") != NULL) {
+        return kube_run_fail(
+            b->t, &b->problem, "InvalidBackendTLSPolicy", "BackendTLSPolicy %s/%s: %s", b->given.ns,
+            kube_json_text(policy, "name"), kube_json_text(policy, "problem.message"));
+    }
+    if (policy != NULL) {
+        b->given.uses_tls = true;
+        (void)json_object_del(b->resource, "tlsSkipVerify");
+        (void)json_object_del(b->resource, "tlsServerNameFromHost");
+        (void)json_object_update(b->resource, json_text_unconst(kube_json_at(policy, "fields")));
+    }
+    if (b->given.uses_tls)
+        return add_client_key(b);
+    return b->given.protocol != KUBE_BACKEND_HTTP ||
+           !kube_json_is(b->port, "appProtocol", "kubernetes.io/wss") ||
+           kube_run_fail(b->t, &b->problem, "UnsupportedProtocol",
+                         "Service %s/%s has the appProtocol kubernetes.io/wss, and no "
+                         "BackendTLSPolicy",
+                         b->given.ns, b->given.name);
+}
+
+static void add_endpoints(const struct backend *b)
+{
+    const struct kube_backend *g = &b->given;
+    const char *port_name = kube_json_text(b->port, "name");
+    const bool is_http = g->protocol == KUBE_BACKEND_HTTP || g->protocol == KUBE_BACKEND_HTTP2;
+    const bool is_http2 = g->protocol == KUBE_BACKEND_HTTP2 ||
+                          kube_json_is(b->port, "appProtocol", "kubernetes.io/h2c") ||
+                          kube_json_is(b->port, "appProtocol", "grpc");
+    const char *scheme = g->uses_tls ? "tls" : "tcp";
+    if (is_http) {
+        scheme = g->uses_tls ? "https" : is_http2 ? "h2c" : "http";
+        kube_json_set_text(b->resource, "rewriteRedirects", "off");
+    }
+    if (is_http && is_http2 && g->uses_tls)
+        kube_json_set(b->resource, "http2Only", json_true());
+    if (is_external(b)) {
+        const char *url = kube_run_format(b->t, "%s://%s:%" PRId64, scheme,
+                                          kube_json_text(b->service, "spec.externalName"),
+                                          kube_json_int(b->port, "port", g->port));
+        kube_json_set(b->resource, "urls", json_pack("[s]", url));
+        return;
+    }
+    const char *target = kube_run_format(b->t, "%s/%s%s%s", g->ns, g->name,
+                                         port_name[0] != '\0' ? ":" : "", port_name);
+    kube_json_set(b->resource, "discover",
+                  json_pack("{s:s, s:s}", "kubernetes", target, "scheme", scheme));
+}
+
+/* Each node needs its own name: "NAME[@NAMESPACE]:PORT[:PROTOCOL][:HASH]". */
+static const char *name_of(const struct backend *b)
+{
+    static const char *const suffixes[] = {"", ":http2", ":tcp", ":passthrough"};
+    const struct kube_backend *g = &b->given;
+    const struct kube_key own = kube_run_key(b->t);
+    const bool is_foreign = strcmp(g->ns, own.ns) != 0;
+    const char *name =
+        kube_run_format(b->t, "%s%s%s:%s%s", g->name, is_foreign ? "@" : "",
+                        is_foreign ? g->ns : "", port_text(b), suffixes[g->protocol]);
+    if (g->uses_tls || g->client_key != NULL || g->fields != NULL)
+        name = kube_run_format(b->t, "%s:%016" PRIx64, name, kube_name_hash(own.name));
+    return kube_name_fit(b->t, name, MODEL_NAME_MAX);
+}
+
+static bool add_resource(struct backend *b)
+{
+    struct kube_run *t = b->t;
+    (void)json_object_update(b->resource, json_text_unconst(b->given.fields));
+    kube_json_set_text(b->resource, "name", name_of(b));
+    kube_json_set_text(b->resource, "namespace", kube_run_key(t).ns);
+    if (!find_port(b) || !add_tls(b))
+        return false;
+    add_endpoints(b);
+    if (!rule_extensions_service(t, service_key(b), kube_json_text(b->port, "name"), b->resource,
+                                 &b->problem))
+        return false;
+    kube_run_set_source(t, service_key(b));
+    const char *error = kube_run_add(t, MODEL_SERVICE, json_incref(b->resource));
+    return error == NULL || kube_run_fail(t, &b->problem, "UnsupportedValue", "Service %s/%s: %s",
+                                          b->given.ns, b->given.name, error);
+}
+
+static void translate(struct kube_run *t, const json_t *object)
+{
+    const json_t *arguments = kube_run_hold(t, json_text_parse(str_of(kube_run_key(t).name), NULL));
+    struct backend b = {
+        .t = t,
+        .given = {.ns = kube_json_text(arguments, "ns"),
+                  .name = kube_json_text(arguments, "name"),
+                  .port = kube_json_int(arguments, "port", 0),
+                  .port_name = kube_json_text(arguments, "portName"),
+                  .protocol = (enum kube_backend_protocol)kube_json_int(arguments, "protocol", 0),
+                  .uses_tls = json_is_true(kube_json_at(arguments, "tls")),
+                  .client_key = kube_json_at(arguments, "key"),
+                  .fields = kube_json_at(arguments, "fields")},
+        .resource = kube_run_hold(t, json_object()),
+    };
+    (void)object;
+    const char *name = add_resource(&b) ? kube_json_text(b.resource, "name") : NULL;
+    kube_run_set_result(t, json_pack("{s:s*, s:o*, s:b}", "service", name, "problem",
+                                     kube_json_from_problem(b.problem), "policies",
+                                     b.has_tls_policies));
+}
+
+const struct kube_kind kube_backend_kind = {.name = "Backend", .translate = translate};

@@ -1,0 +1,54 @@
+/* A grant posts its targets to one mailbox for each namespace that it names. So a change affects
+ * only the objects of those namespaces. */
+#include "kube/gateway/reference_grant.h"
+
+#include "kube/kube_json.h"
+
+static struct kube_key mailbox_of(struct kube_run *t, const char *ns, const char *group,
+                                  const char *kind, const char *from_ns)
+{
+    return KUBE_KEY(KUBE_GRANTS, ns, kube_run_format(t, "%s/%s/%s", group, kind, from_ns));
+}
+
+static void translate(struct kube_run *t, const json_t *grant)
+{
+    kube_json_each (from, kube_json_at(grant, "spec.from")) {
+        const struct kube_key mailbox =
+            mailbox_of(t, kube_run_key(t).ns, kube_json_text(from, "group"),
+                       kube_json_text(from, "kind"), kube_json_text(from, "namespace"));
+        kube_run_post(t, mailbox, kube_json_share(kube_json_at(grant, "spec.to")));
+    }
+}
+
+const struct kube_kind reference_grant_kind = {
+    .name = "ReferenceGrant",
+    .group = KUBE_GATEWAY_GROUP,
+    .version = "v1",
+    .resource = "referencegrants",
+    .translate = translate,
+};
+
+static bool covers(const json_t *target, struct kube_key to)
+{
+    const struct kube_kind *kind = kube_kind_of(to.kind);
+    return kube_json_is(target, "group", kind->group) && kube_json_is(target, "kind", kind->name) &&
+           (kube_json_at(target, "name") == NULL || kube_json_is(target, "name", to.name));
+}
+
+bool reference_grant_allows(struct kube_run *t, struct kube_key from, struct kube_key to,
+                            struct kube_problem *problem)
+{
+    const struct kube_kind *kind = kube_kind_of(from.kind);
+    if (strcmp(from.ns, to.ns) == 0)
+        return true;
+    kube_json_each (targets,
+                    kube_run_posts(t, mailbox_of(t, to.ns, kind->group, kind->name, from.ns))) {
+        kube_json_each (target, targets) {
+            if (covers(target, to))
+                return true;
+        }
+    }
+    return kube_run_fail(t, problem, "RefNotPermitted",
+                         "no ReferenceGrant in namespace %s lets a %s of namespace %s use %s %s",
+                         to.ns, kind->name, from.ns, kube_kind_of(to.kind)->name, to.name);
+}

@@ -1,0 +1,25 @@
+/* Route parents: attaches the route that is being translated to the listeners of its parentRefs. */
+#ifndef KUBE_GATEWAY_ROUTE_PARENTS_H
+#define KUBE_GATEWAY_ROUTE_PARENTS_H
+
+#include "base/vec.h"
+#include "kube/gateway/rule_context.h"
+
+/* A parentRef that names a parent of ours. */
+struct route_parents_entry {
+    const json_t *ref;
+    struct kube_problem problem; /* why no listener accepts the route */
+};
+
+struct route_parents {
+    VEC_OF(struct route_parents_entry);
+    /* Each listener once. If there are entries but no listener, it has one without a listener. */
+    struct {
+        VEC_OF(struct rule_target);
+    } targets;
+};
+
+void route_parents_init(struct route_parents *p, struct kube_run *t, const json_t *route);
+void route_parents_finish(struct route_parents *p);
+
+#endif

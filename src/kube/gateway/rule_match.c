@@ -1,0 +1,93 @@
+#include "kube/gateway/rule_match.h"
+
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+
+static bool has_type(const json_t *value, const char *type, const char *fallback)
+{
+    return strcmp(kube_json_text_or(value, "type", fallback), type) == 0;
+}
+
+/* These return NULL for an unknown type. */
+
+static const char *http_path(struct kube_run *t, const json_t *path)
+{
+    const char *value = kube_json_text_or(path, "value", "/");
+    if (has_type(path, "RegularExpression", ""))
+        return kube_run_format(t, "~%s", value);
+    const bool is_prefix = has_type(path, "PathPrefix", "PathPrefix");
+    return value[0] == '/' && (is_prefix || has_type(path, "Exact", ""))
+               ? kube_name_path(t, value, is_prefix)
+               : NULL;
+}
+
+/* Anchors would not match within the path. */
+static const char *segment_expression(struct kube_run *t, const char *given)
+{
+    struct str text = str_of(given + (given[0] == '^'));
+    text.len -= str_ends(text, STR("$")) && !str_ends(text, STR("\\$"));
+    return text.len > 0 ? kube_run_format(t, "(?:%.*s)", STR_ARG(text)) : "[^/]+";
+}
+
+static const char *grpc_path(struct kube_run *t, const json_t *method)
+{
+    const char *service = kube_json_text(method, "service");
+    const char *name = kube_json_text(method, "method");
+    if (has_type(method, "RegularExpression", "")) {
+        return kube_run_format(t, "~/%s/%s", segment_expression(t, service),
+                               segment_expression(t, name));
+    }
+    if (!has_type(method, "Exact", "Exact"))
+        return NULL;
+    service += service[0] == '.';
+    if (name[0] == '\0')
+        return kube_name_path(t, kube_run_format(t, "/%s", service), true);
+    if (service[0] == '\0')
+        return kube_run_format(t, "/{}%s",
+                               kube_name_path(t, kube_run_format(t, "/%s", name), false));
+    return kube_name_path(t, kube_run_format(t, "/%s/%s", service, name), false);
+}
+
+static bool has_name(json_t *conditions, const char *name, bool ignores_case)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach(conditions, key, value)
+    {
+        if (ignores_case ? str_eq_nocase(str_of(key), str_of(name)) : strcmp(key, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Of the entries with one name, only the first counts. */
+static bool add_conditions(const json_t *list, json_t *route, const char *source)
+{
+    kube_json_each (entry, list) {
+        json_t *conditions = kube_json_object_in(kube_json_object_in(route, "when"), source);
+        const char *name = kube_json_text(entry, "name");
+        const bool is_regex = has_type(entry, "RegularExpression", "");
+        if (!is_regex && !has_type(entry, "Exact", "Exact"))
+            return false;
+        if (!has_name(conditions, name, strcmp(source, "headers") == 0)) {
+            kube_json_set(
+                conditions, name,
+                json_pack("{s:s}", is_regex ? "regex" : "exact", kube_json_text(entry, "value")));
+        }
+    }
+    return true;
+}
+
+const char *rule_match_apply(struct kube_run *t, const json_t *match, json_t *route)
+{
+    const bool is_grpc = kube_run_key(t).kind == KUBE_GRPC_ROUTE;
+    const char *path = is_grpc ? grpc_path(t, kube_json_at(match, "method"))
+                               : http_path(t, kube_json_at(match, "path"));
+    if (path == NULL || !add_conditions(kube_json_at(match, "headers"), route, "headers") ||
+        !add_conditions(kube_json_at(match, "queryParams"), route, "query"))
+        return "a match has an unknown type, or a path that does not begin with /";
+    kube_json_set(route, "paths", json_pack("[s]", path));
+    kube_json_set(route, "methods",
+                  json_pack("[s]", is_grpc ? "*" : kube_json_text_or(match, "method", "*")));
+    return NULL;
+}

@@ -1,0 +1,28 @@
+#include "kube/kube_kind.h"
+
+#include <assert.h>
+#include <string.h>
+
+static const struct kube_kind *const kinds[] = {
+#define KUBE_KIND(symbol, definition) &(definition),
+#include "kube/kube_kinds.def"
+#undef KUBE_KIND
+};
+
+const struct kube_kind *kube_kind_of(enum kube_kind_id id)
+{
+    assert(id < KUBE_KIND_COUNT);
+    return kinds[id];
+}
+
+bool kube_kind_find(const char *group, const char *name, enum kube_kind_id *ret)
+{
+    for (int i = 0; i < KUBE_KIND_COUNT; i++) {
+        const struct kube_kind *k = kinds[i];
+        if (k->resource != NULL && strcmp(k->name, name) == 0 && strcmp(k->group, group) == 0) {
+            *ret = (enum kube_kind_id)i;
+            return true;
+        }
+    }
+    return false;
+}

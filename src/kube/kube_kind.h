@@ -1,0 +1,72 @@
+/* Kubernetes kinds: the table of what is watched and how it is translated (kube/kube_kinds.def),
+ * and the options of the translation. */
+#ifndef KUBE_KUBE_KIND_H
+#define KUBE_KUBE_KIND_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define KUBE_GATEWAY_GROUP "gateway.networking.k8s.io"
+
+struct kube_run;
+
+enum kube_kind_id {
+#define KUBE_KIND(symbol, definition) KUBE_##symbol,
+#include "kube/kube_kinds.def"
+#undef KUBE_KIND
+    KUBE_KIND_COUNT,
+};
+
+/* Identifies an object or a derived node. ns is "" if it has no namespace. */
+struct kube_key {
+    enum kube_kind_id kind;
+    const char *ns;
+    const char *name;
+};
+
+#define KUBE_KEY(kind, ns, name) ((struct kube_key){(kind), (ns), (name)})
+
+struct kube_options {
+    const char *controller_name; /* of the GatewayClasses to serve */
+    const char *own_namespace;   /* of the pods */
+    /* The Services of Gateways: */
+    const json_t *pod_selector;     /* the pods' labels, for Services in own_namespace */
+    bool services_in_own_namespace; /* instead of the Gateway's */
+    const char *service_type;       /* "LoadBalancer", "NodePort" or "ClusterIP" */
+    uint16_t first_port;            /* their target ports; within proxy.listener_ports */
+    uint16_t last_port;
+    bool allows_external_names; /* Services of type ExternalName may be backends */
+};
+
+struct kube_kind {
+    const char *name;     /* "HTTPRoute" */
+    const char *group;    /* "" for the core group */
+    const char *version;  /* "v1" */
+    const char *resource; /* "httproutes"; NULL: a derived kind, which is not watched */
+    bool is_cluster_scoped;
+    bool is_fetched;   /* only metadata is watched, and the objects in use are fetched */
+    bool has_status;   /* translate() calls kube_run_status() */
+    bool keeps_labels; /* otherwise they are not stored, like the next two */
+    bool keeps_annotations;
+    bool keeps_status; /* as an input of the translation */
+    /* Removes more from an object before it is stored; may be NULL. object and its metadata are
+     * copies. Deeper values are shared: replace them instead of changing them. */
+    void (*trim)(json_t *object, const struct kube_options *options);
+    /* Translates one node; may be NULL. object is NULL for a derived kind. */
+    void (*translate)(struct kube_run *t, const json_t *object);
+};
+
+#define KUBE_KIND(symbol, definition) extern const struct kube_kind definition;
+/* NOLINTBEGIN(readability-redundant-declaration): mailboxes share a definition */
+#include "kube/kube_kinds.def"
+/* NOLINTEND(readability-redundant-declaration) */
+#undef KUBE_KIND
+
+const struct kube_kind *kube_kind_of(enum kube_kind_id id);
+
+/* Finds a watched kind by its group and name. */
+bool kube_kind_find(const char *group, const char *name, enum kube_kind_id *ret)
+    __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,228 @@
+#include "kube/kube_report.h"
+
+#include "base/mem.h"
+#include "codec/json/json.h"
+#include "kube/kube_json.h"
+
+enum { TEXT_MAX = 16 * 1024 * 1024 };
+enum part { STATUS, EVENTS, SERVICE, PART_COUNT };
+
+struct text {
+    struct hmap_node by_bytes;
+    size_t refs;
+    char bytes[];
+};
+
+struct kube_report {
+    struct ilist_node changed;
+    struct kube_node *node;
+    struct text *wanted[PART_COUNT];
+    struct text *committed[PART_COUNT];
+    struct text *observed;
+    char *uid;
+    char *version;
+};
+
+/* --- shared texts --- */
+
+static struct text *text_of(struct kube_report_table *table, const json_t *value)
+{
+    struct buf b;
+    struct text *t = NULL;
+    buf_init(&b, TEXT_MAX);
+    if (value != NULL && json_text_write(&b, value)) {
+        struct hmap_node *h = hmap_get(&table->texts, buf_str(&b));
+        t = h != NULL ? container_of(h, struct text, by_bytes) : mem_alloc(sizeof(*t) + b.len);
+        if (t->refs++ == 0) {
+            memcpy(t->bytes, buf_str(&b).p, b.len);
+            hmap_add(&table->texts, &t->by_bytes, (struct str){t->bytes, b.len});
+        }
+    }
+    buf_finish(&b);
+    return t;
+}
+
+/* Takes the reference to t. Returns true if the text differs. */
+static bool replace(struct kube_report_table *table, struct text **slot, struct text *t)
+{
+    struct text *old = *slot;
+    const bool differs = old != t;
+    *slot = t;
+    if (old != NULL && --old->refs == 0) {
+        hmap_remove(&table->texts, &old->by_bytes);
+        free(old);
+    }
+    return differs;
+}
+
+static json_t *parse(const struct text *t)
+{
+    return t != NULL ? json_text_parse(t->by_bytes.key, NULL) : NULL;
+}
+
+/* --- reports --- */
+
+void kube_report_init(struct kube_report_table *table, struct kube_graph *graph)
+{
+    *table = (struct kube_report_table){.graph = graph};
+    ilist_init(&table->changed);
+}
+
+void kube_report_finish(struct kube_report_table *table)
+{
+    assert(table->texts.count == 0);
+    hmap_finish(&table->texts);
+}
+
+static struct kube_report *report_of(struct kube_node *n)
+{
+    if (n->report == NULL) {
+        n->report = mem_alloc(sizeof(*n->report));
+        n->report->node = n;
+    }
+    return n->report;
+}
+
+static void mark(struct kube_report_table *table, struct kube_report *r)
+{
+    if (!ilist_linked(&r->changed))
+        ilist_push(&table->changed, &r->changed);
+}
+
+void kube_report_remove(struct kube_report_table *table, struct kube_node *n)
+{
+    struct kube_report *r = n->report;
+    if (r == NULL)
+        return;
+    for (size_t i = 0; i < PART_COUNT; i++) {
+        (void)replace(table, &r->wanted[i], NULL);
+        (void)replace(table, &r->committed[i], NULL);
+    }
+    (void)replace(table, &r->observed, NULL);
+    ilist_remove(&r->changed);
+    free(r->uid);
+    free(r->version);
+    free(r);
+    n->report = NULL;
+}
+
+void kube_report_observe(struct kube_report_table *table, struct kube_node *n, const json_t *object)
+{
+    const char *uid = kube_json_text(object, "metadata.uid");
+    if (object == NULL || (n->report != NULL && !str_eq(str_of(n->report->uid), str_of(uid))))
+        kube_report_remove(table, n);
+    if (object == NULL)
+        return;
+    struct kube_report *r = report_of(n);
+    if (r->uid == NULL)
+        r->uid = mem_strdup(uid);
+    free(r->version);
+    r->version = mem_strdup(kube_json_text(object, "metadata.resourceVersion"));
+    if (kube_graph_kind(n)->has_status &&
+        replace(table, &r->observed, text_of(table, kube_json_at(object, "status"))))
+        mark(table, r);
+}
+
+const char *kube_report_version(const struct kube_node *n)
+{
+    return n->report != NULL && n->report->version != NULL ? n->report->version : "";
+}
+
+void kube_report_set(struct kube_report_table *table, struct kube_node *n,
+                     const struct kube_report_wishes *wishes)
+{
+    const json_t *values[PART_COUNT] = {wishes->status, wishes->events, wishes->service};
+    for (size_t i = 0; i < PART_COUNT; i++) {
+        if (values[i] == NULL && n->report == NULL)
+            continue;
+        struct kube_report *r = report_of(n);
+        if (replace(table, &r->wanted[i], text_of(table, values[i])))
+            mark(table, r);
+    }
+    /* The Service may have been written and changed again since the last commit. */
+    if (json_is_true(kube_json_at(wishes->service, "write")))
+        mark(table, n->report);
+}
+
+bool kube_report_is_pending(const struct kube_node *n)
+{
+    return n->report != NULL && ilist_linked(&n->report->changed);
+}
+
+static void report_events(const struct kube_report *r, const struct text *events,
+                          const struct text *known, const struct kube_reports *to)
+{
+    if (events == NULL || events == known || to->event == NULL || r->uid == NULL)
+        return;
+    json_t *now = parse(events);
+    json_t *before = parse(known);
+    kube_json_each (event, now) {
+        bool is_new = true;
+        kube_json_each (old, before)
+            is_new = is_new && json_equal(old, event) == 0;
+        if (is_new) {
+            to->event(to->user, kube_graph_key(r->node), r->uid, kube_json_text(event, "reason"),
+                      kube_json_text(event, "message"));
+        }
+    }
+    json_decref(before);
+    json_decref(now);
+}
+
+static void report_service(const struct kube_report *r, const struct kube_reports *to)
+{
+    const struct kube_key key = kube_graph_key(r->node);
+    json_t *wish = parse(r->committed[SERVICE]);
+    if (to->service != NULL) {
+        to->service(to->user, key.ns, key.name, kube_json_at(wish, "desired"),
+                    json_is_true(kube_json_at(wish, "write")));
+    }
+    json_decref(wish);
+}
+
+void kube_report_commit(struct kube_report_table *table, const struct kube_reports *to)
+{
+    struct ilist_node *each = NULL;
+    while ((each = ilist_pop(&table->changed)) != NULL) {
+        struct kube_report *r = container_of(each, struct kube_report, changed);
+        const bool has_service = r->wanted[SERVICE] != NULL || r->committed[SERVICE] != NULL;
+        report_events(r, r->wanted[EVENTS], r->committed[EVENTS], to);
+        for (size_t i = 0; i < PART_COUNT; i++) {
+            if (r->wanted[i] != NULL)
+                r->wanted[i]->refs++;
+            (void)replace(table, &r->committed[i], r->wanted[i]);
+        }
+        if (r->committed[STATUS] != NULL && to->status != NULL)
+            to->status(to->user, kube_graph_key(r->node));
+        if (has_service)
+            report_service(r, to);
+        if (r->node->object == NULL && !kube_graph_is_used(r->node))
+            kube_graph_mark_unused(table->graph, r->node);
+    }
+}
+
+void kube_report_replay(const struct kube_node *n, const struct kube_reports *to)
+{
+    const struct kube_report *r = n->report;
+    if (r == NULL)
+        return;
+    report_events(r, r->committed[EVENTS], NULL, to);
+    if (r->committed[STATUS] != NULL && to->status != NULL)
+        to->status(to->user, kube_graph_key(n));
+    if (r->committed[SERVICE] != NULL)
+        report_service(r, to);
+}
+
+bool kube_report_status(const struct kube_node *n, struct kube_status *ret)
+{
+    const struct kube_report *r = n->report;
+    if (r == NULL || r->committed[STATUS] == NULL || r->uid == NULL)
+        return false;
+    *ret = (struct kube_status){
+        .desired = parse(r->committed[STATUS]),
+        .observed = parse(r->observed),
+        .uid = r->uid,
+        .resource_version = r->version,
+    };
+    return true;
+}
