@@ -3,6 +3,7 @@
 #include <crypt.h>
 #include <stdlib.h>
 
+#include "auth/htpasswd.h"
 #include "base/container.h"
 #include "base/mem.h"
 
@@ -108,6 +109,11 @@ bool password_hash_is_valid(struct str text)
            methods[i].is_valid(str_skip(text, strlen(methods[i].prefix)));
 }
 
+bool password_hash_is_verifiable(struct str text)
+{
+    return password_hash_is_valid(text) || htpasswd_is_hash(text);
+}
+
 enum err_code password_hash_validate_password(struct str text, struct err *e)
 {
     if (text.len == 0 || text.len > PASSWORD_HASH_PASSWORD_MAX)
@@ -148,9 +154,11 @@ bool password_hash_verify(const char *hash, struct str password)
 {
     char computed[PASSWORD_HASH_SIZE] = "";
     unsigned char differs = 0;
-    assert(password_hash_is_valid(str_of(hash)));
+    assert(password_hash_is_verifiable(str_of(hash)));
     if (password_hash_validate_password(password, NULL) != ERR_OK)
         return false;
+    if (htpasswd_is_hash(str_of(hash)))
+        return htpasswd_verify(str_of(hash), password);
     run_crypt(hash, password, computed);
     const size_t len = strlen(hash);
     for (size_t i = 0; i < len; i++)

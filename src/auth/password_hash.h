@@ -13,6 +13,9 @@ enum { PASSWORD_HASH_SIZE = 384, PASSWORD_HASH_PASSWORD_MAX = 511 };
  * that would take seconds to verify are not supported. */
 bool password_hash_is_valid(struct str text);
 
+/* The same for a caller's credential, which may also have a hash of auth/htpasswd.h. */
+bool password_hash_is_verifiable(struct str text);
+
 /* Returns true if text starts with a known hash prefix, even an unsupported one, and so was
  * probably meant as a hash. */
 bool password_hash_has_prefix(struct str text);
@@ -23,7 +26,7 @@ enum err_code password_hash_validate_password(struct str text, struct err *e);
 /* Hashes a valid password with a random salt. */
 void password_hash_create(struct str password, char out[PASSWORD_HASH_SIZE]);
 
-/* Returns true if the password matches hash, which must be a supported hash. */
+/* Returns true if the password matches hash, which must be verifiable. */
 bool password_hash_verify(const char *hash, struct str password);
 
 #endif

@@ -296,7 +296,7 @@ static struct job *submit(struct password_verifier *p, struct str owner, struct 
 void password_verifier_check(struct password_verifier *p, struct str owner, struct str hash,
                              struct str password, password_verifier_result_fn done, void *user)
 {
-    assert(password_hash_is_valid(hash));
+    assert(password_hash_is_verifiable(hash));
     submit(p, owner, hash, password, user)->checked = done;
 }
 

@@ -30,6 +30,7 @@
 struct client_pins;
 struct exchange;
 struct tls_client_ca;
+struct tls_identity;
 
 /* Reset reasons: X(code, log text, nominal gateway status, HTTP/2 error). The proxy takes the
  * status that it sends from proxy/proxy_code.def. An HTTP/2 peer gets the error when its exchange
@@ -131,6 +132,7 @@ struct exchange {
      * empty if it sent none). Valid until on_done. */
     const struct tls_client_ca *client_ca; /* NULL: no client certificate was requested */
     struct str certificate;
+    const struct tls_identity *tls_identity; /* its names; NULL without one */
     /* Server side: upstream connections pinned to the client connection; NULL without one. */
     struct client_pins *pins;
     const char *server_name; /* server side: the client's SNI, valid until on_done; NULL: none */

@@ -1,5 +1,7 @@
 #include "model/policies_variables.h"
 
+#include "base/container.h"
+
 static bool is_name(struct str text)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -35,6 +37,18 @@ bool policies_variables_next(struct str *rest, struct str *literal, struct str *
 
 bool policies_variables_is_builtin(struct str name)
 {
-    return str_eq(name, STR("client")) || str_eq(name, STR("caller")) ||
-           str_starts(name, STR("claims."));
+    static const char *const names[] = {
+        "client",
+        "caller",
+        "request.path",
+        "clientCert.status",
+        "clientCert.subject",
+        "clientCert.issuer",
+        "clientCert.pem",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (str_eq(name, str_of(names[i])))
+            return true;
+    }
+    return str_starts(name, STR("claims."));
 }

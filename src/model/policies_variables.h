@@ -10,7 +10,7 @@
  * with that brace, and the name is empty. */
 bool policies_variables_next(struct str *rest, struct str *literal, struct str *name);
 
-/* Returns true for the variables that every route has: client, caller and claims.NAME. */
+/* Returns true for the variables that every route has, such as client and claims.NAME. */
 bool policies_variables_is_builtin(struct str name);
 
 #endif

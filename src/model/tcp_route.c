@@ -28,8 +28,21 @@ static bool is_allowed(const char *name)
     return false;
 }
 
+/* Returns the path of a condition on the client certificate, or NULL. */
+static const char *certificate_condition(const json_t *policies)
+{
+    static const char *const paths[] = {"access.clientSubject", "access.clientIntermediates"};
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        if (policies_value_at(policies, paths[i]) != NULL)
+            return paths[i];
+    }
+    return NULL;
+}
+
 static void check_policies(const json_t *policies, tcp_route_problem_fn fn, void *user)
 {
+    if (certificate_condition(policies) != NULL)
+        fn(user, "policies.access", "has a condition on the client certificate, which needs HTTP");
     for (const struct policy_schema *const *s = policy_schemas; *s != NULL; s++) {
         const struct policies_field *section = &(*s)->fields[0];
         const json_t *value = json_object_get(policies, section->path);
@@ -81,5 +94,5 @@ const char *tcp_route_http_guard(const json_t *policies, const json_t *own)
             json_object_get(own, section->path) == NULL)
             return section->path;
     }
-    return NULL;
+    return json_object_get(own, "access") == NULL ? certificate_condition(policies) : NULL;
 }

@@ -66,7 +66,8 @@ bool policy_template_expand(const struct policy_template *t, policy_template_fn 
  * decoding. */
 static bool is_unencoded(struct str name)
 {
-    return str_eq(name, STR("caller")) || str_starts(name, STR("claims."));
+    return str_eq(name, STR("caller")) || str_starts(name, STR("claims.")) ||
+           str_eq(name, STR("clientCert.subject")) || str_eq(name, STR("clientCert.issuer"));
 }
 
 static bool add_plain(struct buf *b, struct str name, struct str value)

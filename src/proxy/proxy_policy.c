@@ -7,6 +7,7 @@
 #include "codec/url.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
+#include "proxy/proxy_client_cert.h"
 #include "proxy/proxy_listener.h"
 
 /* One policy of a route. */
@@ -71,6 +72,7 @@ struct str proxy_policy_variable(const void *request, struct str name)
 {
     const struct proxy_request *r = request;
     const struct str claims = STR("claims.");
+    const struct str client_cert = STR("clientCert.");
     if (str_eq(name, STR("client")))
         return client_ip_address(r);
     if (str_eq(name, STR("caller")))
@@ -84,7 +86,9 @@ struct str proxy_policy_variable(const void *request, struct str name)
         if (str_eq(name, r->params[i].name))
             return r->params[i].value;
     }
-    return (struct str){0};
+    if (str_starts(name, client_cert))
+        return proxy_client_cert_variable(r, str_skip(name, client_cert.len));
+    return str_eq(name, STR("request.path")) ? r->path : (struct str){0};
 }
 
 /* --- phases --- */

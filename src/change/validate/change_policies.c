@@ -4,7 +4,9 @@
 
 #include "change/validate/change_backends.h"
 #include "change/validate/change_check.h"
+#include "codec/json/json.h"
 #include "model/policies.h"
+#include "route/regexp.h"
 
 enum { PATH_SIZE = 128 };
 
@@ -55,11 +57,24 @@ static void check_reference(void *user, enum model_kind kind, const char *name, 
     model_destroy(stored);
 }
 
+/* The policy's schema cannot compile a regular expression. */
+static void check_client_subject(const struct change_part *e, struct model_problems *problems)
+{
+    const json_t *source = policies_value_at(*policies_of(e->resource), "access.clientSubject");
+    struct regexp *compiled = NULL;
+    struct err why;
+    if (source != NULL &&
+        regexp_create(json_text_str(source), REGEXP_WHOLE, &compiled, &why) != ERR_OK)
+        change_check_problem(problems, e->path, "policies.access.clientSubject", "%s", why.msg);
+    regexp_unref(compiled);
+}
+
 void change_policies_check(struct change_view *v, const struct change_part *e,
                            struct model_problems *problems)
 {
     struct reference_check l = {v, e, problems};
     policies_each_reference(*policies_of(e->resource), check_reference, &l);
+    check_client_subject(e, problems);
 }
 
 struct target_check {

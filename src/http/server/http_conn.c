@@ -132,6 +132,7 @@ void http_conn_set_client_info(struct http_conn *c, struct exchange *x)
     x->lacks_sni = c->secure && x->server_name == NULL;
     x->client_ca = has_client_ca ? c->wire.tls->client_ca : NULL;
     x->certificate = has_client_ca ? tls_client_certificate(c->wire.tls) : (struct str){0};
+    x->tls_identity = has_client_ca ? c->wire.tls->identity : NULL;
 }
 
 /* PREFACE and HANDSHAKE */

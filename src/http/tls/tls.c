@@ -17,6 +17,7 @@
 #include "codec/x509/certificate.h"
 #include "http/tls/tls_client_ca.h"
 #include "http/tls/tls_client_config.h"
+#include "http/tls/tls_identity.h"
 #include "http/tls/tls_sni.h"
 #include "http/tls/tls_tickets.h"
 
@@ -573,8 +574,10 @@ struct str tls_client_certificate(struct tls *t)
     const bool is_verified = t->client_ca != NULL && SSL_get_verify_result(t->ssl) == X509_V_OK;
     X509 *x = is_verified && t->peer_der == NULL ? SSL_get0_peer_certificate(t->ssl) : NULL;
     const int n = x != NULL ? i2d_X509(x, &t->peer_der) : 0;
-    if (n > 0)
+    if (n > 0) {
         t->peer_der_len = (size_t)n;
+        t->identity = tls_identity_create(t->ssl);
+    }
     return (struct str){(const char *)t->peer_der, t->peer_der_len};
 }
 
@@ -588,6 +591,7 @@ void tls_destroy(struct tls *t)
     SSL_free(t->ssl);
     tls_client_ca_release(t->client_ca);
     OPENSSL_free(t->peer_der);
+    free(t->identity);
     buf_finish(&t->early);
     buf_finish(&t->pending);
     free(t->error);

@@ -8,6 +8,7 @@
 #include "io/sock.h"
 
 struct certificate;
+struct tls_identity;
 struct ssl_session_st;
 struct ssl_st;
 struct tls_context;
@@ -28,6 +29,7 @@ struct tls {
     size_t control_in;  /* bytes given to OpenSSL since it last returned data */
     size_t control_out; /* bytes of replies to control messages that the socket did not accept */
     struct tls_client_ca *client_ca; /* server side: the CA for mTLS; NULL: none */
+    struct tls_identity *identity;   /* set by tls_client_certificate(); may be NULL */
     unsigned char *peer_der;         /* cached result of tls_client_certificate() */
     size_t peer_der_len;
     struct ssl_session_st **session; /* client side */

@@ -19,12 +19,25 @@ static const struct policies_field fields[] = {
      .max = POLICIES_NAME_MAX,
      .check = policies_checks_ip_range,
      .doc = "IP addresses and CIDR ranges to reject; takes precedence over allow"},
+    {.path = "access.clientSubject",
+     .type = POLICIES_STRING,
+     .max = 1024,
+     .since = 8,
+     .doc = "regular expression for the whole subject of the mTLS client certificate, such as "
+            "CN=ada,O=Example; clients without a certificate are rejected"},
+    {.path = "access.clientIntermediates",
+     .type = POLICIES_INT,
+     .max = 100,
+     .default_text = "no limit",
+     .since = 8,
+     .doc = "maximum intermediate CAs between an mTLS client certificate and its root CA"},
 };
 
 static void check_access(struct policies_rules *r, const json_t *access)
 {
     if (json_object_size(access) == 0)
-        policies_rules_reject(r, "access", "needs allow or deny");
+        policies_rules_reject(r, "access",
+                              "needs allow or deny, or a condition on the client certificate");
 }
 
 const struct policy_schema access_schema = {

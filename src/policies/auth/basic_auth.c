@@ -133,7 +133,7 @@ static enum proxy_action check_password(struct proxy_request *r, struct basic_au
         return proxy_error_out_of_memory(r);
     if (credential->text.len > 0 && authenticator_read_document(r, id, &document)) {
         const struct str stored_hash = policy_caller_read_password_hash(buf_str(&document), &json);
-        if (password_hash_is_valid(stored_hash)) { /* API clients can write any document */
+        if (password_hash_is_verifiable(stored_hash)) { /* API clients can write any document */
             hash = stored_hash;
             s->claimed =
                 policy_caller_from_document(STR("basic"), id, buf_str(&document), now_wall_ms());

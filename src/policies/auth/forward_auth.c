@@ -251,14 +251,18 @@ static bool write_sign_in_url(struct proxy_request *r, const struct forward_auth
 {
     const struct forward_auth_config *policy = auth_state_config(r)->forward;
     const struct str url = policy->sign_in_url;
-    const struct http_header *page =
-        http_head_find_name(&f->auth_request.headers, STR("X-Original-URL"));
+    const struct http_header *page = http_head_find_name(
+        &f->auth_request.headers,
+        policy->sign_in_is_relative ? STR("X-Forwarded-Uri") : STR("X-Original-URL"));
+    struct str target = page->value;
+    while (str_starts(target, STR("//"))) /* the client must not name another host */
+        target = str_skip(target, 1);
     struct buf b;
-    buf_init(&b, url.len + policy->sign_in_param.len + 3 * page->value.len + sizeof("?="));
+    buf_init(&b, url.len + policy->sign_in_param.len + 3 * target.len + sizeof("?="));
     const bool fits = buf_add(&b, url) &&
                       buf_add(&b, str_contains(url, STR("?")) ? STR("&") : STR("?")) &&
                       buf_add(&b, policy->sign_in_param) && buf_add(&b, STR("=")) &&
-                      url_encode(&b, page->value) && arena_copy(&r->down->arena, buf_str(&b), ret);
+                      url_encode(&b, target) && arena_copy(&r->down->arena, buf_str(&b), ret);
     buf_finish(&b);
     return fits;
 }
@@ -297,8 +301,9 @@ static enum proxy_action check_response(struct proxy_request *r, struct forward_
     }
     if (status >= 500 || status < 300 || status == 304)
         return fail(r, "unexpected response status");
-    if (status == 401 && auth_state_config(r)->forward->sign_in_url.len > 0 &&
-        browser_request_is_navigation(r->down->request))
+    const struct forward_auth_config *policy = auth_state_config(r)->forward;
+    if (status == 401 && policy->sign_in_url.len > 0 && r->grpc.kind == GRPC_NONE &&
+        (policy->signs_in_always || browser_request_is_navigation(r->down->request)))
         return redirect_to_sign_in(r, f);
     return relay_response(r, f);
 }

@@ -23,6 +23,8 @@ struct forward_auth_config *forward_auth_config_create(const json_t *section)
     f->group_separator = policies_fields_string(section, "auth.forward.groupSeparator").p[0];
     f->sign_in_url = json_text_str(json_object_get(section, "signInUrl"));
     f->sign_in_param = policies_fields_string(section, "auth.forward.signInParam");
+    f->sign_in_is_relative = policies_fields_bool(section, "auth.forward.signInRelative");
+    f->signs_in_always = policies_fields_bool(section, "auth.forward.signInAlways");
     f->timeout_ms = model_ns_to_ms(timeout_ns);
     return f;
 }

@@ -18,6 +18,8 @@ struct forward_auth_config {
     char group_separator;
     struct str sign_in_url; /* for page loads that get 401; empty: none */
     struct str sign_in_param;
+    bool sign_in_is_relative;
+    bool signs_in_always;
     uint64_t timeout_ms;
 };
 

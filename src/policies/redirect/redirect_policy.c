@@ -27,6 +27,7 @@ struct redirect_config {
     struct str scheme;
     struct str host;
     uint16_t port;
+    bool drops_query;
     bool skips_own_url; /* a request that is already at the target goes on */
 };
 
@@ -55,6 +56,7 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     c->scheme = policies_fields_string(section, "redirect.scheme");
     c->host = policies_fields_string(section, "redirect.host");
     c->port = (uint16_t)policies_fields_int(section, "redirect.port");
+    c->drops_query = policies_fields_bool(section, "redirect.dropQuery");
     c->skips_own_url = to.len == 0 && !is_only_response(scope);
     return c;
 }
@@ -79,7 +81,7 @@ static struct origin request_origin(const struct proxy_request *r)
     if (url_split_authority(authority, &host, &o.port))
         o.host = str_slice(authority, 0, host.len + (str_starts(authority, STR("[")) ? 2 : 0));
     const uint16_t public_port = proxy_listener_public_port(r);
-    if (public_port != 0)
+    if (public_port != 0 && o.secure == r->down->secure) /* else a proxy has terminated TLS */
         o.port = public_port;
     if (o.port == 0)
         o.port = default_port(o.secure);
@@ -125,10 +127,10 @@ static struct str keep_local(struct str target)
     return target;
 }
 
-/* origin is NULL for a relative location. Appends the request's query unless the target has one.
+/* origin is NULL for a relative location. Appends query unless the target has one.
  * Returns false at the arena's limit. */
 static bool make_location(const struct proxy_request *r, const struct origin *origin,
-                          struct str target, struct str *ret)
+                          struct str target, struct str query, struct str *ret)
 {
     struct buf b;
     bool ok = true;
@@ -139,8 +141,8 @@ static bool make_location(const struct proxy_request *r, const struct origin *or
               buf_addf(&b, ":%u", (unsigned)origin->port));
     }
     ok = ok && buf_add(&b, origin != NULL ? target : keep_local(target));
-    if (r->query.len > 0 && !str_contains(target, STR("?")))
-        ok = ok && buf_add(&b, STR("?")) && buf_add(&b, r->query);
+    if (query.len > 0 && !str_contains(target, STR("?")))
+        ok = ok && buf_add(&b, STR("?")) && buf_add(&b, query);
     ok = ok && arena_copy(&r->down->arena, buf_str(&b), ret);
     buf_finish(&b);
     return ok;
@@ -164,7 +166,8 @@ static enum proxy_action redirect(struct proxy_request *r, const void *config)
         return proxy_error_reject(r, PROXY_CODE_HOST_REQUIRED, "the redirect needs a Host header",
                                   (struct str){0});
     }
-    if (!make_location(r, is_absolute ? &to : NULL, target, &location) ||
+    const struct str query = c->drops_query ? STR("") : r->query;
+    if (!make_location(r, is_absolute ? &to : NULL, target, query, &location) ||
         !http_head_add(&own, &r->down->arena, STR("Location"), location) ||
         !proxy_headers_local_response(r, &own, &fields))
         return proxy_error_out_of_memory(r);

@@ -109,6 +109,11 @@ static const struct policies_field fields[] = {
      .since = 7,
      .doc = "instead of to or path: replaces the part of the path before the pattern's final "
             "wildcard"},
+    {.path = "redirect.dropQuery",
+     .type = POLICIES_BOOL,
+     .default_value = "false",
+     .since = 8,
+     .doc = "do not append the request's query to the target"},
     {.path = "redirect.status",
      .type = POLICIES_INT,
      .min = 301,

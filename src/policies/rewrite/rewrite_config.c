@@ -94,6 +94,17 @@ static bool write_query(const struct rewrite_config *w, policy_template_fn find,
     return fits;
 }
 
+static bool add_slash(struct arena *memory, struct str path, struct str *ret)
+{
+    char *at = arena_alloc_uninit(memory, path.len + 1);
+    if (at == NULL)
+        return false;
+    *ret = (struct str){at, path.len + 1};
+    *at++ = '/';
+    (void)str_copy_to(&at, path);
+    return true;
+}
+
 enum rewrite_config_result rewrite_config_apply(const struct rewrite_config *w,
                                                 policy_template_fn find, const void *user,
                                                 struct arena *memory,
@@ -104,6 +115,9 @@ enum rewrite_config_result rewrite_config_apply(const struct rewrite_config *w,
         struct str path = {0};
         struct str normalized = {0};
         if (!policy_template_expand_as(&w->path, POLICY_TEMPLATE_TARGET, find, user, memory, &path))
+            return REWRITE_CONFIG_NO_MEMORY;
+        if (w->path.v[0].is_variable && !str_starts(path, STR("/")) &&
+            !add_slash(memory, path, &path))
             return REWRITE_CONFIG_NO_MEMORY;
         if (url_path_normalize(path, t->path_flags, memory, &normalized) != URL_PATH_OK ||
             !str_eq(path, normalized) || url_path_has_hidden_dot_segment(path))

@@ -1,4 +1,6 @@
 /* Schema of the rewrite policy: its fields. */
+#include <stdio.h>
+
 #include "base/container.h"
 #include "codec/url.h"
 #include "model/checks.h"
@@ -15,12 +17,28 @@ static enum err_code check_host(struct str text, struct err *e)
     return err_set(e, ERR_INVALID, "must be a host with an optional port");
 }
 
+/* A path may begin with a group of a regular expression, such as {1}. */
+static bool starts_with_group(struct str text)
+{
+    return text.len > 2 && text.p[0] == '{' && text.p[1] >= '1' && text.p[1] <= '9' &&
+           text.p[2] == '}';
+}
+
+static enum err_code check_start(struct str text, struct err *e)
+{
+    return starts_with_group(text) && !str_has_control(text) ? ERR_OK : checks_route_path(text, e);
+}
+
 /* The expanded path must be normalized (rewrite_config.c). */
 static enum err_code check_path(struct str text, struct err *e)
 {
     if (str_contains(text, STR("?")))
         return err_set(e, ERR_INVALID, "must not contain a query; use rewrite.query.set");
-    return policies_checks_path(text, e);
+    if (!starts_with_group(text))
+        return policies_checks_path(text, e);
+    char whole[POLICIES_STRING_MAX + 2];
+    (void)snprintf(whole, sizeof(whole), "/%.*s", STR_ARG(text));
+    return policies_checks_path(str_of(whole), e);
 }
 
 static const struct policies_field fields[] = {
@@ -31,7 +49,7 @@ static const struct policies_field fields[] = {
     {.path = "rewrite.path",
      .type = POLICIES_STRING,
      .max = POLICIES_STRING_MAX,
-     .check = checks_route_path,
+     .check = check_start,
      .check_new = check_path,
      .has_variables = true,
      .default_text = "the request path",

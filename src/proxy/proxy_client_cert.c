@@ -1,0 +1,47 @@
+#include "proxy/proxy_client_cert.h"
+
+#include "codec/base64.h"
+#include "codec/url.h"
+
+enum { PEM_MAX = 64 * 1024, LINE_BYTES = 48 };
+
+const struct tls_identity *proxy_client_cert_peer(const struct proxy_request *r)
+{
+    return r->client_cert_verified ? r->down->tls_identity : NULL;
+}
+
+/* Percent-encoded, like nginx's $ssl_client_escaped_cert. */
+static struct str escaped_pem(const struct proxy_request *r)
+{
+    const struct str der = r->down->certificate;
+    struct str text = {0};
+    struct buf pem;
+    struct buf escaped;
+    buf_init(&pem, PEM_MAX);
+    buf_init(&escaped, PEM_MAX);
+    bool fits = buf_add(&pem, STR("-----BEGIN CERTIFICATE-----\n"));
+    for (size_t at = 0; fits && at < der.len; at += LINE_BYTES) {
+        const size_t end = der.len - at < LINE_BYTES ? der.len : at + LINE_BYTES;
+        fits = base64_encode(&pem, str_slice(der, at, end)) && buf_add(&pem, STR("\n"));
+    }
+    fits = fits && buf_add(&pem, STR("-----END CERTIFICATE-----\n")) &&
+           url_encode(&escaped, buf_str(&pem)) &&
+           arena_copy(&r->down->arena, buf_str(&escaped), &text);
+    buf_finish(&pem);
+    buf_finish(&escaped);
+    return fits ? text : (struct str){0};
+}
+
+struct str proxy_client_cert_variable(const struct proxy_request *r, struct str name)
+{
+    const struct tls_identity *peer = proxy_client_cert_peer(r);
+    if (str_eq(name, STR("status")))
+        return peer != NULL ? STR("SUCCESS") : STR("NONE");
+    if (peer == NULL)
+        return (struct str){0};
+    if (str_eq(name, STR("subject")))
+        return peer->subject;
+    if (str_eq(name, STR("issuer")))
+        return peer->issuer;
+    return str_eq(name, STR("pem")) ? escaped_pem(r) : (struct str){0};
+}
