@@ -36,7 +36,14 @@ struct kube_options {
     const char *service_type;       /* "LoadBalancer", "NodePort" or "ClusterIP" */
     uint16_t first_port;            /* their target ports; within proxy.listener_ports */
     uint16_t last_port;
-    bool allows_external_names; /* Services of type ExternalName may be backends */
+    bool allows_external_names;      /* Services of type ExternalName may be backends */
+    const json_t *module_namespaces; /* names or "*"; NULL: own_namespace */
+    /* Ingresses: */
+    const char *ingress_class;   /* NULL or "": they are not served */
+    const char *ingress_service; /* in own_namespace; its address is theirs. May be NULL */
+    uint16_t ingress_http_port;  /* its target ports */
+    uint16_t ingress_https_port;
+    const char *ingress_certificate; /* "NAMESPACE/NAME" of the default Secret; may be NULL or "" */
 };
 
 struct kube_kind {

@@ -6,9 +6,10 @@
 #include "base/container.h"
 #include "cli/apply/export_folder.h"
 #include "cli/apply/export_text.h"
+#include "cli/ingress/ingress_report.h"
+#include "cli/ingress/manifests.h"
 #include "cli/kong/kong_import.h"
 #include "cli/term/diag.h"
-#include "cli/term/value_file.h"
 #include "config/resources.h"
 
 enum { SPLIT, ROUTE_ORDER };
@@ -34,7 +35,8 @@ static const struct usage USAGE = {
     .text = "Reads formats 1.1 to 3.0, in YAML or JSON; use - for standard input. Anything that "
             "cannot be translated is listed on standard error, the affected routes respond with "
             "503, and the exit status is 1. The import contacts no server: preview the result with "
-            "diff, and upload it with apply.",
+            "diff, and upload it with apply. For Kubernetes manifests, it only reports what their "
+            "Ingresses would lose on DGate.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
 };
@@ -112,7 +114,12 @@ static enum exit_status convert(const struct global_options *g, const char *path
     struct err e = {0};
     enum exit_status status = EXIT_STATUS_OK;
     json_t *all = NULL;
-    json_t *value = value_file_read(path, &e);
+    json_t *value = manifests_read(path, &e);
+    if (manifests_detect(value)) {
+        status = ingress_report_print(g, value, folder != NULL || order != KONG_FILE_ORDER_UNSET);
+        json_decref(value);
+        return status;
+    }
     const bool is_read = value != NULL && kong_file_read(&file, value, &report, &e);
     file.order = order;
     if (value == NULL) {

@@ -21,13 +21,19 @@ json_t *value_file_parse(struct str text, struct err *e)
 
 json_t *value_file_read(const char *path, struct err *e)
 {
+    return value_file_read_with(path, value_file_parse, e);
+}
+
+json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text, struct err *e),
+                             struct err *e)
+{
     struct buf text;
     json_t *value = NULL;
     buf_init(&text, FILE_MAX);
     const enum err_code rc = strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, &text, e)
                                                     : file_text_read_utf8(path, &text, e);
     if (rc == ERR_OK)
-        value = value_file_parse(buf_str(&text), e);
+        value = parse(buf_str(&text), e);
     if (value == NULL)
         err_context(e, "%s", path);
     buf_finish(&text);

@@ -11,6 +11,10 @@
  * line 3: ...". */
 json_t *value_file_read(const char *path, struct err *e) __attribute__((warn_unused_result));
 
+/* The same with another parser. */
+json_t *value_file_read_with(const char *path, json_t *(*parse)(struct str text, struct err *e),
+                             struct err *e) __attribute__((warn_unused_result));
+
 /* Like value_file_read(), for text in memory. */
 json_t *value_file_parse(struct str text, struct err *e) __attribute__((warn_unused_result));
 

@@ -73,6 +73,7 @@ struct parse {
     size_t bytes; /* total of keys and scalars so far */
     size_t merge_cost;
     unsigned documents;
+    bool is_stream; /* root is the array of the documents */
     bool done;
     size_t path_len;
     char path[PATH_BYTES_MAX + 1];
@@ -157,6 +158,8 @@ static bool is_list_of_maps(const json_t *value)
 static bool attach(struct parse *p, const yaml_event_t *event, json_t *value, size_t height)
 {
     struct frame *f = top(p);
+    if (f == NULL && p->is_stream)
+        return json_array_append_new(p->root, value) == 0;
     if (f == NULL) {
         p->root = value;
         return true;
@@ -399,7 +402,7 @@ static bool on_end(struct parse *p, const yaml_event_t *event)
 
 static bool on_document(struct parse *p, const yaml_event_t *event)
 {
-    if (++p->documents > 1)
+    if (++p->documents > 1 && !p->is_stream)
         return fail(p, event, "there is more than one document");
     return true;
 }
@@ -490,13 +493,22 @@ static void finish(struct parse *p)
     json_decref(p->anchor_ids);
 }
 
-static json_t *parse_text(struct str text, size_t nodes_max, yaml_scalar_fn on_scalar, void *user,
-                          struct value_lines **lines, struct err *e)
+struct options {
+    size_t nodes_max;
+    bool is_stream;
+    yaml_scalar_fn on_scalar;
+    void *user;
+};
+
+static json_t *parse_text(struct str text, struct options o, struct value_lines **lines,
+                          struct err *e)
 {
-    struct parse p = {.on_scalar = on_scalar,
-                      .user = user,
+    struct parse p = {.on_scalar = o.on_scalar,
+                      .user = o.user,
                       .text = text_encoding_strip_bom(text),
-                      .nodes_max = nodes_max};
+                      .root = o.is_stream ? json_array() : NULL,
+                      .is_stream = o.is_stream,
+                      .nodes_max = o.nodes_max};
     if (yaml_parser_initialize(&p.parser) == 0)
         abort();
     yaml_parser_set_encoding(&p.parser, YAML_UTF8_ENCODING);
@@ -524,12 +536,18 @@ static json_t *parse_text(struct str text, size_t nodes_max, yaml_scalar_fn on_s
 json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
                    struct value_lines **lines, struct err *e)
 {
-    return parse_text(text, YAML_NODES_MAX, on_scalar, user, lines, e);
+    return parse_text(text, (struct options){YAML_NODES_MAX, false, on_scalar, user}, lines, e);
 }
 
 json_t *yaml_parse_large(struct str text, struct err *e)
 {
-    return parse_text(text, YAML_NODES_MAX + text.len / 4, NULL, NULL, NULL, e);
+    return parse_text(text, (struct options){.nodes_max = YAML_NODES_MAX + text.len / 4}, NULL, e);
+}
+
+json_t *yaml_parse_documents(struct str text, struct err *e)
+{
+    const struct options o = {.nodes_max = YAML_NODES_MAX + text.len / 4, .is_stream = true};
+    return parse_text(text, o, NULL, e);
 }
 
 size_t yaml_memory_bound(struct str text)

@@ -34,6 +34,9 @@ json_t *yaml_parse(struct str text, yaml_scalar_fn on_scalar, void *user,
 /* The same for a local file, with one more node for every 4 bytes of text. */
 json_t *yaml_parse_large(struct str text, struct err *e) __attribute__((warn_unused_result));
 
+/* The same for a file of several documents, such as Kubernetes manifests. Returns an array. */
+json_t *yaml_parse_documents(struct str text, struct err *e) __attribute__((warn_unused_result));
+
 /* Returns an upper estimate of the memory for the result of yaml_parse() without on_scalar. */
 size_t yaml_memory_bound(struct str text);
 

@@ -1,0 +1,916 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: policies.dgate.io
+spec:
+  group: dgate.io
+  scope: Namespaced
+  names:
+    kind: Policy
+    listKind: PolicyList
+    singular: policy
+    plural: policies
+    categories:
+    - dgate
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - name: Accepted
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].status
+    - name: Reason
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].reason
+    - name: Age
+      type: date
+      jsonPath: .metadata.creationTimestamp
+    schema:
+      openAPIV3Schema:
+        type: object
+        required:
+        - spec
+        properties:
+          spec:
+            description: policies for Gateways, routes and Services
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+            properties:
+              targetRefs:
+                description: objects that the Policy applies to; ExtensionRef filters attach it to rules
+                type: array
+                maxItems: 16
+                items:
+                  type: object
+                  required:
+                  - kind
+                  - name
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    group:
+                      description: API group; it follows from kind
+                      type: string
+                    kind:
+                      description: Gateway, ListenerSet, HTTPRoute, GRPCRoute, TLSRoute, TCPRoute or Service
+                      type: string
+                    name:
+                      description: object in the same namespace
+                      type: string
+                    sectionName:
+                      description: name of one listener, rule or port
+                      type: string
+              allowOverride:
+                description: 'on a Gateway or ListenerSet: guards that routes may weaken'
+                type: array
+                maxItems: 16
+                items:
+                  type: string
+                  enum:
+                  - auth
+                  - access
+              disable:
+                description: sections of less specific Policies that do not apply
+                type: array
+                maxItems: 16
+                items:
+                  type: string
+              limits:
+                description: rate, concurrency and body size limits; each pod counts for each rule
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  rateLimit:
+                    description: 'requests per ratePeriod; 0: no limit'
+                    type: integer
+                    minimum: 0
+                    maximum: 1000000
+                  ratePeriod:
+                    description: period of rateLimit
+                    type: string
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                  rateBurst:
+                    description: 'burst size; 0: same as rateLimit'
+                    type: integer
+                    minimum: 0
+                    maximum: 1000000
+                  rateWindows:
+                    description: 'rate limits that all apply, such as 10/1s or "1000/1h burst 50"; at most 8; omitted: unchanged'
+                    type: array
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 64
+                  rateScope:
+                    description: apply rateLimit and rateWindows per node or across the cluster
+                    type: string
+                    enum:
+                    - node
+                    - cluster
+                  maxConcurrent:
+                    description: 'maximum concurrent requests; 0: no limit'
+                    type: integer
+                    minimum: 0
+                    maximum: 1000000
+                  limitBy:
+                    description: 'key of the rate and concurrency limits: client (default), route, caller or header:NAME'
+                    type: string
+                    maxLength: 100
+                  limitIpv6Prefix:
+                    description: 'prefix length by which these limits count IPv6 clients, such as 64; 0: proxy.limit_ipv6_prefix; omitted: unchanged'
+                    type: integer
+                    minimum: 0
+                    maximum: 128
+                  rateHeaders:
+                    description: 'response headers with the remaining quota; standard: RateLimit and RateLimit-Policy; legacy: X-RateLimit-*; kong: those of Kong'
+                    type: string
+                    enum:
+                    - "off"
+                    - standard
+                    - legacy
+                    - both
+                    - kong
+                  maxRequestBody:
+                    description: 'maximum request body size in bytes (413 if larger); 0: the service''s limit'
+                    type: integer
+                    minimum: 0
+                    maximum: 1125899906842624
+              balancing:
+                description: load balancing, sticky sessions and health checks of the backends
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  balance:
+                    description: 'load-balancing algorithm: round robin, fewest requests in flight, or hash of hashOn'
+                    type: string
+                    enum:
+                    - round_robin
+                    - least_conn
+                    - hash
+                  hashOn:
+                    description: 'hash key for balance hash: ip, path, header:NAME or cookie:NAME; empty: ip'
+                    type: string
+                    maxLength: 2048
+                  sticky:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      cookie:
+                        description: 'name of the cookie that keeps a client on its endpoint; empty: no sticky sessions'
+                        type: string
+                        maxLength: 100
+                      maxAge:
+                        description: 'lifetime of the cookie; 0: until the browser closes'
+                        type: string
+                        pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                      path:
+                        description: 'Path of the cookie; empty: /'
+                        type: string
+                        maxLength: 1024
+                      domain:
+                        description: 'Domain of the cookie; empty: only the requested host'
+                        type: string
+                        maxLength: 253
+                      sameSite:
+                        description: SameSite of the cookie
+                        type: string
+                        enum:
+                        - lax
+                        - strict
+                        - none
+                      salt:
+                        description: random text that keeps clients from testing guessed addresses against the cookie; a change ends all sessions
+                        type: string
+                        maxLength: 100
+                  slowStart:
+                    description: 'time in which a new or recovered endpoint ramps up to its full share; 0: at once'
+                    type: string
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                  maxFails:
+                    description: 'passive health check: consecutive failures after which a URL is ejected; 0: never'
+                    type: integer
+                    minimum: 0
+                    maximum: 1000
+                  failTimeout:
+                    description: how long a URL stays ejected; then one request at a time probes it
+                    type: string
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                  failStatuses:
+                    description: response statuses that count as failures
+                    type: array
+                    maxItems: 256
+                    items:
+                      type: integer
+                      minimum: 400
+                      maximum: 599
+                  failFast:
+                    description: respond 503 immediately while no URL is healthy, instead of trying all of them
+                    type: boolean
+                  healthPath:
+                    description: 'path of the active health check, with an optional query; empty: no checks'
+                    type: string
+                    maxLength: 2048
+                  healthConnect:
+                    description: active health check that only connects, instead of healthPath
+                    type: boolean
+                  healthGrpc:
+                    description: active health check with grpc.health.v1.Health/Check, instead of healthPath
+                    type: boolean
+                  healthGrpcService:
+                    description: 'service name in the gRPC health check; empty: the whole server'
+                    type: string
+                    maxLength: 100
+                  healthInterval:
+                    description: interval between health checks
+                    type: string
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                  healthTimeout:
+                    description: timeout of one health check
+                    type: string
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                  healthyThreshold:
+                    description: consecutive successful checks that mark a URL as up
+                    type: integer
+                    minimum: 1
+                    maximum: 100
+                  unhealthyThreshold:
+                    description: consecutive failed checks that mark a URL as down
+                    type: integer
+                    minimum: 1
+                    maximum: 100
+                  healthStatuses:
+                    description: 'statuses of a successful health check; empty: 200 to 399'
+                    type: array
+                    maxItems: 256
+                    items:
+                      type: integer
+                      minimum: 100
+                      maximum: 599
+              access:
+                description: 'IP filtering: rejected clients get 403'
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  allow:
+                    description: IP addresses and CIDR ranges to allow; if omitted, all clients are allowed
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  deny:
+                    description: IP addresses and CIDR ranges to reject; takes precedence over allow
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  clientSubject:
+                    description: regular expression for the whole subject of the mTLS client certificate, such as CN=ada,O=Example; clients without a certificate are rejected
+                    type: string
+                    maxLength: 1024
+                  clientIntermediates:
+                    description: maximum intermediate CAs between an mTLS client certificate and its root CA
+                    type: integer
+                    minimum: 0
+                    maximum: 100
+              auth:
+                description: authentication by API key, basic auth, JWT, OIDC login or forward authentication
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  credentials:
+                    description: 'Secret in the same namespace: its entry auth is an htpasswd file, and each other entry is the API key of the caller that it names'
+                    type: string
+                    maxLength: 100
+                  groups:
+                    description: the caller must be in one of these groups; other callers get 403
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  headers:
+                    description: headers to send to the upstream, as a map of header name to claim; values sent by the client are removed
+                    type: object
+                    additionalProperties:
+                      type: string
+                      maxLength: 100
+                  optional:
+                    description: also serve requests without a credential; an invalid credential is still rejected
+                    type: boolean
+                  allowUnverifiedEmail:
+                    description: forward the email claim of a JWT or OIDC login even if email_verified is false
+                    type: boolean
+                  failures:
+                    description: wrong passwords allowed per client and minute; further attempts get 429
+                    type: integer
+                    minimum: 1
+                    maximum: 100000
+                  key:
+                    description: API key authentication
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      header:
+                        description: header that carries the key; Authorization takes the Bearer scheme
+                        type: string
+                        maxLength: 100
+                      query:
+                        description: query parameter that may carry the key instead; hidden in the access log
+                        type: string
+                        maxLength: 100
+                  basic:
+                    description: HTTP basic authentication (RFC 7617)
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      realm:
+                        description: realm of the WWW-Authenticate challenge
+                        type: string
+                        maxLength: 100
+                  jwt:
+                    description: JWT bearer token authentication (RFC 7519)
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      issuer:
+                        description: expected iss claim; required unless issuers or keyClaim is set
+                        type: string
+                        maxLength: 2048
+                      issuers:
+                        description: further accepted iss claims; each issuer has its own keys, unless jwksUri or secret is set
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 2048
+                      audience:
+                        description: value that the aud claim must contain; required unless audiences or allowAnyAudience is set
+                        type: string
+                        maxLength: 2048
+                      audiences:
+                        description: further accepted audiences; the token needs one of them
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 2048
+                      audienceClaims:
+                        description: claims that can hold the audience, such as aud and client_id; the first one that the token has counts
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                      allowAnyAudience:
+                        description: do not check the audience; tokens for the issuer's other applications are then accepted too
+                        type: boolean
+                      internalUrl:
+                        description: URL at which the gateway reaches the issuer, if that differs from the public one
+                        type: string
+                        maxLength: 2048
+                      tlsCa:
+                        description: CA bundle (PEM) that verifies the issuer's certificate
+                        type: string
+                        maxLength: 16384
+                      secret:
+                        description: entry of a Secret in the same namespace, as NAME/KEY
+                        type: string
+                        maxLength: 100
+                      secretIsBase64:
+                        description: decode HMAC keys from base64 or base64url
+                        type: boolean
+                      keyClaim:
+                        description: claim or JWT header, such as iss or kid, that names the stored credential with the caller's own key
+                        type: string
+                        maxLength: 100
+                      query:
+                        description: query parameter that may carry the token; hidden in logs and spans
+                        type: string
+                        maxLength: 100
+                      cookie:
+                        description: cookie that carries the token if the request has no other credential
+                        type: string
+                        maxLength: 100
+                      cookieOrigins:
+                        description: other origins whose pages may use the cookie for unsafe methods and WebSockets
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 2048
+                      allowNoExpiry:
+                        description: also accept tokens without exp, which stay valid as long as their key
+                        type: boolean
+                      maxExpiresIn:
+                        description: reject tokens whose exp is further in the future
+                        type: string
+                      algorithms:
+                        description: accepted signature algorithms
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                      scopes:
+                        description: scopes that the scope or scp claim must all contain; other callers get 403
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                      groups:
+                        description: claim that lists the caller's groups, such as realm_access.roles
+                        type: string
+                        maxLength: 100
+                      clockTolerance:
+                        description: allowed clock skew between the issuer and the gateway
+                        type: string
+                      jwksUri:
+                        description: URL of the issuer's JWKS
+                        type: string
+                        maxLength: 2048
+                  forward:
+                    description: 'forward authentication: an auth service checks requests that have no other credential; 2xx allows the request, 3xx and 4xx go to the client'
+                    type: object
+                    required:
+                    - url
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      url:
+                        description: URL of the auth service; it gets a GET without a body, with the original request in X-Forwarded-Method, X-Forwarded-Uri and related headers
+                        type: string
+                        maxLength: 2048
+                      groups:
+                        description: the one of responseHeaders that lists the caller's groups
+                        type: string
+                        maxLength: 100
+                      groupSeparator:
+                        description: character between the groups in that header
+                        type: string
+                        maxLength: 1
+                      signInUrl:
+                        description: URL or path to which page loads are redirected when the auth service responds 401
+                        type: string
+                        maxLength: 2048
+                      signInParam:
+                        description: query parameter of signInUrl that gets the page's URL
+                        type: string
+                        maxLength: 100
+                      signInRelative:
+                        description: signInParam gets only the page's path and query
+                        type: boolean
+                      signInAlways:
+                        description: redirect every request that gets 401 to signInUrl, not only page loads
+                        type: boolean
+                      timeout:
+                        description: timeout of the auth request; on expiry the client gets 503
+                        type: string
+                      responseHeaders:
+                        description: auth response headers to copy to the upstream request; clients cannot set them; the first one names the caller
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                      requestHeaders:
+                        description: request headers to send to the auth service
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                  oidc:
+                    description: 'not available: the replicas share no sessions'
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+              split:
+                description: 'traffic splitting: route some callers to another service (canary release)'
+                type: object
+                required:
+                - service
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  service:
+                    description: Service in the same namespace, as NAME:PORT
+                    type: string
+                    maxLength: 201
+                  header:
+                    description: 'also route requests with this header to the canary: NAME or NAME=VALUE'
+                    type: string
+                    maxLength: 100
+                  cookie:
+                    description: 'also route requests with this cookie to the canary: NAME or NAME=VALUE'
+                    type: string
+                    maxLength: 100
+                  percent:
+                    description: percentage of callers (or client addresses, without authentication) routed to the canary; the assignment is sticky
+                    type: integer
+                    minimum: 0
+                    maximum: 100
+              validate:
+                description: request validation with JSON Schema
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  body:
+                    description: schema of the request body, which must be JSON
+                    x-kubernetes-preserve-unknown-fields: true
+                  query:
+                    description: schema of the query parameters as an object; values are converted to numbers and booleans where the schema expects them
+                    x-kubernetes-preserve-unknown-fields: true
+                  status:
+                    description: response status for invalid requests
+                    type: integer
+                    minimum: 400
+                    maximum: 499
+              rewrite:
+                description: rewrite the path, host and query of the upstream request
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  path:
+                    description: upstream path, with variables
+                    type: string
+                    maxLength: 2048
+                  prefix:
+                    description: 'instead of path: replaces the part of the path before the pattern''s final wildcard'
+                    type: string
+                    maxLength: 2048
+                  host:
+                    description: Host header of the upstream request
+                    type: string
+                    maxLength: 2048
+                  query:
+                    description: query parameter changes
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      set:
+                        description: parameters to set, replacing any of the same name; values may use variables
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 2048
+                      remove:
+                        description: names of parameters to remove
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+              headers:
+                description: set, add and remove headers
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  request:
+                    description: changes to the upstream request, applied after modules
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      set:
+                        description: headers to set, replacing any of the same name
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 8192
+                      add:
+                        description: headers to add, keeping any of the same name
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 8192
+                      remove:
+                        description: names of headers to remove
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+                  response:
+                    description: changes to responses, including the gateway's own errors
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      set:
+                        description: headers to set, replacing any of the same name
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 8192
+                      add:
+                        description: headers to add, keeping any of the same name
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 8192
+                      remove:
+                        description: names of headers to remove
+                        type: array
+                        minItems: 1
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 100
+              cors:
+                description: cross-origin resource sharing (CORS)
+                type: object
+                required:
+                - origins
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  origins:
+                    description: allowed origins, such as https://app.example, https://*.app.example or http://localhost:*; "*" alone allows all
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 2048
+                  methods:
+                    description: allowed request methods
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  headers:
+                    description: allowed request headers
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  credentials:
+                    description: allow cookies and HTTP authentication; with origin "*", only with anyOriginWithCredentials
+                    type: boolean
+                  anyOriginWithCredentials:
+                    description: 'permit credentials with origin "*": every site can then act as the user'
+                    type: boolean
+                  maxAge:
+                    description: how long browsers may cache a preflight response
+                    type: string
+                  exposeHeaders:
+                    description: response headers that scripts may read, in addition to the safelisted ones
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+              redirect:
+                description: redirect every request
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  to:
+                    description: target path or URL, with variables; if it has no query, the request's query is appended
+                    type: string
+                    maxLength: 2048
+                  scheme:
+                    description: 'instead of to: scheme of the target, http or https'
+                    type: string
+                    maxLength: 100
+                  host:
+                    description: 'instead of to: host of the target'
+                    type: string
+                    maxLength: 253
+                  port:
+                    description: 'instead of to: port of the target'
+                    type: integer
+                    minimum: 1
+                    maximum: 65535
+                  path:
+                    description: 'instead of to: path of the target, with variables'
+                    type: string
+                    maxLength: 2048
+                  prefix:
+                    description: 'instead of to or path: replaces the part of the path before the pattern''s final wildcard'
+                    type: string
+                    maxLength: 2048
+                  dropQuery:
+                    description: do not append the request's query to the target
+                    type: boolean
+                  status:
+                    description: 'redirect status: 301, 302, 303, 307 or 308'
+                    type: integer
+                    minimum: 301
+                    maximum: 308
+              respond:
+                description: send a fixed response to every request
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  status:
+                    description: response status
+                    type: integer
+                    minimum: 200
+                    maximum: 599
+                  json:
+                    description: response body, as JSON
+                    x-kubernetes-preserve-unknown-fields: true
+                  text:
+                    description: response body, as text
+                    type: string
+                    maxLength: 65536
+                  retryAfter:
+                    description: value of the Retry-After header
+                    type: string
+                  unless:
+                    description: IP addresses and CIDR ranges of clients that bypass the fixed response
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+              static:
+                description: serve static files; other requests go to the route's service or requestHandler
+                type: object
+                required:
+                - root
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  root:
+                    description: absolute path of the directory, within one that proxy.static_dirs allows
+                    type: string
+                    maxLength: 2048
+                  index:
+                    description: files to serve for a directory, in order; at most 8
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 255
+                  fallback:
+                    description: file to serve in place of a missing one, such as /index.html for a single-page application
+                    type: string
+                    maxLength: 2048
+                  fallbackStatus:
+                    description: 'status of the fallback: 200, or 404 for an error page'
+                    type: integer
+                    minimum: 200
+                    maximum: 404
+                  precompressed:
+                    description: 'encodings for which FILE.br, FILE.zst or FILE.gz is served, best first: br, zstd, gzip'
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  types:
+                    description: MIME types by file extension, which add to or replace the built-in ones
+                    type: object
+                    additionalProperties:
+                      type: string
+                      maxLength: 255
+                  cacheControl:
+                    description: Cache-Control header of files other than HTML and the fallback
+                    type: string
+                    maxLength: 255
+                  htmlCacheControl:
+                    description: Cache-Control header of HTML files and the fallback
+                    type: string
+                    maxLength: 255
+                  revalidate:
+                    description: 'the longest time that a worker serves a small file from memory; 0s: read it for each request'
+                    type: string
+              cache:
+                description: HTTP caching of upstream responses
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  ttl:
+                    description: freshness lifetime, if the upstream specifies none
+                    type: string
+                  staleWhileRevalidate:
+                    description: how long a stale response is served during revalidation, if the upstream does not specify it
+                    type: string
+                  staleIfError:
+                    description: how long a stale response is served when the upstream fails, if the upstream does not specify it
+                    type: string
+                  vary:
+                    description: request headers to add to the cache key, in addition to the upstream's Vary
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  perCaller:
+                    description: cache separately for each credential, cookie and client certificate
+                    type: boolean
+              mirror:
+                description: 'traffic mirroring: copy requests to other services and discard their responses'
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  service:
+                    description: Service in the same namespace, as NAME:PORT
+                    type: string
+                    maxLength: 201
+                  targets:
+                    description: up to 16 mirrors, beside or instead of service
+                    type: array
+                    minItems: 1
+                    maxItems: 16
+                    items:
+                      type: object
+                      required:
+                      - service
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        service:
+                          description: Service in the same namespace, as NAME:PORT
+                          type: string
+                          maxLength: 201
+                        percent:
+                          description: percentage of requests to mirror to this service
+                          type: number
+                          maximum: 100
+                          minimum: 0
+                          exclusiveMinimum: true
+                  percent:
+                    description: percentage of requests to mirror to service
+                    type: number
+                    maximum: 100
+                    minimum: 0
+                    exclusiveMinimum: true
+              compress:
+                description: response compression
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  encodings:
+                    description: content encodings, in order of preference
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  types:
+                    description: media types to compress, such as text/*; event streams are never compressed
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
+                  minSize:
+                    description: minimum body size to compress, in bytes
+                    type: integer
+                    minimum: 0
+                    maximum: 2147483647
+          status:
+            description: state of the object, written by DGate
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+            properties:
+              conditions:
+                description: conditions by type
+                type: array
+                maxItems: 16
+                items:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    type:
+                      description: Accepted
+                      type: string
+                    status:
+                      description: True or False
+                      type: string
+                    reason:
+                      description: stable code of the cause
+                      type: string
+                    message:
+                      description: explanation, such as a compile error with its line
+                      type: string
+                    observedGeneration:
+                      description: generation that the condition is about
+                      type: integer
+                    lastTransitionTime:
+                      description: time of the last change of status
+                      type: string

@@ -1,0 +1,219 @@
+#include "cli/ingress/ingress_preview.h"
+
+#include <stdlib.h>
+
+#include "codec/base64.h"
+#include "codec/json/json.h"
+#include "codec/x509/certificate.h"
+#include "kube/kube_json.h"
+#include "kube/kube_state.h"
+
+#define CLASS_KEY   "kubernetes.io/ingress.class"
+#define SAMPLE_HASH "{SHA}AAAAAAAAAAAAAAAAAAAAAAAAAAA="
+
+struct preview {
+    const json_t *objects;
+    json_t *fetchable; /* Secrets and ConfigMaps, by "KIND NAMESPACE/NAME" */
+    json_t *sample;    /* stands in for each absent Secret; NULL until it is needed */
+    json_t *findings;
+    json_t *assumed;
+};
+
+static json_t *id_of(const char *kind, const char *ns, const char *name)
+{
+    return json_sprintf("%s%s%s/%s", kind, kind[0] != '\0' ? " " : "", ns, name);
+}
+
+static json_t *id_of_object(const char *kind, const json_t *object)
+{
+    return id_of(kind, kube_json_text(object, "metadata.namespace"),
+                 kube_json_text(object, "metadata.name"));
+}
+
+/* Steal id. */
+static json_t *get_by_id(const json_t *map, json_t *id)
+{
+    json_t *value = json_object_get(map, kube_json_text(id, ""));
+    json_decref(id);
+    return value;
+}
+
+static void set_by_id(json_t *map, json_t *id, json_t *value)
+{
+    kube_json_set(map, kube_json_text(id, ""), value);
+    json_decref(id);
+}
+
+/* --- stand-ins --- */
+
+static void set_encoded(json_t *data, const char *key, const char *text)
+{
+    struct buf b;
+    buf_init(&b, 2 * str_of(text).len + 4);
+    if (base64_encode(&b, str_of(text)))
+        kube_json_set(data, key, json_text_string(buf_str(&b)));
+    buf_finish(&b);
+}
+
+static const json_t *sample_secret(struct preview *p)
+{
+    static const char *const names[] = {"preview.invalid"};
+    char *chain = NULL;
+    char *key = NULL;
+    struct err e;
+    if (p->sample != NULL)
+        return p->sample;
+    p->sample = json_object();
+    json_t *data = kube_json_object_in(p->sample, "data");
+    (void)!certificate_self_sign(names, 1, 1, &chain, &key, &e);
+    set_encoded(data, "tls.crt", chain);
+    set_encoded(data, "tls.key", key);
+    set_encoded(data, "ca.crt", chain);
+    set_encoded(data, "auth", "user:" SAMPLE_HASH);
+    set_encoded(data, "user", SAMPLE_HASH);
+    free(chain);
+    free(key);
+    return p->sample;
+}
+
+static void assume_port(json_t *services, const json_t *ingress, const json_t *backend)
+{
+    const char *ns = kube_json_text(ingress, "metadata.namespace");
+    const char *name = kube_json_text(backend, "service.name");
+    if (get_by_id(services, id_of("", ns, name)) == NULL) {
+        set_by_id(services, id_of("", ns, name),
+                  json_pack("{s:{s:s, s:s}, s:{s:[]}}", "metadata", "namespace", ns, "name", name,
+                            "spec", "ports"));
+    }
+    json_t *spec = json_object_get(get_by_id(services, id_of("", ns, name)), "spec");
+    kube_json_push(json_object_get(spec, "ports"),
+                   json_pack("{s:I, s:s}", "port",
+                             (json_int_t)kube_json_int(backend, "service.port.number", 0), "name",
+                             kube_json_text(backend, "service.port.name")));
+}
+
+static void put_services(const struct preview *p, struct kube_state *s, const json_t *ingresses)
+{
+    json_t *services = json_object();
+    const char *id = NULL;
+    json_t *service = NULL;
+    kube_json_each (ingress, ingresses) {
+        assume_port(services, ingress, kube_json_at(ingress, "spec.defaultBackend"));
+        kube_json_each (rule, kube_json_at(ingress, "spec.rules")) {
+            kube_json_each (path, kube_json_at(rule, "http.paths"))
+                assume_port(services, ingress, kube_json_at(path, "backend"));
+        }
+    }
+    json_object_foreach(services, id, service) kube_state_put(s, KUBE_SERVICE, service);
+    json_decref(services);
+    kube_json_each (object, p->objects) {
+        if (kube_json_is(object, "kind", "Service") && kube_json_is(object, "apiVersion", "v1"))
+            kube_state_put(s, KUBE_SERVICE, object);
+    }
+}
+
+/* --- one class --- */
+
+static void fetch_all(struct preview *p, struct kube_state *s)
+{
+    struct kube_key key;
+    while (kube_state_next_fetch(s, &key)) {
+        const json_t *object =
+            get_by_id(p->fetchable, id_of(kube_kind_of(key.kind)->name, key.ns, key.name));
+        if (object == NULL && key.kind == KUBE_SECRET) {
+            object = sample_secret(p);
+            kube_json_push(p->assumed, id_of("", key.ns, key.name));
+        }
+        kube_state_fetched(s, key, object);
+    }
+}
+
+/* Some entries of the stand-in are no credentials. */
+static bool is_about_sample(const struct preview *p, const char *reason, const char *message)
+{
+    const struct str rest = str_of(strchr(message, ' '));
+    if (strcmp(reason, "CredentialsIgnored") != 0 || rest.len == 0)
+        return false;
+    kube_json_each (id, p->assumed) {
+        if (str_eq(json_text_str(id), str_slice(rest, 1, str_index(rest, ':', 1))))
+            return true;
+    }
+    return false;
+}
+
+static void on_event(void *user, struct kube_key key, const char *uid, const char *reason,
+                     const char *message)
+{
+    const struct preview *p = user;
+    (void)uid;
+    if (!is_about_sample(p, reason, message)) {
+        kube_json_push(get_by_id(p->findings, id_of("", key.ns, key.name)),
+                       kube_json_from_problem((struct kube_problem){reason, message}));
+    }
+}
+
+static void run_class(struct preview *p, const json_t *ingresses)
+{
+    const struct kube_options options = {
+        .controller_name = "preview",
+        .own_namespace = "dgate",
+        .ingress_class = "dgate",
+        .ingress_http_port = 80,
+        .ingress_https_port = 443,
+    };
+    struct kube_state *s = kube_state_create(&options);
+    put_services(p, s, ingresses);
+    kube_json_each (given, ingresses) {
+        json_t *ingress = json_deep_copy(given);
+        kube_json_set_text(kube_json_object_in(ingress, "spec"), "ingressClassName",
+                           options.ingress_class);
+        kube_state_put(s, KUBE_INGRESS, ingress);
+        json_decref(ingress);
+    }
+    while (kube_state_run(s) == NULL)
+        fetch_all(p, s);
+    kube_state_commit(s, &(struct kube_reports){.user = p, .event = on_event});
+    kube_state_destroy(s);
+}
+
+/* --- the file --- */
+
+static void add_ingress(const struct preview *p, json_t *classes, const json_t *ingress)
+{
+    const json_t *annotation =
+        json_object_get(kube_json_at(ingress, "metadata.annotations"), CLASS_KEY);
+    const char *class =
+        kube_json_text_or(ingress, "spec.ingressClassName", kube_json_text(annotation, ""));
+    const char *version = kube_json_text_or(ingress, "apiVersion", "networking.k8s.io/v1");
+    json_t *findings = json_array();
+    const char *problem = NULL;
+    if (strcmp(version, "networking.k8s.io/v1") != 0)
+        problem = "apiVersion must be networking.k8s.io/v1";
+    else if (kube_json_text(ingress, "metadata.name")[0] == '\0')
+        problem = "metadata.name is required";
+    if (problem != NULL)
+        kube_json_push(findings, kube_json_from_problem((struct kube_problem){"Invalid", problem}));
+    else
+        kube_json_push(kube_json_array_in(classes, class), kube_json_share(ingress));
+    set_by_id(p->findings, id_of_object("", ingress), findings);
+}
+
+json_t *ingress_preview_run(const json_t *objects)
+{
+    struct preview p = {objects, json_object(), NULL, json_object(), json_array()};
+    json_t *classes = json_object();
+    const char *class = NULL;
+    json_t *ingresses = NULL;
+    kube_json_each (object, objects) {
+        const char *kind = kube_json_text(object, "kind");
+        if (strcmp(kind, "Ingress") == 0)
+            add_ingress(&p, classes, object);
+        else
+            set_by_id(p.fetchable, id_of_object(kind, object), kube_json_share(object));
+    }
+    json_object_foreach(classes, class, ingresses) run_class(&p, ingresses);
+    json_decref(classes);
+    json_decref(p.fetchable);
+    json_decref(p.sample);
+    return json_pack("{s:o, s:o}", "ingresses", p.findings, "assumedSecrets", p.assumed);
+}

@@ -1,0 +1,17 @@
+/* Ingress report: "dgate-cli import" for Kubernetes manifests. It lists what their Ingresses would
+ * lose on DGate. Nothing needs converting, because the controller reads Ingresses as they are. */
+#ifndef CLI_INGRESS_INGRESS_REPORT_H
+#define CLI_INGRESS_INGRESS_REPORT_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "cli/client/global_options.h"
+#include "cli/term/exit_status.h"
+
+/* Prints the report. Fails if an Ingress, a path or a guard would be lost. has_options is true if
+ * the command line has options for another format. */
+enum exit_status ingress_report_print(const struct global_options *g, const json_t *manifests,
+                                      bool has_options);
+
+#endif

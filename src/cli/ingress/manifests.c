@@ -1,0 +1,95 @@
+#include "cli/ingress/manifests.h"
+
+#include "cli/term/value_file.h"
+#include "codec/base64.h"
+#include "codec/json/json.h"
+#include "codec/json/yaml.h"
+#include "kube/kube_json.h"
+
+bool manifests_detect(const json_t *value)
+{
+    return json_is_string(json_object_get(value, "apiVersion")) &&
+           json_is_string(json_object_get(value, "kind"));
+}
+
+/* Templates often leave empty documents. */
+static json_t *list_of(const json_t *documents)
+{
+    json_t *items = json_array();
+    bool are_objects = true;
+    kube_json_each (document, documents) {
+        if (!json_is_null(document))
+            kube_json_push(items, kube_json_share(document));
+        are_objects = are_objects && (json_is_null(document) || manifests_detect(document));
+    }
+    if (are_objects && json_array_size(items) > 0)
+        return json_pack("{s:s, s:s, s:o}", "apiVersion", "v1", "kind", "List", "items", items);
+    json_decref(items);
+    return NULL;
+}
+
+static json_t *parse(struct str text, struct err *e)
+{
+    json_t *value = value_file_parse(text, e);
+    if (value != NULL || !str_contains(text, STR("apiVersion")))
+        return value;
+    json_t *documents = yaml_parse_documents(text, e);
+    value = list_of(documents);
+    json_decref(documents);
+    return value;
+}
+
+json_t *manifests_read(const char *path, struct err *e)
+{
+    return value_file_read_with(path, parse, e);
+}
+
+static void encode_string_data(json_t *secret)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach(json_object_get(secret, "stringData"), key, value)
+    {
+        struct buf b;
+        buf_init(&b, 2 * json_string_length(value) + 4);
+        if (base64_encode(&b, json_text_str(value)))
+            kube_json_set(kube_json_object_in(secret, "data"), key, json_text_string(buf_str(&b)));
+        buf_finish(&b);
+    }
+}
+
+static void add_object(json_t *objects, const json_t *given, const char *default_kind)
+{
+    if (!json_is_object(given))
+        return;
+    json_t *object = json_deep_copy(given);
+    if (kube_json_at(object, "kind") == NULL)
+        kube_json_set_text(object, "kind", default_kind);
+    if (kube_json_text(object, "metadata.namespace")[0] == '\0')
+        kube_json_set_text(kube_json_object_in(object, "metadata"), "namespace", "default");
+    encode_string_data(object);
+    kube_json_push(objects, object);
+}
+
+/* The items of the API server's own IngressList have no kind. */
+static void add_all(json_t *objects,
+                    const json_t *value) /* NOLINT(misc-no-recursion): JSON depth */
+{
+    if (!json_is_array(json_object_get(value, "items"))) {
+        add_object(objects, value, NULL);
+        return;
+    }
+    kube_json_each (item, json_object_get(value, "items")) {
+        if (kube_json_is(value, "kind", "IngressList"))
+            add_object(objects, item, "Ingress");
+        else
+            add_all(objects, item);
+    }
+}
+
+json_t *manifests_objects(const json_t *value)
+{
+    json_t *objects = json_array();
+    add_all(objects, value);
+    return objects;
+}

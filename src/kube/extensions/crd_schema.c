@@ -1,0 +1,228 @@
+/* Kubernetes takes only structural schemas, so the JSON Schemas of the model are converted.
+ *
+ * Objects keep unknown fields. The API server would otherwise drop a misspelled guard, or one that
+ * the installed CRD is too old for, and the route would be served without it. */
+#include "kube/extensions/crd_schema.h"
+
+#include "base/container.h"
+#include "kube/extensions/crd_spec.h"
+#include "kube/kube_json.h"
+#include "model/operations/model_schema.h"
+#include "model/policies.h"
+
+#define KEEP_UNKNOWN "x-kubernetes-preserve-unknown-fields"
+
+static void convert_bounds(const json_t *from, json_t *to)
+{
+    static const char *const kept[] = {"type",     "enum",     "pattern", "maxLength",
+                                       "minItems", "maxItems", "minimum"};
+    const json_int_t exact_max = (json_int_t)1 << 53; /* the API server reads bounds as doubles */
+    for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+        kube_json_set(to, kept[i], json_deep_copy(json_object_get(from, kept[i])));
+    if (kube_json_int(from, "maximum", exact_max) < exact_max)
+        kube_json_set(to, "maximum", json_deep_copy(json_object_get(from, "maximum")));
+    if (json_object_get(from, "exclusiveMinimum") != NULL) {
+        kube_json_set(to, "minimum", json_deep_copy(json_object_get(from, "exclusiveMinimum")));
+        kube_json_set(to, "exclusiveMinimum", json_true());
+    }
+    if (json_array_size(json_object_get(from, "required")) > 0)
+        kube_json_set(to, "required", json_deep_copy(json_object_get(from, "required")));
+}
+
+/* Of alternatives, the first is the usual form: a duration with a unit, or an enabled section. */
+static json_t *convert(const json_t *schema) /* NOLINT(misc-no-recursion): our own schemas */
+{
+    const json_t *first = json_array_get(json_object_get(schema, "anyOf"), 0);
+    const json_t *from = first != NULL ? first : schema;
+    const json_t *values = json_object_get(from, "additionalProperties");
+    const char *name = NULL;
+    json_t *member = NULL;
+    json_t *to = json_object();
+    kube_json_set(to, "description", json_deep_copy(json_object_get(schema, "description")));
+    convert_bounds(from, to);
+    if (json_object_get(from, "items") != NULL)
+        kube_json_set(to, "items", convert(json_object_get(from, "items")));
+    if (json_is_object(values))
+        kube_json_set(to, "additionalProperties", convert(values));
+    else if (json_is_false(values) || json_object_get(from, "type") == NULL)
+        kube_json_set(to, KEEP_UNKNOWN, json_true());
+    json_object_foreach(json_object_get(from, "properties"), name, member)
+        kube_json_set(kube_json_object_in(to, "properties"), name, convert(member));
+    return to;
+}
+
+static json_t *typed(const char *type, const char *doc)
+{
+    return json_pack("{s:s, s:s}", "description", doc, "type", type);
+}
+
+/* Steals properties and required, which may be NULL. */
+static json_t *object_of(const char *doc, json_t *properties, json_t *required)
+{
+    return json_pack("{s:s*, s:s, s:o*, s:b, s:o}", "description", doc, "type", "object",
+                     "required", required, KEEP_UNKNOWN, 1, "properties", properties);
+}
+
+static json_t *list_of(const char *doc, json_t *item)
+{
+    return json_pack("{s:s, s:s, s:i, s:o}", "description", doc, "type", "array", "maxItems",
+                     (int)CRD_SPEC_LIST_MAX, "items", item);
+}
+
+static json_t *part_schema(const struct crd_spec_part *part)
+{
+    json_t *source = model_schema(part->kind, MODEL_SCHEMA_INPUT);
+    json_t *all = convert(source);
+    json_t *schema =
+        object_of(part->doc, crd_spec_pick(part, kube_json_at(all, "properties")), NULL);
+    json_decref(source);
+    json_decref(all);
+    return schema;
+}
+
+static json_t *module_spec(void)
+{
+    json_t *spec = part_schema(&crd_spec_module);
+    json_t *properties = json_object_get(spec, "properties");
+    kube_json_set(properties, "source", typed("string", "source code; or use configMapRef"));
+    kube_json_set(properties, "configMapRef",
+                  object_of("ConfigMap entry with the source code",
+                            json_pack("{s:o, s:o}", "name",
+                                      typed("string", "ConfigMap in the same namespace"), "key",
+                                      typed("string", "key of the entry")),
+                            json_pack("[s, s]", "name", "key")));
+    json_t *secret =
+        json_pack("{s:o, s:o}", "name", typed("string", "Secret in the same namespace"), "keys",
+                  list_of("entries to read; default: all", json_pack("{s:s}", "type", "string")));
+    kube_json_set(properties, "secrets",
+                  list_of("Secrets that getSecret(\"NAME/KEY\") reads",
+                          object_of(NULL, secret, json_pack("[s]", "name"))));
+    kube_json_set(properties, "options",
+                  json_pack("{s:s, s:b}", "description",
+                            "options that the module gets on each rule", KEEP_UNKNOWN, 1));
+    return spec;
+}
+
+/* Returns the properties of the section that has the row. */
+static json_t *siblings_of(json_t *schema, struct str path, struct str *name)
+{
+    for (;;) {
+        const size_t dot = str_index(path, '.', 0);
+        json_t *items = json_object_get(schema, "items");
+        json_t *properties = json_object_get(items != NULL ? items : schema, "properties");
+        *name = path;
+        if (dot == path.len)
+            return properties;
+        schema = json_object_getn(properties, path.p, dot);
+        path = str_skip(path, dot + 1);
+    }
+}
+
+static void describe_reference(json_t *field, enum model_kind kind)
+{
+    const char *doc = "Service in the same namespace, as NAME:PORT";
+    if (kind == MODEL_SECRET)
+        doc = "entry of a Secret in the same namespace, as NAME/KEY";
+    if (kind == MODEL_COLLECTION)
+        doc = "Secret in the same namespace: its entry auth is an htpasswd file, and each other "
+              "entry is the API key of the caller that it names";
+    kube_json_set_text(field, "description", doc);
+}
+
+/* Returns the sections of "policies", with the standard names of their fields. */
+static json_t *policy_sections(void)
+{
+    const struct policies_table table = policies_fields();
+    json_t *source = policies_schema(false);
+    json_t *all = convert(source);
+    for (size_t i = table.n; i-- > 0;) { /* fields before their section, which may be renamed */
+        const struct policies_field *f = &table.v[i];
+        struct str name;
+        json_t *siblings = siblings_of(all, str_of(f->path), &name);
+        json_t *field = json_object_get(siblings, name.p);
+        if (f->is_reference)
+            describe_reference(field, f->kind);
+        if (f->alias != NULL) {
+            (void)json_object_set(siblings, f->alias, field);
+            (void)json_object_del(siblings, name.p);
+        }
+    }
+    json_t *sections = json_incref(json_object_get(all, "properties"));
+    kube_json_set(json_object_get(json_object_get(sections, "auth"), "properties"), "oidc",
+                  json_pack("{s:s, s:s, s:b}", "description",
+                            "not available: the replicas share no sessions", "type", "object",
+                            KEEP_UNKNOWN, 1));
+    json_decref(source);
+    json_decref(all);
+    return sections;
+}
+
+static json_t *policy_spec(void)
+{
+    json_t *target = json_pack(
+        "{s:o, s:o, s:o, s:o}", "group", typed("string", "API group; it follows from kind"), "kind",
+        typed("string",
+              "Gateway, ListenerSet, HTTPRoute, GRPCRoute, TLSRoute, TCPRoute or Service"),
+        "name", typed("string", "object in the same namespace"), "sectionName",
+        typed("string", "name of one listener, rule or port"));
+    json_t *properties = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o}", "targetRefs",
+        list_of("objects that the Policy applies to; ExtensionRef filters attach it to rules",
+                object_of(NULL, target, json_pack("[s, s]", "kind", "name"))),
+        "allowOverride",
+        list_of("on a Gateway or ListenerSet: guards that routes may weaken",
+                json_pack("{s:s, s:[s, s]}", "type", "string", "enum", "auth", "access")),
+        "disable",
+        list_of("sections of less specific Policies that do not apply",
+                json_pack("{s:s}", "type", "string")),
+        crd_spec_limits.name, part_schema(&crd_spec_limits), crd_spec_balancing.name,
+        part_schema(&crd_spec_balancing));
+    (void)json_object_update_new(properties, policy_sections());
+    return object_of("policies for Gateways, routes and Services", properties, NULL);
+}
+
+static json_t *status_schema(void)
+{
+    json_t *condition = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o}", "type", typed("string", "Accepted"), "status",
+        typed("string", "True or False"), "reason", typed("string", "stable code of the cause"),
+        "message", typed("string", "explanation, such as a compile error with its line"),
+        "observedGeneration", typed("integer", "generation that the condition is about"),
+        "lastTransitionTime", typed("string", "time of the last change of status"));
+    return object_of("state of the object, written by DGate",
+                     json_pack("{s:o}", "conditions",
+                               list_of("conditions by type", object_of(NULL, condition, NULL))),
+                     NULL);
+}
+
+static json_t *column(const char *name, const char *type, const char *path)
+{
+    return json_pack("{s:s, s:s, s:s}", "name", name, "type", type, "jsonPath", path);
+}
+
+static json_t *definition(const char *kind, const char *singular, const char *plural, json_t *spec)
+{
+    json_t *root = json_pack("{s:s, s:[s], s:{s:o, s:o}}", "type", "object", "required", "spec",
+                             "properties", "spec", spec, "status", status_schema());
+    json_t *version = json_pack(
+        "{s:s, s:b, s:b, s:{s:{}}, s:[o, o, o], s:{s:o}}", "name", CRD_SPEC_VERSION, "served", 1,
+        "storage", 1, "subresources", "status", "additionalPrinterColumns",
+        column("Accepted", "string", ".status.conditions[?(@.type==\"Accepted\")].status"),
+        column("Reason", "string", ".status.conditions[?(@.type==\"Accepted\")].reason"),
+        column("Age", "date", ".metadata.creationTimestamp"), "schema", "openAPIV3Schema", root);
+    return json_pack("{s:s, s:s, s:{s:s+}, s:{s:s, s:s, s:{s:s, s:s+, s:s, s:s, s:[s]}, s:[o]}}",
+                     "apiVersion", "apiextensions.k8s.io/v1", "kind", "CustomResourceDefinition",
+                     "metadata", "name", plural, "." CRD_SPEC_GROUP, "spec", "group",
+                     CRD_SPEC_GROUP, "scope", "Namespaced", "names", "kind", kind, "listKind", kind,
+                     "List", "singular", singular, "plural", plural, "categories", "dgate",
+                     "versions", version);
+}
+
+json_t *crd_schema_create(const char *kind)
+{
+    if (str_eq_nocase(str_of(kind), STR("Module")))
+        return definition("Module", "module", "modules", module_spec());
+    if (str_eq_nocase(str_of(kind), STR("Policy")))
+        return definition("Policy", "policy", "policies", policy_spec());
+    return NULL;
+}

@@ -1,0 +1,61 @@
+#include "kube/extensions/crd_spec.h"
+
+#include "kube/kube_json.h"
+
+const struct crd_spec_part crd_spec_module = {
+    .name = "spec",
+    .kind = MODEL_MODULE,
+    .fields = (const char *const[]){"moduleType", "moduleApi", "limits", NULL},
+    .doc = "a TypeScript or JavaScript module, which ExtensionRef filters attach to rules",
+};
+
+const struct crd_spec_part crd_spec_limits = {
+    .name = "limits",
+    .kind = MODEL_ROUTE,
+    .fields = (const char *const[]){"rateLimit", "ratePeriod", "rateBurst", "rateWindows",
+                                    "rateScope", "maxConcurrent", "limitBy", "limitIpv6Prefix",
+                                    "rateHeaders", "maxRequestBody", NULL},
+    .doc = "rate, concurrency and body size limits; each pod counts for each rule",
+};
+
+const struct crd_spec_part crd_spec_balancing = {
+    .name = "balancing",
+    .kind = MODEL_SERVICE,
+    .fields =
+        (const char *const[]){"balance", "hashOn", "sticky", "slowStart", "maxFails", "failTimeout",
+                              "failStatuses", "failFast", "healthPath", "healthConnect",
+                              "healthGrpc", "healthGrpcService", "healthInterval", "healthTimeout",
+                              "healthyThreshold", "unhealthyThreshold", "healthStatuses", NULL},
+    .doc = "load balancing, sticky sessions and health checks of the backends",
+};
+
+bool crd_spec_lists(const char *const *names, const char *name)
+{
+    while (*names != NULL && strcmp(*names, name) != 0)
+        names++;
+    return *names != NULL;
+}
+
+json_t *crd_spec_pick(const struct crd_spec_part *part, const json_t *value)
+{
+    json_t *picked = json_object();
+    for (const char *const *name = part->fields; *name != NULL; name++)
+        kube_json_set(picked, *name, json_deep_copy(kube_json_at(value, *name)));
+    return picked;
+}
+
+bool crd_spec_report(struct kube_run *t, struct model_problems *problems,
+                     struct kube_problem *problem)
+{
+    const bool ok = problems->n == 0 || kube_run_fail(t, problem, "Invalid", "%s: %s",
+                                                      problems->v[0].path, problems->v[0].text);
+    model_problems_finish(problems);
+    return ok;
+}
+
+bool crd_spec_needs_shared_state(struct kube_run *t, const char *field,
+                                 struct kube_problem *problem)
+{
+    return kube_run_fail(t, problem, "NeedsSharedState",
+                         "%s is not available on Kubernetes: the replicas share no state", field);
+}

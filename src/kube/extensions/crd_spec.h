@@ -1,0 +1,41 @@
+/* Specs of the CRDs Module and Policy: which fields of DGate's resources they have. The schema
+ * generator and the translation read the same lists. */
+#ifndef KUBE_EXTENSIONS_CRD_SPEC_H
+#define KUBE_EXTENSIONS_CRD_SPEC_H
+
+#include "kube/kube_run.h"
+
+#define CRD_SPEC_GROUP   "dgate.io"
+#define CRD_SPEC_VERSION "v1alpha1"
+
+enum { CRD_SPEC_LIST_MAX = 16 }; /* of targetRefs and secrets */
+
+/* A part of a spec that holds fields of a resource. */
+struct crd_spec_part {
+    const char *name;
+    enum model_kind kind;
+    const char *const *fields; /* fields and groups of fields; ends with NULL */
+    const char *doc;
+};
+
+extern const struct crd_spec_part crd_spec_module;
+extern const struct crd_spec_part crd_spec_limits;
+extern const struct crd_spec_part crd_spec_balancing;
+
+/* Returns true if names, which ends with NULL, has name. */
+bool crd_spec_lists(const char *const *names, const char *name);
+
+/* Returns a new object with the fields of the part that value has. */
+json_t *crd_spec_pick(const struct crd_spec_part *part, const json_t *value)
+    __attribute__((warn_unused_result));
+
+/* Fails with the reason Invalid and the first of the problems, which it frees. Returns true if
+ * there are none. */
+bool crd_spec_report(struct kube_run *t, struct model_problems *problems,
+                     struct kube_problem *problem);
+
+/* Fails because field needs state that the replicas do not share. Returns false. */
+bool crd_spec_needs_shared_state(struct kube_run *t, const char *field,
+                                 struct kube_problem *problem);
+
+#endif

@@ -1,0 +1,177 @@
+/* Module CRD: becomes a module resource. Its result is {name, options}, or {problem}.
+ *
+ * A source that does not compile leaves the last good version in use, if this pod has one. Any
+ * other problem removes the module, so that its rules respond 500. */
+#include "codec/json/json.h"
+#include "kube/extensions/crd_spec.h"
+#include "kube/extensions/secret_copy.h"
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+
+#define NOT_ALLOWED   "NamespaceNotAllowed"
+#define COMPILE_ERROR "CompileError"
+
+static bool check_namespace(struct kube_run *t, struct kube_problem *problem)
+{
+    const struct kube_options *options = kube_run_options(t);
+    const json_t *allowed = options->module_namespaces;
+    const char *ns = kube_run_key(t).ns;
+    if (allowed != NULL ? kube_json_has(allowed, ns) || kube_json_has(allowed, "*")
+                        : str_eq(str_of(ns), str_of(options->own_namespace)))
+        return true;
+    return kube_run_fail(t, problem, NOT_ALLOWED,
+                         "namespace %s is not in kubernetes.module_namespaces", ns);
+}
+
+static bool check_fields(struct kube_run *t, const json_t *spec, struct kube_problem *problem)
+{
+    static const char *const own[] = {"source", "configMapRef", "secrets", "options", NULL};
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(json_text_unconst(spec), name, value)
+    {
+        if (strcmp(name, "schedules") == 0)
+            return crd_spec_needs_shared_state(t, "spec.schedules", problem);
+        if (!crd_spec_lists(own, name) && !crd_spec_lists(crd_spec_module.fields, name))
+            return kube_run_fail(t, problem, "Invalid", "spec.%s: unknown field", name);
+    }
+    return true;
+}
+
+static const char *read_source(struct kube_run *t, const json_t *spec, struct kube_problem *problem)
+{
+    const json_t *ref = kube_json_at(spec, "configMapRef");
+    const char *source = kube_json_text_or(spec, "source", NULL);
+    if ((ref == NULL) == (source == NULL)) {
+        (void)kube_run_fail(t, problem, "Invalid", "spec needs either source or configMapRef");
+        return NULL;
+    }
+    if (source != NULL)
+        return source;
+    const struct kube_key map = {KUBE_CONFIG_MAP, kube_run_key(t).ns, kube_json_text(ref, "name")};
+    source = kube_json_data(t, map, kube_json_text(ref, "key"));
+    if (source == NULL) {
+        (void)kube_run_fail(t, problem, "RefNotFound",
+                            "ConfigMap %s/%s with the entry %s not found", map.ns, map.name,
+                            kube_json_text(ref, "key"));
+    }
+    return source;
+}
+
+static bool copy_entry(struct kube_run *t, struct kube_key secret, const char *entry,
+                       struct kube_problem *problem)
+{
+    const struct secret_copy copy = secret_copy_entry(t, secret.ns, secret, entry);
+    if (copy.name == NULL)
+        return kube_run_fail(t, problem, "RefNotFound", "%s", copy.error);
+    return strlen(secret.name) + 1 + strlen(entry) <= MODEL_NAME_MAX ||
+           kube_run_fail(t, problem, "Invalid", "spec.secrets: %s/%s is longer than %d bytes",
+                         secret.name, entry, MODEL_NAME_MAX);
+}
+
+static bool copy_secret(struct kube_run *t, const json_t *ref, struct kube_problem *problem)
+{
+    const struct kube_key key = {KUBE_SECRET, kube_run_key(t).ns, kube_json_text(ref, "name")};
+    const json_t *keys = kube_json_at(ref, "keys");
+    const char *entry = NULL;
+    json_t *value = NULL;
+    if (json_object_size(ref) != (json_is_array(keys) ? 2 : 1))
+        return kube_run_fail(t, problem, "Invalid", "spec.secrets: an entry has name and keys");
+    const json_t *secret = kube_run_get(t, key);
+    if (secret == NULL)
+        return kube_run_fail(t, problem, "RefNotFound", "Secret %s/%s not found", key.ns, key.name);
+    bool ok = true;
+    kube_json_each (name, keys)
+        ok = ok && copy_entry(t, key, json_is_string(name) ? json_string_value(name) : "", problem);
+    json_object_foreach(keys == NULL ? json_object_get(secret, "data") : NULL, entry, value) ok =
+        ok && copy_entry(t, key, entry, problem);
+    return ok;
+}
+
+/* Tells an invalid field from a source that the compiler rejects. */
+static bool check_resource(struct kube_run *t, const json_t *resource, struct kube_problem *problem)
+{
+    struct model_problems problems = {0};
+    model_destroy(model_decode(MODEL_MODULE, resource, MODEL_FROM_API, NULL, "spec", &problems));
+    return crd_spec_report(t, &problems, problem);
+}
+
+/* Returns true if the module exists, which it may do despite a problem. */
+static bool add_module(struct kube_run *t, const json_t *spec, const char *name,
+                       struct kube_problem *problem)
+{
+    const char *ns = kube_run_key(t).ns;
+    if (!check_namespace(t, problem) || !check_fields(t, spec, problem))
+        return false;
+    const char *source = read_source(t, spec, problem);
+    if (source == NULL)
+        return false;
+    kube_json_each (ref, kube_json_at(spec, "secrets")) {
+        if (!copy_secret(t, ref, problem))
+            return false;
+    }
+    json_t *resource = kube_run_hold(t, crd_spec_pick(&crd_spec_module, spec));
+    kube_json_set_text(resource, "name", name);
+    kube_json_set_text(resource, "namespace", ns);
+    kube_json_set_text(resource, "payloadRaw", source);
+    if (!check_resource(t, resource, problem))
+        return false;
+    const char *error = kube_run_add(t, MODEL_MODULE, json_incref(resource));
+    if (error == NULL)
+        return true;
+    (void)kube_run_fail(t, problem, COMPILE_ERROR, "%s", error);
+    return kube_run_keep(t, MODEL_MODULE, ns, name);
+}
+
+static const json_t *accepted_condition(const json_t *object)
+{
+    kube_json_each (condition, kube_json_at(object, "status.conditions")) {
+        if (kube_json_is(condition, "type", "Accepted"))
+            return condition;
+    }
+    return NULL;
+}
+
+/* Releases that disagree about a Module must not overwrite each other's status forever. The first
+ * writer of a generation keeps it, unless it does not allow the namespace and this one does. */
+static bool owns_status(struct kube_run *t, const json_t *object, struct kube_problem problem)
+{
+    const char *own = kube_run_options(t)->controller_name;
+    const json_t *observed = accepted_condition(object);
+    if (strcmp(kube_json_text_or(object, "status.controllerName", own), own) == 0 ||
+        kube_json_int(observed, "observedGeneration", -1) !=
+            kube_json_int(object, "metadata.generation", 0))
+        return true;
+    return kube_json_is(observed, "reason", NOT_ALLOWED) &&
+           !str_eq(str_of(problem.reason), STR(NOT_ALLOWED));
+}
+
+static void translate(struct kube_run *t, const json_t *object)
+{
+    const json_t *spec = kube_json_at(object, "spec");
+    const char *name = kube_name_fit(t, kube_run_key(t).name, MODEL_NAME_MAX);
+    struct kube_problem problem = {0};
+    json_t *result = json_object();
+    if (add_module(t, spec, name, &problem)) {
+        kube_json_set_text(result, "name", name);
+        kube_json_set(result, "options", json_deep_copy(kube_json_at(spec, "options")));
+    } else {
+        kube_json_set(result, "problem", kube_json_from_problem(problem));
+    }
+    kube_run_set_result(t, result);
+    if (owns_status(t, object, problem)) {
+        kube_run_status(t, json_pack("{s:s, s:[o]}", "controllerName",
+                                     kube_run_options(t)->controller_name, "conditions",
+                                     kube_json_verdict(object, "Accepted", problem)));
+    }
+}
+
+const struct kube_kind module_crd_kind = {
+    .name = "Module",
+    .group = CRD_SPEC_GROUP,
+    .version = CRD_SPEC_VERSION,
+    .resource = "modules",
+    .has_status = true,
+    .keeps_status = true,
+    .translate = translate,
+};

@@ -1,0 +1,282 @@
+#include "kube/extensions/policy_crd.h"
+
+#include "base/container.h"
+#include "codec/json/json.h"
+#include "kube/extensions/crd_spec.h"
+#include "kube/extensions/policy_references.h"
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+#include "model/policies.h"
+#include "route/regexp.h"
+
+struct target_kind {
+    const char *name;
+    enum kube_kind_id id;
+    const char *sections; /* the list in which sectionName is a name */
+};
+
+static const struct target_kind TARGETS[] = {
+    {"Gateway", KUBE_GATEWAY, "spec.listeners"},
+    {"ListenerSet", KUBE_LISTENER_SET, "spec.listeners"},
+    {"HTTPRoute", KUBE_HTTP_ROUTE, "spec.rules"},
+    {"GRPCRoute", KUBE_GRPC_ROUTE, "spec.rules"},
+    {"TLSRoute", KUBE_TLS_ROUTE, "spec.rules"},
+    {"TCPRoute", KUBE_TCP_ROUTE, "spec.rules"},
+    {"Service", KUBE_SERVICE, "spec.ports"},
+};
+
+/* --- targets --- */
+
+static struct kube_key mailbox_of(struct kube_run *t, struct kube_key target)
+{
+    return KUBE_KEY(KUBE_POLICIES, target.ns,
+                    kube_run_format(t, "%s/%s", kube_kind_of(target.kind)->name, target.name));
+}
+
+const json_t *policy_crd_attached(struct kube_run *t, struct kube_key target)
+{
+    return kube_run_posts(t, mailbox_of(t, target));
+}
+
+const char *policy_crd_name_for(const json_t *entry, const char *section)
+{
+    const bool matches = str_eq(json_text_str(json_array_get(entry, 2)), str_of(section));
+    return matches ? json_string_value(json_array_get(entry, 1)) : NULL;
+}
+
+static const struct target_kind *kind_of(const json_t *ref)
+{
+    for (size_t i = 0; i < ARRAY_LEN(TARGETS); i++) {
+        if (kube_json_is(ref, "kind", TARGETS[i].name))
+            return &TARGETS[i];
+    }
+    return NULL;
+}
+
+static struct kube_key key_of(struct kube_run *t, const json_t *ref)
+{
+    return KUBE_KEY(kind_of(ref)->id, kube_run_key(t).ns, kube_json_text(ref, "name"));
+}
+
+static void announce(struct kube_run *t, const json_t *object)
+{
+    kube_json_each (ref, kube_json_at(object, "spec.targetRefs")) {
+        if (kind_of(ref) != NULL) {
+            kube_run_post(t, mailbox_of(t, key_of(t, ref)),
+                          json_pack("[s, s, s]", kube_name_age(t, object), kube_run_key(t).name,
+                                    kube_json_text(ref, "sectionName")));
+        }
+    }
+}
+
+static bool check_exists(struct kube_run *t, const json_t *ref, struct kube_problem *problem)
+{
+    const struct kube_key key = key_of(t, ref);
+    const json_t *target = kube_run_get(t, key);
+    const char *section = kube_json_text(ref, "sectionName");
+    if (target == NULL) {
+        return kube_run_fail(t, problem, "TargetNotFound", "%s %s not found", kind_of(ref)->name,
+                             key.name);
+    }
+    kube_json_each (item, kube_json_at(target, kind_of(ref)->sections)) {
+        if (kube_json_is(item, "name", section))
+            return true;
+    }
+    return section[0] == '\0' ||
+           kube_run_fail(t, problem, "TargetNotFound", "%s %s has no section %s",
+                         kind_of(ref)->name, key.name, section);
+}
+
+static void check_conflicts(struct kube_run *t, const json_t *ref, json_t *sections,
+                            struct kube_problem *problem)
+{
+    const struct kube_key self = kube_run_key(t);
+    kube_json_each (entry, policy_crd_attached(t, key_of(t, ref))) {
+        const char *older = policy_crd_name_for(entry, kube_json_text(ref, "sectionName"));
+        const char *name = NULL;
+        json_t *value = NULL;
+        if (older == NULL)
+            continue;
+        if (strcmp(older, self.name) == 0)
+            return;
+        const json_t *theirs =
+            kube_json_at(kube_run_result(t, KUBE_KEY(KUBE_POLICY, self.ns, older)), "sections");
+        json_object_foreach(sections, name, value)
+        {
+            if (json_object_get(theirs, name) != NULL) {
+                (void)kube_run_fail(t, problem, "Conflicted",
+                                    "spec.%s does not apply to %s %s: the older Policy %s sets it",
+                                    name, kind_of(ref)->name, kube_json_text(ref, "name"), older);
+            }
+        }
+    }
+}
+
+static bool check_target(struct kube_run *t, const json_t *ref, const json_t *sections,
+                         struct kube_problem *problem)
+{
+    static const char *const fields[] = {"group", "kind", "name", "sectionName", NULL};
+    const struct target_kind *kind = kind_of(ref);
+    const char *group = kube_json_text_or(ref, "group", NULL);
+    const char *name = NULL;
+    json_t *value = NULL;
+    if (kind == NULL || (group != NULL && strcmp(group, kube_kind_of(kind->id)->group) != 0)) {
+        return kube_run_fail(t, problem, "Invalid",
+                             "spec.targetRefs: must be a Service, or a Gateway, ListenerSet or "
+                             "route of " KUBE_GATEWAY_GROUP);
+    }
+    json_object_foreach(json_text_unconst(ref), name, value)
+    {
+        if (!crd_spec_lists(fields, name))
+            return kube_run_fail(t, problem, "Invalid", "spec.targetRefs.%s: unknown field", name);
+    }
+    if (kind->id == KUBE_SERVICE &&
+        (json_object_size(sections) != 1 || !json_is_object(kube_json_at(sections, "balancing")))) {
+        return kube_run_fail(t, problem, "Invalid",
+                             "a Policy for a Service has only balancing; attach the other "
+                             "sections to a route or Gateway");
+    }
+    return true;
+}
+
+/* --- sections --- */
+
+/* Validates the fields as those of a resource that has only them. */
+static bool read_part(struct kube_run *t, const struct crd_spec_part *part, const json_t *value,
+                      json_t *sections, struct kube_problem *problem)
+{
+    const char *base = kube_run_format(t, "spec.%s", part->name);
+    const char *name = NULL;
+    json_t *member = NULL;
+    struct model_problems problems = {0};
+    if (value == NULL)
+        return true;
+    if (!json_is_object(value))
+        return kube_run_fail(t, problem, "Invalid", "%s: must be an object", base);
+    json_object_foreach(json_text_unconst(value), name, member)
+    {
+        if (!crd_spec_lists(part->fields, name))
+            return kube_run_fail(t, problem, "Invalid", "%s.%s: unknown field", base, name);
+    }
+    json_t *sample = kube_run_hold(
+        t, part->kind == MODEL_ROUTE
+               ? json_pack("{s:s, s:[s], s:[s]}", "name", "x", "paths", "/", "methods", "*")
+               : json_pack("{s:s, s:[s]}", "name", "x", "urls", "http://x"));
+    (void)json_object_update_new(sample, crd_spec_pick(part, value));
+    struct model_resource *r =
+        model_decode(part->kind, sample, MODEL_FROM_API, "x", base, &problems);
+    const bool is_shared = r != NULL && r->kind == MODEL_ROUTE && r->route.rate_scope != 0;
+    model_destroy(r);
+    kube_json_set(sections, part->name, crd_spec_pick(part, value));
+    return crd_spec_report(t, &problems, problem) &&
+           (!is_shared ||
+            crd_spec_needs_shared_state(t, "spec.limits.rateScope: cluster", problem));
+}
+
+static bool check_subject(struct kube_run *t, const json_t *source, struct kube_problem *problem)
+{
+    struct regexp *compiled = NULL;
+    struct err e;
+    const bool ok = source == NULL ||
+                    regexp_create(json_text_str(source), REGEXP_WHOLE, &compiled, &e) == ERR_OK;
+    regexp_unref(compiled);
+    return ok || kube_run_fail(t, problem, "Invalid", "spec.access.clientSubject: %s", e.msg);
+}
+
+static bool read_policies(struct kube_run *t, const json_t *spec, json_t *sections,
+                          struct kube_problem *problem)
+{
+    static const char *const own[] = {"targetRefs", "allowOverride", "disable", "limits",
+                                      "balancing"};
+    const char *ns = kube_run_key(t).ns;
+    struct model_problems problems = {0};
+    json_t *input = kube_run_hold(t, json_is_object(spec) ? json_deep_copy(spec) : json_object());
+    for (size_t i = 0; i < ARRAY_LEN(own); i++)
+        (void)json_object_del(input, own[i]);
+    if (kube_json_at(input, "auth.oidc") != NULL)
+        return crd_spec_needs_shared_state(t, "spec.auth.oidc", problem);
+    json_t *policies =
+        policies_read(input, &(struct policies_input){.base = "spec", .problems = &problems});
+    if (!crd_spec_report(t, &problems, problem))
+        return false;
+    (void)json_object_update(sections, kube_run_hold(t, policies));
+    if (kube_json_at(policies, "auth.login") != NULL)
+        return crd_spec_needs_shared_state(t, "spec.auth.oidc", problem);
+    if (kube_json_at(policies, "auth.jwt.keyClaim") != NULL) {
+        return kube_run_fail(t, problem, "Invalid",
+                             "spec.auth.jwt.keyClaim: a Secret cannot hold callers' JWT keys");
+    }
+    return check_subject(t, kube_json_at(policies, "access.clientSubject"), problem) &&
+           policy_references_resolve(t, kube_run_hold(t, json_deep_copy(policies)), ns, ns,
+                                     problem);
+}
+
+static bool read_lists(struct kube_run *t, const json_t *spec, json_t *sections,
+                       struct kube_problem *problem)
+{
+    kube_json_each (item, kube_json_at(spec, "disable")) {
+        const struct str name = json_text_str(item);
+        const struct policies_field *section = policies_find("", name);
+        if (section == NULL && !str_eq(name, STR("limits")) && !str_eq(name, STR("balancing"))) {
+            return kube_run_fail(t, problem, "Invalid", "spec.disable: unknown section \"%.*s\"",
+                                 STR_ARG(name));
+        }
+        const char *key = section != NULL ? section->path : name.p;
+        if (json_is_object(json_object_get(sections, key)))
+            return kube_run_fail(t, problem, "Invalid", "spec.disable: %s is also set", key);
+        kube_json_set(sections, key, json_false());
+    }
+    kube_json_each (item, kube_json_at(spec, "allowOverride")) {
+        const struct str name = json_text_str(item);
+        if ((!str_eq(name, STR("auth")) && !str_eq(name, STR("access"))) ||
+            !json_is_object(json_object_get(sections, name.p))) {
+            return kube_run_fail(
+                t, problem, "Invalid",
+                "spec.allowOverride: must be auth or access, and set in this Policy");
+        }
+    }
+    return json_object_size(sections) > 0 ||
+           kube_run_fail(t, problem, "Invalid", "spec has no section, such as auth or limits");
+}
+
+static bool read_spec(struct kube_run *t, const json_t *spec, json_t *sections,
+                      struct kube_problem *problem)
+{
+    bool ok =
+        read_policies(t, spec, sections, problem) &&
+        read_part(t, &crd_spec_limits, kube_json_at(spec, "limits"), sections, problem) &&
+        read_part(t, &crd_spec_balancing, kube_json_at(spec, "balancing"), sections, problem) &&
+        read_lists(t, spec, sections, problem);
+    kube_json_each (ref, kube_json_at(spec, "targetRefs"))
+        ok = ok && check_target(t, ref, sections, problem);
+    return ok;
+}
+
+static void translate(struct kube_run *t, const json_t *object)
+{
+    const json_t *spec = kube_json_at(object, "spec");
+    json_t *sections = kube_run_hold(t, json_object());
+    struct kube_problem problem = {0};
+    announce(t, object);
+    if (read_spec(t, spec, sections, &problem)) {
+        kube_run_set_result(t, json_pack("{s:O, s:o*}", "sections", sections, "allowOverride",
+                                         json_deep_copy(kube_json_at(spec, "allowOverride"))));
+        kube_json_each (ref, kube_json_at(spec, "targetRefs")) {
+            if (check_exists(t, ref, &problem))
+                check_conflicts(t, ref, sections, &problem);
+        }
+    } else {
+        kube_run_set_result(t, json_pack("{s:o}", "problem", kube_json_from_problem(problem)));
+    }
+    kube_run_status(
+        t, json_pack("{s:[o]}", "conditions", kube_json_verdict(object, "Accepted", problem)));
+}
+
+const struct kube_kind policy_crd_kind = {
+    .name = "Policy",
+    .group = CRD_SPEC_GROUP,
+    .version = CRD_SPEC_VERSION,
+    .resource = "policies",
+    .has_status = true,
+    .translate = translate,
+};

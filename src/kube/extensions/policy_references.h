@@ -1,0 +1,12 @@
+/* Policy references: turns the Secrets and Services that a Policy names into resources. */
+#ifndef KUBE_EXTENSIONS_POLICY_REFERENCES_H
+#define KUBE_EXTENSIONS_POLICY_REFERENCES_H
+
+#include "kube/kube_run.h"
+
+/* policies has valid sections of a Policy in policy_ns. Replaces each reference in it with the name
+ * of a resource in user_ns. */
+bool policy_references_resolve(struct kube_run *t, json_t *policies, const char *policy_ns,
+                               const char *user_ns, struct kube_problem *problem);
+
+#endif

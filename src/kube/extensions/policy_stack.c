@@ -1,0 +1,154 @@
+#include "kube/extensions/policy_stack.h"
+
+#include "base/container.h"
+#include "codec/ip_address.h"
+#include "codec/json/json.h"
+#include "kube/extensions/policy_crd.h"
+#include "kube/kube_json.h"
+
+struct policy_stack policy_stack_begin(struct kube_run *t, struct kube_problem *problem)
+{
+    return (struct policy_stack){
+        .t = t,
+        .problem = problem,
+        .sections = kube_run_hold(t, json_object()),
+        .origins = kube_run_hold(t, json_object()),
+    };
+}
+
+static bool is_within(const json_t *range, const json_t *ranges)
+{
+    struct ip_address_cidr inner;
+    struct ip_address_cidr outer;
+    if (!ip_address_cidr_parse(json_text_str(range), &inner))
+        return false;
+    kube_json_each (item, ranges) {
+        if (ip_address_cidr_parse(json_text_str(item), &outer) && outer.bits <= inner.bits &&
+            ip_address_in_cidr(&inner.base, &outer))
+            return true;
+    }
+    return false;
+}
+
+/* Returns a new access section that demands both, or NULL if inner would admit more. */
+static json_t *narrow_access(const json_t *outer, const json_t *inner)
+{
+    static const char *const fixed[] = {"clientSubject", "clientIntermediates"};
+    const json_t *allowed = json_object_get(outer, "allow");
+    if (!json_is_object(inner))
+        return NULL;
+    kube_json_each (range, json_object_get(inner, "allow")) {
+        if (allowed != NULL && !is_within(range, allowed))
+            return NULL;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
+        const json_t *a = json_object_get(outer, fixed[i]);
+        const json_t *b = json_object_get(inner, fixed[i]);
+        if (a != NULL && b != NULL && !json_equal(a, b))
+            return NULL;
+    }
+    json_t *both = json_deep_copy(inner);
+    kube_json_each (range, json_object_get(outer, "deny")) {
+        if (!kube_json_has(json_object_get(both, "deny"), json_string_value(range)))
+            kube_json_push(kube_json_array_in(both, "deny"), json_deep_copy(range));
+    }
+    (void)json_object_update_missing(both, json_text_unconst(outer));
+    return both;
+}
+
+/* Returns the value of a section that an object other than the target has locked, or NULL. An equal
+ * auth of another namespace would name other Secrets. */
+static json_t *within_lock(const struct policy_stack *s, const char *name, const json_t *value,
+                           struct kube_key policy)
+{
+    const json_t *origin = json_object_get(s->origins, name);
+    const json_t *locked = json_object_get(s->sections, name);
+    json_t *allowed = NULL;
+    if (strcmp(name, "access") == 0)
+        allowed = narrow_access(locked, value);
+    else if (json_equal(locked, value) && kube_json_is(origin, "ns", policy.ns))
+        allowed = kube_json_share(value);
+    if (allowed == NULL) {
+        (void)kube_run_fail(s->t, s->problem, "OverrideNotAllowed",
+                            "Policy %s/%s would weaken the %s of Policy %s/%s, which does not "
+                            "list it in allowOverride",
+                            policy.ns, policy.name, name, kube_json_text(origin, "ns"),
+                            kube_json_text(origin, "name"));
+    }
+    return allowed;
+}
+
+static bool add_section(struct policy_stack *s, struct kube_key policy, const json_t *result,
+                        const char *name, const json_t *value)
+{
+    json_t *origin = json_object_get(s->origins, name);
+    const int64_t locked_by = kube_json_int(origin, "lockedBy", -1);
+    if (origin != NULL && kube_json_int(origin, "level", 0) == s->level) {
+        return s->level != POLICY_STACK_FILTER_LEVEL ||
+               kube_run_fail(s->t, s->problem, "Conflicted", "Policies %s and %s both set %s",
+                             kube_json_text(origin, "name"), policy.name, name);
+    }
+    if (locked_by >= 0 && locked_by != s->level_kind) {
+        json_t *allowed = within_lock(s, name, value, policy);
+        kube_json_set(s->sections, name, allowed);
+        kube_json_set(origin, "level", json_integer(s->level));
+        return allowed != NULL;
+    }
+    origin = json_pack("{s:s, s:s, s:i}", "ns", policy.ns, "name", policy.name, "level", s->level);
+    if ((s->level_kind == KUBE_GATEWAY || s->level_kind == KUBE_LISTENER_SET) &&
+        (strcmp(name, "auth") == 0 || strcmp(name, "access") == 0) && json_is_object(value) &&
+        !kube_json_has(kube_json_at(result, "allowOverride"), name))
+        kube_json_set(origin, "lockedBy", json_integer(s->level_kind));
+    kube_json_set(s->origins, name, origin);
+    kube_json_set(s->sections, name, kube_json_share(value));
+    return true;
+}
+
+static bool add_policy(struct policy_stack *s, struct kube_key policy)
+{
+    const json_t *result = kube_run_result(s->t, policy);
+    const char *name = NULL;
+    json_t *value = NULL;
+    if (result == NULL) {
+        return kube_run_fail(s->t, s->problem, "ExtensionNotFound", "Policy %s/%s not found",
+                             policy.ns, policy.name);
+    }
+    if (kube_json_at(result, "sections") == NULL) {
+        return kube_run_fail(s->t, s->problem, "InvalidExtension", "Policy %s/%s is invalid: %s",
+                             policy.ns, policy.name, kube_json_text(result, "problem.message"));
+    }
+    json_object_foreach(json_object_get(result, "sections"), name, value)
+    {
+        if (!add_section(s, policy, result, name, value))
+            return false;
+    }
+    return true;
+}
+
+static bool add_level(struct policy_stack *s, const json_t *attached, const char *ns,
+                      const char *section)
+{
+    s->level++;
+    kube_json_each (entry, attached) {
+        const char *name = policy_crd_name_for(entry, section);
+        if (name != NULL && !add_policy(s, KUBE_KEY(KUBE_POLICY, ns, name)))
+            return false;
+    }
+    return true;
+}
+
+bool policy_stack_add_target(struct policy_stack *s, struct kube_key target, const char *section)
+{
+    const json_t *attached = policy_crd_attached(s->t, target);
+    s->level_kind = target.kind;
+    return add_level(s, attached, target.ns, "") &&
+           (section[0] == '\0' || add_level(s, attached, target.ns, section));
+}
+
+bool policy_stack_add_filter(struct policy_stack *s, const char *name)
+{
+    const struct kube_key route = kube_run_key(s->t);
+    s->level = POLICY_STACK_FILTER_LEVEL;
+    s->level_kind = route.kind;
+    return add_policy(s, KUBE_KEY(KUBE_POLICY, route.ns, name));
+}

@@ -1,0 +1,27 @@
+/* Copies of Secrets: secret resources, and collections of credentials. A copy is in the namespace
+ * of its users, and exists while it has one. */
+#ifndef KUBE_EXTENSIONS_SECRET_COPY_H
+#define KUBE_EXTENSIONS_SECRET_COPY_H
+
+#include "kube/kube_run.h"
+
+struct secret_copy {
+    const char *name;    /* of the resource; NULL: see error */
+    const char *error;   /* names the Secret, and has none of its contents */
+    const char *warning; /* about credentials that were left out; may be NULL */
+};
+
+enum secret_copy_format {
+    SECRET_COPY_HTPASSWD, /* the entry "auth" is an htpasswd file */
+    SECRET_COPY_HASHES,   /* each entry is the password hash of a user */
+    SECRET_COPY_CALLERS,  /* like HTPASSWD, and each other entry is a caller's API key */
+};
+
+/* Copies one entry. Its name is "NAME/KEY", or "NAMESPACE/NAME/KEY" in another namespace. */
+struct secret_copy secret_copy_entry(struct kube_run *t, const char *user_ns,
+                                     struct kube_key secret, const char *entry);
+
+struct secret_copy secret_copy_credentials(struct kube_run *t, const char *user_ns,
+                                           struct kube_key secret, enum secret_copy_format format);
+
+#endif

@@ -1,0 +1,130 @@
+/* Ingress: claims its hosts, and becomes routes or the canary of another Ingress. Its problems are
+ * Events, because its status has no conditions. */
+#include "codec/json/json.h"
+#include "codec/x509/certificate_names.h"
+#include "kube/ingress/ingress_class.h"
+#include "kube/ingress/ingress_guards.h"
+#include "kube/ingress/ingress_host.h"
+#include "kube/ingress/ingress_routes.h"
+#include "kube/kube_json.h"
+#include "kube/kube_tls.h"
+
+static bool has_name_for(const json_t *names, const char *host)
+{
+    const struct str parent = str_of(strchr(host, '.'));
+    kube_json_each (item, names) {
+        const struct str name = json_text_str(item);
+        if (str_eq_nocase(name, str_of(host)) ||
+            (str_starts(name, STR("*.")) && str_eq_nocase(str_skip(name, 1), parent)))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the Secret that lists the host, or else one whose certificate has it; or NULL. */
+static const char *secret_for(struct kube_run *t, const json_t *object, const char *host)
+{
+    const json_t *entries = kube_json_at(object, "spec.tls");
+    const char *found = NULL;
+    kube_json_each (entry, entries) {
+        if (kube_json_has(kube_json_at(entry, "hosts"), host))
+            return kube_json_text(entry, "secretName");
+        if (found == NULL && has_name_for(kube_json_at(entry, "hosts"), host))
+            found = kube_json_text(entry, "secretName");
+    }
+    kube_json_each (entry, entries) {
+        const char *secret = kube_json_text(entry, "secretName");
+        const char *chain = found == NULL && secret[0] != '\0'
+                                ? kube_tls_key_pair(t, kube_run_key(t).ns, secret).cert
+                                : NULL;
+        if (chain != NULL &&
+            has_name_for(kube_run_hold(t, certificate_names_read(str_of(chain))), host))
+            found = secret;
+    }
+    return found;
+}
+
+static void check_certificates(struct kube_run *t, const json_t *object, const json_t *hosts)
+{
+    kube_json_each (entry, kube_json_at(object, "spec.tls")) {
+        const char *secret = kube_json_text(entry, "secretName");
+        if (secret[0] == '\0')
+            continue;
+        const char *error = kube_tls_key_pair(t, kube_run_key(t).ns, secret).error;
+        if (json_object_size(hosts) == 1 && json_object_get(hosts, "") != NULL)
+            error = "spec.tls needs a rule with a host";
+        if (error != NULL)
+            kube_run_event(t, "InvalidCertificate",
+                           kube_run_format(t, "%s; the default certificate is used", error));
+    }
+}
+
+/* Returns the hosts as the keys of a held object. */
+static json_t *claim_hosts(struct annotations *a, const struct ingress_paths *paths,
+                           struct ingress_host_claim claim)
+{
+    json_t *hosts = kube_run_hold(a->t, json_object());
+    const char *host = NULL;
+    json_t *facts = NULL;
+    for (size_t i = 0; i < paths->n; i++) {
+        facts = kube_json_object_in(hosts, paths->v[i].host);
+        kube_json_set(facts, "regex", paths->v[i].is_regex ? json_true() : NULL);
+        kube_json_set(facts, "root", ingress_path_is_root(&paths->v[i]) ? json_true() : NULL);
+    }
+    json_object_foreach(hosts, host, facts)
+    {
+        claim.secret = host[0] != '\0' ? secret_for(a->t, a->object, host) : NULL;
+        claim.has_regex = json_object_get(facts, "regex") != NULL;
+        claim.has_root = json_object_get(facts, "root") != NULL;
+        ingress_host_claim(a->t, host, a->object, &claim);
+    }
+    return hosts;
+}
+
+static void translate(struct kube_run *t, const json_t *object)
+{
+    if (!ingress_class_serves(t, object))
+        return;
+    ingress_host_open_ports(t);
+    kube_run_status(t, json_deep_copy(ingress_class_status(t)));
+    struct annotations a = annotations_read(t, object);
+    struct ingress_paths paths = ingress_path_list(&a);
+    /* An invalid value must not make a canary close the paths of its main Ingress. */
+    if (annotations_bool(&a, "canary", annotations_text(&a, "canary") != NULL)) {
+        ingress_routes_offer_canary(&a, &paths);
+    } else {
+        struct ingress_host_claim claim = {.mtls = ingress_guards_read_mtls(&a)};
+        claim.passes_through = annotations_bool(&a, "ssl-passthrough", false);
+        const json_t *hosts = claim_hosts(&a, &paths, claim);
+        ingress_routes_add(&a, &paths, claim.mtls, claim.passes_through);
+        if (!claim.passes_through)
+            check_certificates(t, object, hosts);
+    }
+    vec_finish(&paths);
+}
+
+static void trim(json_t *object, const struct kube_options *options)
+{
+    json_t *metadata = json_object_get(object, "metadata");
+    json_t *kept = json_object();
+    const char *key = NULL;
+    json_t *value = NULL;
+    (void)options;
+    json_object_foreach(json_object_get(metadata, "annotations"), key, value)
+    {
+        if (annotations_is_relevant(key))
+            (void)json_object_set(kept, key, value);
+    }
+    kube_json_set(metadata, "annotations", kept);
+}
+
+const struct kube_kind ingress_kind = {
+    .name = "Ingress",
+    .group = "networking.k8s.io",
+    .version = "v1",
+    .resource = "ingresses",
+    .has_status = true,
+    .keeps_annotations = true,
+    .trim = trim,
+    .translate = translate,
+};

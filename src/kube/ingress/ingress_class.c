@@ -1,0 +1,91 @@
+#include "kube/ingress/ingress_class.h"
+
+#include "codec/json/json.h"
+#include "kube/ingress/ingress_host.h"
+#include "kube/kube_json.h"
+
+#define DEFAULT_CLASSES KUBE_KEY(KUBE_INGRESS_DEFAULT, "", "")
+
+static bool is_enabled(const struct kube_options *o)
+{
+    return o->ingress_class != NULL && o->ingress_class[0] != '\0';
+}
+
+static bool is_own(const struct kube_options *o, const char *name, const json_t *class)
+{
+    return is_enabled(o) && (strcmp(name, o->ingress_class) == 0 ||
+                             kube_json_is(class, "spec.controller", o->controller_name));
+}
+
+static const char *annotation(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(kube_json_at(object, "metadata.annotations"), key));
+}
+
+static void translate_class(struct kube_run *t, const json_t *object)
+{
+    if (!is_own(kube_run_options(t), kube_run_key(t).name, object))
+        return;
+    ingress_host_open_ports(t);
+    if (str_eq(str_of(annotation(object, "ingressclass.kubernetes.io/is-default-class")),
+               STR("true")))
+        kube_run_post(t, DEFAULT_CLASSES, json_true());
+}
+
+const struct kube_kind ingress_class_kind = {
+    .name = "IngressClass",
+    .group = "networking.k8s.io",
+    .version = "v1",
+    .resource = "ingressclasses",
+    .is_cluster_scoped = true,
+    .keeps_annotations = true,
+    .translate = translate_class,
+};
+
+bool ingress_class_serves(struct kube_run *t, const json_t *ingress)
+{
+    const char *name = kube_json_text_or(ingress, "spec.ingressClassName",
+                                         annotation(ingress, "kubernetes.io/ingress.class"));
+    if (name == NULL)
+        return kube_run_post_count(t, DEFAULT_CLASSES) > 0;
+    return is_own(kube_run_options(t), name,
+                  kube_run_get(t, KUBE_KEY(KUBE_INGRESS_CLASS, "", name)));
+}
+
+/* --- the address --- */
+
+static void add_address(json_t *addresses, const char *ip, const char *hostname)
+{
+    if (ip != NULL || hostname != NULL)
+        kube_json_push(addresses, json_pack("{s:s*, s:s*}", "ip", ip, "hostname", hostname));
+}
+
+/* The API server omits an empty list, so the status does too. */
+static void translate_address(struct kube_run *t, const json_t *object)
+{
+    const struct kube_options *o = kube_run_options(t);
+    const json_t *service =
+        o->ingress_service != NULL
+            ? kube_run_get(t, KUBE_KEY(KUBE_SERVICE, o->own_namespace, o->ingress_service))
+            : NULL;
+    json_t *addresses = kube_run_hold(t, json_array());
+    (void)object;
+    kube_json_each (entry, kube_json_at(service, "status.loadBalancer.ingress"))
+        add_address(addresses, kube_json_text_or(entry, "ip", NULL),
+                    kube_json_text_or(entry, "hostname", NULL));
+    kube_json_each (ip, kube_json_at(service, "spec.externalIPs"))
+        add_address(addresses, json_string_value(ip), NULL);
+    if (json_array_size(addresses) == 0 && !kube_json_is(service, "spec.type", "LoadBalancer") &&
+        !kube_json_is(service, "spec.clusterIP", "None"))
+        add_address(addresses, kube_json_text_or(service, "spec.clusterIP", NULL), NULL);
+    kube_run_set_result(t, json_pack("{s:{s:O*}}", "loadBalancer", "ingress",
+                                     json_array_size(addresses) > 0 ? addresses : NULL));
+}
+
+const struct kube_kind ingress_class_address_kind = {.name = "IngressAddress",
+                                                     .translate = translate_address};
+
+const json_t *ingress_class_status(struct kube_run *t)
+{
+    return kube_run_result(t, KUBE_KEY(KUBE_INGRESS_ADDRESS, "", ""));
+}

@@ -1,0 +1,377 @@
+#include "kube/ingress/ingress_guards.h"
+
+#include "base/container.h"
+#include "codec/http/http_head.h"
+#include "codec/json/json.h"
+#include "kube/extensions/secret_copy.h"
+#include "kube/ingress/ingress_limits.h"
+#include "kube/kube_json.h"
+#include "model/policies.h"
+#include "route/regexp.h"
+
+enum { RATE_MAX = 1000000, MAX_AGE_MAX = 365 * 24 * 3600 };
+
+bool ingress_guards_restrict(const struct annotations *a)
+{
+    static const char *const names[] = {
+        "allowlist-source-range",
+        "whitelist-source-range",
+        "denylist-source-range",
+        "auth-type",
+        "auth-url",
+        "auth-tls-secret",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (annotations_text(a, names[i]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* --- IP filters --- */
+
+static void add_ranges(struct annotations *a, const char *name, const char *field, json_t *policies)
+{
+    if (annotations_text(a, name) == NULL)
+        return;
+    const json_t *known = json_object_get(policies, "access");
+    json_t *access = known != NULL ? json_deep_copy(known) : json_object();
+    kube_json_set(access, field, json_incref(annotations_list(a, name, "")));
+    (void)annotations_set_policy(a, name, policies, "access", access);
+}
+
+static void add_access(struct annotations *a, json_t *policies)
+{
+    const bool has_new_name = annotations_text(a, "allowlist-source-range") != NULL;
+    add_ranges(a, has_new_name ? "allowlist-source-range" : "whitelist-source-range", "allow",
+               policies);
+    add_ranges(a, "denylist-source-range", "deny", policies);
+    if (annotations_is(a, "satisfy", "any"))
+        annotations_lose(a, "satisfy", "a client must pass all guards, not any of them");
+}
+
+/* --- basic authentication --- */
+
+static const char *realm_of(struct annotations *a)
+{
+    const char *realm = annotations_text(a, "auth-realm");
+    if (realm == NULL || (strlen(realm) <= POLICIES_NAME_MAX && strpbrk(realm, "\"\\") == NULL &&
+                          http_head_is_value(str_of(realm))))
+        return realm;
+    annotations_lose(a, "auth-realm", "must have at most %d bytes, and no quotes",
+                     POLICIES_NAME_MAX);
+    return NULL;
+}
+
+static void add_basic(struct annotations *a, json_t *policies)
+{
+    const char *ns = kube_run_key(a->t).ns;
+    const bool is_map = annotations_is(a, "auth-secret-type", "auth-map");
+    if (annotations_text(a, "auth-type") == NULL && annotations_text(a, "auth-secret") == NULL)
+        return;
+    const char *secret = annotations_secret(a, "auth-secret");
+    if (!annotations_is(a, "auth-type", "basic"))
+        annotations_lose(a, "auth-type", "must be basic");
+    else if (annotations_text(a, "auth-secret") == NULL)
+        annotations_lose(a, "auth-secret", "is required with auth-type");
+    else if (annotations_text(a, "auth-url") != NULL)
+        annotations_lose(a, "auth-type", "cannot be combined with auth-url");
+    if (!is_map && annotations_text(a, "auth-secret-type") != NULL &&
+        !annotations_is(a, "auth-secret-type", "auth-file"))
+        annotations_lose(a, "auth-secret-type", "must be auth-file or auth-map");
+    if (secret == NULL || a->is_closed)
+        return;
+    const struct secret_copy copy =
+        secret_copy_credentials(a->t, ns, KUBE_KEY(KUBE_SECRET, ns, secret),
+                                is_map ? SECRET_COPY_HASHES : SECRET_COPY_HTPASSWD);
+    if (copy.warning != NULL)
+        kube_run_event(a->t, "CredentialsIgnored", copy.warning);
+    if (copy.name == NULL) {
+        annotations_lose(a, "auth-secret", "%s", copy.error);
+        return;
+    }
+    kube_json_set(
+        policies, "auth",
+        json_pack("{s:s, s:{s:s*}}", "credentials", copy.name, "basic", "realm", realm_of(a)));
+    json_t *request = kube_json_object_in(kube_json_object_in(policies, "headers"), "request");
+    kube_json_push(kube_json_array_in(request, "remove"), json_string("Authorization"));
+}
+
+/* --- forward authentication --- */
+
+static bool names_caller(struct str header)
+{
+    static const char *const ends[] = {"user",  "username", "user-name",
+                                       "email", "userid",   "user-id"};
+    for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
+        if (str_ends_nocase(header, str_of(ends[i])))
+            return true;
+    }
+    return false;
+}
+
+/* The first header names the caller in the access log, so it must not be a token. */
+static json_t *response_headers(const struct annotations *a)
+{
+    const json_t *given = annotations_list(a, "auth-response-headers", "");
+    const json_t *caller = NULL;
+    if (json_array_size(given) == 0)
+        return NULL;
+    json_t *headers = json_array();
+    kube_json_each (header, given) {
+        if (caller == NULL && names_caller(json_text_str(header)))
+            caller = header;
+        else
+            kube_json_push(headers, kube_json_share(header));
+    }
+    (void)json_array_insert_new(
+        headers, 0, caller != NULL ? kube_json_share(caller) : json_string("X-Auth-Request-User"));
+    return headers;
+}
+
+/* Removes the parameter that gets the page's URL from the sign-in URL, and describes it. */
+static const char *take_return_parameter(struct kube_run *t, const char *url, json_t *forward)
+{
+    const struct str all = str_of(url);
+    const size_t mark = str_index(all, '?', 0);
+    const char *rest = kube_run_format(t, "%.*s", STR_ARG(str_slice(all, 0, mark)));
+    for (size_t at = mark + 1; at < all.len && at < POLICIES_STRING_MAX;) {
+        const struct str parameter = str_slice(all, at, str_index(all, '&', at));
+        const size_t equals = str_index(parameter, '=', 0);
+        const struct str value = str_skip(parameter, equals);
+        at += parameter.len + 1;
+        if (!str_ends(value, STR("$request_uri")) &&
+            !str_ends(value, STR("$escaped_request_uri"))) {
+            rest = kube_run_format(t, "%s%c%.*s", rest, strchr(rest, '?') != NULL ? '&' : '?',
+                                   STR_ARG(parameter));
+            continue;
+        }
+        kube_json_set(forward, "signInParam", json_text_string(str_slice(parameter, 0, equals)));
+        if (str_eq(value, STR("=$request_uri")) || str_eq(value, STR("=$escaped_request_uri")))
+            kube_json_set(forward, "signInRelative", json_true());
+    }
+    return rest;
+}
+
+static void add_sign_in(struct annotations *a, const struct nginx_template_scope *scope,
+                        json_t *policies)
+{
+    static const char *const own_origins[] = {"https://$host/", "$scheme://$host/"};
+    const char *url = annotations_text(a, "auth-signin");
+    if (url == NULL)
+        return;
+    json_t *auth = kube_run_hold(a->t, json_deep_copy(json_object_get(policies, "auth")));
+    json_t *forward = json_object_get(auth, "forward");
+    kube_json_set_text(forward, "signInParam", annotations_text(a, "auth-signin-redirect-param"));
+    url = take_return_parameter(a->t, url, forward);
+    struct nginx_template expanded = nginx_template_constant(a->t, url, scope);
+    for (size_t i = 0; expanded.text == NULL && i < ARRAY_LEN(own_origins); i++) {
+        if (str_starts(str_of(url), str_of(own_origins[i])))
+            expanded = nginx_template_constant(a->t, url + strlen(own_origins[i]) - 1, scope);
+    }
+    if (expanded.text == NULL) {
+        annotations_lose(a, "auth-signin", "%s has no translation; clients get 401",
+                         expanded.unknown);
+        return;
+    }
+    kube_json_set_text(forward, "signInUrl", expanded.text);
+    kube_json_set(forward, "signInAlways", json_true());
+    (void)annotations_set_policy(a, "auth-signin", policies, "auth", json_incref(auth));
+}
+
+void ingress_guards_add_forward(struct annotations *a, const struct nginx_template_scope *scope,
+                                json_t *policies)
+{
+    const char *source = annotations_text(a, "auth-url");
+    if (source == NULL) {
+        if (annotations_text(a, "auth-signin") != NULL)
+            annotations_close(a, "auth-signin",
+                              "needs auth-url; global-auth-url does not exist here");
+        return;
+    }
+    const struct nginx_template url = nginx_template_constant(a->t, source, scope);
+    if (annotations_text(a, "auth-method") != NULL && !annotations_is(a, "auth-method", "GET"))
+        annotations_lose(a, "auth-method", "must be GET");
+    if (url.text == NULL) {
+        annotations_lose(a, "auth-url", "%s has no translation here", url.unknown);
+        return;
+    }
+    json_t *auth = json_pack("{s:{s:s, s:s, s:o*}}", "forward", "url", url.text, "timeout", "60s",
+                             "responseHeaders", response_headers(a));
+    if (annotations_set_policy(a, "auth-url", policies, "auth", auth))
+        add_sign_in(a, scope, policies);
+}
+
+/* --- mTLS --- */
+
+static const char *client_cert_mode(struct annotations *a)
+{
+    const char *name = "auth-tls-verify-client";
+    if (annotations_is(a, name, "optional"))
+        return "optional";
+    if (annotations_is(a, name, "optional_no_ca"))
+        return "fallback";
+    if (annotations_text(a, name) != NULL && !annotations_is(a, name, "on"))
+        annotations_lose(a, name, "must be on, off, optional or optional_no_ca");
+    return "required";
+}
+
+/* nginx searches the subject for the expression. */
+static const char *subject_pattern(struct annotations *a)
+{
+    struct str source = str_of(annotations_text(a, "auth-tls-match-cn"));
+    struct regexp *compiled = NULL;
+    struct err e;
+    if (source.len == 0)
+        return NULL;
+    if (source.len > 2 && (source.p[0] == '"' || source.p[0] == '\'') &&
+        source.p[source.len - 1] == source.p[0])
+        source = str_slice(source, 1, source.len - 1);
+    const char *pattern = kube_run_format(a->t, ".*(?:%.*s).*", STR_ARG(source));
+    if (regexp_create(str_of(pattern), REGEXP_WHOLE, &compiled, &e) != ERR_OK)
+        annotations_lose(a, "auth-tls-match-cn", "%s", e.msg);
+    regexp_unref(compiled);
+    return compiled != NULL ? pattern : "(?!)";
+}
+
+json_t *ingress_guards_read_mtls(struct annotations *a)
+{
+    const bool has_subject = annotations_text(a, "auth-tls-match-cn") != NULL;
+    if (annotations_is(a, "auth-tls-verify-client", "off") && !has_subject)
+        return NULL;
+    if (annotations_text(a, "auth-tls-secret") == NULL) {
+        if (has_subject || annotations_text(a, "auth-tls-verify-client") != NULL)
+            annotations_lose(a, "auth-tls-secret",
+                             "is required with the other auth-tls annotations");
+        return NULL;
+    }
+    const char *secret = annotations_secret(a, "auth-tls-secret");
+    json_t *mtls = kube_run_hold(a->t, json_pack("{s:s, s:s, s:s}", "ns", kube_run_key(a->t).ns,
+                                                 "secret", secret != NULL ? secret : "",
+                                                 "clientCert", client_cert_mode(a)));
+    kube_json_set(mtls, "depth", json_integer(annotations_int(a, "auth-tls-verify-depth", 100, 1)));
+    kube_json_set_text(mtls, "subject", subject_pattern(a));
+    if (annotations_bool(a, "auth-tls-pass-certificate-to-upstream", false))
+        kube_json_set(mtls, "passesCertificate", json_true());
+    return mtls;
+}
+
+void ingress_guards_add_mtls(const json_t *mtls, json_t *policies)
+{
+    json_t *access = kube_json_object_in(policies, "access");
+    json_t *request = kube_json_object_in(kube_json_object_in(policies, "headers"), "request");
+    json_t *set = kube_json_object_in(request, "set");
+    kube_json_set(access, "clientIntermediates", json_integer(kube_json_int(mtls, "depth", 1)));
+    kube_json_set_text(access, "clientSubject", kube_json_text_or(mtls, "subject", NULL));
+    kube_json_set_text(set, "ssl-client-verify", "{clientCert.status}");
+    kube_json_set_text(set, "ssl-client-subject-dn", "{clientCert.subject}");
+    kube_json_set_text(set, "ssl-client-issuer-dn", "{clientCert.issuer}");
+    if (kube_json_at(mtls, "passesCertificate") != NULL)
+        kube_json_set_text(set, "ssl-client-cert", "{clientCert.pem}");
+    else
+        kube_json_push(kube_json_array_in(request, "remove"), json_string("ssl-client-cert"));
+}
+
+/* --- limits --- */
+
+static void add_window(struct annotations *a, const char *name, const char *period, json_t *windows)
+{
+    const long long rate = annotations_int(a, name, RATE_MAX, 0);
+    if (rate == 0)
+        return;
+    const long long multiplier = annotations_int(a, "limit-burst-multiplier", RATE_MAX, 0);
+    /* nginx admits one request beyond its burst. */
+    const long long burst = rate * (multiplier > 0 ? multiplier : 5) + 1;
+    kube_json_push(windows, json_sprintf("%lld/%s burst %lld", rate, period,
+                                         burst < RATE_MAX ? burst : RATE_MAX));
+}
+
+static void add_rates(struct annotations *a, json_t *route)
+{
+    json_t *windows = kube_run_hold(a->t, json_array());
+    const int64_t connections = annotations_int(a, "limit-connections", RATE_MAX, 0);
+    add_window(a, "limit-rps", "1s", windows);
+    add_window(a, "limit-rpm", "1m", windows);
+    if (connections > 0)
+        kube_json_set(route, "maxConcurrent", json_integer(connections));
+    if (json_array_size(windows) > 0)
+        ingress_limits_add(a->t, windows, route);
+}
+
+static void add_body_limit(struct annotations *a, json_t *route)
+{
+    static const char units[] = "kmg";
+    const uint64_t max = UINT64_C(1) << 50;
+    struct str text = str_of(annotations_text(a, "proxy-body-size"));
+    if (text.len == 0)
+        return;
+    const char *unit = strchr(units, str_lower(text.p[text.len - 1]));
+    const unsigned shift = unit != NULL ? 10 * (unsigned)(unit - units + 1) : 0;
+    uint64_t n = 0;
+    text.len -= unit != NULL;
+    if (str_to_u64(text, max >> shift, &n))
+        kube_json_set(route, "maxRequestBody",
+                      json_integer((json_int_t)(n > 0 ? n << shift : max)));
+    else
+        annotations_lose(a, "proxy-body-size", "must be a size such as 0, 512k, 8m or 1g");
+}
+
+/* --- CORS --- */
+
+static json_t *valid_origins(struct annotations *a)
+{
+    const json_t *given = annotations_list(a, "cors-allow-origin", "*");
+    json_t *origins = kube_run_hold(a->t, json_array());
+    json_t *scratch = kube_run_hold(a->t, json_object());
+    if (kube_json_has(given, "*"))
+        return kube_run_hold(a->t, json_pack("[s]", "*"));
+    kube_json_each (origin, given) {
+        if (annotations_set_policy(a, "cors-allow-origin", scratch, "cors",
+                                   json_pack("{s:[o]}", "origins", kube_json_share(origin))))
+            kube_json_push(origins, kube_json_share(origin));
+    }
+    return origins;
+}
+
+static void add_cors(struct annotations *a, json_t *policies)
+{
+    static const struct {
+        const char *name;
+        const char *field;
+        const char *fallback;
+    } lists[] = {
+        {"cors-allow-methods", "methods", "GET,PUT,POST,DELETE,PATCH,OPTIONS"},
+        {"cors-allow-headers", "headers",
+         "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,"
+         "Range,Authorization"},
+        {"cors-expose-headers", "exposeHeaders", ""},
+    };
+    if (!annotations_bool(a, "enable-cors", false))
+        return;
+    json_t *origins = valid_origins(a);
+    if (json_array_size(origins) == 0)
+        return;
+    /* With "*", nginx sends that star, for which browsers send no credentials. */
+    const bool credentials =
+        annotations_bool(a, "cors-allow-credentials", true) && !kube_json_has(origins, "*");
+    const long long age = annotations_int(a, "cors-max-age", MAX_AGE_MAX, 1728000);
+    json_t *cors = json_pack("{s:O, s:b, s:o}", "origins", origins, "credentials", credentials,
+                             "maxAge", json_sprintf("%llds", age));
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        json_t *list = annotations_list(a, lists[i].name, lists[i].fallback);
+        const bool allows_all = kube_json_has(list, "*") && lists[i].fallback[0] != '\0';
+        if (json_array_size(list) > 0 && !allows_all)
+            kube_json_set(cors, lists[i].field, json_incref(list));
+    }
+    (void)annotations_set_policy(a, "enable-cors", policies, "cors", cors);
+}
+
+void ingress_guards_add(struct annotations *a, json_t *route)
+{
+    json_t *policies = kube_json_object_in(route, "policies");
+    add_access(a, policies);
+    add_basic(a, policies);
+    add_rates(a, route);
+    add_body_limit(a, route);
+    add_cors(a, policies);
+}

@@ -1,0 +1,233 @@
+#include "kube/ingress/ingress_host.h"
+
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+#include "kube/kube_tls.h"
+
+enum { HTTP_PORT = 80, HTTPS_PORT = 443, HOST_MAX = 253 };
+
+static json_t *new_listener(struct kube_run *t, const char *name, const char *protocol)
+{
+    const struct kube_options *o = kube_run_options(t);
+    const bool is_plain = strcmp(protocol, "http") == 0;
+    return json_pack("{s:s, s:s, s:i, s:i, s:[s], s:b}", "name", name, "protocol", protocol, "port",
+                     (int)(is_plain ? o->ingress_http_port : o->ingress_https_port), "publicPort",
+                     is_plain ? HTTP_PORT : HTTPS_PORT, "namespaces", o->own_namespace,
+                     "allNamespaces", 1);
+}
+
+static void set_key_pair(json_t *listener, struct kube_tls_pem pair)
+{
+    kube_json_set_text(listener, "cert", pair.cert);
+    kube_json_set_text(listener, "key", pair.key);
+}
+
+static struct kube_tls_pem default_key_pair(struct kube_run *t)
+{
+    const char *name = kube_run_options(t)->ingress_certificate;
+    const char *slash = name != NULL ? strchr(name, '/') : NULL;
+    if (slash == NULL)
+        return (struct kube_tls_pem){0};
+    return kube_tls_key_pair(t, kube_run_format(t, "%.*s", (int)(slash - name), name), slash + 1);
+}
+
+/* --- the ports --- */
+
+static void translate_ports(struct kube_run *t, const json_t *object)
+{
+    (void)object;
+    kube_run_set_source(t, KUBE_KEY(KUBE_INGRESS_CLASS, "", kube_run_options(t)->ingress_class));
+    json_t *https = new_listener(t, INGRESS_HOST_HTTPS, "https");
+    set_key_pair(https, default_key_pair(t));
+    /* If one is rejected, its routes are too, and their Ingresses report it. */
+    (void)!kube_run_add(t, MODEL_LISTENER, new_listener(t, INGRESS_HOST_HTTP, "http"));
+    if (kube_run_add(t, MODEL_LISTENER, https) != NULL)
+        (void)!kube_run_add(t, MODEL_LISTENER, new_listener(t, INGRESS_HOST_HTTPS, "https"));
+}
+
+const struct kube_kind ingress_host_ports_kind = {.name = "IngressPorts",
+                                                  .translate = translate_ports};
+
+void ingress_host_open_ports(struct kube_run *t)
+{
+    (void)kube_run_result(t, KUBE_KEY(KUBE_INGRESS_PORTS, "", ""));
+}
+
+/* --- one host --- */
+
+void ingress_host_claim(struct kube_run *t, const char *name, const json_t *object,
+                        const struct ingress_host_claim *claim)
+{
+    const struct kube_key key = kube_run_key(t);
+    kube_run_post(t, KUBE_KEY(KUBE_INGRESS_HOST, "", name),
+                  json_pack("{s:s, s:s, s:s, s:s*, s:o*, s:b, s:b, s:b}", "age",
+                            kube_name_age(t, object), "ns", key.ns, "name", key.name, "secret",
+                            claim->secret, "mtls", kube_json_share(claim->mtls), "passthrough",
+                            claim->passes_through, "regex", claim->has_regex, "root",
+                            claim->has_root));
+}
+
+static bool flag(const json_t *value, const char *name)
+{
+    return json_is_true(kube_json_at(value, name));
+}
+
+static bool requires_cert(const json_t *result)
+{
+    return kube_json_is(result, "mtls.clientCert", "required");
+}
+
+struct ingress_host ingress_host_get(struct kube_run *t, const char *name)
+{
+    const json_t *result = kube_run_result(t, KUBE_KEY(KUBE_INGRESS_HOST, "", name));
+    return (struct ingress_host){
+        .listener = kube_json_text_or(result, "listener", INGRESS_HOST_HTTPS),
+        .has_tls = flag(result, "tls"),
+        .has_regex = flag(result, "regex"),
+        .mtls = kube_json_at(result, "mtls"),
+        .requires_cert = requires_cert(result),
+        .passthrough = kube_json_text_or(result, "passthrough", NULL),
+        .error = kube_json_text_or(result, "error", NULL),
+        .warning = kube_json_text_or(result, "warning", NULL),
+    };
+}
+
+/* Returns the result of the closest wildcard host above name that has a listener, or NULL. */
+static const json_t *covering_host(struct kube_run *t, const char *name)
+{
+    const char *dot = strchr(name + (str_starts(str_of(name), STR("*.")) ? 2 : 0), '.');
+    if (dot == NULL || strlen(name) > HOST_MAX)
+        return NULL;
+    const json_t *above =
+        kube_run_result(t, KUBE_KEY(KUBE_INGRESS_HOST, "", kube_run_format(t, "*%s", dot)));
+    return kube_json_at(above, "listener") != NULL ? above : kube_json_at(above, "cover");
+}
+
+static void merge_claim(struct kube_run *t, const json_t *claim, const char *owner, json_t *result)
+{
+    const char *ns = kube_json_text(claim, "ns");
+    const char *secret = kube_json_text_or(claim, "secret", NULL);
+    if (flag(claim, "regex"))
+        kube_json_set(result, "regex", json_true());
+    if (secret != NULL)
+        kube_json_set(result, "tls", json_true());
+    if (secret != NULL && secret[0] != '\0' && kube_json_at(result, "keyPair") == NULL &&
+        kube_tls_key_pair(t, ns, secret).error == NULL)
+        kube_json_set(result, "keyPair", json_pack("{s:s, s:s}", "ns", ns, "name", secret));
+    if (strcmp(ns, owner) != 0 || kube_run_key(t).name[0] == '\0' ||
+        kube_json_at(result, "mtls") != NULL || kube_json_at(result, "passthrough") != NULL)
+        return;
+    if (flag(claim, "passthrough"))
+        kube_json_set(result, "passthrough",
+                      json_sprintf("%s/%s", ns, kube_json_text(claim, "name")));
+    else
+        kube_json_set(result, "mtls", kube_json_share(kube_json_at(claim, "mtls")));
+}
+
+static void set_client_ca(struct kube_run *t, json_t *listener, json_t *result)
+{
+    const struct kube_key key = {KUBE_SECRET, kube_json_text(result, "mtls.ns"),
+                                 kube_json_text(result, "mtls.secret")};
+    const struct kube_tls_pem ca = kube_tls_ca_bundle(t, key);
+    const char *crl = kube_json_data(t, key, "ca.crl");
+    if (ca.cert == NULL) {
+        kube_json_set_text(result, "error", ca.error);
+    } else if (json_object_get(kube_json_at(kube_run_get(t, key), "data"), "ca.crl") != NULL &&
+               (crl == NULL || strstr(crl, "-----BEGIN X509 CRL-----") == NULL)) {
+        kube_json_set(result, "error",
+                      json_sprintf("Secret %s/%s: ca.crl must be PEM", key.ns, key.name));
+    } else {
+        kube_json_set_text(listener, "clientCa",
+                           kube_run_format(t, "%s%s", ca.cert, crl != NULL ? crl : ""));
+        kube_json_set_text(listener, "clientCert", kube_json_text(result, "mtls.clientCert"));
+    }
+}
+
+/* Below a wildcard with a listener, a host needs its own too, or it would get the wildcard's
+ * routes. Without a certificate, it uses that of the wildcard. */
+static void add_listener(struct kube_run *t, const json_t *cover, json_t *result)
+{
+    const char *host = kube_run_key(t).name;
+    const char *name =
+        kube_name_fit(t, kube_run_format(t, INGRESS_HOST_HTTPS ".%s", host), MODEL_NAME_MAX);
+    const bool passes_through = kube_json_at(result, "passthrough") != NULL;
+    const bool has_mtls = kube_json_at(result, "mtls") != NULL;
+    if (kube_json_at(result, "keyPair") == NULL)
+        kube_json_set(result, "keyPair", kube_json_share(kube_json_at(cover, "keyPair")));
+    const json_t *pair = kube_json_at(result, "keyPair");
+    if (pair == NULL && cover == NULL && !passes_through && !has_mtls)
+        return;
+    json_t *listener = new_listener(t, name, passes_through ? "tls" : "https");
+    kube_json_set(listener, "hosts", json_pack("[s]", host));
+    if (!passes_through) {
+        set_key_pair(listener, pair != NULL ? kube_tls_key_pair(t, kube_json_text(pair, "ns"),
+                                                                kube_json_text(pair, "name"))
+                                            : default_key_pair(t));
+    }
+    if (has_mtls)
+        set_client_ca(t, listener, result);
+    const char *error = kube_run_add(t, MODEL_LISTENER, listener);
+    if (error == NULL)
+        kube_json_set_text(result, "listener", name);
+    else
+        kube_json_set_text(result, passes_through || has_mtls ? "error" : "warning", error);
+}
+
+/* Steals route. */
+static void add_last_route(struct kube_run *t, const char *ns, const char *purpose, json_t *route)
+{
+    const char *host = kube_run_key(t).name;
+    kube_json_set_text(
+        route, "name",
+        kube_name_fit(t, kube_run_format(t, "ingress-%s.%s", purpose, host), MODEL_NAME_MAX));
+    (void)json_object_update_new(route, json_pack("{s:s, s:[s], s:[s], s:[s]}", "namespace", ns,
+                                                  "hosts", host, "paths", "/**", "methods", "*"));
+    (void)!kube_run_add(t, MODEL_ROUTE, route); /* an invalid host has no other routes either */
+}
+
+/* As in nginx, a request for a known host never reaches the rules of a wider one. */
+static void add_last_routes(struct kube_run *t, const char *ns, const json_t *result, bool has_root)
+{
+    json_t *listeners = kube_run_hold(t, json_array());
+    if (requires_cert(result)) {
+        add_last_route(t, ns, "redirect",
+                       json_pack("{s:[s], s:{s:{s:s}}}", "listeners", INGRESS_HOST_HTTP, "policies",
+                                 "redirect", "scheme", "https"));
+    } else {
+        kube_json_push(listeners, json_string(INGRESS_HOST_HTTP));
+    }
+    if (kube_json_at(result, "passthrough") == NULL || kube_json_at(result, "listener") == NULL)
+        kube_json_push(listeners,
+                       json_string(kube_json_text_or(result, "listener", INGRESS_HOST_HTTPS)));
+    if (!has_root)
+        add_last_route(
+            t, ns, "not-found",
+            json_pack("{s:O, s:[{s:i}]}", "listeners", listeners, "backends", "status", 404));
+}
+
+static void translate_host(struct kube_run *t, const json_t *object)
+{
+    const struct kube_key key = kube_run_key(t);
+    const json_t *claims = kube_run_posts(t, key);
+    const json_t *oldest = json_array_get(claims, 0);
+    const char *owner = kube_json_text(oldest, "ns");
+    const json_t *cover = covering_host(t, key.name);
+    json_t *result = json_object();
+    bool has_root = false;
+    (void)object;
+    kube_json_each (claim, claims) {
+        merge_claim(t, claim, owner, result);
+        has_root = has_root || flag(claim, "root");
+    }
+    if (oldest != NULL && key.name[0] != '\0') {
+        ingress_host_open_ports(t);
+        kube_run_set_source(t, KUBE_KEY(KUBE_INGRESS, owner, kube_json_text(oldest, "name")));
+        add_listener(t, cover, result);
+        add_last_routes(t, owner, result, has_root);
+    }
+    if (kube_json_at(result, "listener") == NULL)
+        kube_json_set(result, "cover", kube_json_share(cover));
+    kube_run_set_result(t, result);
+}
+
+const struct kube_kind ingress_host_kind = {.name = "IngressHost", .translate = translate_host};

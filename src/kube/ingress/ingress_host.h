@@ -1,0 +1,44 @@
+/* Hosts of Ingresses: the listeners, and what all Ingresses of one host have in common.
+ *
+ * A host with a certificate, mTLS or passthrough has a listener of its own on the HTTPS port. Only
+ * the namespace of its oldest Ingress may turn on mTLS or passthrough. */
+#ifndef KUBE_INGRESS_INGRESS_HOST_H
+#define KUBE_INGRESS_INGRESS_HOST_H
+
+#include "kube/kube_run.h"
+
+#define INGRESS_HOST_HTTP  "ingress.http"
+#define INGRESS_HOST_HTTPS "ingress.https"
+
+/* What one Ingress asks of a host. */
+struct ingress_host_claim {
+    const char *secret; /* of the certificate; "": the default one; NULL: no TLS */
+    const json_t *mtls; /* see ingress_guards_read_mtls(); may be NULL */
+    bool passes_through;
+    bool has_regex;
+    bool has_root;
+};
+
+/* Its memory lasts until translate() returns. */
+struct ingress_host {
+    const char *listener; /* on the HTTPS port */
+    bool has_tls;
+    bool has_regex;
+    const json_t *mtls; /* may be NULL */
+    bool requires_cert; /* its routes must not be on the HTTP port */
+    const char
+        *passthrough;    /* "NAMESPACE/NAME" of the Ingress that gets the connections, or NULL */
+    const char *error;   /* why its guards cannot work, or NULL */
+    const char *warning; /* why it lacks its certificate, or NULL */
+};
+
+/* Opens the two ports. */
+void ingress_host_open_ports(struct kube_run *t);
+
+/* name is "" for the rules without a host. object is the Ingress. */
+void ingress_host_claim(struct kube_run *t, const char *name, const json_t *object,
+                        const struct ingress_host_claim *claim);
+
+struct ingress_host ingress_host_get(struct kube_run *t, const char *name);
+
+#endif

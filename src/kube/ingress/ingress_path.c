@@ -1,0 +1,321 @@
+/* A regular expression beats every prefix in DGate's router, so "/(.*)" would take the requests of
+ * a guarded "/admin". On a host with an expression, the prefixes therefore become expressions too,
+ * and the order decides. They keep their meaning. */
+#include "kube/ingress/ingress_path.h"
+
+#include "codec/json/json.h"
+#include "codec/url.h"
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+#include "route/path_pattern.h"
+
+enum { PATHS_MAX = 5000, LENGTH_MAX = 9999, TEXT_MAX = 16 * 1024 };
+
+#define REGEX_SIGNS "*+?[(|$^\\{"
+
+/* --- the list --- */
+
+static void add_path(struct annotations *a, struct ingress_paths *list, struct ingress_path p)
+{
+    p.index = list->n;
+    if (list->n < PATHS_MAX)
+        vec_push(list, p);
+    else
+        annotations_close(a, "spec.rules", kube_run_format(a->t, "more than %d paths", PATHS_MAX));
+}
+
+static struct ingress_path read_path(struct annotations *a, const char *host, const json_t *json)
+{
+    const char *target = annotations_text(a, "rewrite-target");
+    struct ingress_path p = {.host = host,
+                             .text = kube_json_text(json, "path"),
+                             .type = INGRESS_PATH_BYTES,
+                             .backend = kube_json_at(json, "backend")};
+    if (p.text[0] == '\0')
+        p.text = "/";
+    if (kube_json_is(json, "pathType", "Exact"))
+        p.type = INGRESS_PATH_EXACT;
+    else if (kube_json_is(json, "pathType", "Prefix") || strcmp(p.text, "/") == 0)
+        p.type = INGRESS_PATH_SEGMENTS;
+    p.is_regex =
+        annotations_bool(a, "use-regex", false) || (target != NULL && strcmp(target, p.text) != 0);
+    return p;
+}
+
+struct ingress_paths ingress_path_list(struct annotations *a)
+{
+    struct ingress_paths list = {0};
+    const json_t *rules = kube_json_at(a->object, "spec.rules");
+    json_t *hosts = kube_run_hold(a->t, json_object());
+    struct ingress_path fallback = {.host = "",
+                                    .text = "/",
+                                    .type = INGRESS_PATH_DEFAULT,
+                                    .backend = kube_json_at(a->object, "spec.defaultBackend")};
+    kube_json_each (rule, rules) {
+        fallback.host = kube_json_text(rule, "host");
+        kube_json_each (path, kube_json_at(rule, "http.paths"))
+            add_path(a, &list, read_path(a, fallback.host, path));
+        if (fallback.backend != NULL && json_object_get(hosts, fallback.host) == NULL)
+            add_path(a, &list, fallback);
+        kube_json_set(hosts, fallback.host, json_true());
+    }
+    if (fallback.backend != NULL && json_array_size(rules) == 0)
+        add_path(a, &list, fallback);
+    return list;
+}
+
+static struct str significant_text(const struct ingress_path *p)
+{
+    struct str text = str_of(p->text);
+    while (p->type == INGRESS_PATH_SEGMENTS && text.len > 1 && str_ends(text, STR("/")))
+        text.len--;
+    return text;
+}
+
+struct kube_key ingress_path_key(struct kube_run *t, const struct ingress_path *p)
+{
+    return KUBE_KEY(
+        KUBE_INGRESS_PATH, "",
+        kube_run_format(t, "%d %s %.*s", (int)p->type, p->host, STR_ARG(significant_text(p))));
+}
+
+bool ingress_path_is_root(const struct ingress_path *p)
+{
+    return p->type != INGRESS_PATH_EXACT && strcmp(p->text, "/") == 0;
+}
+
+bool ingress_path_is_challenge(const struct ingress_path *p)
+{
+    return str_starts(str_of(p->text), STR("/.well-known/acme-challenge")) &&
+           strpbrk(p->text, REGEX_SIGNS) == NULL;
+}
+
+const char *ingress_path_order(struct kube_run *t, const json_t *object,
+                               const struct ingress_path *p)
+{
+    size_t len = p->type == INGRESS_PATH_DEFAULT ? 0 : significant_text(p).len;
+    len = len < LENGTH_MAX ? len : LENGTH_MAX - 1;
+    return kube_run_format(t, "%04zu %s", LENGTH_MAX - len, kube_name_order(t, object, p->index));
+}
+
+/* --- patterns --- */
+
+static bool is_valid(const char *pattern, struct err *e)
+{
+    struct path_pattern *compiled = NULL;
+    const bool ok = path_pattern_create(str_of(pattern), &compiled, e) == ERR_OK;
+    path_pattern_unref(compiled);
+    return ok;
+}
+
+/* Returns an expression for the normalized form of a literal path. */
+static const char *quoted(struct kube_run *t, struct str path)
+{
+    struct arena memory;
+    struct buf b;
+    struct str normal;
+    arena_init(&memory, TEXT_MAX);
+    buf_init(&b, (size_t)2 * TEXT_MAX);
+    if (url_path_normalize(path, 0, &memory, &normal) == URL_PATH_OK)
+        path = normal;
+    for (size_t i = 0; i < path.len; i++)
+        (void)!buf_addf(&b, "%s%c", strchr(REGEX_SIGNS ".)", path.p[i]) != NULL ? "\\" : "",
+                        path.p[i]);
+    const char *text = kube_run_format(t, "%s", buf_cstr(&b));
+    buf_finish(&b);
+    arena_finish(&memory);
+    return text;
+}
+
+static const char *literal_pattern(struct kube_run *t, const struct ingress_path *p,
+                                   bool host_has_regex)
+{
+    const struct str text = significant_text(p);
+    if (ingress_path_is_root(p))
+        return "/**";
+    if (p->type == INGRESS_PATH_EXACT)
+        return kube_name_path(t, p->text, false);
+    if (p->type == INGRESS_PATH_SEGMENTS) {
+        return host_has_regex ? kube_run_format(t, "~%s(?:/.*)?", quoted(t, text))
+                              : kube_name_path(t, p->text, true);
+    }
+    if (host_has_regex || str_ends(text, STR("*")) || str_ends(text, STR("/:")))
+        return kube_run_format(t, "~%s.*", quoted(t, text));
+    return kube_run_format(t, "%s*", kube_name_path(t, p->text, false));
+}
+
+const char *ingress_path_pattern(struct kube_run *t, const struct ingress_path *p,
+                                 bool host_has_regex)
+{
+    const bool looks_like_regex = strpbrk(p->text, REGEX_SIGNS) != NULL;
+    const char *pattern = kube_run_format(t, "~(?i)(?:%s).*", p->text);
+    struct err e;
+    /* In ingress-nginx, another Ingress of the host makes this path an expression. */
+    if (!p->is_regex && !(looks_like_regex && host_has_regex && is_valid(pattern, &e))) {
+        pattern = literal_pattern(t, p, host_has_regex);
+        if (looks_like_regex) {
+            kube_run_event(t, "PathIsLiteral",
+                           kube_run_format(
+                               t,
+                               "path %s is matched literally; a regular expression needs use-regex",
+                               p->text));
+        }
+    }
+    if (is_valid(pattern, &e))
+        return pattern;
+    kube_run_event(t, "InvalidPath",
+                   kube_run_format(t, "path %s is not served: %s", p->text, e.msg));
+    return NULL;
+}
+
+const char *ingress_path_cover(struct kube_run *t, const struct ingress_path *p)
+{
+    size_t len = strcspn(p->text, REGEX_SIGNS ".)");
+    len -= len > 1 && p->text[len] != '\0' && strchr("*?{", p->text[len]) != NULL;
+    len = len < MODEL_NAME_MAX ? len : MODEL_NAME_MAX;
+    return kube_run_format(t, "~(?i)%s.*", quoted(t, (struct str){p->text, len}));
+}
+
+/* --- redirects --- */
+
+/* "to" needs a slash after the host, so an origin with the request's path is given in parts. */
+static json_t *redirect_to(struct kube_run *t, const char *target)
+{
+    const struct str end = STR("{request.path}");
+    const struct str text = str_of(target);
+    struct url url;
+    struct err e;
+    if (!str_ends(text, end) ||
+        url_parse(str_slice(text, 0, text.len - end.len), &url, &e) != ERR_OK || url.path.len > 0 ||
+        url.has_query)
+        return json_pack("{s:s}", "to", target);
+    json_t *redirect = json_pack("{s:o}", "scheme", json_text_string(url.scheme));
+    kube_json_set_text(redirect, "host",
+                       kube_run_format(t, url.host_is_ipv6 ? "[%.*s]" : "%.*s", STR_ARG(url.host)));
+    if (url.has_port)
+        kube_json_set(redirect, "port", json_integer(url.port));
+    return redirect;
+}
+
+static bool add_redirect(struct annotations *a, const char *name, int64_t status,
+                         const struct nginx_template_scope *scope, json_t *policies)
+{
+    const char *source = annotations_text(a, name);
+    if (source == NULL)
+        return false;
+    const char *code_name = kube_run_format(a->t, "%s-code", name);
+    const int64_t code = annotations_int(a, code_name, 999, status);
+    if ((code >= 301 && code <= 303) || code == 307 || code == 308)
+        status = code;
+    else
+        annotations_lose(a, code_name, "must be 301, 302, 303, 307 or 308");
+    const struct nginx_template target = nginx_template_target(a->t, source, scope);
+    if (target.text == NULL) {
+        annotations_lose(a, name, "%s has no translation here", target.unknown);
+        return true;
+    }
+    json_t *redirect = redirect_to(a->t, target.text);
+    kube_json_set(redirect, "status", json_integer(status));
+    kube_json_set(redirect, "dropQuery", json_boolean(!target.has_query));
+    (void)annotations_set_policy(a, name, policies, "redirect", redirect);
+    return true;
+}
+
+/* --- rewrites --- */
+
+static void add_query(struct kube_run *t, struct str query, json_t *rewrite)
+{
+    struct url_param param;
+    while (url_next_param(&query, &param)) {
+        struct buf value;
+        buf_init(&value, TEXT_MAX);
+        if (param.name.len > 0 && url_decode(&value, param.value, true)) {
+            kube_json_set(kube_json_object_in(kube_json_object_in(rewrite, "query"), "set"),
+                          kube_run_format(t, "%.*s", STR_ARG(param.name)),
+                          json_text_string(buf_str(&value)));
+        }
+        buf_finish(&value);
+    }
+}
+
+/* As in nginx, a URL redirects, and a final "?" drops the request's query. */
+static bool add_rewrite(struct annotations *a, const char *source,
+                        const struct nginx_template_scope *scope, json_t *policies)
+{
+    const char *name = "rewrite-target";
+    const struct nginx_template target = nginx_template_target(a->t, source, scope);
+    struct str text = str_of(target.text);
+    const bool drops_query = str_ends(text, STR("?"));
+    if (target.text == NULL) {
+        annotations_lose(a, name, "%s has no translation here", target.unknown);
+        return false;
+    }
+    text.len -= drops_query;
+    if (str_starts(text, STR("http://")) || str_starts(text, STR("https://"))) {
+        json_t *redirect = redirect_to(a->t, kube_run_format(a->t, "%.*s", STR_ARG(text)));
+        kube_json_set(redirect, "status", json_integer(302));
+        kube_json_set(redirect, "dropQuery", json_boolean(drops_query));
+        (void)annotations_set_policy(a, name, policies, "redirect", redirect);
+        return false;
+    }
+    const size_t mark = str_index(text, '?', 0);
+    const struct str path = str_slice(text, 0, mark);
+    json_t *rewrite = json_object();
+    if (!str_eq(path, STR("{request.path}")))
+        kube_json_set(rewrite, "path", json_text_string(path));
+    add_query(a->t, str_skip(text, mark + (mark < text.len)), rewrite);
+    if (drops_query && mark < text.len)
+        annotations_lose(a, name, "cannot both set and drop the query");
+    if (json_object_size(rewrite) > 0)
+        (void)annotations_set_policy(a, name, policies, "rewrite", json_incref(rewrite));
+    json_decref(rewrite);
+    return drops_query;
+}
+
+static json_t *copy_of_section(const json_t *policies, const char *section)
+{
+    const json_t *known = json_object_get(policies, section);
+    return known != NULL ? json_deep_copy(known) : json_object();
+}
+
+static void add_upstream_headers(struct annotations *a, const struct nginx_template_scope *scope,
+                                 json_t *policies)
+{
+    const char *vhost = annotations_text(a, "upstream-vhost");
+    const char *prefix = annotations_text(a, "x-forwarded-prefix");
+    if (vhost != NULL && strcmp(vhost, "$host") != 0 && strcmp(vhost, "$http_host") != 0) {
+        const struct nginx_template host = nginx_template_constant(a->t, vhost, scope);
+        json_t *rewrite = kube_run_hold(a->t, copy_of_section(policies, "rewrite"));
+        kube_json_set_text(rewrite, "host", host.text);
+        if (host.text != NULL)
+            (void)annotations_set_policy(a, "upstream-vhost", policies, "rewrite",
+                                         json_incref(rewrite));
+        else
+            annotations_lose(a, "upstream-vhost", "%s has no translation here", host.unknown);
+    }
+    if (prefix == NULL)
+        return;
+    const struct nginx_template value = nginx_template_target(a->t, prefix, scope);
+    if (value.text == NULL) {
+        annotations_lose(a, "x-forwarded-prefix", "%s has no translation here", value.unknown);
+        return;
+    }
+    json_t *headers = copy_of_section(policies, "headers");
+    kube_json_set_text(kube_json_object_in(kube_json_object_in(headers, "request"), "set"),
+                       "X-Forwarded-Prefix", value.text);
+    (void)annotations_set_policy(a, "x-forwarded-prefix", policies, "headers", headers);
+}
+
+bool ingress_path_add_policies(struct annotations *a, const struct ingress_path *p,
+                               const struct nginx_template_scope *scope, json_t *policies)
+{
+    const char *target = annotations_text(a, "rewrite-target");
+    if (add_redirect(a, "temporal-redirect", 302, scope, policies) ||
+        add_redirect(a, "permanent-redirect", 301, scope, policies))
+        return false;
+    const bool rewrites =
+        target != NULL && p->type != INGRESS_PATH_DEFAULT && strcmp(target, p->text) != 0;
+    const bool drops_query = rewrites && add_rewrite(a, target, scope, policies);
+    add_upstream_headers(a, scope, policies);
+    return drops_query;
+}

@@ -1,0 +1,56 @@
+/* Paths of an Ingress: their patterns and precedence, rewrites and redirects. */
+#ifndef KUBE_INGRESS_INGRESS_PATH_H
+#define KUBE_INGRESS_INGRESS_PATH_H
+
+#include "kube/ingress/annotations.h"
+#include "kube/ingress/nginx_template.h"
+
+enum ingress_path_type {
+    INGRESS_PATH_EXACT,
+    INGRESS_PATH_SEGMENTS, /* Prefix */
+    INGRESS_PATH_BYTES,    /* ImplementationSpecific: a prefix of nginx */
+    INGRESS_PATH_DEFAULT,  /* defaultBackend */
+};
+
+/* The strings and the backend are borrowed from the Ingress. */
+struct ingress_path {
+    const char *host; /* "": any */
+    const char *text;
+    enum ingress_path_type type;
+    const json_t *backend;
+    bool is_regex; /* by the annotations of its own Ingress */
+    size_t index;
+};
+
+struct ingress_paths {
+    VEC_OF(struct ingress_path);
+};
+
+/* Lists the paths of all rules, and the default backend for each host. The caller frees the list. */
+struct ingress_paths ingress_path_list(struct annotations *a);
+
+/* Returns the mailbox that all Ingresses with this host and path share. */
+struct kube_key ingress_path_key(struct kube_run *t, const struct ingress_path *p);
+
+/* Returns true if it matches every request for its host. */
+bool ingress_path_is_root(const struct ingress_path *p);
+
+/* Returns true for the paths of ACME's HTTP-01 challenges, which must work without TLS. */
+bool ingress_path_is_challenge(const struct ingress_path *p);
+
+/* Returns the pattern of the route, or NULL with an Event. */
+const char *ingress_path_pattern(struct kube_run *t, const struct ingress_path *p,
+                                 bool host_has_regex);
+
+/* Returns a pattern for everything that an invalid regular expression may have meant. */
+const char *ingress_path_cover(struct kube_run *t, const struct ingress_path *p);
+
+/* Returns the order of the route: longer paths first, as in ingress-nginx, then older Ingresses. */
+const char *ingress_path_order(struct kube_run *t, const json_t *object,
+                               const struct ingress_path *p);
+
+/* Adds the rewrite, the redirect and the upstream headers. Returns true if it drops the query. */
+bool ingress_path_add_policies(struct annotations *a, const struct ingress_path *p,
+                               const struct nginx_template_scope *scope, json_t *policies);
+
+#endif

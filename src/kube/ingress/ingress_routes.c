@@ -1,0 +1,363 @@
+/* All routes are drafted before the first is added, because any of them may close the Ingress. A
+ * closed Ingress keeps its paths, so that their requests do not reach a broader route.
+ *
+ * Each path has a mailbox. Its posts begin with the age, so the oldest Ingress comes first. */
+#include "kube/ingress/ingress_routes.h"
+
+#include "base/container.h"
+#include "kube/ingress/ingress_backend.h"
+#include "kube/ingress/ingress_canary.h"
+#include "kube/ingress/ingress_guards.h"
+#include "kube/ingress/ingress_host.h"
+#include "kube/kube_json.h"
+#include "kube/kube_name.h"
+
+struct ingress {
+    struct annotations *a;
+    struct kube_run *t;
+    json_t *common; /* the fields that all its routes have */
+    struct kube_backend backend;
+    const json_t *mtls;
+    bool passes_through;
+};
+
+struct draft {
+    const struct ingress_path *path;
+    struct ingress_host host;
+    json_t *fields;
+    bool drops_query;
+};
+
+/* --- mailboxes --- */
+
+static void announce(struct annotations *a, const struct ingress_path *p, json_t *canary)
+{
+    const struct kube_key key = kube_run_key(a->t);
+    kube_run_post(a->t, ingress_path_key(a->t, p),
+                  json_pack("{s:s, s:s, s:s, s:b, s:O*, s:o*}", "order",
+                            kube_name_order(a->t, a->object, p->index), "ns", key.ns, "name",
+                            key.name, "isGuarded", ingress_guards_restrict(a), "canary", canary,
+                            "backend", canary != NULL ? kube_json_share(p->backend) : NULL));
+}
+
+static bool is_own(const struct annotations *a, const json_t *post, const struct ingress_path *p)
+{
+    return kube_json_is(post, "order", kube_name_order(a->t, a->object, p->index));
+}
+
+static const json_t *main_of(const json_t *posts)
+{
+    kube_json_each (post, posts) {
+        if (kube_json_at(post, "canary") == NULL)
+            return post;
+    }
+    return NULL;
+}
+
+/* A canary gets the guards of the main Ingress, so one that expects guards needs some there. */
+static const json_t *canary_of(const json_t *posts)
+{
+    const json_t *first = main_of(posts);
+    kube_json_each (post, posts) {
+        if (first != NULL && kube_json_at(post, "canary") != NULL &&
+            kube_json_is(post, "ns", kube_json_text(first, "ns")) &&
+            (json_is_true(kube_json_at(first, "isGuarded")) ||
+             !json_is_true(kube_json_at(post, "isGuarded"))))
+            return post;
+    }
+    return NULL;
+}
+
+static const char *label_of(struct kube_run *t, const struct ingress_path *p)
+{
+    if (p->type == INGRESS_PATH_DEFAULT)
+        return kube_run_format(t, "defaultBackend%s%s", p->host[0] != '\0' ? " of " : "", p->host);
+    return kube_run_format(t, "%s%s", p->host, p->text);
+}
+
+void ingress_routes_offer_canary(struct annotations *a, const struct ingress_paths *paths)
+{
+    json_t *rule = ingress_canary_read(a);
+    for (size_t i = 0; i < paths->n && !a->is_closed; i++) {
+        const struct ingress_path *p = &paths->v[i];
+        announce(a, p, rule);
+        if (is_own(a, canary_of(kube_run_posts(a->t, ingress_path_key(a->t, p))), p))
+            continue;
+        kube_run_event(
+            a->t, "CanaryIgnored",
+            kube_run_format(
+                a->t,
+                "%s: a canary needs a main Ingress in its namespace with the same host, path and "
+                "pathType, with guards if it has any, and without an older canary",
+                label_of(a->t, p)));
+    }
+}
+
+/* --- drafts --- */
+
+static void check_host(const struct ingress *in, const struct draft *d)
+{
+    const struct kube_key key = kube_run_key(in->t);
+    const char *subject = kube_run_format(in->t, "host \"%s\"", d->path->host);
+    const char *self = kube_run_format(in->t, "%s/%s", key.ns, key.name);
+    const bool gets_connections = str_eq(str_of(d->host.passthrough), str_of(self));
+    if (d->host.error != NULL) {
+        annotations_close(in->a, subject, d->host.error);
+    } else if (in->passes_through ? !gets_connections
+                                  : in->mtls != NULL && !json_equal(in->mtls, d->host.mtls)) {
+        annotations_close(in->a, subject,
+                          "auth-tls-* and ssl-passthrough need a host name whose oldest Ingress is "
+                          "in this namespace, and no older Ingress with other such settings");
+    } else if (d->host.passthrough != NULL && !gets_connections &&
+               !ingress_path_is_challenge(d->path)) {
+        kube_run_event(in->t, "PathConflict",
+                       kube_run_format(in->t, "%s: Ingress %s gets all HTTPS connections", subject,
+                                       d->host.passthrough));
+    }
+    if (d->host.warning != NULL)
+        kube_run_event(in->t, "InvalidCertificate",
+                       kube_run_format(in->t, "%s: %s", subject, d->host.warning));
+}
+
+static bool redirects_to_https(const struct ingress *in, const struct draft *d)
+{
+    const bool is_forced = annotations_bool(in->a, "force-ssl-redirect", false);
+    return !ingress_path_is_challenge(d->path) &&
+           (is_forced || (annotations_bool(in->a, "ssl-redirect", true) &&
+                          (d->host.has_tls || d->host.passthrough != NULL)));
+}
+
+static struct draft draft_of(const struct ingress *in, const struct ingress_path *p)
+{
+    struct draft d = {p, ingress_host_get(in->t, p->host),
+                      kube_run_hold(in->t, json_deep_copy(in->common)), false};
+    const bool redirects = redirects_to_https(in, &d);
+    const struct nginx_template_scope scope = {p->host, redirects || d.host.has_tls, p->backend};
+    json_t *policies = json_object_get(d.fields, "policies");
+    check_host(in, &d);
+    ingress_guards_add_forward(in->a, &scope, policies);
+    d.drops_query = ingress_path_add_policies(in->a, p, &scope, policies);
+    if (d.host.mtls != NULL && !ingress_path_is_challenge(p))
+        ingress_guards_add_mtls(d.host.mtls, policies);
+    /* A route with a service redirects only the requests that are not at the target yet. */
+    if (redirects && json_object_get(policies, "redirect") == NULL)
+        kube_json_set(policies, "redirect", json_pack("{s:s}", "scheme", "https"));
+    if (kube_json_at(policies, "rewrite.host") == NULL)
+        kube_json_set(d.fields, "preserveHost", json_true());
+    return d;
+}
+
+/* --- routes --- */
+
+static json_t *new_route(const struct ingress *in, const struct draft *d, const char *suffix)
+{
+    const struct kube_key key = kube_run_key(in->t);
+    json_t *route =
+        json_pack("{s:s, s:s, s:s}", "name",
+                  kube_run_format(in->t, "ingress_%s_%zu%s", key.name, d->path->index, suffix),
+                  "namespace", key.ns, "order", ingress_path_order(in->t, in->a->object, d->path));
+    if (d->path->host[0] != '\0')
+        kube_json_set(route, "hosts", json_pack("[s]", d->path->host));
+    return kube_run_hold(in->t, route);
+}
+
+static json_t *new_http_route(const struct ingress *in, const struct draft *d, const char *suffix,
+                              const char *pattern)
+{
+    json_t *route = new_route(in, d, suffix);
+    json_t *listeners = kube_json_array_in(route, "listeners");
+    if (!d->host.requires_cert || ingress_path_is_challenge(d->path))
+        kube_json_push(listeners, json_string(INGRESS_HOST_HTTP));
+    if (d->host.passthrough == NULL || d->host.error != NULL)
+        kube_json_push(listeners, json_string(d->host.listener));
+    (void)json_object_update_new(route,
+                                 json_pack("{s:[s], s:[s]}", "paths", pattern, "methods", "*"));
+    return route;
+}
+
+static const char *add_route(struct kube_run *t, const json_t *route)
+{
+    json_t *copy = json_deep_copy(route);
+    kube_json_set_text(copy, "name",
+                       kube_name_fit(t, kube_json_text(route, "name"), MODEL_NAME_MAX));
+    return kube_run_add(t, MODEL_ROUTE, copy);
+}
+
+static void report_rejection(const struct ingress *in, const struct draft *d, const char *error)
+{
+    if (error != NULL)
+        kube_run_event(
+            in->t, ANNOTATIONS_CLOSED,
+            kube_run_format(in->t, "%s is not served: %s", label_of(in->t, d->path), error));
+}
+
+/* Adds a route that responds with status wherever route matches. */
+static void add_closed(const struct ingress *in, const struct draft *d, const json_t *route,
+                       int status)
+{
+    static const char *const match[] = {"name",      "namespace", "order",   "hosts",
+                                        "listeners", "paths",     "methods", "when"};
+    json_t *closed = kube_run_hold(in->t, json_pack("{s:[{s:i}]}", "backends", "status", status));
+    for (size_t i = 0; i < ARRAY_LEN(match); i++)
+        kube_json_set(closed, match[i], kube_json_share(json_object_get(route, match[i])));
+    report_rejection(in, d, add_route(in->t, closed));
+}
+
+static void add_or_close(const struct ingress *in, const struct draft *d, const json_t *route)
+{
+    const char *error = add_route(in->t, route);
+    report_rejection(in, d, error);
+    if (error != NULL)
+        add_closed(in, d, route, 503);
+}
+
+static struct kube_backend_result resolve(const struct ingress *in, const struct draft *d,
+                                          struct kube_backend common, const json_t *backend)
+{
+    if (d->drops_query) {
+        json_t *fields = kube_run_hold(in->t, json_deep_copy(common.fields));
+        kube_json_set(fields, "disableQueryParams", json_true());
+        common.fields = fields;
+    }
+    const struct kube_backend_result r = ingress_backend_resolve(in->t, common, backend);
+    if (r.service == NULL)
+        kube_run_event(
+            in->t, r.problem.reason,
+            kube_run_format(in->t, "%s: %s", label_of(in->t, d->path), r.problem.message));
+    return r;
+}
+
+static void add_forwarding(const struct ingress *in, const struct draft *d, json_t *route,
+                           const json_t *canary)
+{
+    const struct kube_backend_result r = resolve(in, d, in->backend, d->path->backend);
+    if (r.service == NULL) {
+        add_closed(in, d, route, strcmp(r.problem.reason, "InvalidExtension") == 0 ? 500 : 503);
+        return;
+    }
+    kube_json_set_text(route, "service", r.service);
+    const char *other = canary != NULL
+                            ? resolve(in, d, in->backend, kube_json_at(canary, "backend")).service
+                            : NULL;
+    if (other == NULL) {
+        add_or_close(in, d, route);
+        return;
+    }
+    kube_json_each (
+        variant,
+        kube_run_hold(in->t, ingress_canary_split(kube_json_at(canary, "canary"), route, other)))
+        add_or_close(in, d, variant);
+}
+
+static void add_path(const struct ingress *in, const struct draft *d)
+{
+    const json_t *posts = kube_run_posts(in->t, ingress_path_key(in->t, d->path));
+    const json_t *first = main_of(posts);
+    if (first != NULL && !is_own(in->a, first, d->path)) {
+        kube_run_event(in->t, "PathConflict",
+                       kube_run_format(in->t, "%s is served by an earlier path, of Ingress %s/%s",
+                                       label_of(in->t, d->path), kube_json_text(first, "ns"),
+                                       kube_json_text(first, "name")));
+        return;
+    }
+    const char *pattern = ingress_path_pattern(in->t, d->path, d->host.has_regex);
+    if (pattern == NULL) {
+        if (d->path->is_regex && (in->a->is_closed || ingress_guards_restrict(in->a)))
+            add_closed(in, d, new_http_route(in, d, "", ingress_path_cover(in->t, d->path)), 503);
+        return;
+    }
+    json_t *route = new_http_route(in, d, "", pattern);
+    if (in->a->is_closed) {
+        add_closed(in, d, route, 503);
+        return;
+    }
+    (void)json_object_update(route, d->fields);
+    if (kube_json_at(route, "policies.redirect.status") == NULL) {
+        add_forwarding(in, d, route, canary_of(posts));
+        return;
+    }
+    (void)json_object_del(route, "preserveHost");
+    (void)json_object_del(route, "retryOn");
+    add_or_close(in, d, route);
+}
+
+static void add_app_root(const struct ingress *in, const struct draft *d)
+{
+    const char *root = annotations_text(in->a, "app-root");
+    if (root == NULL || strcmp(root, "/") == 0)
+        return;
+    json_t *route = new_http_route(in, d, "-app-root", "/");
+    json_t *redirect = json_pack("{s:s, s:i, s:b}", "to", kube_name_literal(in->t, root), "status",
+                                 302, "dropQuery", 1);
+    if (annotations_set_policy(in->a, "app-root", kube_json_object_in(route, "policies"),
+                               "redirect", redirect))
+        add_or_close(in, d, route);
+}
+
+/* A connection has no path, so the host's first backend gets it. */
+static void add_passthrough(const struct ingress *in, const struct draft *d)
+{
+    static const char *const limits[] = {"maxConcurrent", "sharedLimits", "rateWindows"};
+    const struct kube_backend common = {
+        .route_ns = in->backend.ns, .ns = in->backend.ns, .protocol = KUBE_BACKEND_PASSTHROUGH};
+    const struct kube_backend_result r = ingress_backend_resolve(in->t, common, d->path->backend);
+    if (r.service == NULL)
+        return;
+    json_t *route = new_route(in, d, "-passthrough");
+    (void)json_object_update_new(
+        route, json_pack("{s:[s], s:s, s:{s:o*}}", "listeners", d->host.listener, "service",
+                         r.service, "policies", "access",
+                         kube_json_share(kube_json_at(in->common, "policies.access"))));
+    for (size_t i = 0; i < ARRAY_LEN(limits); i++)
+        kube_json_set(route, limits[i], kube_json_share(json_object_get(in->common, limits[i])));
+    report_rejection(in, d, add_route(in->t, route));
+}
+
+static void check_passthrough(const struct ingress *in)
+{
+    if (in->mtls != NULL || annotations_text(in->a, "auth-type") != NULL ||
+        annotations_text(in->a, "auth-url") != NULL)
+        annotations_lose(in->a, "ssl-passthrough",
+                         "the auth-* annotations cannot guard encrypted connections");
+}
+
+/* Returns, by host, the index of its root path or else of its first one. */
+static json_t *first_paths(struct kube_run *t, const struct ingress_paths *paths)
+{
+    json_t *firsts = kube_run_hold(t, json_object());
+    for (size_t i = 0; i < paths->n; i++) {
+        const json_t *known = json_object_get(firsts, paths->v[i].host);
+        if (known == NULL || (ingress_path_is_root(&paths->v[i]) &&
+                              !ingress_path_is_root(&paths->v[json_integer_value(known)])))
+            kube_json_set(firsts, paths->v[i].host, json_integer((json_int_t)i));
+    }
+    return firsts;
+}
+
+void ingress_routes_add(struct annotations *a, const struct ingress_paths *paths,
+                        const json_t *mtls, bool passes_through)
+{
+    struct ingress in = {a, a->t, kube_run_hold(a->t, json_object()), {0}, mtls, passes_through};
+    struct {
+        VEC_OF(struct draft);
+    } drafts = {0};
+    ingress_guards_add(a, in.common);
+    in.backend = ingress_backend_read(a, in.common);
+    if (passes_through)
+        check_passthrough(&in);
+    for (size_t i = 0; i < paths->n; i++) {
+        announce(a, &paths->v[i], NULL);
+        vec_push(&drafts, draft_of(&in, &paths->v[i]));
+    }
+    const json_t *firsts = first_paths(a->t, paths);
+    for (size_t i = 0; i < drafts.n; i++) {
+        const struct draft *d = &drafts.v[i];
+        add_path(&in, d);
+        if (a->is_closed || (size_t)json_integer_value(json_object_get(firsts, d->path->host)) != i)
+            continue;
+        add_app_root(&in, d);
+        if (passes_through)
+            add_passthrough(&in, d);
+    }
+    vec_finish(&drafts);
+}

@@ -1,0 +1,14 @@
+/* Routes of an Ingress: one for each path, and more for a canary, app-root and passthrough. */
+#ifndef KUBE_INGRESS_INGRESS_ROUTES_H
+#define KUBE_INGRESS_INGRESS_ROUTES_H
+
+#include "kube/ingress/ingress_path.h"
+
+/* Announces the paths of a main Ingress, and adds its routes. mtls may be NULL. */
+void ingress_routes_add(struct annotations *a, const struct ingress_paths *paths,
+                        const json_t *mtls, bool passes_through);
+
+/* Offers the backends of a canary Ingress to the main ones. */
+void ingress_routes_offer_canary(struct annotations *a, const struct ingress_paths *paths);
+
+#endif

@@ -1,0 +1,53 @@
+// dgate-cli without a server: the report on Ingresses, and the generated CRDs.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+import { cli } from '../lib/cli.mjs';
+import { ingress } from '../lib/ingress.mjs';
+import { object, secret } from '../lib/kubernetes.mjs';
+
+const run = (args, input) => cli('http://127.0.0.1:1', args, { input });
+const documents = (...objects) => `---\n${objects.map((each) => JSON.stringify(each)).join('\n---\n')}\n---\n`;
+const nginx = (path, annotations, spec) => ingress(path, `${path.split('/').at(-1)}.test`, { '/': 'a' }, annotations, { ingressClassName: 'nginx', ...spec });
+
+test("the chart's CRDs are those of the field tables", async () => {
+    for (const [kind, plural] of [['Module', 'modules'], ['Policy', 'policies']]) {
+        const file = `packaging/helm/dgate/crds/${plural}.yaml`;
+        assert.ok((await run(['schema', kind])).stdout === readFileSync(file, 'utf8'), `out of date: dgate-cli schema ${kind} > ${file}`);
+    }
+    assert.equal((await run('schema Gateway')).status, 2);
+});
+
+test('the manual has every known annotation', () => {
+    const page = readFileSync('docs/reference/ingress-annotations.md', 'utf8');
+    const names = [...readFileSync('src/kube/ingress/annotations.def', 'utf8').matchAll(/^ANNOTATION\("(.*?)"/gm)].map(([, name]) => name);
+    assert.ok(names.length > 100);
+    assert.deepEqual(names.filter((name) => !page.includes(`\`${name}\``)), []);
+});
+
+test('import reports what Ingresses would lose', async () => {
+    const basic = (name) => ({ 'auth-type': 'basic', 'auth-secret': name, 'auth-secret-type': name === 'map' ? 'auth-map' : 'auth-file' });
+    const { status, stdout } = await run('import -o json -', documents(
+        nginx('shop/fine', { ...basic('map'), 'auth-tls-secret': 'shop/ca', 'proxy-buffering': 'on' }, { tls: [{ hosts: ['fine.test'], secretName: 'tls' }] }),
+        nginx('alias', { 'server-alias': 'x.test' }), nginx('shop/snippet', { 'server-snippet': 'deny all;' }),
+        nginx('shop/des', basic('des')), secret('shop/des', { auth: 'ada:abJnggxhB/yWI' }),
+        { ...nginx('shop/old', {}), apiVersion: 'extensions/v1beta1' },
+        ingress('shop/internal', 'fine.test', { '/': 'a' }, {}, { ingressClassName: 'internal' })));
+    const report = JSON.parse(stdout);
+    assert.deepEqual(report.ingresses.map(({ name, outcome, findings }) => [name, outcome, ...findings.map((each) => each.reason)].join(' ')), [
+        'shop/fine ok', 'default/alias changed AnnotationIgnored', 'shop/snippet closed Closed', 'shop/des closed CredentialsIgnored Closed',
+        'shop/old closed Invalid', 'shop/internal ok']);
+    assert.deepEqual(report.assumedSecrets.sort(), ['shop/ca', 'shop/map', 'shop/tls']);
+    assert.equal(status, 1);
+});
+
+test('import reads a List, and fails for a guard in the ConfigMap of ingress-nginx', async () => {
+    const list = (...items) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+    const fine = await run('import -', list(nginx('shop/a', { 'server-alias': 'x' })));
+    assert.deepEqual([fine.status, fine.stdout], [0, 'shop/a: changed\n  AnnotationIgnored: server-alias: no translation\n0 ok, 1 changed, 0 closed\n']);
+    const map = object('v1', 'ConfigMap', 'nginx/controller', { data: { 'global-auth-url': 'http://auth.test' } });
+    const lost = await run('import -o json -', list(nginx('shop/a', {}), map));
+    assert.deepEqual([lost.status, JSON.parse(lost.stdout).globalGuards], [1, ['ConfigMap nginx/controller: global-auth-url']]);
+    for (const [args, input] of [['import -', list(map)], ['import --split out -', list(nginx('shop/a', {}))], ['import -', 'apiVersion: v1\n---\n[']])
+        assert.equal((await run(args, input)).status, 2, input);
+});
