@@ -11,6 +11,7 @@
 #include "catalog/catalog_service.h"
 #include "model/backends.h"
 #include "model/service_sharing.h"
+#include "upstream/sticky_cookie.h"
 
 static_assert(BACKENDS_MAX <= UINT8_MAX, "a position has 8 bits");
 static_assert((uint64_t)BACKENDS_MAX * BACKENDS_WEIGHT_MAX <= UINT32_MAX, "the total has 32 bits");
@@ -65,6 +66,39 @@ struct catalog_pick catalog_backends_resolve(const struct catalog *c, const char
         pick.is_foreign = !str_eq(owner, str_of(ns));
     }
     return pick;
+}
+
+static bool has_session(const struct catalog_service *s, const struct http_headers *request)
+{
+    struct sticky_cookie_token sent;
+    if (s == NULL || s->tokens == NULL || s->url_count == 0 ||
+        !sticky_cookie_find(s->model, request, &s->tokens[0], &sent))
+        return false;
+    for (size_t i = 0; i < s->url_count; i++) {
+        if (memcmp(s->tokens[i].text, sent.text, sizeof(sent.text)) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool catalog_backends_find_sticky(const struct catalog *c, const struct catalog_route *route,
+                                  const struct http_headers *request, struct catalog_pick *ret)
+{
+    const size_t n = backends_count(route->model);
+    if (n < 2 || http_head_find(request, HTTP_HEADER_COOKIE) == NULL)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        const struct backends_entry *e = &route->backends->entries[i];
+        if (e->service == NULL || e->weight == 0)
+            continue;
+        struct catalog_pick pick = catalog_backends_resolve(c, route->model->ns, e->service);
+        pick.position = (uint8_t)(i + 1);
+        if (has_session(pick.service, request)) {
+            *ret = pick;
+            return true;
+        }
+    }
+    return false;
 }
 
 struct catalog_pick catalog_backends_pick(const struct catalog *c, struct catalog_route *route)

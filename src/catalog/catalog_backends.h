@@ -9,6 +9,7 @@ struct catalog;
 struct catalog_backends;
 struct catalog_route;
 struct catalog_service;
+struct http_headers;
 struct model_route;
 
 /* Returns NULL if the route has no backends. route must outlive the result, which free()
@@ -27,6 +28,11 @@ struct catalog_pick {
 
 /* Picks one of the route's backends by weight, or else its service. */
 struct catalog_pick catalog_backends_pick(const struct catalog *c, struct catalog_route *route);
+
+/* Finds the backend with a weight that has the endpoint in the request's sticky cookie. */
+bool catalog_backends_find_sticky(const struct catalog *c, const struct catalog_route *route,
+                                  const struct http_headers *request, struct catalog_pick *ret)
+    __attribute__((warn_unused_result));
 
 /* Looks up NAME or NAMESPACE/NAME for a route of namespace ns. The result borrows name. */
 struct catalog_pick catalog_backends_resolve(const struct catalog *c, const char *ns,

@@ -46,7 +46,8 @@ struct catalog_listener {
 struct port {
     struct hmap_node node;
     uint16_t number;
-    enum model_listener_protocol protocol;
+    enum model_listener_protocol protocol; /* of its listeners other than tls */
+    size_t tls_count;
     struct hmap hosts; /* a host map of listeners */
 };
 
@@ -238,7 +239,13 @@ static bool listener_precedes(const void *a, const void *b)
                   ((const struct catalog_listener *)b)->name) < 0;
 }
 
-/* A port's listeners have one protocol once a change is complete, so the latest one sets it. */
+/* A port with https and tls listeners accepts like one for tls, which reads the SNI name first. */
+static enum model_listener_protocol protocol_of(const struct port *p)
+{
+    return p->tls_count > 0 ? MODEL_LISTENER_TLS : p->protocol;
+}
+
+/* The others have one protocol once a change is complete, so the latest one sets it. */
 static void join_port(struct catalog_listener *l)
 {
     const struct model_listener *model = &l->resource->listener;
@@ -248,7 +255,10 @@ static void join_port(struct catalog_listener *l)
         p->number = (uint16_t)model->port;
         hmap_add(&l->owner->ports, &p->node, BYTES_OF(p->number));
     }
-    p->protocol = (enum model_listener_protocol)model->protocol;
+    if (model->protocol == MODEL_LISTENER_TLS)
+        p->tls_count++;
+    else
+        p->protocol = (enum model_listener_protocol)model->protocol;
     host_map_add(&p->hosts, &model->hosts, l, listener_precedes);
 }
 
@@ -256,6 +266,7 @@ static void leave_port(struct catalog_listener *l)
 {
     const struct model_listener *model = &l->resource->listener;
     struct port *p = port_find(l->owner, (uint16_t)model->port);
+    p->tls_count -= model->protocol == MODEL_LISTENER_TLS;
     host_map_remove(&p->hosts, &model->hosts, l);
     if (p->hosts.count > 0)
         return;
@@ -406,7 +417,7 @@ bool catalog_listeners_has_port(const struct catalog_listeners *ls, uint16_t por
 bool catalog_listeners_is_stream_port(const struct catalog_listeners *ls, uint16_t port)
 {
     const struct port *p = port_find(ls, port);
-    return p != NULL && (p->protocol == MODEL_LISTENER_TCP || p->protocol == MODEL_LISTENER_TLS);
+    return p != NULL && (p->protocol == MODEL_LISTENER_TCP || p->tls_count > 0);
 }
 
 void catalog_listeners_each_port(const struct catalog_listeners *ls, catalog_listeners_port_fn fn,
@@ -414,7 +425,7 @@ void catalog_listeners_each_port(const struct catalog_listeners *ls, catalog_lis
 {
     hmap_for_each (n, &ls->ports) {
         const struct port *p = container_of(n, struct port, node);
-        fn(user, p->number, p->protocol);
+        fn(user, p->number, protocol_of(p));
     }
 }
 
@@ -532,7 +543,8 @@ uint16_t catalog_listeners_https_port(const struct catalog_listeners *ls, struct
         const struct port *p = container_of(n, struct port, node);
         const struct catalog_listener *l =
             p->protocol == MODEL_LISTENER_HTTPS ? host_map_find(&p->hosts, host) : NULL;
-        if (l == NULL || !model_listener_admits(&l->resource->listener, ns))
+        if (l == NULL || !model_listener_is_http(&l->resource->listener) ||
+            !model_listener_admits(&l->resource->listener, ns))
             continue;
         const uint16_t port = model_listener_public_port(&l->resource->listener);
         lowest = lowest == 0 || port < lowest ? port : lowest;

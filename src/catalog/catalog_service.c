@@ -19,7 +19,7 @@
 #include "upstream/upstream_transport.h"
 #include "upstream/upstream_url.h"
 
-enum { URLS_MEMORY_MAX = 1 << 20 };
+enum { URLS_MEMORY_MAX = 4 << 20 };
 
 static_assert((int)FIELDS_LIST_MAX <= (int)BALANCE_MAX, "a balance set must hold every URL");
 
@@ -51,10 +51,10 @@ static bool has_ranks(const struct model_service *model)
 static void use_endpoints(struct catalog_service *s, const struct node_segment *node)
 {
     const struct endpoint_set *set = s->endpoints;
-    struct str urls[BALANCE_MAX];
-    int64_t weights[BALANCE_MAX];
     assert(set->count <= BALANCE_MAX);
     const size_t size = set->count > 0 ? set->count : 1;
+    struct str *urls = mem_calloc(size, sizeof(*urls));
+    int64_t *weights = mem_calloc(size, sizeof(*weights));
     const bool is_sticky = s->model->upstream.sticky.cookie[0] != '\0';
     arena_init(&s->arena, URLS_MEMORY_MAX);
     s->url_count = 0;
@@ -70,20 +70,23 @@ static void use_endpoints(struct catalog_service *s, const struct node_segment *
         add_url(s, node, set->urls[i]);
     }
     s->balancer = balancer_create(balancer_type_of(s->model->balance), urls, weights, s->url_count);
+    free(weights);
+    free(urls);
 }
 
 /* Sets endpoints, table_version and is_pending. */
 static void read_endpoints(struct catalog_service *s, const struct node_segment *node)
 {
-    struct node_endpoints_record record;
     if (s->table_key == 0) {
         s->endpoints = endpoint_set_of_service(s->model, NULL);
         return;
     }
     const struct node_endpoints *table = node_segment_endpoints(node);
-    s->table_version = node_endpoints_read(table, s->table_key, &record);
-    s->is_pending = table->capacity > 0 && node_endpoints_is_pending(&record);
-    s->endpoints = endpoint_set_of_service(s->model, &record);
+    struct node_endpoints_record *record = node_endpoints_record_create();
+    s->table_version = node_endpoints_read(table, s->table_key, record);
+    s->is_pending = table->capacity > 0 && node_endpoints_is_pending(record);
+    s->endpoints = endpoint_set_of_service(s->model, record);
+    free(record);
 }
 
 struct catalog_service *catalog_service_create(struct model_resource *r,
@@ -168,20 +171,26 @@ void catalog_service_unref(struct catalog_service *s)
     free(s);
 }
 
-static size_t index_of(const struct catalog_service *s, struct str url)
+/* Endpoints keep their order, so each search starts at *cursor, where the last one has ended. */
+static size_t index_of(const struct catalog_service *s, struct str url, size_t *cursor)
 {
-    for (size_t i = 0; s != NULL && i < s->url_count; i++)
-        if (str_eq(s->urls[i].text, url))
+    for (size_t step = 0; s != NULL && step < s->url_count; step++) {
+        const size_t i = (*cursor + step) % s->url_count;
+        if (str_eq(s->urls[i].text, url)) {
+            *cursor = i;
             return i;
+        }
+    }
     return BALANCE_NONE;
 }
 
 void catalog_service_evict_removed(const struct catalog_service *old,
                                    const struct catalog_service *next, struct http_client *client)
 {
+    size_t cursor = 0;
     for (size_t i = 0; old->table_key != 0 && i < old->url_count; i++) {
         const struct upstream_url *url = &old->urls[i];
-        if (index_of(next, url->text) != BALANCE_NONE)
+        if (index_of(next, url->text, &cursor) != BALANCE_NONE)
             continue;
         http_client_evict(client, &(struct http_client_request){.tenant = str_of(old->model->ns),
                                                                 .host = url->host,
@@ -191,12 +200,14 @@ void catalog_service_evict_removed(const struct catalog_service *old,
 
 void catalog_service_inherit(struct catalog_service *s, const struct catalog_service *old)
 {
-    size_t from[BALANCE_MAX];
     if (endpoint_set_equal(s->endpoints, old->endpoints)) {
         balancer_inherit(s->balancer, old->balancer);
     } else if (s->table_key != 0) {
+        size_t *from = mem_calloc(s->url_count + 1, sizeof(*from));
+        size_t cursor = 0;
         for (size_t i = 0; i < s->url_count; i++)
-            from[i] = index_of(old, s->urls[i].text);
+            from[i] = index_of(old, s->urls[i].text, &cursor);
         rotation_carry_over(s->balancer->rotation, old->balancer->rotation, from);
+        free(from);
     }
 }

@@ -4,7 +4,7 @@
 
 #include "model/model.h"
 
-enum { MODEL_LISTENER_MAX = 1024, MODEL_LISTENER_PORTS_MAX = 256 }; /* per server */
+enum { MODEL_LISTENER_MAX = 4096, MODEL_LISTENER_PORTS_MAX = 256 }; /* per server */
 
 /* Validates an element of hosts. */
 enum err_code model_listener_check_host(struct str text, struct err *e);

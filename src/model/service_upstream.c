@@ -172,7 +172,7 @@ static void check_backups(struct rules *r, const struct model_service *s)
     const size_t max = FIELDS_LIST_MAX - (s->urls.n > 0 ? s->urls.n : 1);
     if (backups->n > max) {
         report(r, "backupUrls",
-               "must have at most %zu elements: a service has at most %d endpoints", max,
+               "must have at most %zu elements: urls and backupUrls together have at most %d", max,
                FIELDS_LIST_MAX);
     }
     for (size_t i = 0; i < backups->n; i++) {

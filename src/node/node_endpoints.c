@@ -52,6 +52,11 @@ const char *node_endpoints_error_code(uint32_t error)
     return error < NODE_ENDPOINTS_ERROR_COUNT ? codes[error] : "";
 }
 
+struct node_endpoints_record *node_endpoints_record_create(void)
+{
+    return mem_resize(NULL, 1, sizeof(struct node_endpoints_record));
+}
+
 static uint32_t slot_count(uint32_t capacity)
 {
     uint32_t n = 2;

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 enum {
-    NODE_ENDPOINTS_MAX = 256, /* per record */
+    NODE_ENDPOINTS_MAX = 4096, /* per record */
     NODE_ENDPOINTS_PER_BLOCK = 8,
     NODE_ENDPOINTS_MESSAGE_SIZE = 168,
 };
@@ -53,6 +53,10 @@ struct node_endpoints_record {
     char message[NODE_ENDPOINTS_MESSAGE_SIZE];
     struct node_endpoint v[NODE_ENDPOINTS_MAX];
 };
+
+/* Returns a record that is not initialized, for free(). It is too large for the stack. */
+struct node_endpoints_record *node_endpoints_record_create(void)
+    __attribute__((malloc, returns_nonnull));
 
 /* Returns true until the source has answered or failed for the first time. */
 static inline bool node_endpoints_is_pending(const struct node_endpoints_record *r)

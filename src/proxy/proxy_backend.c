@@ -37,7 +37,11 @@ enum proxy_action proxy_backend_reject_missing(struct proxy_request *r)
 
 enum proxy_action proxy_backend_bind(struct proxy_request *r)
 {
-    const struct catalog_pick pick = catalog_backends_pick(r->proxy->catalog, r->route);
+    const struct catalog *c = r->proxy->catalog;
+    struct catalog_pick pick;
+    if (r->route->backends == NULL ||
+        !catalog_backends_find_sticky(c, r->route, &r->down->request->headers, &pick))
+        pick = catalog_backends_pick(c, r->route);
     if (pick.service != NULL)
         return proxy_backend_use(r, &pick) ? PROXY_NEXT : proxy_error_out_of_memory(r);
     if (pick.name != NULL)

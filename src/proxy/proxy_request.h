@@ -136,16 +136,21 @@ struct proxy_upload {
     const struct http_headers *trailers; /* valid once ended; may be NULL */
 };
 
+/* The endpoints at which a request has failed. */
+struct proxy_balancer_failures {
+    struct balance_set tried;     /* in this round of retries */
+    struct balance_set timed_out; /* never retried */
+    struct balance_set reported;  /* to the passive health check */
+};
+
 /* The balancer's state for a request. */
 struct proxy_balancer_state {
-    bool selected;                /* false: no endpoint yet, or fetchUpstream chose the URL */
-    bool counted;                 /* counted in the endpoint's requests in flight */
-    bool is_probe;                /* this request is the half-open probe of an ejected endpoint */
-    uint32_t index;               /* into service->urls */
-    uint32_t slot;                /* in node_counts, if counted */
-    struct balance_set tried;     /* endpoints that failed in this round of retries */
-    struct balance_set timed_out; /* endpoints that timed out; never retried */
-    struct balance_set reported;  /* endpoints whose failure this request has reported */
+    bool selected;  /* false: no endpoint yet, or fetchUpstream chose the URL */
+    bool counted;   /* counted in the endpoint's requests in flight */
+    bool is_probe;  /* this request is the half-open probe of an ejected endpoint */
+    uint32_t index; /* into service->urls */
+    uint32_t slot;  /* in node_counts, if counted */
+    struct proxy_balancer_failures *failures; /* in the arena; NULL: none so far */
 };
 
 /* The current upstream attempt, and the counters of all attempts. */

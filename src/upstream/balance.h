@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { BALANCE_MAX = 256 };
+enum { BALANCE_MAX = 4096 };
 
 /* An invalid endpoint index. */
 #define BALANCE_NONE SIZE_MAX

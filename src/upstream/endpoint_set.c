@@ -23,8 +23,8 @@ struct entry {
 struct entries {
     const struct model_service *service;
     size_t count;
-    struct entry v[BALANCE_MAX];
-    char discovered_urls[BALANCE_MAX][URL_SIZE];
+    struct entry *v;
+    char (*discovered_urls)[URL_SIZE];
 };
 
 /* Inserts after the entries of the same or a lower rank. */
@@ -90,9 +90,12 @@ struct endpoint_set *endpoint_set_of_service(const struct model_service *service
                                              const struct node_endpoints_record *discovered)
 {
     const struct model_strings *backups = &service->upstream.backup_urls;
-    struct entries *all = mem_resize(NULL, 1, sizeof(*all));
-    all->service = service;
-    all->count = 0;
+    const size_t size =
+        1 + service->urls.n + backups->n + (discovered != NULL ? discovered->count : 0);
+    struct entries entries = {.service = service,
+                              .v = mem_resize(NULL, size, sizeof(struct entry)),
+                              .discovered_urls = mem_resize(NULL, size, URL_SIZE)};
+    struct entries *all = &entries;
     for (size_t i = 0; i < service->urls.n; i++) {
         const int64_t weight = i < service->weights.n ? service->weights.v[i] : 1;
         add(all, (struct entry){service->urls.v[i], weight, 0});
@@ -103,19 +106,22 @@ struct endpoint_set *endpoint_set_of_service(const struct model_service *service
     for (size_t i = 0; i < backups->n; i++)
         add(all, (struct entry){backups->v[i], 1, ENDPOINT_SET_BACKUP_URL});
     struct endpoint_set *set = pack(all);
-    free(all);
+    free(all->discovered_urls);
+    free(all->v);
     return set;
 }
 
 struct endpoint_set *endpoint_set_current(const struct model_service *service,
                                           const struct node_segment *node)
 {
-    struct node_endpoints_record record;
     if (!service_upstream_is_discovered(service))
         return endpoint_set_of_service(service, NULL);
+    struct node_endpoints_record *record = node_endpoints_record_create();
     (void)node_endpoints_read(node_segment_endpoints(node), endpoint_set_table_key(service, node),
-                              &record);
-    return endpoint_set_of_service(service, &record);
+                              record);
+    struct endpoint_set *set = endpoint_set_of_service(service, record);
+    free(record);
+    return set;
 }
 
 uint64_t endpoint_set_table_key(const struct model_service *service,
@@ -154,12 +160,4 @@ bool endpoint_set_equal(const struct endpoint_set *a, const struct endpoint_set 
             return false;
     }
     return true;
-}
-
-size_t endpoint_set_find(const struct endpoint_set *set, struct str url)
-{
-    size_t i = 0;
-    while (i < set->count && !str_eq(set->urls[i], url))
-        i++;
-    return i;
 }

@@ -60,9 +60,6 @@ void endpoint_set_unref(struct endpoint_set *set);
 /* Returns true if both sets have the same URLs, weights and ranks, in the same order. */
 bool endpoint_set_equal(const struct endpoint_set *a, const struct endpoint_set *b);
 
-/* Returns the index of the first endpoint with that URL, or set->count. */
-size_t endpoint_set_find(const struct endpoint_set *set, struct str url);
-
 static inline bool endpoint_set_is_draining(uint32_t rank)
 {
     return (rank & ENDPOINT_SET_DRAINING) != 0;

@@ -82,11 +82,12 @@ static json_t *describe_discovery(const struct node_segment *node, const struct 
 static json_t *describe(const struct admin_request *rq, const struct model_service *s)
 {
     struct node_segment *node = rq->admin->options.node;
-    struct node_endpoints_record record;
+    struct node_endpoints_record *record = node_endpoints_record_create();
     json_t *urls = json_array();
     json_t *discovery =
-        service_upstream_is_discovered(s) ? describe_discovery(node, s, &record) : NULL;
-    struct endpoint_set *endpoints = endpoint_set_of_service(s, discovery != NULL ? &record : NULL);
+        service_upstream_is_discovered(s) ? describe_discovery(node, s, record) : NULL;
+    struct endpoint_set *endpoints = endpoint_set_of_service(s, discovery != NULL ? record : NULL);
+    free(record);
     for (size_t i = 0; i < endpoints->count; i++)
         (void)json_array_append_new(urls, describe_url(node, s, endpoints, i));
     endpoint_set_unref(endpoints);

@@ -106,6 +106,12 @@ static const char *common_host(const struct model_listener *a, const struct mode
     return a->hosts.n + b->hosts.n == 0 ? "any host" : NULL;
 }
 
+/* The SNI name selects among listeners with these protocols, so they can share a port. */
+static bool begins_with_tls(const struct model_listener *l)
+{
+    return l->protocol == MODEL_LISTENER_HTTPS || l->protocol == MODEL_LISTENER_TLS;
+}
+
 static void check_neighbors(struct check *c, const struct change_part *part)
 {
     const struct model_listener *l = &part->resource->listener;
@@ -113,7 +119,7 @@ static void check_neighbors(struct check *c, const struct change_part *part)
         const struct model_listener *other = container_of(n, struct entry, node)->model;
         if (other == l || other->port != l->port)
             continue;
-        if (other->protocol != l->protocol) {
+        if (other->protocol != l->protocol && !(begins_with_tls(other) && begins_with_tls(l))) {
             CHANGE_CHECK_PROBLEM_AS(c->problems, MODEL_PROBLEM_LISTENER_CONFLICT, part->path,
                                     "protocol", "must be %s, like listener %s on the same port",
                                     model_listener_protocol_name(other->protocol), other->name);
@@ -130,7 +136,8 @@ static void check_neighbors(struct check *c, const struct change_part *part)
     }
 }
 
-static void check_counts(struct check *c, const struct change_part *part)
+/* Blames the last listeners that are new or move, as many as are too many, and not the others. */
+static void check_counts(struct check *c)
 {
     bool *is_used = mem_calloc(UINT16_MAX + 1, sizeof(bool));
     size_t ports = 0;
@@ -140,7 +147,15 @@ static void check_counts(struct check *c, const struct change_part *part)
         is_used[port] = true;
     }
     free(is_used);
-    if (c->listeners.count > MODEL_LISTENER_MAX || ports > MODEL_LISTENER_PORTS_MAX) {
+    size_t excess = ports > MODEL_LISTENER_PORTS_MAX ? ports - MODEL_LISTENER_PORTS_MAX : 0;
+    if (c->listeners.count > MODEL_LISTENER_MAX + excess)
+        excess = c->listeners.count - MODEL_LISTENER_MAX;
+    for (size_t i = c->request->n; i-- > 0 && excess > 0;) {
+        const struct change_part *part = &c->request->parts[i];
+        if (!change_part_is(part, CHANGE_PUT, MODEL_LISTENER) ||
+            (part->before != NULL && part->before->listener.port == part->resource->listener.port))
+            continue;
+        excess--;
         change_check_problem(c->problems, part->path, "port",
                              "there would be %zu listeners on %zu ports; the limit is %d on %d",
                              c->listeners.count, ports, MODEL_LISTENER_MAX,
@@ -172,7 +187,7 @@ static void check_listeners(struct check *c)
             continue;
         if (is_first) {
             change_view_each(r->view, &(struct model_ref){.kind = MODEL_LISTENER}, add_item, c);
-            check_counts(c, part);
+            check_counts(c);
         }
         is_first = false;
         check_port(c, part);

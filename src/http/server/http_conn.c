@@ -455,8 +455,9 @@ static struct http_conn *take_spare(struct http_server_shared *shared)
     return c;
 }
 
-void http_conn_open(struct http_server_shared *shared, int fd, const struct sockaddr *peer,
-                    const struct http_conn_mode *mode)
+/* Returns a connection without a socket. */
+static struct http_conn *create(struct http_server_shared *shared,
+                                const struct http_conn_mode *mode)
 {
     struct http_conn *c = take_spare(shared);
     c->shared = shared;
@@ -472,6 +473,30 @@ void http_conn_open(struct http_server_shared *shared, int fd, const struct sock
     client_pins_init(&c->pins);
     c->pins.prefaces.sock = &c->wire.sock;
     h1_server_begin(c);
+    return c;
+}
+
+void http_conn_adopt(struct http_server_shared *shared, const struct http_server_handover *from)
+{
+    struct http_conn *c =
+        create(shared, &(struct http_conn_mode){.tls = from->tls, .port = from->port});
+    sock_move(&c->wire.sock, &from->wire->sock, on_ready);
+    c->peer = *from->peer;
+    c->peer_known = true;
+    c->pins.prefaces.destination = from->prefaces->destination;
+    c->pins.prefaces.destination_port = from->prefaces->destination_port;
+    c->wire.tls = tls_accept(c->tls, &c->wire.sock, buf_str(&from->wire->in));
+    c->wire.tls->port = c->port;
+    c->step = HTTP_CONN_HANDSHAKE;
+    http_conn_set_wait(c, HTTP_CONN_WAIT_REQUEST, shared->options->header_timeout_ms);
+    enter(c);
+    run(c);
+}
+
+void http_conn_open(struct http_server_shared *shared, int fd, const struct sockaddr *peer,
+                    const struct http_conn_mode *mode)
+{
+    struct http_conn *c = create(shared, mode);
     if (!sock_open(&c->wire.sock, shared->loop, fd, on_ready)) {
         http_conn_close(c, false);
         return;

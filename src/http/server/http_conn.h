@@ -126,6 +126,8 @@ static inline bool http_conn_is_draining(const struct http_conn *c)
     return c->draining || c->shared->draining;
 }
 
+void http_conn_adopt(struct http_server_shared *shared, const struct http_server_handover *from);
+
 /* Takes ownership of fd. If peer is NULL, the address is read from the socket. */
 void http_conn_open(struct http_server_shared *shared, int fd, const struct sockaddr *peer,
                     const struct http_conn_mode *mode);

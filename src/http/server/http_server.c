@@ -124,6 +124,11 @@ void http_server_accept_on(struct http_server *s, int fd, const struct sockaddr 
     accept_connection(s, fd, peer, (struct http_conn_mode){.tls = tls, .port = port});
 }
 
+void http_server_adopt(struct http_server *s, const struct http_server_handover *from)
+{
+    http_conn_adopt(&s->shared, from);
+}
+
 void http_server_drain_port(struct http_server *s, uint16_t port)
 {
     ilist_for_each (n, &s->shared.connections) {

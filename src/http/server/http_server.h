@@ -7,7 +7,9 @@
 #include "http/tls/tls_failures.h"
 
 struct loop;
+struct client_preface_list;
 struct http_server;
+struct http_wire;
 struct sockaddr;
 struct tls_context;
 
@@ -88,6 +90,18 @@ void http_server_accept_tls(struct http_server *s, int fd, const struct sockaddr
  * is borrowed; NULL: plain HTTP. */
 void http_server_accept_on(struct http_server *s, int fd, const struct sockaddr *peer,
                            uint16_t port, struct tls_context *tls);
+
+/* A connection of which another server has read the PROXY header and the ClientHello. */
+struct http_server_handover {
+    struct http_wire *wire; /* its socket is taken, and its input copied */
+    const struct exchange_peer *peer;
+    const struct client_preface_list *prefaces;
+    struct tls_context *tls;
+    uint16_t port;
+};
+
+/* Continues such a connection, which was already counted as accepted. */
+void http_server_adopt(struct http_server *s, const struct http_server_handover *from);
 
 /* Drains the present connections of that port, as http_server_drain() drains all. */
 void http_server_drain_port(struct http_server *s, uint16_t port);

@@ -47,7 +47,7 @@ static void release(struct tcp_server_conn *c, const char *error, bool abort)
     struct tcp_server *s = c->server;
     if (c->events != NULL)
         c->events->on_closed(c, error);
-    else
+    else if (error != NULL)
         s->stats.rejected++;
     if (c->admitted)
         s->options->gate.leave(s->options->gate.user, c->ticket);
@@ -208,6 +208,20 @@ void tcp_server_terminate(struct tcp_server_conn *c)
     c->step = HANDSHAKE;
     timeout_set(&c->timer, c->server->options->header_timeout_ms);
     run(c);
+}
+
+void tcp_server_pass_to_http(struct tcp_server_conn *c)
+{
+    const struct http_server_gate *gate = &c->server->options->gate;
+    if (c->admitted)
+        gate->leave(gate->user, c->ticket);
+    c->admitted = false;
+    http_server_adopt(c->server->http, &(struct http_server_handover){.wire = wire_of(c),
+                                                                      .peer = &c->peer,
+                                                                      .prefaces = &c->pins.prefaces,
+                                                                      .tls = c->tls,
+                                                                      .port = c->port});
+    release(c, NULL, false);
 }
 
 const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c)

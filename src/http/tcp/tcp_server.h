@@ -84,6 +84,9 @@ void tcp_server_stats_get(const struct tcp_server *s, struct tcp_server_stats *r
 /* Starts the TLS handshake. If it fails at once, c is closed during the call. */
 void tcp_server_terminate(struct tcp_server_conn *c);
 
+/* Gives a connection whose ClientHello was read to the HTTP server, and frees c. */
+void tcp_server_pass_to_http(struct tcp_server_conn *c);
+
 /* After on_secure: returns the CA that the client was verified against, or NULL. */
 const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c);
 

@@ -26,7 +26,8 @@ bool failure_attribution_is_failure(const struct proxy_request *r)
     const struct proxy_attempt *a = &r->attempt;
     const struct exchange_reset *why = &a->reset;
     /* A request that an upstream cannot handle fails on every retry: it counts once per URL. */
-    const bool is_retry = !why->unsent && balance_set_has(&a->balancer.reported, a->balancer.index);
+    const bool is_retry = !why->unsent && a->balancer.failures != NULL &&
+                          balance_set_has(&a->balancer.failures->reported, a->balancer.index);
     if (why->blameless ||
         (a->timed_out && is_foreign_timeout(r, r->route->model->forwarding.attempt_timeout_ns)))
         return false;

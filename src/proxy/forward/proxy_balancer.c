@@ -36,9 +36,11 @@ static void read_health(const struct proxy_request *r, struct catalog_service *s
                         struct health_snapshot *o)
 {
     *o = (struct health_snapshot){0};
-    for (size_t i = 0; i < s->url_count; i++)
-        balance_set_add(&o->all, i);
-    o->usable = o->all;
+    for (size_t i = 0; i < s->url_count; i += 64) {
+        const size_t left = s->url_count - i;
+        o->all.bits[i / 64] = left >= 64 ? UINT64_MAX : (UINT64_C(1) << left) - 1;
+        o->usable.bits[i / 64] = o->all.bits[i / 64];
+    }
     if (s->health == NULL)
         return;
     const struct node_health *health = node_segment_health(r->proxy->options.node);
@@ -82,16 +84,13 @@ struct str proxy_balancer_hash_key(const struct proxy_request *r, struct str has
     return key.len > 0 ? key : client_ip_address(r);
 }
 
-/* Not inlined, so that other algorithms do not pay for clearing the array. shares is NULL, or
- * makes endpoints in slow start look busier. */
-__attribute__((noinline)) static size_t pick_with_counts(const struct proxy_request *r,
-                                                         const struct catalog_service *s,
-                                                         const struct balance_set *candidates,
-                                                         struct balancer_context context,
-                                                         const uint32_t *shares)
+/* shares is NULL, or makes endpoints in slow start look busier. */
+static size_t pick_with_counts(const struct proxy_request *r, const struct catalog_service *s,
+                               const struct balance_set *candidates,
+                               struct balancer_context context, const uint32_t *shares)
 {
     const struct node_counts *counts = node_segment_counts(r->proxy->options.node);
-    uint32_t in_flight[BALANCE_MAX];
+    static uint32_t in_flight[BALANCE_MAX]; /* too large for the stack, like shares */
     for (size_t i = 0; i < s->url_count; i++)
         in_flight[i] =
             balance_set_has(candidates, i) ? node_counts_sum(counts, s->health[i].key) : 0;
@@ -111,7 +110,7 @@ __attribute__((noinline)) static size_t pick_by_rank(const struct proxy_request 
                                                      struct balance_set candidates,
                                                      struct balancer_context context)
 {
-    uint32_t shares[BALANCE_MAX];
+    static uint32_t shares[BALANCE_MAX];
     proxy_ranks_narrow(r->proxy, s, context.hash_key, &candidates, shares);
     return counts_in_flight(s) ? pick_with_counts(r, s, &candidates, context, shares)
                                : balancer_pick(s->balancer, &candidates, &context);
@@ -293,18 +292,27 @@ static struct balance_set without(struct balance_set s, const struct balance_set
     return s;
 }
 
+/* Returns NULL at the arena's limit. */
+static struct proxy_balancer_failures *failures_of(struct proxy_request *r)
+{
+    struct proxy_balancer_state *c = &r->attempt.balancer;
+    if (c->failures == NULL)
+        c->failures = arena_alloc(&r->down->arena, sizeof(*c->failures));
+    return c->failures;
+}
+
 bool proxy_balancer_exclude(struct proxy_request *r)
 {
     struct proxy_balancer_state *c = &r->attempt.balancer;
     const struct catalog_service *s = r->service;
-    if (!c->selected)
+    if (!c->selected || failures_of(r) == NULL)
         return false;
     bool others = false;
     for (size_t i = 0; i < s->url_count; i++) {
         if (str_eq(s->urls[i].text, s->urls[c->index].text))
-            balance_set_add(&c->timed_out, i);
+            balance_set_add(&c->failures->timed_out, i);
         else
-            others = others || !balance_set_has(&c->timed_out, i);
+            others = others || !balance_set_has(&c->failures->timed_out, i);
     }
     return others;
 }
@@ -315,16 +323,18 @@ bool proxy_balancer_next(struct proxy_request *r)
     struct health_snapshot o;
     if (!c->selected || has_no_choice(r))
         return true;
-    balance_set_add(&c->tried, c->index);
+    if (failures_of(r) == NULL)
+        return false;
+    balance_set_add(&c->failures->tried, c->index);
     read_health(r, r->service, &o);
-    o.all = without(o.all, &c->timed_out);
-    o.usable = without(o.usable, &c->timed_out);
-    if (select_usable(r, &o, without(o.usable, &c->tried)))
+    o.all = without(o.all, &c->failures->timed_out);
+    o.usable = without(o.usable, &c->failures->timed_out);
+    if (select_usable(r, &o, without(o.usable, &c->failures->tried)))
         return true;
     /* All were tried: start another round, preferring endpoints other than the last one. */
     struct balance_set last = {0};
     balance_set_add(&last, c->index);
-    c->tried = last;
+    c->failures->tried = last;
     if (select_usable(r, &o, without(o.usable, &last)) || select_usable(r, &o, o.usable))
         return true;
     if (r->service->model->fail_fast)
@@ -379,8 +389,8 @@ static void report(struct proxy_request *r, bool ok, const char *why)
     struct node_health *health = node_segment_health(r->proxy->options.node);
     const struct upstream_url *url = &s->urls[c->index];
     c->is_probe = false;
-    if (!ok)
-        balance_set_add(&c->reported, c->index);
+    if (!ok && failures_of(r) != NULL)
+        balance_set_add(&c->failures->reported, c->index);
     switch (
         node_health_report(health, s->health[c->index].key, ok, &s->health_policy, now_mono_ns())) {
     case NODE_HEALTH_EJECTED:

@@ -13,7 +13,7 @@ static void start_slowly(const struct proxy *p, const struct catalog_service *s,
 {
     const struct node_health *health = node_segment_health(p->options.node);
     const uint64_t now_ns = now_mono_ns();
-    uint64_t ids[BALANCE_MAX];
+    static uint64_t ids[BALANCE_MAX]; /* too large for the stack */
     for (size_t i = 0; i < s->url_count; i++) {
         struct node_health_info info;
         if (!balance_set_has(candidates, i) || !node_health_is_tracked(health, &s->health[i]))

@@ -127,6 +127,14 @@ static void on_closed(struct tcp_server_conn *conn, const char *error)
     tcp_session_destroy(conn->user, error);
 }
 
+bool tcp_proxy_is_for_https(const struct proxy *p, const struct tcp_server_conn *conn)
+{
+    const struct catalog_listener *l = catalog_listeners_find(
+        catalog_listeners_of(p->catalog), conn->port, str_of(conn->server_name));
+    return conn->tls != NULL && l != NULL &&
+           catalog_listeners_model(l)->protocol == MODEL_LISTENER_HTTPS;
+}
+
 void tcp_proxy_handle(struct proxy *p, struct tcp_server_conn *conn)
 {
     static const struct tcp_server_events events = {.on_secure = on_secure, .on_closed = on_closed};

@@ -10,10 +10,12 @@
 static void on_connection(void *user, struct tcp_server_conn *c)
 {
     struct worker *w = user;
-    if (replica_catch_up(w->replica))
-        tcp_proxy_handle(w->proxy, c);
-    else
+    if (!replica_catch_up(w->replica))
         tcp_server_close(c, "the state cannot be read");
+    else if (tcp_proxy_is_for_https(w->proxy, c))
+        tcp_server_pass_to_http(c);
+    else
+        tcp_proxy_handle(w->proxy, c);
 }
 
 void worker_tcp_open(struct worker *w)

@@ -4,8 +4,10 @@
  * A pick depends only on the key, the URLs and the weights. All workers, nodes and releases must
  * agree on it, so the arithmetic here must not change. */
 #include <math.h>
+#include <stdlib.h>
 
 #include "base/hash.h"
+#include "base/hmap.h"
 #include "base/mem.h"
 #include "upstream/balancer/balancer.h"
 
@@ -21,12 +23,18 @@ static uint64_t mix(uint64_t h)
 static void *create_state(const struct str *urls, size_t count)
 {
     uint64_t *hashes = mem_calloc(count + 1, sizeof(*hashes));
+    struct hmap_node *nodes = mem_calloc(count + 1, sizeof(*nodes));
+    uint64_t *duplicates = mem_calloc(count + 1, sizeof(*duplicates));
+    struct hmap seen = {0};
     for (size_t i = 0; i < count; i++) {
-        uint64_t duplicates = 0;
-        for (size_t j = 0; j < i; j++)
-            duplicates += str_eq(urls[j], urls[i]);
-        hashes[i] = mix(hash_bytes(duplicates, urls[i]));
+        const struct hmap_node *first = hmap_get(&seen, urls[i]);
+        if (first == NULL)
+            hmap_add(&seen, &nodes[i], urls[i]);
+        hashes[i] = mix(hash_bytes(first != NULL ? ++duplicates[first - nodes] : 0, urls[i]));
     }
+    hmap_finish(&seen);
+    free(duplicates);
+    free(nodes);
     return hashes;
 }
 

@@ -21,7 +21,7 @@ static size_t pick(struct balancer *b, const struct balance_set *candidates,
                             : in_flight[i] * b->weights[best] - in_flight[best] * b->weights[i];
         if (order < 0) {
             best = i;
-            least = (struct balance_set){0};
+            memset(least.bits, 0, (i / 64 + 1) * sizeof(least.bits[0]));
         }
         if (order <= 0)
             balance_set_add(&least, i);

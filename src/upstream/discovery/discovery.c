@@ -81,8 +81,10 @@ static void build_record(const struct watched *w, size_t blocks, struct node_end
     const size_t room = (blocks - 1) * NODE_ENDPOINTS_PER_BLOCK;
     const size_t max = NODE_ENDPOINTS_MAX - w->resource->service.upstream.backup_urls.n;
     const size_t wanted = w->found.count < max ? w->found.count : max;
-    *r = (struct node_endpoints_record){
-        .key = w->table_key, .count = (uint32_t)(wanted < room ? wanted : room), .error = w->error};
+    memset(r, 0, offsetof(struct node_endpoints_record, v));
+    r->key = w->table_key;
+    r->count = (uint32_t)(wanted < room ? wanted : room);
+    r->error = w->error;
     discovery_list_copy(&w->found, r->count, r->v);
     if (r->count < wanted) {
         r->error = NODE_ENDPOINTS_TABLE_FULL;
@@ -125,35 +127,44 @@ static void retry_later(struct watched *w)
     w->published_error = NODE_ENDPOINTS_TABLE_FULL;
 }
 
+static bool publish_with(struct watched *w, struct node_endpoints_record *old,
+                         struct node_endpoints_record *r)
+{
+    struct discovery *d = w->all;
+    const bool exists = node_endpoints_read(d->table, w->table_key, old) != 0;
+    const size_t blocks = allowance_of(w, exists ? node_endpoints_blocks(old->count) : 0);
+    if (blocks == 0)
+        return false;
+    build_record(w, blocks, r);
+    const bool changed = w->has_answer && (old->changed_ms == 0 || old->count != r->count ||
+                                           memcmp(old->v, r->v, r->count * sizeof(r->v[0])) != 0);
+    r->changed_ms = changed ? now_wall_ms() : old->changed_ms;
+    if (r->error == NODE_ENDPOINTS_TABLE_FULL && !timeout_is_set(&d->retry))
+        timeout_set(&d->retry, STARVED_RETRY_MS);
+    if (w->blocks.owner != NULL && exists && !changed && old->error == r->error &&
+        strcmp(old->message, r->message) == 0)
+        return true;
+    if (!node_endpoints_write(d->writer, r))
+        return false;
+    fair_pool_remove(&w->blocks);
+    fair_pool_add(&d->blocks, &w->blocks, w->watch.ns, node_endpoints_blocks(r->count));
+    log_status(w, r, changed);
+    d->changes += changed;
+    w->published_count = r->count;
+    w->published_error = r->error;
+    d->options.on_change(d->options.user, &w->resource->service);
+    return true;
+}
+
 /* Writes the service's record if it differs. Returns false if there are no blocks for it. */
 static bool publish(struct watched *w)
 {
-    struct discovery *d = w->all;
-    struct node_endpoints_record old;
-    struct node_endpoints_record r;
-    const bool exists = node_endpoints_read(d->table, w->table_key, &old) != 0;
-    const size_t blocks = allowance_of(w, exists ? node_endpoints_blocks(old.count) : 0);
-    if (blocks == 0)
-        return false;
-    build_record(w, blocks, &r);
-    const bool changed = w->has_answer && (old.changed_ms == 0 || old.count != r.count ||
-                                           memcmp(old.v, r.v, r.count * sizeof(r.v[0])) != 0);
-    r.changed_ms = changed ? now_wall_ms() : old.changed_ms;
-    if (r.error == NODE_ENDPOINTS_TABLE_FULL && !timeout_is_set(&d->retry))
-        timeout_set(&d->retry, STARVED_RETRY_MS);
-    if (w->blocks.owner != NULL && exists && !changed && old.error == r.error &&
-        strcmp(old.message, r.message) == 0)
-        return true;
-    if (!node_endpoints_write(d->writer, &r))
-        return false;
-    fair_pool_remove(&w->blocks);
-    fair_pool_add(&d->blocks, &w->blocks, w->watch.ns, node_endpoints_blocks(r.count));
-    log_status(w, &r, changed);
-    d->changes += changed;
-    w->published_count = r.count;
-    w->published_error = r.error;
-    d->options.on_change(d->options.user, &w->resource->service);
-    return true;
+    struct node_endpoints_record *old = node_endpoints_record_create();
+    struct node_endpoints_record *r = node_endpoints_record_create();
+    const bool fits = publish_with(w, old, r);
+    free(r);
+    free(old);
+    return fits;
 }
 
 static void on_report(struct discovery_source_watch *watch,
@@ -203,14 +214,15 @@ static void on_retry(struct timeout *t)
 /* Takes over the record that an earlier control process left. */
 static void resume(struct watched *w)
 {
-    struct node_endpoints_record r;
-    (void)node_endpoints_read(w->all->table, w->table_key, &r);
-    w->has_answer = r.changed_ms != 0;
-    discovery_list_set(&w->found, r.v, r.count, w->all->options.deny_private);
-    if (r.error < NODE_ENDPOINTS_ERROR_COUNT)
-        w->error = (enum node_endpoints_error)r.error;
+    struct node_endpoints_record *r = node_endpoints_record_create();
+    (void)node_endpoints_read(w->all->table, w->table_key, r);
+    w->has_answer = r->changed_ms != 0;
+    discovery_list_set(&w->found, r->v, r->count, w->all->options.deny_private);
+    if (r->error < NODE_ENDPOINTS_ERROR_COUNT)
+        w->error = (enum node_endpoints_error)r->error;
     w->published_error = w->error;
-    memcpy(w->message, r.message, sizeof(w->message));
+    memcpy(w->message, r->message, sizeof(w->message));
+    free(r);
 }
 
 static struct watched *watched_create(struct discovery *d, struct str key,

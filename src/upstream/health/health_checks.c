@@ -403,15 +403,23 @@ static void stop_all(const struct checked_service *c)
 
 static void remove_targets_outside(struct checked_service *c, const struct endpoint_set *endpoints)
 {
+    struct hmap wanted = {0};
+    struct hmap_node *nodes = mem_calloc(endpoints->count + 1, sizeof(*nodes));
+    for (size_t i = 0; i < endpoints->count; i++) {
+        if (hmap_get(&wanted, endpoints->urls[i]) == NULL)
+            hmap_add(&wanted, &nodes[i], endpoints->urls[i]);
+    }
     struct hmap_node *n = hmap_first(&c->by_url);
     while (n != NULL) {
         struct target *t = target_of(n);
         n = hmap_next(&c->by_url, n);
-        if (endpoint_set_find(endpoints, t->node.key) < endpoints->count)
+        if (hmap_get(&wanted, t->node.key) != NULL)
             continue;
         node_health_remove(c->checks->health, t->key);
         target_destroy(t);
     }
+    hmap_finish(&wanted);
+    free(nodes);
 }
 
 /* Gives each of the service's current endpoints a target, and starts the idle ones. Duplicate URLs

@@ -22,7 +22,7 @@ export class TestCa {
         const certFile = join(this.dir, `${name}.pem`);
         const keyFile = join(this.dir, `${name}.key`);
         const kind = type === 'rsa' ? ['rsa:2048'] : type === 'weak' ? ['rsa:1024'] : ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
-        writeFileSync(join(this.dir, `${name}.ext`), `subjectAltName=${names.map((n) => (/^[\d.]+$|:/.test(n) ? `IP:${n}` : `DNS:${n}`)).join()}\n`);
+        writeFileSync(join(this.dir, `${name}.ext`), `subjectAltName=${names.map((n) => (n.includes('://') ? `URI:${n}` : /^[\d.]+$|:/.test(n) ? `IP:${n}` : `DNS:${n}`)).join()}\n`);
         this.run('req', '-new', '-newkey', ...kind, '-nodes', '-keyout', keyFile, '-out', `${name}.csr`, '-subj', `/CN=${names[0]}`);
         this.run('x509', '-req', '-in', `${name}.csr`, '-CA', 'ca.pem', '-CAkey', 'ca.key', '-set_serial', String(this.count), '-days', String(days), '-extfile', `${name}.ext`, '-out', certFile);
         return { cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8'), certFile, keyFile };

@@ -135,13 +135,12 @@ test('large answers arrive over TCP, and one namespace cannot fill the table', a
     const [a] = await namedServers(t, 'a');
     // No request or health check goes to these endpoints.
     const many = (name, count) => Array.from({ length: count }, (_, i) => srv(name, 'local.test', i + 1));
-    const lines = [...many('_many._tcp.test', 300), ...many('_some._tcp.test', 100), srv(NAME, 'local.test', a.port),
+    const lines = [...many('_many._tcp.test', 256), ...many('_some._tcp.test', 100), srv(NAME, 'local.test', a.port),
         srv('_part._tcp.test', 'local.test', a.port), srv('_part._tcp.test', 'missing.test', a.port), 'srv-host=_none._tcp.test'];
     await withDns(t, lines, LOCAL, async (gateway) => {
         await gateway.put('namespace', { name: 'big' });
         await gateway.put('service', { name: 'many', namespace: 'big', discover: { srv: '_many._tcp.test' } });
-        await hasError(gateway, 'big/many', 'too_many_endpoints');
-        assert.equal((await urlsOf(gateway, 'big/many')).length, 256);
+        await until('it has all its endpoints', async () => (await urlsOf(gateway, 'big/many')).length === 256, 30000);
         await gateway.put('service', { name: 'some', namespace: 'big', discover: { srv: '_some._tcp.test' } });
         await hasError(gateway, 'big/some', 'table_full');
         assert.equal((await urlsOf(gateway, 'big/some')).length, 48);
@@ -159,6 +158,26 @@ test('large answers arrive over TCP, and one namespace cannot fill the table', a
         await hasUrls(gateway, 'big/more', [a]);
         await until('the other service has all its endpoints', async () => (await urlsOf(gateway, 'big/some')).length === 100);
     }, { limits: { node_endpoints: 640 } });
+});
+
+test('a service has up to 4,096 endpoints, and each gets requests', async (t) => {
+    const servers = await namedServers(t, Array.from({ length: 300 }, (_, i) => `s${i}`));
+    // No request or health check goes to the endpoints of _huge.
+    const huge = Array.from({ length: 513 }, (_, i) => srv('_huge._tcp.test', 'eight.test', i + 1));
+    const hosts = { ...LOCAL, 'eight.test': Array.from({ length: 8 }, (_, i) => `127.0.0.${i + 1}`) };
+    await withDns(t, [...servers.map(({ port }) => srv(NAME, 'local.test', port)), ...huge], hosts, async (gateway) => {
+        await gateway.put('service', { name: 'huge', discover: { srv: '_huge._tcp.test' } });
+        await hasError(gateway, 'huge', 'too_many_endpoints');
+        assert.equal((await urlsOf(gateway, 'huge')).length, 4096);
+
+        await serve(gateway, 'app', { discover, balance: 'least_conn' });
+        assert.equal(Object.keys(await spread(gateway, 'app', 300)).length, 300);
+        // Retries track the endpoints beyond the first 256 too.
+        const last = (await urlsOf(gateway, 'app')).slice(-3);
+        for (const server of servers.filter(({ url }) => last.includes(url))) server.status = 503;
+        await serve(gateway, 'app', { discover }, { retryOn: [503] });
+        assert.equal(Object.keys(await spread(gateway, 'app', 300)).length, 297);
+    }, { ttl: 60 });
 });
 
 test('disable_private_ips leaves out discovered endpoints', async (t) => {

@@ -28,7 +28,10 @@ static int teardown(void **state)
 
 static bool put(uint64_t key, uint32_t count)
 {
-    struct node_endpoints_record r = {.key = key, .count = count, .changed_ms = 1};
+    static struct node_endpoints_record r;
+    r.key = key;
+    r.count = count;
+    r.changed_ms = 1;
     for (uint32_t i = 0; i < count; i++)
         r.v[i].port = (uint16_t)(key + i);
     return node_endpoints_write(writer, &r);
@@ -36,7 +39,7 @@ static bool put(uint64_t key, uint32_t count)
 
 static void assert_record(uint64_t key, uint32_t count)
 {
-    struct node_endpoints_record r;
+    static struct node_endpoints_record r;
     assert_int_not_equal(node_endpoints_read(&table, key, &r), 0);
     assert_int_equal(r.count, count);
     for (uint32_t i = 0; i < count; i++)
@@ -62,7 +65,7 @@ static void test_full_table_still_replaces(void **state)
 static void test_removal_keeps_colliding_keys(void **state)
 {
     (void)state;
-    struct node_endpoints_record r;
+    static struct node_endpoints_record r;
     for (uint64_t key = 31; key < 31 + 32 * 100; key += 32) {
         assert_true(put(key + 32, 9));
         assert_true(put(key, 3));

@@ -25,7 +25,7 @@ static void test_duplicates_and_private_addresses(void **state)
 static void test_subset_is_the_same_in_any_order(void **state)
 {
     (void)state;
-    enum { COUNT = 400 };
+    enum { COUNT = NODE_ENDPOINTS_MAX * 3 / 2 };
     static struct node_endpoint forward[COUNT];
     static struct node_endpoint backward[COUNT];
     struct discovery_list a = {0};
