@@ -1,0 +1,9 @@
+- {kind: GatewayClass, metadata: {name: dgate}, spec: {controllerName: dgate.io/test}}
+- {kind: Namespace, metadata: {name: shop, labels: {a: b}}}
+- {kind: Secret, metadata: {name: cert}, data: {tls.crt: YQ==, tls.key: YQ==}}
+- {kind: Service, metadata: {name: a}, spec: {ports: [{port: 80}]}}
+- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, addresses: [{value: 192.0.2.7}], allowedListeners: {namespaces: {from: Selector, selector: {matchLabels: {a: b}}}}, tls: {frontend: {default: {validation: {caCertificateRefs: [{group: "", kind: ConfigMap, name: ca}]}}}}, listeners: [{name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}, {name: p, port: 443, protocol: TLS, hostname: "*.p.test", tls: {mode: Passthrough}}]}}
+- {kind: ListenerSet, metadata: {name: s, namespace: shop, creationTimestamp: "1"}, spec: {parentRef: {name: main, namespace: shop}, listeners: [{name: t, port: 90, protocol: TCP}]}}
+- {kind: TLSRoute, metadata: {name: r}, spec: {parentRefs: [{name: main, sectionName: p}], hostnames: [a.p.test], rules: [{backendRefs: [{name: a, port: 80}]}]}}
+- {kind: TCPRoute, metadata: {name: r}, spec: {parentRefs: [{kind: ListenerSet, name: s}], rules: [{backendRefs: [{name: a, port: 80}]}]}}
+- {kind: Namespace, metadata: {name: shop}, deleted: true}

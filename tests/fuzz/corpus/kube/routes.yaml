@@ -1,0 +1,8 @@
+- {kind: GatewayClass, metadata: {name: dgate}, spec: {controllerName: dgate.io/test}}
+- {kind: Service, metadata: {name: a}, spec: {ports: [{name: web, port: 80}]}}
+- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, listeners: [{name: http, port: 80, protocol: HTTP}]}}
+- {kind: HTTPRoute, metadata: {name: r}, spec: {parentRefs: [{name: main}], rules: [{matches: [{path: {type: Exact, value: /a}, method: GET, headers: [{name: v, value: x}], queryParams: [{type: RegularExpression, name: q, value: x+}]}], filters: [{type: CORS, cors: {allowOrigins: ["*"], allowCredentials: true}}, {type: RequestMirror, requestMirror: {backendRef: {name: a, port: 80}, percent: 5}}, {type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: a, value: b}]}}, {type: URLRewrite, urlRewrite: {path: {type: ReplaceFullPath, replaceFullPath: /b}}}], timeouts: {request: 1s}, retry: {codes: [500]}, backendRefs: [{name: a, port: 80}]}, {filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]}]}}
+- {kind: GRPCRoute, metadata: {name: r}, spec: {parentRefs: [{name: main}], rules: [{matches: [{method: {service: s, method: m}}], backendRefs: [{name: a, namespace: blog, port: 80, weight: 2}]}]}}
+- {kind: ReferenceGrant, metadata: {name: g, namespace: blog}, spec: {from: [{group: gateway.networking.k8s.io, kind: GRPCRoute, namespace: shop}], to: [{group: "", kind: Service}]}}
+- {kind: BackendTLSPolicy, metadata: {name: p, creationTimestamp: "2"}, spec: {targetRefs: [{group: "", kind: Service, name: a}], validation: {hostname: p.test, wellKnownCACertificates: System}}}
+- {kind: Service, metadata: {name: a}, deleted: true}
