@@ -184,7 +184,8 @@ const char *kube_run_add(struct kube_run *t, enum model_kind kind, json_t *resou
         kind == MODEL_LISTENER
             ? json_string_value(json_array_get(kube_json_at(resource, "namespaces"), 0))
             : kube_json_text(resource, "namespace");
-    if (!json_is_object(kube_run_hold(t, resource)))
+    (void)kube_run_hold(t, resource);
+    if (!json_is_object(resource))
         return "is not an object";
     if (t->source_tag == NULL && kube_kind_of(key.kind)->resource != NULL)
         kube_run_set_source(t, key);
