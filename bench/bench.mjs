@@ -16,6 +16,7 @@ import * as browser from './scenarios/console.mjs';
 import * as crossings from './scenarios/crossings.mjs';
 import * as dev from './scenarios/dev.mjs';
 import * as discovery from './scenarios/discovery.mjs';
+import * as kubernetes from './scenarios/kubernetes.mjs';
 import * as listeners from './scenarios/listeners.mjs';
 import * as matching from './scenarios/matching.mjs';
 import * as memory from './scenarios/memory.mjs';
@@ -30,7 +31,7 @@ import * as files from './scenarios/static_files.mjs';
 import * as tcp from './scenarios/tcp.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, files, size, scale, tcp, tls, changes, listeners, discovery, modules, programs, dev, namespaces, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, tcp, tls, changes, listeners, discovery, kubernetes, modules, programs, dev, namespaces, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

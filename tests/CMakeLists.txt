@@ -17,6 +17,8 @@ if(DGATE_TESTS)
         target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit)
         if(folder MATCHES "^(server|process|telemetry)$")
             set(folder serverlib) # some tests of the last two use the replica or load a configuration
+        elseif(name MATCHES "^kube_(client|control)_")
+            set(folder kube_control)
         elseif(folder MATCHES "^(policy|catalog|proxy)$")
             set(folder policies) # for the policy table
         endif()

@@ -15,6 +15,7 @@ const REGION = /^(<!-- generated: (.+?) -->\n)[^]*?^(<!-- end generated -->)$/gm
 
 // The first group whose pattern matches takes a metric.
 const METRIC_GROUPS = {
+    kubernetes: /^dgate_kubernetes_/,
     resources: /^dgate_(service|route)_|^dgate_module_(duration|errors|processor)_/,
     caches: /^dgate_(http_)?cache_/,
     modules: /^dgate_(module|routes)_/,

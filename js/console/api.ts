@@ -5,7 +5,7 @@ export interface Problem { path: string; error: string; code?: string }
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 export type Fields = { [name: string]: Json };
 export interface ApiResponse<T> { data: T; count?: number; warnings?: string[] }
-export interface Me { author: string; authenticated: boolean; roles: { [namespace: string]: string } }
+export interface Me { author: string; authenticated: boolean; readOnly?: boolean; roles: { [namespace: string]: string } }
 
 /** An error response of the admin API. */
 export class ApiError extends Error {
@@ -87,5 +87,8 @@ export function hasRole(role: 'viewer' | 'editor' | 'admin', namespace = '*'): b
 
 /** Returns true if the account may write in any namespace. */
 export const canWriteAnywhere = () => Object.values(me.value?.roles ?? {}).some(r => r !== 'viewer');
+
+/** Returns true if the server rejects all changes, whatever the account's roles. */
+export const isReadOnly = (): boolean => me.value?.readOnly === true;
 
 export const message = (error: unknown) => (error instanceof Error ? error.message : String(error));

@@ -42,7 +42,8 @@ interface ChangeEvent { resource?: string; items?: { resource?: string }[]; more
 /** Returns true if a change may affect resources of this kind. */
 export function affectsKind(data: unknown, kind: string): boolean {
     const change = data as ChangeEvent;
-    return change.resource === kind || (change.more ?? 0) > 0 || (change.items ?? []).some(i => i.resource === kind);
+    // An empty list means that the change log left the items out.
+    return change.resource === kind || (change.more ?? 0) > 0 || change.items?.length === 0 || (change.items ?? []).some(i => i.resource === kind);
 }
 
 /**

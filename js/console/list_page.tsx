@@ -8,6 +8,7 @@ import { affectsKind, subscribe } from './events.js';
 import { keyOf, reload, resources, pollStats, type Stats } from './lists.js';
 import { ErrorBox } from './components.js';
 import { Table, type Column } from './table.js';
+import { sourceColumn, sourceOf } from './source.js';
 import { ago, count, ms } from './format.js';
 import { ListenerState, pollListeners } from './listener_state.js';
 import { faultOf, pollFaults, type Fault } from './faults.js';
@@ -22,7 +23,7 @@ export function targetNamespace(): string {
 }
 
 /** Returns true if the user may create this kind in any namespace. */
-const canCreate = (kind: Kind) => (kind.global ? hasRole('admin') : canWriteAnywhere());
+const canCreate = (kind: Kind) => !me.value?.readOnly && (kind.global ? hasRole('admin') : canWriteAnywhere());
 
 const joined = (v: unknown) => (Array.isArray(v) ? v.join(', ') : typeof v === 'string' ? v : '');
 const textColumn = (id: string, label: string, minor?: 1 | 2): Column<Fields> => ({ id, label, minor, sortKey: r => joined(r[id]), cell: r => <span class="mono cut">{joined(r[id])}</span> });
@@ -129,6 +130,7 @@ export function ListPage({ kind }: { kind: Kind }) {
         ...(columnsOf[kind.name] ?? []),
         ...(statsByKey ? statsColumns(statsByKey) : []),
     ];
+    if (list.items.some(sourceOf)) columns.splice(1, 0, sourceColumn);
     return (
         <>
             <header>

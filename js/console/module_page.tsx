@@ -1,6 +1,6 @@
 // Module page: editor with inline errors, test requests and logs.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { hasRole, message, type Fields } from './api.js';
+import { hasRole, isReadOnly, message, type Fields } from './api.js';
 import { Activity } from './activity.js';
 import { check, examplePath, isRuntimeMissing, routeLink, run, withImports, type TestRequest, type RunResult, type Problem, type Source } from './module_test.js';
 import { Code } from './code.js';
@@ -136,7 +136,7 @@ export function ModulePage({ parts }: { parts: string[] }) {
     const editor = useRef<Editor | undefined>(undefined);
     const value = r.value;
     const namespace = String(value?.namespace ?? 'default');
-    const readonly = !hasRole('editor', namespace);
+    const readonly = isReadOnly() || !hasRole('editor', namespace);
     const text = useMemo(() => (value ? decode(String(value.payload ?? '')) : ''), [value?.payload]);
     const others = resources('module', namespace).value.items;
     const name = nameOf(value ?? {}) || 'module';

@@ -1,6 +1,6 @@
 // Resource page: a form generated from the schema, the activity panel and deletion.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { call, get, hasRole, canWriteAnywhere, message, ApiError, type ApiResponse, type Fields, type Json } from './api.js';
+import { call, get, hasRole, canWriteAnywhere, isReadOnly, message, ApiError, type ApiResponse, type Fields, type Json } from './api.js';
 import { SchemaFields } from './form.js';
 import { nameOf, pathOf, type Kind } from './kinds.js';
 import { targetNamespace } from './list_page.js';
@@ -171,7 +171,7 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
     const [token, setToken] = useState('');
     const [quickForm, setQuickForm] = useState(kind.name === 'route' && r.isNew);
     const namespace = kind.global ? (kind.name === 'namespace' && !r.isNew ? parts[0] : '*') : String(r.value?.namespace ?? 'default');
-    const readonly = r.isNew ? !canWriteAnywhere() : !hasRole(kind.global ? 'admin' : 'editor', namespace);
+    const readonly = isReadOnly() || (r.isNew ? !canWriteAnywhere() : !hasRole(kind.global ? 'admin' : 'editor', namespace));
     const title = r.isNew ? `New ${kind.title}` : parts.at(-1)!;
     const submit = async (event: Event) => {
         event.preventDefault();

@@ -108,5 +108,7 @@ void admin_authz_whoami(struct admin_request *rq)
     json_t *roles = rq->roles != NULL ? json_incref(rq->roles) : json_pack("{s:s}", "*", "admin");
     json_t *me = json_pack("{s:o, s:b, s:o}", "author", json_text_string(rq->author),
                            "authenticated", (int)rq->admin->has_auth, "roles", roles);
+    if (rq->admin->options.read_only)
+        (void)json_object_set_new(me, "readOnly", json_true());
     admin_response_data(rq, 200, me);
 }

@@ -271,6 +271,8 @@ json_t *route_explain_describe(const struct route_explain *x, const struct model
     const struct str pattern = f.pattern != NULL ? path_pattern_text(f.pattern) : STR("");
     json_t *all = json_pack("{s:s, s:s, s:o}", "namespace", route->ns, "name", route->name,
                             "pattern", json_text_string(pattern));
+    if (route->tags.n > 0)
+        (void)json_object_set_new(all, "tags", model_strings_encode(&route->tags));
     (void)json_object_update_new(all, why);
     fit_finish(&f);
     return all;

@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { withServers } from '../../tests/e2e/lib/cluster.mjs';
 import { BIN, freePort, until } from '../../tests/e2e/lib/gateway.mjs';
+import { MockCluster } from '../../tests/e2e/lib/kubernetes.mjs';
 
 // Labels with a fixed set of values, which the reference lists.
-const ENUMERATED = ['result', 'limit', 'protocol', 'error_value'];
+const ENUMERATED = ['result', 'limit', 'protocol', 'error_value', 'queue'];
 
 const described = new Map();
 
@@ -74,10 +75,24 @@ async function runNode(servers) {
     return { metrics: parseMetrics(text), openapi: (await node.admin('GET', '/api/v1/openapi.json')).json };
 }
 
+// The controller's metrics, from a pod of the mock API server.
+async function runPod() {
+    const cluster = await new MockCluster().start();
+    try {
+        const { text } = await (await cluster.startPod()).admin('GET', '/metrics');
+        return parseMetrics(text).filter(({ name }) => name.startsWith('dgate_kubernetes_'));
+    } finally {
+        await cluster.remove();
+    }
+}
+
 let observed;
 
 // The metrics and the OpenAPI document of a server, which runs once, on loopback. It needs etcd.
 export async function observe() {
-    if (observed === undefined) await withServers(async (servers) => (observed = await runNode(servers)));
+    if (observed === undefined) {
+        await withServers(async (servers) => (observed = await runNode(servers)));
+        observed.metrics.push(...await runPod());
+    }
     return observed;
 }

@@ -481,7 +481,8 @@ static bool reject_change(struct admin_request *rq)
     const char *reason = admin_cluster_reject_reason(rq);
     if (rq->admin->options.read_only) {
         admin_response_error(rq, ADMIN_CODE_READ_ONLY,
-                             "the admin API is read-only: admin.read_only is set");
+                             "the admin API is read-only: admin.read_only or kubernetes.enabled "
+                             "is set");
     } else if (reason != NULL) {
         admin_response_error(rq, ADMIN_CODE_NODE_UNAVAILABLE, "%s", reason);
     }

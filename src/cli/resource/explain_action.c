@@ -97,6 +97,9 @@ static bool add_outcome(struct buf *b, const json_t *data)
                        STR_ARG(member(route, "name")));
     json_object_foreach(json_object_get(route, "params"), name, value) ok =
         ok && buf_addf(b, "\n  {%s} = %.*s", name, STR_ARG(json_text_str(value)));
+    const json_t *tags = json_object_get(route, "tags");
+    for (size_t i = 0; ok && i < json_array_size(tags); i++)
+        ok = buf_addf(b, "\n  tag %.*s", STR_ARG(json_text_str(json_array_get(tags, i))));
     return ok;
 }
 

@@ -1,6 +1,6 @@
 /* Startup: open the store, create the commit engine and the change pipeline, apply
- * proxy.init_resources, then accept worker links and become ready. The admin API serves from the
- * start; /readyz returns 503 until then.
+ * proxy.init_resources and the objects of Kubernetes, then accept worker links and become ready.
+ * The admin API serves from the start; /readyz returns 503 until then.
  *
  * SIGTERM: the server reports not ready and waits for all workers to exit (a service manager
  * signals all processes at once, and draining workers may need this one). Then the admin API
@@ -32,6 +32,7 @@
 #include "io/signals.h"
 #include "io/timeout.h"
 #include "journal/journal.h"
+#include "kube/control/kube_controller.h"
 #include "node/node_segment.h"
 #include "process/worker_links.h"
 #include "server/cluster/cluster.h"
@@ -335,6 +336,19 @@ static void reject_config(struct control *c)
         control_listeners_retire(c->listeners, RETIRE_IDLE_MS, on_listeners_closed, c);
 }
 
+static void become_ready(void *user)
+{
+    struct control *c = user;
+    if (c->stopping)
+        return;
+    change_report_overlaps(c->changes);
+    open_links(c);
+    atomic_store(&c->scoreboard->control_ready, 1);
+    c->ready = true;
+    leave_cluster(c->launch->config);
+    job_runner_start(c->jobs, JOB_START_READY, &c->job_env);
+}
+
 static void on_initialized(void *user, const struct err *e)
 {
     struct control *c = user;
@@ -349,12 +363,14 @@ static void on_initialized(void *user, const struct err *e)
         reject_config(c);
         return;
     }
-    change_report_overlaps(c->changes);
-    open_links(c);
-    atomic_store(&c->scoreboard->control_ready, 1);
-    c->ready = true;
-    leave_cluster(c->launch->config);
-    job_runner_start(c->jobs, JOB_START_READY, &c->job_env);
+    /* Workers serve nothing before the first complete state from Kubernetes. So if one does, the
+     * store has such a state, and this process need not wait for the API server. */
+    struct kube_controller *kubernetes = job_runner_find(c->jobs, &kube_controller_job);
+    const bool waits = kubernetes != NULL && !scoreboard_any_serving(c->scoreboard);
+    if (kubernetes != NULL)
+        kube_controller_start(kubernetes, waits ? become_ready : NULL, c);
+    if (!waits)
+        become_ready(c);
 }
 
 /* The first node's resources and state become those of the cluster. */

@@ -180,12 +180,31 @@ static void test_client_key(void **state)
     }
 }
 
+static void test_link_local(void **state)
+{
+    static const struct {
+        const char *address;
+        bool is_link_local;
+    } cases[] = {
+        {"169.254.7.7", true}, {"::ffff:169.254.7.7", true}, {"64:ff9b::a9fe:707", true},
+        {"fe80::7", true},     {"fd00:ec2::7", true},        {"169.255.0.1", false},
+        {"10.0.0.1", false},   {"fd00::7", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct ip_address a;
+        assert_true(ip_address_parse(str_of(cases[i].address), &a));
+        assert_int_equal(ip_address_is_link_local(&a), cases[i].is_link_local);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_cidr_contains), cmocka_unit_test(test_rejects_invalid_input),
         cmocka_unit_test(test_list),          cmocka_unit_test(test_canonical_form),
         cmocka_unit_test(test_private),       cmocka_unit_test(test_client_key),
+        cmocka_unit_test(test_link_local),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

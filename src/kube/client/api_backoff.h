@@ -1,0 +1,19 @@
+/* API backoff: exponential delays with jitter between attempts. */
+#ifndef KUBE_CLIENT_API_BACKOFF_H
+#define KUBE_CLIENT_API_BACKOFF_H
+
+#include <stdint.h>
+
+struct http_head;
+
+/* Returns the delay after that many consecutive failures, at least 1: about 200 ms, doubling up to
+ * 5 s, plus retry_after_ms. */
+uint64_t api_backoff_ms(uint32_t failures, uint64_t retry_after_ms);
+
+/* Returns a random delay between half of ms and ms. */
+uint64_t api_backoff_jitter(uint64_t ms);
+
+/* Returns the response's Retry-After, at most five minutes; 0 if it has none. */
+uint64_t api_backoff_retry_after_ms(const struct http_head *head);
+
+#endif

@@ -1,0 +1,12 @@
+/* Kubernetes controller: the job that watches the API server, applies the translation, and, as the
+ * leader, writes back statuses, Events and Services. See docs/internals/architecture.md. */
+#ifndef KUBE_CONTROL_KUBE_CONTROLLER_H
+#define KUBE_CONTROL_KUBE_CONTROLLER_H
+
+struct kube_controller;
+
+/* Starts the watches. c is the state of kube_controller_job. on_complete, which may be NULL, is
+ * called once, when the store has the translation of the first complete lists. */
+void kube_controller_start(struct kube_controller *c, void (*on_complete)(void *user), void *user);
+
+#endif

@@ -1,0 +1,142 @@
+#include "kube/control/object_fetcher.h"
+
+#include "base/container.h"
+#include "base/log.h"
+#include "base/log_limit.h"
+#include "base/mem.h"
+#include "kube/client/api_backoff.h"
+#include "kube/client/api_path.h"
+#include "kube/client/kube_call.h"
+#include "kube/kube_state.h"
+
+enum { PARALLEL = 16, TIMEOUT_MS = 3000 };
+
+struct slot {
+    struct kube_call call;
+    struct timeout repeat;
+    struct object_fetcher *fetcher;
+    struct kube_key key;
+    uint32_t failures;
+    bool is_busy;
+};
+
+struct object_fetcher {
+    struct api_client *client;
+    struct kube_state *state;
+    void (*on_change)(void *user);
+    void *user;
+    bool is_serving;
+    struct timeout retry;
+    uint32_t retries; /* consecutive */
+    struct log_limit log;
+    struct slot slots[PARALLEL];
+};
+
+static void on_failed(struct slot *s, const struct kube_call_result *result)
+{
+    struct object_fetcher *f = s->fetcher;
+    log_write(log_limit_allows(&f->log) ? LOG_WARN : LOG_DEBUG, "kubernetes",
+              "cannot read %s %s/%s, retrying: %s", kube_kind_of(s->key.kind)->name, s->key.ns,
+              s->key.name, result->ok ? "the response is malformed" : result->error);
+    if (!f->is_serving && result->status != 400 && result->status != 403) {
+        timeout_set(&s->repeat, api_backoff_ms(++s->failures, result->retry_after_ms));
+        return;
+    }
+    kube_state_fetch_failed(f->state, s->key);
+    s->is_busy = false;
+    if (!timeout_is_set(&f->retry))
+        timeout_set(&f->retry, api_backoff_ms(++f->retries, result->retry_after_ms));
+}
+
+static void on_done(struct kube_call *call, const struct kube_call_result *result)
+{
+    struct slot *s = container_of(call, struct slot, call);
+    struct object_fetcher *f = s->fetcher;
+    json_t *object = result->ok ? api_text_object(result->body) : NULL;
+    if (object != NULL || result->status == 404) {
+        kube_state_fetched(f->state, s->key, object);
+        s->is_busy = false;
+        if (!timeout_is_set(&f->retry))
+            f->retries = 0;
+    } else {
+        on_failed(s, result);
+    }
+    json_decref(object);
+    f->on_change(f->user);
+}
+
+/* An object whose name cannot be in a path does not exist. */
+static void start(struct slot *s)
+{
+    const struct object_fetcher *f = s->fetcher;
+    struct buf path;
+    buf_init(&path, API_PATH_MAX);
+    s->is_busy =
+        api_path_object(&path, kube_kind_of(s->key.kind), str_of(s->key.ns), str_of(s->key.name));
+    const struct kube_call_options options = {.method = "GET",
+                                              .target = buf_str(&path),
+                                              .timeout_ms = f->is_serving ? TIMEOUT_MS : 0,
+                                              .done = on_done};
+    if (s->is_busy) {
+        kube_call_start(&s->call, f->client, &options);
+    } else {
+        kube_state_fetched(f->state, s->key, NULL);
+        f->on_change(f->user);
+    }
+    buf_finish(&path);
+}
+
+static void on_repeat(struct timeout *t)
+{
+    start(container_of(t, struct slot, repeat));
+}
+
+static void on_retry(struct timeout *t)
+{
+    const struct object_fetcher *f = container_of(t, struct object_fetcher, retry);
+    kube_state_retry_fetches(f->state);
+    f->on_change(f->user);
+}
+
+void object_fetcher_run(struct object_fetcher *f)
+{
+    for (struct slot *s = f->slots; s < f->slots + PARALLEL; s++) {
+        if (s->is_busy)
+            continue;
+        if (!kube_state_next_fetch(f->state, &s->key))
+            return;
+        s->failures = 0;
+        start(s);
+    }
+}
+
+void object_fetcher_stop_waiting(struct object_fetcher *f)
+{
+    f->is_serving = true;
+}
+
+struct object_fetcher *object_fetcher_create(struct api_client *client, struct kube_state *state,
+                                             void (*on_change)(void *user), void *user)
+{
+    struct object_fetcher *f = mem_alloc(sizeof(*f));
+    f->client = client;
+    f->state = state;
+    f->on_change = on_change;
+    f->user = user;
+    timeout_init(&f->retry, api_client_loop(client), on_retry);
+    for (struct slot *s = f->slots; s < f->slots + PARALLEL; s++) {
+        s->fetcher = f;
+        timeout_init(&s->repeat, api_client_loop(client), on_repeat);
+    }
+    return f;
+}
+
+void object_fetcher_destroy(struct object_fetcher *f)
+{
+    for (struct slot *s = f->slots; s < f->slots + PARALLEL; s++) {
+        kube_call_cancel(&s->call);
+        timeout_finish(&s->repeat);
+    }
+    timeout_finish(&f->retry);
+    free(f);
+}

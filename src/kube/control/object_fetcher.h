@@ -1,0 +1,22 @@
+/* Object fetcher: reads the Secrets and ConfigMaps that the translation uses, one request each. */
+#ifndef KUBE_CONTROL_OBJECT_FETCHER_H
+#define KUBE_CONTROL_OBJECT_FETCHER_H
+
+struct api_client;
+struct kube_state;
+struct object_fetcher;
+
+/* Borrows the pointers. on_change follows each change of the state; it must only schedule work. */
+struct object_fetcher *object_fetcher_create(struct api_client *client, struct kube_state *state,
+                                             void (*on_change)(void *user), void *user);
+void object_fetcher_destroy(struct object_fetcher *f);
+
+/* Starts the fetches that are due. */
+void object_fetcher_run(struct object_fetcher *f);
+
+/* Until this call, a fetch is repeated until the API server answers, so that the first state is
+ * complete. Afterwards a failure is reported at once, so that it delays no other change, and the
+ * object is fetched again later. */
+void object_fetcher_stop_waiting(struct object_fetcher *f);
+
+#endif
