@@ -257,6 +257,12 @@ static struct kube_options options_of(const struct kube_controller *c)
         .first_port = ports.first,
         .last_port = ports.last,
         .allows_external_names = k->external_names,
+        .module_namespaces = hold(c, model_strings_encode(&k->module_namespaces)),
+        .ingress_class = k->ingress_class,
+        .ingress_service = k->service,
+        .ingress_http_port = (uint16_t)k->ingress_http_port,
+        .ingress_https_port = (uint16_t)k->ingress_https_port,
+        .ingress_certificate = k->ingress_default_certificate,
     };
 }
 
