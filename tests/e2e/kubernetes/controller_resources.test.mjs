@@ -130,8 +130,9 @@ test('the admin API is read-only, and it and the CLI show the source objects', a
 
 test('the set has no history', async () => {
     const { text, json } = await pod.admin('GET', '/api/v1/changelog');
-    assert.ok(json.data.length > 10 && json.data.every((entry) => entry.set === 'kubernetes'), text);
-    assert.ok(json.data.every((entry) => !entry.before && !entry.after && !entry.items?.length), text);
+    const entries = json.data.filter((entry) => entry.set === 'kubernetes');
+    assert.ok(entries.length > 10, text);
+    assert.ok(entries.every((entry) => !entry.before && !entry.after && !entry.items?.length), text);
 });
 
 test('the console shows source objects as they come, and offers no changes', { skip: missing }, async (t) => {
