@@ -542,7 +542,7 @@ const struct keys_key keys_all[] = {
         .default_text = "dgate.io/gateway-controller", .check = kubernetes_keys_check_controller,
         .guards = true, .doc = "controllerName of the GatewayClasses to serve"),
     KEY("kubernetes.ingress_class", KEYS_STRING, kubernetes.ingress_class, .max = NODE_BYTES,
-        .default_text = "dgate", .check = kubernetes_keys_check_optional_name, .guards = true,
+        .check = kubernetes_keys_check_optional_name, .guards = true,
         .doc = "IngressClass to serve; empty: no Ingresses"),
     KEY("kubernetes.ingress_http_port", KEYS_INT, kubernetes.ingress_http_port,
         .default_int = 10080, .min = 1, .max = UINT16_MAX,

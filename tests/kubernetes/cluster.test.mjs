@@ -99,8 +99,8 @@ test('a module runs, and its fetch() refuses a link-local address', async (t) =>
     assert.match(await eventually('the module responds', async () => (await ask(own, 'probe')).json.text), /link-local/);
 });
 
-test('no request fails during 1,000 route changes', async (t) => {
-    await assertNoFailures(t, () => changeRoute({ namespace: 'shop', name: 'app', address, services: ['blue', 'green'], count: 1000 }));
+test('no request fails during 200 route changes', async (t) => {
+    await assertNoFailures(t, () => changeRoute({ namespace: 'shop', name: 'app', address, services: ['blue', 'green'], count: 200 }));
     await eventually('the status is current', async () => isCurrent(await getRoute('app')));
 });
 

@@ -22,6 +22,7 @@ enum {
     EVENT_MAX = 32 * 1024 * 1024,
     LIST_TIMEOUT_MS = 70 * 1000, /* the server's own is a minute */
     SHORT_WATCH_MS = 500,        /* a watch that ends sooner without an event has failed */
+    MISSING_ATTEMPTS = 8,        /* about 15 s of 404, before known objects count as deleted */
     CREDIT = 256 * 1024,
 };
 
@@ -33,6 +34,7 @@ struct api_watch {
     struct timeout timer; /* of the next attempt, or of the running watch request */
     uint32_t failures;    /* consecutive */
     char *version;        /* NULL: a list comes next */
+    bool is_failing;      /* a warning was logged */
     bool is_missing;      /* the server does not know the kind */
 
     struct kube_call list;
@@ -59,17 +61,22 @@ static void set_text(char **slot, struct str text)
 
 static void retry(struct api_watch *w, const char *verb, const char *why, uint64_t retry_after_ms)
 {
-    if (!w->stats.is_failing)
+    if (!w->is_failing)
         log_warn("kubernetes", "cannot %s %s, retrying: %s", verb, w->options.name, why);
-    w->stats.is_failing = true;
+    w->is_failing = true;
+    w->stats.is_current = false;
     timeout_set(&w->timer, api_backoff_ms(++w->failures, retry_after_ms));
 }
 
 static void recover(struct api_watch *w)
 {
-    if (w->stats.is_failing)
+    if (w->is_failing)
         log_info("kubernetes", "the API server serves %s again", w->options.name);
-    w->stats.is_failing = false;
+    w->is_failing = false;
+    if (!w->stats.is_current) {
+        w->stats.is_current = true;
+        w->options.events->resume(w->options.user);
+    }
 }
 
 /* --- lists --- */
@@ -77,19 +84,28 @@ static void recover(struct api_watch *w)
 static void begin_list(struct api_watch *w)
 {
     w->stats.is_listed = false;
+    w->stats.is_current = false;
     w->options.events->begin_list(w->options.user);
 }
 
 static void end_list(struct api_watch *w)
 {
     w->stats.is_listed = true;
+    w->stats.is_current = true;
     w->stats.lists++;
     w->options.events->end_list(w->options.user);
 }
 
+/* A starting API server, or a proxy in front of it, can respond 404 for a kind that exists. */
+static bool may_be_missing(const struct api_watch *w)
+{
+    return w->options.is_custom &&
+           (w->stats.lists == 0 || w->is_missing || w->failures >= MISSING_ATTEMPTS);
+}
+
 static void on_missing(struct api_watch *w)
 {
-    w->stats.is_failing = false;
+    w->is_failing = false;
     if (!w->is_missing) {
         log_info("kubernetes", "the API server has no %s: is their CRD installed?",
                  w->options.name);
@@ -97,6 +113,7 @@ static void on_missing(struct api_watch *w)
         end_list(w);
     }
     w->is_missing = true;
+    recover(w);
     timeout_set(&w->timer, api_backoff_jitter(w->options.timeout_ms / 4));
 }
 
@@ -109,7 +126,7 @@ static void on_page(struct kube_call *call, const struct kube_call_result *resul
         result->ok ? api_text_list(result->body, w->options.events->put, w->options.user) : NULL;
     const struct str version = api_text_metadata(list, "resourceVersion");
     set_text(&w->next_page, api_text_metadata(list, "continue"));
-    if (result->status == 404) {
+    if (result->status == 404 && may_be_missing(w)) {
         on_missing(w);
     } else if (version.len == 0) {
         if (result->is_too_large)
@@ -163,6 +180,7 @@ static void on_error(struct api_watch *w, uint16_t code, struct str body)
     if (code == 404 || code == 410 || code == 504)
         set_text(&w->version, STR(""));
     if (code == 410) {
+        w->stats.is_current = false;
         log_info("kubernetes", "the watch of %s has expired: listing them again", w->options.name);
         timeout_set(&w->timer, api_backoff_ms(++w->failures, 0));
     } else {

@@ -62,7 +62,7 @@ static bool write_watches(const struct kube_controller *c, struct buf *out)
             if (c->watches[k].watch == NULL)
                 continue;
             const struct api_watch_stats *s = api_watch_stats(c->watches[k].watch);
-            const uint64_t values[] = {s->is_listed && !s->is_failing, s->lists, s->events};
+            const uint64_t values[] = {s->is_current, s->lists, s->events};
             ok = write_sample(out, &families[i], "kind", c->watches[k].kind->name, values[i]);
         }
     }

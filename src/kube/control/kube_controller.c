@@ -62,6 +62,12 @@ static void on_remove(void *user, json_t *object)
     schedule(w->controller);
 }
 
+static void on_resume(void *user)
+{
+    const struct controller_state_watch *w = user;
+    schedule(w->controller);
+}
+
 static void on_begin_slices(void *user)
 {
     const struct controller_state_watch *w = user;
@@ -94,6 +100,11 @@ static void on_remove_slice(void *user, json_t *slice)
     schedule(w->controller);
 }
 
+static bool is_custom(const struct kube_kind *kind)
+{
+    return strcmp(kind->group, KUBE_GATEWAY_GROUP) == 0 || strcmp(kind->group, "dgate.io") == 0;
+}
+
 static void start_watch(struct kube_controller *c, size_t index, const struct kube_kind *kind,
                         const struct api_watch_events *events)
 {
@@ -106,6 +117,7 @@ static void start_watch(struct kube_controller *c, size_t index, const struct ku
                                               .path = buf_str(&path),
                                               .name = kind->resource,
                                               .metadata_only = kind->is_fetched,
+                                              .is_custom = is_custom(kind),
                                               .timeout_ms = (uint64_t)c->config->watch_timeout_ms,
                                               .events = events,
                                               .user = w};
@@ -129,6 +141,13 @@ static bool is_all_listed(const struct kube_controller *c)
             return false;
     }
     return true;
+}
+
+/* These kinds attach themselves to routes and Services, so nothing shows that one is missing. */
+static bool knows_all_guards(const struct kube_controller *c)
+{
+    return api_watch_stats(c->watches[KUBE_POLICY].watch)->is_current &&
+           api_watch_stats(c->watches[KUBE_BACKEND_TLS_POLICY].watch)->is_current;
 }
 
 /* --- the leader's writes --- */
@@ -208,16 +227,17 @@ static void on_task(struct loop_task *t)
     struct kube_controller *c = container_of(t, struct kube_controller, task);
     endpoint_slices_flush(c->slices);
     c->is_listed = c->is_listed || is_all_listed(c);
-    if (c->is_listed && (!c->is_complete || kube_state_is_dirty(c->state)))
+    if (c->is_listed && knows_all_guards(c) && (!c->is_complete || kube_state_is_dirty(c->state)))
         set_writer_run(&c->resources);
     object_fetcher_run(c->fetcher);
 }
 
 void kube_controller_start(struct kube_controller *c, void (*on_complete)(void *user), void *user)
 {
-    static const struct api_watch_events objects = {on_begin_list, on_end_list, on_put, on_remove};
+    static const struct api_watch_events objects = {on_begin_list, on_end_list, on_put, on_remove,
+                                                    on_resume};
     static const struct api_watch_events slices = {on_begin_slices, on_end_slices, on_put_slice,
-                                                   on_remove_slice};
+                                                   on_remove_slice, on_resume};
     c->on_complete = on_complete;
     c->user = user;
     c->started_ms = loop_now_ms(c->loop);

@@ -18,7 +18,7 @@ after(() => cluster.remove());
 // Runs --check, which connects to nothing.
 function check({ kubernetes, ...config }) {
     const file = join(api.ca.dir, 'check.json');
-    const keys = { enabled: true, api_server: api.url, token_file: api.tokenFile, ca_file: api.caFile, ...kubernetes };
+    const keys = { enabled: true, api_server: api.url, token_file: api.tokenFile, ca_file: api.caFile, ingress_class: 'dgate', ...kubernetes };
     writeFileSync(file, JSON.stringify({ version: 'v1', proxy: { host: '127.0.0.1', port: 0 }, admin: { port: 0 }, ...config, kubernetes: keys }));
     const { status, stdout, stderr } = spawnSync(SERVER, ['--check', '-c', file], { encoding: 'utf8', env: {} });
     return { status, output: stdout + stderr };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 import { until } from '../lib/gateway.mjs';
-import { gateway, httpRoute, MockCluster, secret, verdict } from '../lib/kubernetes.mjs';
+import { endpointSlice, gateway, httpRoute, MockCluster, secret, verdict } from '../lib/kubernetes.mjs';
 import { Load } from '../lib/load.mjs';
 import { metrics } from '../lib/metrics.mjs';
 
@@ -139,6 +139,29 @@ test('a malformed event leads to a new list', async () => {
     assert.ok(requestsSince(mark, 'httproutes').some(isList));
 });
 
+test('a passing 404 deletes nothing', async () => {
+    const mark = api.requests.length;
+    api.missing = new Set(['httproutes', 'services']);
+    api.endWatches();
+    await until('both lists have failed', () => [...api.missing].every((resource) => requestsSince(mark, resource).filter(isList).length >= 2));
+    assert.equal(await cluster.ask('e'), 'blue');
+    api.missing.clear();
+    await until('both are watched', () => api.isWatched('httproutes') && api.isWatched('services'));
+});
+
+test('while Policies cannot be watched, routes wait and endpoints do not', async () => {
+    const mark = pod.log.length;
+    api.intercept = (r, response) => r.resource === 'policies' && api.fail(r, response, 503);
+    api.endWatches();
+    await pod.logged('cannot watch policies', mark);
+    await until('HTTPRoutes are watched', () => api.isWatched('httproutes'));
+    api.put(httpRoute('shop/waiting', 'blue'), endpointSlice('shop/green-1', 'green', await cluster.listen('moved')));
+    await cluster.serves('b', 'moved');
+    assert.equal(await cluster.ask('waiting'), 404);
+    api.intercept = () => false;
+    await cluster.serves('waiting', 'blue');
+});
+
 test('without the API server a pod stays ready and serves, even if its control process restarts', async () => {
     const load = await loadOn('e');
     const watchUp = async () => (await metrics(pod)).value('dgate_kubernetes_watch_up', 'kind="HTTPRoute"');
@@ -153,9 +176,9 @@ test('without the API server a pod stays ready and serves, even if its control p
     await load.more(20);
 
     api.delete('HTTPRoute', 'shop', 'c');
-    api.put(httpRoute('shop/after-restart', 'green'));
+    api.put(httpRoute('shop/after-restart', 'blue'));
     await api.start();
-    await cluster.serves('after-restart', 'green');
+    await cluster.serves('after-restart', 'blue');
     await cluster.serves('c', 404);
     await api.until('HTTPRoute', 'shop', 'after-restart', (r) => r.status);
     assert.equal(await watchUp(), 1);

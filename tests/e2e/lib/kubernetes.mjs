@@ -80,7 +80,7 @@ export class MockCluster {
             admin: { health_port: await freePort(), ...config.admin },
             kubernetes: {
                 enabled: true, api_server: this.api.url, token_file: this.api.tokenFile, ca_file: this.api.caFile,
-                gateway_ports: this.gatewayPorts, ingress_http_port: this.httpPort, ingress_https_port: this.httpsPort, ...kubernetes,
+                gateway_ports: this.gatewayPorts, ingress_class: 'dgate', ingress_http_port: this.httpPort, ingress_https_port: this.httpsPort, ...kubernetes,
             },
         }, { startMs: 60000, ...options });
         pod.address = address;
