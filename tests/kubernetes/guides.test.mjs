@@ -1,4 +1,4 @@
-// Follows the two Kubernetes guides on the rig, each from an empty cluster. So it also tests Ingress, Module and Policy
+// Follows the two Kubernetes guides on the rig, each without a release. So it also tests Ingress, Module and Policy
 // against the real API server.
 //
 // - A code block whose first line is a comment with a file name is saved under that name.
@@ -51,17 +51,16 @@ class Shell {
     }
 }
 
-async function emptyCluster(t) {
+async function withoutRelease(t) {
     const shell = new Shell();
     t.after(() => rmSync(shell.cwd, { recursive: true }));
     symlinkSync(resolve('packaging'), join(shell.cwd, 'packaging'));
     await shell.run('helm uninstall dgate --namespace dgate --ignore-not-found --wait --cascade foreground');
-    await shell.run('kubectl delete namespace shop legacy --ignore-not-found');
     return shell;
 }
 
 test('from helm install to a route with a module and TLS', async (t) => {
-    const shell = await emptyCluster(t);
+    const shell = await withoutRelease(t);
     await shell.follow('docs/guides/kubernetes/getting-started.md');
 
     // The API server accepts the examples of the CRDs, rejects a wrong type, and keeps a misspelled guard.
@@ -79,5 +78,5 @@ test('from helm install to a route with a module and TLS', async (t) => {
 });
 
 test('from ingress-nginx', async (t) => {
-    await (await emptyCluster(t)).follow('docs/guides/migration/from-ingress-nginx.md');
+    await (await withoutRelease(t)).follow('docs/guides/migration/from-ingress-nginx.md');
 });

@@ -1,6 +1,7 @@
 #include "kube/extensions/crd_spec.h"
 
 #include "kube/kube_json.h"
+#include "model/policies.h"
 
 const struct crd_spec_part crd_spec_module = {
     .name = "spec",
@@ -42,6 +43,25 @@ json_t *crd_spec_pick(const struct crd_spec_part *part, const json_t *value)
     for (const char *const *name = part->fields; *name != NULL; name++)
         kube_json_set(picked, *name, json_deep_copy(kube_json_at(value, *name)));
     return picked;
+}
+
+json_t *crd_spec_read_policies(struct kube_run *t, json_t *input, const char *base,
+                               struct model_problems *problems)
+{
+    const struct policies_table table = policies_fields();
+    json_t *policies = kube_run_hold(
+        t, policies_read(input, &(struct policies_input){.base = base, .problems = problems}));
+    for (const struct policies_field *f = table.v; f < table.v + table.n; f++) {
+        const char *text = f->check_new != NULL ? kube_json_text_or(policies, f->path, NULL) : NULL;
+        struct err e;
+        if (text != NULL && f->check_new(str_of(text), &e) != ERR_OK) {
+            const char *path =
+                kube_run_format(t, "%s%s%s", base, base[0] != '\0' ? "." : "", f->path);
+            model_problems_add(problems, path, "%s", e.msg);
+            return NULL;
+        }
+    }
+    return policies;
 }
 
 bool crd_spec_report(struct kube_run *t, struct model_problems *problems,

@@ -29,6 +29,11 @@ bool crd_spec_lists(const char *const *names, const char *name);
 json_t *crd_spec_pick(const struct crd_spec_part *part, const json_t *value)
     __attribute__((warn_unused_result));
 
+/* Like policies_read(), with the checks that the write path adds for new values. Returns a held
+ * object, or NULL after adding a problem. */
+json_t *crd_spec_read_policies(struct kube_run *t, json_t *input, const char *base,
+                               struct model_problems *problems);
+
 /* Fails with the reason Invalid and the first of the problems, which it frees. Returns true if
  * there are none. */
 bool crd_spec_report(struct kube_run *t, struct model_problems *problems,

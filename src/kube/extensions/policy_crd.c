@@ -183,6 +183,26 @@ static bool check_subject(struct kube_run *t, const json_t *source, struct kube_
     return ok || kube_run_fail(t, problem, "Invalid", "spec.access.clientSubject: %s", e.msg);
 }
 
+/* Field names have several spellings. */
+static bool has_oidc(json_t *input)
+{
+    const char *section = NULL;
+    const char *name = NULL;
+    json_t *fields = NULL;
+    json_t *value = NULL;
+    json_object_foreach(input, section, fields)
+    {
+        if (policies_find("", str_of(section)) != policies_field_at("auth"))
+            continue;
+        json_object_foreach(fields, name, value)
+        {
+            if (policies_find("auth", str_of(name)) == policies_field_at("auth.login"))
+                return true;
+        }
+    }
+    return false;
+}
+
 static bool read_policies(struct kube_run *t, const json_t *spec, json_t *sections,
                           struct kube_problem *problem)
 {
@@ -193,15 +213,12 @@ static bool read_policies(struct kube_run *t, const json_t *spec, json_t *sectio
     json_t *input = kube_run_hold(t, json_is_object(spec) ? json_deep_copy(spec) : json_object());
     for (size_t i = 0; i < ARRAY_LEN(own); i++)
         (void)json_object_del(input, own[i]);
-    if (kube_json_at(input, "auth.oidc") != NULL)
+    if (has_oidc(input))
         return crd_spec_needs_shared_state(t, "spec.auth.oidc", problem);
-    json_t *policies =
-        policies_read(input, &(struct policies_input){.base = "spec", .problems = &problems});
+    json_t *policies = crd_spec_read_policies(t, input, "spec", &problems);
     if (!crd_spec_report(t, &problems, problem))
         return false;
-    (void)json_object_update(sections, kube_run_hold(t, policies));
-    if (kube_json_at(policies, "auth.login") != NULL)
-        return crd_spec_needs_shared_state(t, "spec.auth.oidc", problem);
+    (void)json_object_update(sections, policies);
     if (kube_json_at(policies, "auth.jwt.keyClaim") != NULL) {
         return kube_run_fail(t, problem, "Invalid",
                              "spec.auth.jwt.keyClaim: a Secret cannot hold callers' JWT keys");

@@ -4,8 +4,8 @@
 
 #include "base/container.h"
 #include "codec/json/json.h"
+#include "kube/extensions/crd_spec.h"
 #include "kube/kube_json.h"
-#include "model/policies.h"
 
 #define PREFIX     "nginx.ingress.kubernetes.io/"
 #define IGNORE_KEY "dgate.io/ignore-annotations"
@@ -235,10 +235,9 @@ bool annotations_set_policy(struct annotations *a, const char *name, json_t *pol
 {
     struct model_problems problems = {0};
     json_t *input = kube_run_hold(a->t, json_pack("{s:o}", section, value));
-    json_t *valid =
-        policies_read(input, &(struct policies_input){.base = "", .problems = &problems});
+    json_t *valid = crd_spec_read_policies(a->t, input, "", &problems);
     if (valid != NULL)
-        (void)json_object_update(policies, kube_run_hold(a->t, valid));
+        (void)json_object_update(policies, valid);
     else
         annotations_lose(a, name, "%s %s", problems.v[0].path, problems.v[0].text);
     model_problems_finish(&problems);

@@ -91,7 +91,7 @@ json_t *ingress_canary_split(const json_t *rule, const json_t *route, const char
         json_t *variant = json_deep_copy(route);
         kube_json_set(
             variant, "name",
-            json_sprintf("%s-canary%zu", kube_json_text(route, "name"), json_array_size(routes)));
+            json_sprintf("%s:canary%zu", kube_json_text(route, "name"), json_array_size(routes)));
         kube_json_set(variant, "when", json_deep_copy(kube_json_at(condition, "when")));
         if (json_is_true(kube_json_at(condition, "isCanary")))
             kube_json_set_text(variant, "service", canary_service);

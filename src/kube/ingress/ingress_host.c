@@ -149,7 +149,7 @@ static void add_listener(struct kube_run *t, const json_t *cover, json_t *result
 {
     const char *host = kube_run_key(t).name;
     const char *name =
-        kube_name_fit(t, kube_run_format(t, INGRESS_HOST_HTTPS ".%s", host), MODEL_NAME_MAX);
+        kube_name_fit(t, kube_run_format(t, INGRESS_HOST_HTTPS ":%s", host), MODEL_NAME_MAX);
     const bool passes_through = kube_json_at(result, "passthrough") != NULL;
     const bool has_mtls = kube_json_at(result, "mtls") != NULL;
     if (kube_json_at(result, "keyPair") == NULL)
@@ -159,7 +159,9 @@ static void add_listener(struct kube_run *t, const json_t *cover, json_t *result
         return;
     json_t *listener = new_listener(t, name, passes_through ? "tls" : "https");
     kube_json_set(listener, "hosts", json_pack("[s]", host));
-    if (!passes_through) {
+    if (passes_through) {
+        (void)json_object_del(listener, "publicPort");
+    } else {
         set_key_pair(listener, pair != NULL ? kube_tls_key_pair(t, kube_json_text(pair, "ns"),
                                                                 kube_json_text(pair, "name"))
                                             : default_key_pair(t));
@@ -179,7 +181,7 @@ static void add_last_route(struct kube_run *t, const char *ns, const char *purpo
     const char *host = kube_run_key(t).name;
     kube_json_set_text(
         route, "name",
-        kube_name_fit(t, kube_run_format(t, "ingress-%s.%s", purpose, host), MODEL_NAME_MAX));
+        kube_name_fit(t, kube_run_format(t, "ingress-%s:%s", purpose, host), MODEL_NAME_MAX));
     (void)json_object_update_new(route, json_pack("{s:s, s:[s], s:[s], s:[s]}", "namespace", ns,
                                                   "hosts", host, "paths", "/**", "methods", "*"));
     (void)!kube_run_add(t, MODEL_ROUTE, route); /* an invalid host has no other routes either */

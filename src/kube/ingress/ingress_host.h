@@ -7,8 +7,8 @@
 
 #include "kube/kube_run.h"
 
-#define INGRESS_HOST_HTTP  "ingress.http"
-#define INGRESS_HOST_HTTPS "ingress.https"
+#define INGRESS_HOST_HTTP  "ingress:http"
+#define INGRESS_HOST_HTTPS "ingress:https"
 
 /* What one Ingress asks of a host. */
 struct ingress_host_claim {

@@ -154,7 +154,7 @@ static json_t *new_route(const struct ingress *in, const struct draft *d, const 
     const struct kube_key key = kube_run_key(in->t);
     json_t *route =
         json_pack("{s:s, s:s, s:s}", "name",
-                  kube_run_format(in->t, "ingress_%s_%zu%s", key.name, d->path->index, suffix),
+                  kube_run_format(in->t, "ingress:%s:%zu%s", key.name, d->path->index, suffix),
                   "namespace", key.ns, "order", ingress_path_order(in->t, in->a->object, d->path));
     if (d->path->host[0] != '\0')
         kube_json_set(route, "hosts", json_pack("[s]", d->path->host));
@@ -286,7 +286,7 @@ static void add_app_root(const struct ingress *in, const struct draft *d)
     const char *root = annotations_text(in->a, "app-root");
     if (root == NULL || strcmp(root, "/") == 0)
         return;
-    json_t *route = new_http_route(in, d, "-app-root", "/");
+    json_t *route = new_http_route(in, d, ":app-root", "/");
     json_t *redirect = json_pack("{s:s, s:i, s:b}", "to", kube_name_literal(in->t, root), "status",
                                  302, "dropQuery", 1);
     if (annotations_set_policy(in->a, "app-root", kube_json_object_in(route, "policies"),
@@ -303,7 +303,7 @@ static void add_passthrough(const struct ingress *in, const struct draft *d)
     const struct kube_backend_result r = ingress_backend_resolve(in->t, common, d->path->backend);
     if (r.service == NULL)
         return;
-    json_t *route = new_route(in, d, "-passthrough");
+    json_t *route = new_route(in, d, ":passthrough");
     (void)json_object_update_new(
         route, json_pack("{s:[s], s:s, s:{s:o*}}", "listeners", d->host.listener, "service",
                          r.service, "policies", "access",

@@ -9,7 +9,7 @@ import { gateway, httpRoute, MockCluster, namespace, object, secret, verdict } f
 const cluster = new MockCluster();
 const { api } = cluster;
 
-const route = (path, ...filters) => httpRoute(path, 'blue', { rule: { filters } });
+const route = (path, ...filters) => httpRoute(path, 'blue', { rule: { filters }, parentRefs: [{ name: 'main', namespace: 'shop' }] });
 const responding = (text) => `export function requestModifier(ctx) {\n    ctx.response().send(${text});\n}\n`;
 const accepted = (kind, path, expected) => api.until(kind, ...path.split('/'), (each) => {
     const condition = each.status?.conditions?.[0];

@@ -1,0 +1,12 @@
+- {kind: GatewayClass, metadata: {name: dgate}, spec: {controllerName: dgate.io/test}}
+- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, listeners: [{name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}]}}
+- {kind: Service, metadata: {name: a}, spec: {ports: [{name: web, port: 80}]}}
+- {kind: Secret, metadata: {name: s}, data: {k: YQ==}}
+- {kind: Secret, metadata: {name: s, namespace: dgate}, data: {k: YQ==}}
+- {kind: Policy, metadata: {name: g}, spec: {targetRefs: [{kind: Gateway, name: main, sectionName: http}], allowOverride: [auth], access: {allow: [10.0.0.0/8]}, auth: {credentials: s, key: {}, jwt: {issuer: i, audience: a, secret: s/k}}, mirror: {targets: [{service: "a:web"}]}, limits: {rateLimit: 1}}}
+- {kind: Policy, metadata: {name: s}, spec: {targetRefs: [{group: "", kind: Service, name: a}], balancing: {balance: hash, sticky: {cookie: c}}}}
+- {kind: Policy, metadata: {name: p, namespace: dgate}, spec: {access: {deny: [10.0.0.1]}, headers: {request: {remove: [a]}}, disable: [limits]}}
+- {kind: Module, metadata: {name: m, namespace: dgate}, spec: {source: x, secrets: [{name: s, keys: [k]}], options: {a: 1}, limits: {cpu: 1s}}}
+- {kind: HTTPRoute, metadata: {name: r, namespace: dgate}, spec: {parentRefs: [{name: main, namespace: shop}], rules: [{filters: [{type: ExtensionRef, extensionRef: {group: dgate.io, kind: Policy, name: p}}, {type: ExtensionRef, extensionRef: {group: dgate.io, kind: Module, name: m}}]}]}}
+- {kind: HTTPRoute, metadata: {name: r}, spec: {parentRefs: [{name: main}], rules: [{backendRefs: [{name: a, port: 80}]}]}}
+- {kind: Module, metadata: {name: m, namespace: dgate}, deleted: true}
