@@ -55,6 +55,7 @@ async function withoutRelease(t) {
     const shell = new Shell();
     t.after(() => rmSync(shell.cwd, { recursive: true }));
     symlinkSync(resolve('packaging'), join(shell.cwd, 'packaging'));
+    await shell.run('kubectl delete namespace shop legacy --ignore-not-found');
     await shell.run('helm uninstall dgate --namespace dgate --ignore-not-found --wait --cascade foreground');
     return shell;
 }
