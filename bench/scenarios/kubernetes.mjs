@@ -41,7 +41,8 @@ async function startWith(cluster, routes, memoryTarget) {
     const started = performance.now();
     const pod = await cluster.startPod({ workers: WORKERS });
     addValue('kubernetes', `${routes} routes: ready after`, performance.now() - started, 'ms', { target: 3000 });
-    await until('all have a status', () => cluster.api.list('HTTPRoute').every((route) => route.status), 120000, 500);
+    await until('all have a status', () => cluster.api.list('HTTPRoute', (route) => !route.status).length === 0, 120000, 500);
+    for (let i = 0; i < routes; i++) await cluster.serves(`route-${i}`, 'blue', pod); // a route's statistics take memory once it is used
     addValue('kubernetes', `${routes} routes: private dirty memory`, await memoryMib(pod), 'MiB', { target: memoryTarget });
     return pod;
 }
@@ -49,6 +50,9 @@ async function startWith(cluster, routes, memoryTarget) {
 async function measure(cluster) {
     const ports = { blue: await cluster.listen('blue'), green: await cluster.listen('green') };
     for (let i = 0; i < SERVICES; i++) cluster.api.put(service(`shop/service-${i}`), endpointSlice(`shop/service-${i}`, `service-${i}`, ports.blue));
+    const first = await cluster.startPod();
+    await cluster.targetPort(); // routes exist once their Gateway has a Service
+    await first.stop();
     await (await startWith(cluster, 1000, 40)).stop();
     const pod = await startWith(cluster, 5000, 70);
 

@@ -40,6 +40,9 @@ void listener_guard_init(struct listener_guard *g, const struct launch *l)
                     .reason = "the metrics of this gateway (admin.health_metrics)"},
         .for_services = l->config->admin.auth != CONFIG_AUTH_NONE ? &g->metrics : NULL,
     };
+    /* Tenants choose the endpoints there, and a backup has the TLS keys of all Gateways. */
+    if (l->config->kubernetes.enabled)
+        g->for_services = &g->admin;
     add_hosts(&g->admin, &l->config->admin.hosts);
     add_hosts(&g->metrics, config_health_hosts(l->config));
 }

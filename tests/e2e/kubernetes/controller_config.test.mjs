@@ -1,7 +1,7 @@
 // The keys under "kubernetes", and the protection of the service account token.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { TestCa } from '../lib/certificates.mjs';
@@ -83,3 +83,8 @@ test('discover.kubernetes is rejected without the controller', () => withGateway
     const response = await gateway.admin('PUT', '/api/v1/service', { name: 'orders', discover: { kubernetes: 'shop/orders:http' } });
     assertError(response, invalid('discover.kubernetes', 'invalid_value', 'kubernetes.enabled'));
 }));
+
+test("the chart's default image has the server's version", () => {
+    const [version] = /\d+\.\d+\.\d+/.exec(spawnSync(SERVER, ['--version'], { encoding: 'utf8' }).stdout);
+    assert.ok(readFileSync('packaging/helm/dgate/Chart.yaml', 'utf8').includes(`\nappVersion: ${version}\n`));
+});

@@ -117,6 +117,20 @@ test('an annotation with code closes its Ingress, with an Event', async () => {
     assert.equal(status, 503);
 });
 
+test("a module cannot read the token, and neither it nor a backend reaches the pod's admin API", async () => {
+    const source = `export const requestHandler = async (ctx) => {
+        const attempt = (url) => fetch(url).then((response) => response.text(), () => 'refused');
+        const env = JSON.stringify(globalThis.process?.env ?? {});
+        ctx.response().json({ file: await attempt('file://${api.tokenFile}'), admin: await attempt('${pod.adminUrl}/healthz'), env });
+    };`;
+    api.put(moduleOf('shop/reader', source), httpRoute('shop/reader', 'blue', { rule: { ...withModule('reader').rule, backendRefs: [] } }));
+    const result = await until('the module responds', async () => JSON.parse(await cluster.ask('reader')).file && cluster.ask('reader'), 30000);
+    assert.deepEqual(JSON.parse(result), { file: 'refused', admin: 'refused', env: '{}' });
+
+    api.put(endpointSlice('shop/admin-1', 'admin', pod.adminPort), service('shop/admin'), httpRoute('shop/admin', 'admin'));
+    await cluster.serves('admin', 502);
+});
+
 test('the admin API is read-only, and it and the CLI show the source objects', async () => {
     const route = await routeOf(SOURCE);
     assert.match(route.name, /orders/, 'logs, metrics and traces name the route');

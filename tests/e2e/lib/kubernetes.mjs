@@ -110,7 +110,7 @@ export class MockCluster {
 
     // Returns the Service that the leader has made for a Gateway, or undefined.
     serviceOf(gatewayName) {
-        return this.api.list('Service').find((each) => each.metadata.labels?.['gateway.networking.k8s.io/gateway-name'] === gatewayName);
+        return this.api.list('Service', (each) => each.metadata.labels?.['gateway.networking.k8s.io/gateway-name'] === gatewayName)[0];
     }
 
     // Waits for the pods' port behind a Gateway's port.

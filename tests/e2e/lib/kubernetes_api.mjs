@@ -89,8 +89,8 @@ export class MockApiServer {
         return structuredClone(this.#table(resourceOf(kind)).get(keyOf(namespace, name)));
     }
 
-    list(kind) {
-        return structuredClone([...this.#table(resourceOf(kind)).values()]);
+    list(kind, filter = () => true) {
+        return structuredClone([...this.#table(resourceOf(kind)).values()].filter(filter));
     }
 
     // Creates or replaces objects. One without a status keeps its old one.
