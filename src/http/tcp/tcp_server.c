@@ -28,6 +28,7 @@ struct tcp_server {
     struct loop_task drained;
     void (*on_drained)(void *user);
     void *drained_user;
+    bool omits_alerts;
     struct tcp_relay_shared relays;
 };
 
@@ -252,9 +253,16 @@ void tcp_server_relay(struct tcp_server_conn *c, struct http_wire *upstream, uin
     tcp_relay_start(&c->relay, upstream, idle_ms, on_relay_end);
 }
 
+void tcp_server_omit_alerts(struct tcp_server *s)
+{
+    s->omits_alerts = true;
+}
+
 /* A fatal unrecognized_name alert (RFC 6066 section 3). */
 void tcp_server_send_unknown_name(struct tcp_server_conn *c)
 {
+    if (c->server->omits_alerts)
+        return;
     http_wire_send(wire_of(c), STR("\x15\x03\x03\x00\x02\x02\x70"), (struct str){0});
     http_wire_flush(wire_of(c));
 }

@@ -63,6 +63,9 @@ struct tcp_server *tcp_server_create(struct loop *loop, struct http_server *http
 /* Adds an address that the listeners are bound to. Call it before the first connection. */
 void tcp_server_add_host(struct tcp_server *s, struct str host);
 
+/* Makes tcp_server_send_unknown_name() do nothing, so that such a connection is only closed. */
+void tcp_server_omit_alerts(struct tcp_server *s);
+
 /* Resets every connection. */
 void tcp_server_abort(struct tcp_server *s);
 

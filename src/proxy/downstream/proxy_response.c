@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "catalog/catalog_listeners.h"
 #include "model/model.h"
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
@@ -14,6 +15,7 @@
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/proxy_modules.h"
 #include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
 #include "proxy/proxy_policy.h"
 #include "script/script.h"
 
@@ -205,6 +207,16 @@ static bool error_headers(struct proxy_request *r, struct http_headers *ret)
            proxy_headers_local_response(r, &own, ret);
 }
 
+/* Some Gateway API clients parse the empty body of a response to HEAD if its type is JSON. */
+static struct str error_type(const struct proxy_request *r)
+{
+    const struct catalog_listener *l =
+        str_eq(r->down->request->method, STR("HEAD")) ? proxy_listener_of(r) : NULL;
+    return l != NULL && catalog_listeners_model(l)->strict_methods
+               ? STR("application/json; charset=utf-8")
+               : STR("application/json");
+}
+
 enum proxy_action proxy_response_error(struct proxy_request *r)
 {
     const struct proxy_failure *f = &r->failure;
@@ -229,6 +241,6 @@ enum proxy_action proxy_response_error(struct proxy_request *r)
                      f->limit != NULL ? f->limit : "", f->limit != NULL ? "\"," : "",
                      (unsigned)f->status, STR_ARG(r->id), proxy_code_name(f->code));
     assert(n > 0 && (size_t)n < sizeof(body));
-    return proxy_response_send_local(r, f->status, &headers, STR("application/json"),
+    return proxy_response_send_local(r, f->status, &headers, error_type(r),
                                      (struct str){body, (size_t)n});
 }

@@ -21,6 +21,8 @@ static void on_connection(void *user, struct tcp_server_conn *c)
 void worker_tcp_open(struct worker *w)
 {
     w->tcp = tcp_server_create(w->loop, w->http, on_connection, w);
+    if (w->launch->config->kubernetes.enabled) /* Gateway API requires a plain close */
+        tcp_server_omit_alerts(w->tcp);
     const struct model_strings *hosts = &w->launch->config->proxy.hosts;
     for (size_t i = 0; i < hosts->n; i++)
         tcp_server_add_host(w->tcp, str_of(hosts->v[i]));

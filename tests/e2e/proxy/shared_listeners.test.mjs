@@ -41,6 +41,9 @@ test('allNamespaces: the routes of every namespace share one table', async () =>
     }
     assert.deepEqual([await get('/a'), await get('/c'), await get('/same'), await get('/none')], ['a', 'c', 'a', '404 no_route']);
     assert.equal((await request(`http://127.0.0.1:${port}/c`)).headers.team, 'c');
+    await gateway.put('listener', { ...listener, strictMethods: true });
+    const head = await request(`http://127.0.0.1:${port}/a`, { method: 'HEAD' });
+    assert.deepEqual([head.status, head.headers['content-type']], [404, 'application/json; charset=utf-8']);
     await gateway.admin('DELETE', '/api/v1/route/a/same');
     assert.equal(await get('/same'), 'b');
     assertError(await tryPut('listener', { ...listener, allNamespaces: false }), invalid('namespaces', 'in_use'));
