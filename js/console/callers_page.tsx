@@ -1,7 +1,7 @@
 // Callers page: the API keys and passwords in a private collection, with creation and revocation.
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { call, encodePath, hasRole, message, type Fields } from './api.js';
+import { call, encodePath, canWrite, hasRole, message, type Fields } from './api.js';
 import { ConfirmDialog, ErrorBox, notify, ShownOnce } from './components.js';
 import { ago, timeLeft } from './format.js';
 import { SchemaFields } from './form.js';
@@ -136,7 +136,7 @@ function NoCollection(): JSX.Element {
     return (
         <div class="empty empty-state">
             <p>Callers use API keys or passwords on routes with authentication. A private collection stores their hashes.</p>
-            <p>{hasRole('editor', namespace) ? <button type="button" class="main" onClick={create}>Create the collection callers</button> : 'Credentials need the editor role.'}</p>
+            <p>{canWrite(namespace) ? <button type="button" class="main" onClick={create}>Create the collection callers</button> : 'Credentials need the editor role.'}</p>
         </div>
     );
 }

@@ -1,7 +1,7 @@
 // Certificates page: all TLS certificates with their expiry, and a form that gives a domain one.
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { call, canWriteAnywhere, encodePath, hasRole, type Fields } from './api.js';
+import { call, canWriteAnywhere, encodePath, canWrite, type Fields } from './api.js';
 import { ErrorBox, notify } from './components.js';
 import { SchemaFields } from './form.js';
 import { ago, timeLeft } from './format.js';
@@ -49,7 +49,7 @@ const columns: Column<Certificate>[] = [
     { id: 'issuer', label: 'Issuer', wraps: true, minor: 2, sortKey: c => c.issuer ?? '', cell: c => <>{c.issuer} {c.acme && <span class="tag">ACME</span>}</> },
     { id: 'date', label: 'Valid until', width: 120, minor: 1, sortKey: c => c.notAfter ?? '', cell: c => c.notAfter?.slice(0, 10) },
     { id: 'state', label: 'State', wraps: true, width: 140, sortKey: c => c.problem ?? 'valid', cell: c => <State c={c} /> },
-    { id: 'action', label: 'Action', number: true, cell: c => c.kind === 'domain' && hasRole('editor', c.namespace) && <a href={`#/certificates/${encodePath(c.namespace!, c.name)}`} aria-label={`Replace the certificate of ${c.name}`}>Replace</a> },
+    { id: 'action', label: 'Action', number: true, cell: c => c.kind === 'domain' && canWrite(c.namespace ?? '*') && <a href={`#/certificates/${encodePath(c.namespace!, c.name)}`} aria-label={`Replace the certificate of ${c.name}`}>Replace</a> },
 ];
 
 /** domain: NAMESPACE/NAME, percent-encoded. */
@@ -61,7 +61,7 @@ function CertificateForm({ domain }: { domain?: string }): JSX.Element {
     const form = useFirstProblem(failure);
     useEffect(() => reload('domain'), []);
     const list = resources('domain', domain ? '*' : selectedNamespace.value).value;
-    const domains = list.items.filter(d => hasRole('editor', namespaceOf(d)));
+    const domains = list.items.filter(d => canWrite(namespaceOf(d)));
     const idOf = (d: Fields): string => encodePath(namespaceOf(d), nameOf(d));
     const submit = async (event: Event): Promise<void> => {
         event.preventDefault();

@@ -1,6 +1,6 @@
 // Documents of a collection: the list on the collection's page, and a JSON editor for each.
 import { useEffect, useState } from 'preact/hooks';
-import { encodePath, call, get, hasRole, ApiError, type Fields, type Json } from './api.js';
+import { encodePath, call, get, canWrite, ApiError, type Fields, type Json } from './api.js';
 import { ConfirmDialog, ErrorBox, notify } from './components.js';
 import { ago } from './format.js';
 
@@ -27,7 +27,7 @@ export function Documents({ collection }: { collection: Fields }) {
         <aside aria-label="Documents">
             <header class="sub">
                 <h2>Documents {count > 0 && <span class="faint">{count}</span>}</h2>
-                {hasRole('editor', namespace) && <a class="button" href={link('new')}>New document</a>}
+                {canWrite(namespace) && <a class="button" href={link('new')}>New document</a>}
             </header>
             {error !== undefined ? (
                 error instanceof ApiError && error.code === 'collection_private' ? <p class="faint">This collection is private: you can write its documents here, but only modules can read them.</p> : <ErrorBox error={error} />
@@ -49,7 +49,7 @@ export function DocumentPage({ parts: [namespace, collection, id] }: { parts: st
     const [etag, setEtag] = useState('');
     const [error, setError] = useState<unknown>();
     const [confirming, setConfirming] = useState(false);
-    const readonly = !hasRole('editor', namespace);
+    const readonly = !canWrite(namespace);
     const back = `#/collection/${encodePath(namespace, collection)}`;
     const showStored = (data: Fields, tag: string) => {
         setStored(data);

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { Address, FaultBanner, Traffic } from './activity.js';
-import { encodePath, hasRole, type Fields } from './api.js';
+import { encodePath, canWrite, hasRole, type Fields } from './api.js';
 import { ErrorBox, notify, Tabs } from './components.js';
 import { FailureList } from './failures.js';
 import { faultOf, pollFaults } from './faults.js';
@@ -101,7 +101,7 @@ export function RoutePage({ parts: [namespace, name, tab = '', trace] }: { parts
     const r = useResource(kind, [namespace, name], {});
     const base = `#/route/${encodePath(namespace, name)}`;
     const status = usePolled<Status>(r.stored && `route-status/${encodePath(namespace, name)}`, { version: r.etag });
-    const readonly = !hasRole('editor', namespace);
+    const readonly = !canWrite(namespace);
     useEffect(pollFaults, []);
     useEffect(() => reload('namespace'), []); // its policies are inherited
     const content = (route: Fields): JSX.Element => {

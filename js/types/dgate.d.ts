@@ -377,7 +377,7 @@ interface DGateService {
     /** The upstream URLs; empty with service discovery. */
     readonly urls: readonly string[];
     /** Service discovery: the DNS name of the SRV records ("": none), and the endpoints' scheme. */
-    readonly discover: { readonly srv: string; readonly scheme: string };
+    readonly discover: { readonly srv: string; readonly kubernetes: string; readonly scheme: string };
     /** URLs that get requests only when the other endpoints fail. */
     readonly backupUrls: readonly string[];
     /** URLs that keep their sticky sessions but get no new clients. */
@@ -450,6 +450,8 @@ interface DGateService {
     readonly tlsServerName: string;
     /** True if the `Host` that the upstream gets replaces that name. */
     readonly tlsServerNameFromHost: boolean;
+    /** DNS names or URIs of which the upstream's certificate must have one. */
+    readonly tlsSubjectNames: readonly string[];
     /** True if https upstreams may negotiate HTTP/2. */
     readonly http2: boolean;
     readonly http2Only: boolean;

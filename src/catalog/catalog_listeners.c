@@ -11,6 +11,7 @@
 #include "catalog/listener_certificates.h"
 #include "http/tls/tls_client_ca.h"
 #include "model/model_listener.h"
+#include "model/route_match.h"
 #include "route/router.h"
 
 /* The routes that compete for a request or a connection. */
@@ -45,7 +46,8 @@ struct catalog_listener {
 struct port {
     struct hmap_node node;
     uint16_t number;
-    enum model_listener_protocol protocol;
+    enum model_listener_protocol protocol; /* of its listeners other than tls */
+    size_t tls_count;
     struct hmap hosts; /* a host map of listeners */
 };
 
@@ -120,6 +122,40 @@ static bool route_precedes(const void *a, const void *b)
     return (order != 0 ? order : strcmp(x->name, y->name)) < 0;
 }
 
+/* The list is sorted by precedence. */
+static void wait_in_table(struct attachment *a)
+{
+    struct ilist_node *before = &a->table->waiting.head;
+    while (before->next != &a->table->waiting.head &&
+           route_precedes(container_of(before->next, struct attachment, waiting)->route, a->route))
+        before = before->next;
+    ilist_insert_after(before, &a->waiting);
+}
+
+static void register_waiting(struct table *t)
+{
+    ilist_for_each_safe (n, next, &t->waiting) {
+        if (catalog_route_register(container_of(n, struct attachment, waiting)->route, t->router))
+            ilist_remove(n);
+    }
+}
+
+/* With allNamespaces, a write is not compared with the other namespaces. So the routes that may
+ * conflict with a enter the table again, in an order on which all workers agree. */
+static void settle_conflict(struct catalog_listener *l, const struct attachment *a)
+{
+    hmap_for_each (n, &l->attachments) {
+        struct attachment *other = container_of(n, struct attachment, node);
+        if (other->table != a->table || ilist_linked(&other->waiting) ||
+            other->route->model->paths.n == 0 ||
+            !route_match_conflict(other->route->model, a->route->model))
+            continue;
+        catalog_route_unregister(other->route, a->table->router);
+        wait_in_table(other);
+    }
+    register_waiting(a->table);
+}
+
 static void enter(struct catalog_listener *l, struct attachment *a)
 {
     const struct model_route *route = a->route->model;
@@ -131,9 +167,12 @@ static void enter(struct catalog_listener *l, struct attachment *a)
         host_map_add(&a->table->streams, &route->match.hosts, a->route, route_precedes);
     } else if (!catalog_route_register(a->route, a->table->router)) {
         log_warn("proxy",
-                 "route %s/%s is not served on listener %s: another route has one of its paths",
+                 "route %s/%s and another one have the same path on listener %s: only one of them "
+                 "is served",
                  route->ns, route->name, l->name);
-        ilist_push(&a->table->waiting, &a->waiting);
+        wait_in_table(a);
+        if (l->resource->listener.all_namespaces)
+            settle_conflict(l, a);
     }
 }
 
@@ -149,10 +188,7 @@ static void leave(struct catalog_listener *l, struct attachment *a)
         host_map_remove(&t->streams, &a->route->model->match.hosts, a->route);
     else
         catalog_route_unregister(a->route, t->router);
-    ilist_for_each_safe (n, next, &t->waiting) {
-        if (catalog_route_register(container_of(n, struct attachment, waiting)->route, t->router))
-            ilist_remove(n);
-    }
+    register_waiting(t);
     if (--t->count > 0)
         return;
     hmap_remove(&l->tables, &t->node);
@@ -203,7 +239,13 @@ static bool listener_precedes(const void *a, const void *b)
                   ((const struct catalog_listener *)b)->name) < 0;
 }
 
-/* A port's listeners have one protocol once a change is complete, so the latest one sets it. */
+/* A port with https and tls listeners accepts like one for tls, which reads the SNI name first. */
+static enum model_listener_protocol protocol_of(const struct port *p)
+{
+    return p->tls_count > 0 ? MODEL_LISTENER_TLS : p->protocol;
+}
+
+/* The others have one protocol once a change is complete, so the latest one sets it. */
 static void join_port(struct catalog_listener *l)
 {
     const struct model_listener *model = &l->resource->listener;
@@ -213,7 +255,10 @@ static void join_port(struct catalog_listener *l)
         p->number = (uint16_t)model->port;
         hmap_add(&l->owner->ports, &p->node, BYTES_OF(p->number));
     }
-    p->protocol = (enum model_listener_protocol)model->protocol;
+    if (model->protocol == MODEL_LISTENER_TLS)
+        p->tls_count++;
+    else
+        p->protocol = (enum model_listener_protocol)model->protocol;
     host_map_add(&p->hosts, &model->hosts, l, listener_precedes);
 }
 
@@ -221,6 +266,7 @@ static void leave_port(struct catalog_listener *l)
 {
     const struct model_listener *model = &l->resource->listener;
     struct port *p = port_find(l->owner, (uint16_t)model->port);
+    p->tls_count -= model->protocol == MODEL_LISTENER_TLS;
     host_map_remove(&p->hosts, &model->hosts, l);
     if (p->hosts.count > 0)
         return;
@@ -234,20 +280,27 @@ static void set_tls(struct catalog_listener *l, const struct model_listener *mod
     char label[MODEL_LABEL_SIZE];
     const struct str bundle = model != NULL ? str_of(model->client_ca) : STR("");
     const bool required = model != NULL && model->client_cert == MODEL_CLIENT_CERT_REQUIRED;
+    const bool is_lenient = model != NULL && model->client_cert == MODEL_CLIENT_CERT_FALLBACK;
     listener_certificates_destroy(l->certificates);
     l->certificates = model != NULL ? listener_certificates_create(model) : NULL;
-    if (l->client_ca != NULL && tls_client_ca_equals(l->client_ca, bundle, required))
+    if (l->client_ca != NULL && tls_client_ca_equals(l->client_ca, bundle, required) &&
+        tls_client_ca_is_lenient(l->client_ca) == is_lenient)
         return;
     l->owner->mtls_count -= l->client_ca != NULL;
     tls_client_ca_release(l->client_ca);
     model_ref_label(&(struct model_ref){.kind = MODEL_LISTENER, .name = str_of(l->name)}, label);
-    l->client_ca = bundle.len > 0 ? tls_client_ca_create(label, bundle, required) : NULL;
+    l->client_ca = NULL;
+    if (bundle.len > 0) {
+        l->client_ca = is_lenient ? tls_client_ca_create_lenient(label, bundle)
+                                  : tls_client_ca_create(label, bundle, required);
+    }
     l->owner->mtls_count += l->client_ca != NULL;
 }
 
 static bool has_same_tables(const struct model_resource *a, const struct model_resource *b)
 {
     if (a == NULL || b == NULL || a->listener.strict_methods != b->listener.strict_methods ||
+        a->listener.all_namespaces != b->listener.all_namespaces ||
         a->listener.namespaces.n != b->listener.namespaces.n)
         return false;
     for (size_t i = 0; i < a->listener.namespaces.n; i++) {
@@ -364,7 +417,7 @@ bool catalog_listeners_has_port(const struct catalog_listeners *ls, uint16_t por
 bool catalog_listeners_is_stream_port(const struct catalog_listeners *ls, uint16_t port)
 {
     const struct port *p = port_find(ls, port);
-    return p != NULL && (p->protocol == MODEL_LISTENER_TCP || p->protocol == MODEL_LISTENER_TLS);
+    return p != NULL && (p->protocol == MODEL_LISTENER_TCP || p->tls_count > 0);
 }
 
 void catalog_listeners_each_port(const struct catalog_listeners *ls, catalog_listeners_port_fn fn,
@@ -372,7 +425,7 @@ void catalog_listeners_each_port(const struct catalog_listeners *ls, catalog_lis
 {
     hmap_for_each (n, &ls->ports) {
         const struct port *p = container_of(n, struct port, node);
-        fn(user, p->number, p->protocol);
+        fn(user, p->number, protocol_of(p));
     }
 }
 
@@ -490,7 +543,8 @@ uint16_t catalog_listeners_https_port(const struct catalog_listeners *ls, struct
         const struct port *p = container_of(n, struct port, node);
         const struct catalog_listener *l =
             p->protocol == MODEL_LISTENER_HTTPS ? host_map_find(&p->hosts, host) : NULL;
-        if (l == NULL || !model_listener_admits(&l->resource->listener, ns))
+        if (l == NULL || !model_listener_is_http(&l->resource->listener) ||
+            !model_listener_admits(&l->resource->listener, ns))
             continue;
         const uint16_t port = model_listener_public_port(&l->resource->listener);
         lowest = lowest == 0 || port < lowest ? port : lowest;

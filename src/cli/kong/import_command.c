@@ -6,10 +6,11 @@
 #include "base/container.h"
 #include "cli/apply/export_folder.h"
 #include "cli/apply/export_text.h"
+#include "cli/ingress/ingress_report.h"
+#include "cli/ingress/manifests.h"
 #include "cli/kong/kong_import.h"
 #include "cli/openapi/openapi_import.h"
 #include "cli/term/diag.h"
-#include "cli/term/value_file.h"
 #include "config/resources.h"
 #include "model/checks.h"
 
@@ -50,7 +51,7 @@ static const struct usage USAGE = {
             "JSON; use - for standard input. Anything that cannot be translated is listed on "
             "standard error, and the exit status is 1. Routes that would lose a guard respond with "
             "503. The import contacts no server: preview the result with diff, and upload it with "
-            "apply.",
+            "apply. For Kubernetes manifests, it only reports what their Ingresses would lose.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
 };
@@ -203,8 +204,12 @@ static enum exit_status convert(const struct global_options *g, const struct req
 static enum exit_status import(const struct global_options *g, const struct request *r)
 {
     struct err e = {0};
-    json_t *value = value_file_read(r->path, &e);
-    const enum exit_status status = value != NULL ? convert(g, r, value) : diag_usage("%s", e.msg);
+    json_t *value = manifests_read(r->path, &e);
+    if (value == NULL)
+        return diag_usage("%s", e.msg);
+    const enum exit_status status = manifests_detect(value)
+                                        ? ingress_report_print(g, value, r->given != 0)
+                                        : convert(g, r, value);
     json_decref(value);
     return status;
 }

@@ -28,6 +28,7 @@ struct tcp_server {
     struct loop_task drained;
     void (*on_drained)(void *user);
     void *drained_user;
+    bool omits_alerts;
     struct tcp_relay_shared relays;
 };
 
@@ -47,7 +48,7 @@ static void release(struct tcp_server_conn *c, const char *error, bool abort)
     struct tcp_server *s = c->server;
     if (c->events != NULL)
         c->events->on_closed(c, error);
-    else
+    else if (error != NULL)
         s->stats.rejected++;
     if (c->admitted)
         s->options->gate.leave(s->options->gate.user, c->ticket);
@@ -211,6 +212,20 @@ void tcp_server_terminate(struct tcp_server_conn *c)
     run(c);
 }
 
+void tcp_server_pass_to_http(struct tcp_server_conn *c)
+{
+    const struct http_server_gate *gate = &c->server->options->gate;
+    if (c->admitted)
+        gate->leave(gate->user, c->ticket);
+    c->admitted = false;
+    http_server_adopt(c->server->http, &(struct http_server_handover){.wire = wire_of(c),
+                                                                      .peer = &c->peer,
+                                                                      .prefaces = &c->pins.prefaces,
+                                                                      .tls = c->tls,
+                                                                      .port = c->port});
+    release(c, NULL, false);
+}
+
 const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c)
 {
     return c->relay.sides[TCP_RELAY_CLIENT].wire.tls->client_ca;
@@ -239,9 +254,16 @@ void tcp_server_relay(struct tcp_server_conn *c, struct http_wire *upstream, uin
     tcp_relay_start(&c->relay, upstream, idle_ms, on_relay_end);
 }
 
+void tcp_server_omit_alerts(struct tcp_server *s)
+{
+    s->omits_alerts = true;
+}
+
 /* A fatal unrecognized_name alert (RFC 6066 section 3). */
 void tcp_server_send_unknown_name(struct tcp_server_conn *c)
 {
+    if (c->server->omits_alerts)
+        return;
     http_wire_send(wire_of(c), STR("\x15\x03\x03\x00\x02\x02\x70"), (struct str){0});
     http_wire_flush(wire_of(c));
 }

@@ -63,6 +63,9 @@ struct tcp_server *tcp_server_create(struct loop *loop, struct http_server *http
 /* Adds an address that the listeners are bound to. Call it before the first connection. */
 void tcp_server_add_host(struct tcp_server *s, struct str host);
 
+/* Makes tcp_server_send_unknown_name() do nothing, so that such a connection is only closed. */
+void tcp_server_omit_alerts(struct tcp_server *s);
+
 /* Resets every connection. */
 void tcp_server_abort(struct tcp_server *s);
 
@@ -83,6 +86,9 @@ void tcp_server_stats_get(const struct tcp_server *s, struct tcp_server_stats *r
 
 /* Starts the TLS handshake. If it fails at once, c is closed during the call. */
 void tcp_server_terminate(struct tcp_server_conn *c);
+
+/* Gives a connection whose ClientHello was read to the HTTP server, and frees c. */
+void tcp_server_pass_to_http(struct tcp_server_conn *c);
 
 /* After on_secure: returns the CA that the client was verified against, or NULL. */
 const struct tls_client_ca *tcp_server_client_ca(const struct tcp_server_conn *c);
