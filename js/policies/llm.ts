@@ -4,6 +4,7 @@
 // This is an ordinary module. To change it, upload a copy, and give it the policy's section as its
 // options: modules: [{ name: my-llm, options: { models: ... } }].
 
+import { createHash } from "dgate/crypto";
 import { counter, histogram } from "dgate/metrics";
 import { quota, type Reservation } from "dgate/quota";
 import { getSecret } from "dgate/state";
@@ -89,33 +90,72 @@ function settingsOf(ctx: Context): NonNullable<typeof settings> {
 
 // --- endpoints ---
 
-interface Endpoint {
-    path: string;
-    watch: Omit<DGateWatchOptions, "onEvent">; // the events that have the usage, and what is read of them
-    eventBytes: number; // about what an event has besides its text
-}
-
-const CHAT: Endpoint = { path: "/chat/completions", watch: { member: "usage", only: ["usage"] }, eventBytes: 280 };
-const RESPONSES: Endpoint = { path: "/responses", watch: { member: ["usage", "response"], only: ["usage", "response", "id"] }, eventBytes: 240 };
-const EMBEDDINGS: Endpoint = { path: "/embeddings", watch: { member: "usage", only: ["usage"] }, eventBytes: Infinity };
-const MESSAGES: Endpoint = { path: "/messages", watch: { member: ["usage", "message"], only: ["usage", "message"] }, eventBytes: 120 };
-const ENDPOINTS = [CHAT, RESPONSES, EMBEDDINGS, MESSAGES];
-
+// Compatible servers have other names for the output limit, and for the number of choices.
+const LIMITS = ["max_tokens", "max_completion_tokens", "max_output_tokens", "max_new_tokens", "n_predict"] as const;
+const CHOICES = ["n", "best_of"] as const;
+const COUNTS = [...LIMITS, ...CHOICES];
 const MEMBERS = [
+    ...COUNTS,
     "model",
+    "models",
+    "fallbacks",
     "stream",
     "stream_options",
-    "n",
-    "max_tokens",
-    "max_completion_tokens",
-    "max_output_tokens",
+    "service_tier",
+    "speed",
     "background",
     "conversation",
     "previous_response_id",
     "store",
 ] as const;
 
-type Members = Partial<Record<(typeof MEMBERS)[number], unknown>>;
+type Member = (typeof MEMBERS)[number] | "input" | "tools" | "thread" | "container";
+type Members = Partial<Record<Member, unknown>>;
+
+interface Endpoint {
+    path: string;
+    members: readonly Member[]; // what is read of a request
+    limits: Member[]; // the output limits that its specification has
+    watch: Omit<DGateWatchOptions, "onEvent">; // the events that have the usage, and what is read of them
+    eventBytes: number; // about what an event has besides its text
+}
+
+const CHAT: Endpoint = {
+    path: "/chat/completions",
+    members: MEMBERS,
+    limits: ["max_tokens", "max_completion_tokens"],
+    watch: { member: "usage", only: ["usage"] },
+    eventBytes: 280,
+};
+const RESPONSES: Endpoint = {
+    path: "/responses",
+    members: [...MEMBERS, "input", "tools"],
+    limits: ["max_output_tokens"],
+    watch: { member: ["usage", "response"], only: ["usage", "response", "id", "output"] },
+    eventBytes: 240,
+};
+const EMBEDDINGS: Endpoint = { path: "/embeddings", members: MEMBERS, limits: [], watch: { member: "usage", only: ["usage"] }, eventBytes: Infinity };
+const MESSAGES: Endpoint = {
+    path: "/messages",
+    members: [...MEMBERS, "tools", "thread", "container"],
+    limits: ["max_tokens"],
+    watch: { member: ["usage", "message"], only: ["usage", "message", "delta", "id", "container"] },
+    eventBytes: 120,
+};
+const ENDPOINTS = [CHAT, RESPONSES, EMBEDDINGS, MESSAGES];
+
+const isGiven = (value: unknown): boolean => value !== undefined && value !== null;
+
+type Fields = Record<string, unknown>;
+
+const isObject = (value: unknown): value is Fields => typeof value === "object" && value !== null && !Array.isArray(value);
+const objectsOf = (list: unknown): Fields[] => (Array.isArray(list) ? list : [list]).filter(isObject);
+const fieldOf = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
+
+interface InputDetails {
+    cached_tokens?: unknown;
+    cache_write_tokens?: unknown;
+}
 
 // A usage object of any endpoint.
 interface Usage {
@@ -123,17 +163,23 @@ interface Usage {
     completion_tokens?: unknown;
     input_tokens?: unknown;
     output_tokens?: unknown;
-    prompt_tokens_details?: { cached_tokens?: unknown } | null;
-    input_tokens_details?: { cached_tokens?: unknown } | null;
+    total_tokens?: unknown;
+    prompt_tokens_details?: InputDetails | null;
+    input_tokens_details?: InputDetails | null;
     cache_read_input_tokens?: unknown;
     cache_creation_input_tokens?: unknown;
+    iterations?: unknown;
 }
 
 // An event, or the body of a response that is not streamed.
 interface UsageEvent {
     id?: unknown;
     usage?: Usage | null;
+    status?: unknown;
     choices?: unknown;
+    output?: unknown;
+    container?: unknown;
+    delta?: unknown;
     message?: UsageEvent | null;
     response?: UsageEvent | null;
 }
@@ -205,11 +251,13 @@ interface Call {
     outputLimit: number | undefined; // the client's
     isStream: boolean;
     hidesUsage: boolean; // the client did not ask for the usage event
-    needsOwner: boolean; // the provider stores the response, and its ID is not yet recorded
+    isStored: boolean; // the provider keeps the response under its ID
+    recorded: string[]; // the IDs whose owner was stored
     reservations: { reservation: Reservation; isCost: boolean }[];
     status: number; // of the provider's response; 0: none yet
     reported: Partial<Tokens>;
-    isFinal: boolean; // the provider has reported more than the start of a message
+    compaction: Tokens; // Anthropic reports it apart from the totals
+    isFinal: boolean; // the reported usage covers the whole response
 }
 
 const CALL = Symbol("llm call");
@@ -259,19 +307,29 @@ function mergeUsage(call: Call, usage: Usage): void {
         reported.input = input ?? reported.input;
         reported.cached = countOf(usage.cache_read_input_tokens) ?? reported.cached;
         reported.cacheWrite = countOf(usage.cache_creation_input_tokens) ?? reported.cacheWrite;
+        if (Array.isArray(usage.iterations)) call.compaction = compactionOf(usage.iterations);
     } else if (input !== undefined) {
         // OpenAI's input includes the cached tokens.
-        const cached = countOf((usage.prompt_tokens_details ?? usage.input_tokens_details)?.cached_tokens) ?? reported.cached;
-        reported.cached = Math.min(cached ?? 0, input);
-        reported.input = input - reported.cached;
+        const details = usage.prompt_tokens_details ?? usage.input_tokens_details;
+        reported.cached = Math.min(countOf(details?.cached_tokens) ?? reported.cached ?? 0, input);
+        reported.cacheWrite = Math.min(countOf(details?.cache_write_tokens) ?? reported.cacheWrite ?? 0, input - reported.cached);
+        reported.input = input - reported.cached - reported.cacheWrite;
+        // Gemini and xAI have the reasoning tokens only in the total.
+        if (reported.output !== undefined) reported.output = Math.max(reported.output, (countOf(usage.total_tokens) ?? 0) - input);
     }
 }
 
-// An event has at least one token.
+function compactionOf(iterations: unknown[]): Tokens {
+    const steps = objectsOf(iterations).filter((step) => step.type === "compaction");
+    const sum = (name: string): number => steps.reduce((total, step) => total + (countOf(step[name]) ?? 0), 0);
+    return { input: sum("input_tokens"), cached: sum("cache_read_input_tokens"), cacheWrite: sum("cache_creation_input_tokens"), output: sum("output_tokens") };
+}
+
+// An event has at least one token, also if the provider has ignored the output limit.
 function estimateOutput(call: Call, events: DGateOutcome["events"]): number {
     if (events === undefined || call.endpoint === EMBEDDINGS) return 0;
     const textBytes = events.bytes - events.count * call.endpoint.eventBytes;
-    return Math.min(Math.max(events.count, Math.ceil(textBytes / BYTES_PER_TOKEN)), call.outputLimit ?? TOKENS_MAX);
+    return Math.max(events.count, Math.min(Math.ceil(textBytes / BYTES_PER_TOKEN), call.outputLimit ?? TOKENS_MAX));
 }
 
 // A provider may be working on a request whose response never came.
@@ -280,14 +338,18 @@ const UNANSWERED = new Set([null, "upstream_timeout", "deadline_exceeded", "upst
 function usageOf(call: Call, outcome: DGateOutcome): { tokens: Tokens; usage: "reported" | "estimated" | "none" } {
     if (call.status === 0 ? !UNANSWERED.has(outcome.code) : call.status >= 300) return { tokens: NO_TOKENS, usage: "none" };
     const { input, cached = 0, cacheWrite = 0, output } = call.reported;
-    const hasOutput = call.endpoint === EMBEDDINGS || (output !== undefined && call.isFinal);
+    const isFinal = call.isFinal || (call.endpoint === CHAT && outcome.reason === "completed");
+    // Some providers send zeros until the last event.
+    const hasInput = input !== undefined && (isFinal || input + cached + cacheWrite > 0);
+    const hasOutput = call.endpoint === EMBEDDINGS || (output !== undefined && isFinal);
+    const { compaction } = call;
     const tokens = {
-        input: input ?? call.inputEstimate,
-        cached,
-        cacheWrite,
-        output: Math.max(output ?? 0, hasOutput ? 0 : estimateOutput(call, outcome.events)),
+        input: compaction.input + (hasInput ? input : call.inputEstimate),
+        cached: compaction.cached + cached,
+        cacheWrite: compaction.cacheWrite + cacheWrite,
+        output: compaction.output + Math.max(output ?? 0, hasOutput ? 0 : estimateOutput(call, outcome.events)),
     };
-    return { tokens, usage: input !== undefined && hasOutput ? "reported" : "estimated" };
+    return { tokens, usage: hasInput && hasOutput ? "reported" : "estimated" };
 }
 
 export function requestFinished(ctx: Context, outcome: DGateOutcome): void {
@@ -307,37 +369,108 @@ export function requestFinished(ctx: Context, outcome: DGateOutcome): void {
     if (call.isStream && typeof firstMs === "number") firstEventSeconds.observe(labels, firstMs / 1000);
 }
 
-// --- stored responses ---
+// --- stored responses, items and containers ---
 
+// All callers share the provider's key, so only the gateway knows whose an ID is.
 interface Owner {
     route: string; // a caller's ID is unique only among one route's credentials
     caller: string;
     account: string;
 }
 
-const isResponseId = (id: unknown): id is string => typeof id === "string" && /^[!-~]{1,200}$/.test(id);
-const ownerKey = (id: string): string => `llm/response/${id}`;
+// An ID in a request.
+interface Reference {
+    id: unknown;
+    param: Member;
+    isLookup: boolean; // false: the request also has the content, so the ID may be unknown
+}
 
-// The client gets the ID only when it can use it on every node.
-async function recordOwner(ctx: Context, call: Call, id: string): Promise<void> {
+const REFERENCES_MAX = 10_000;
+const RECORDED_MAX = 256; // IDs of one response
+
+// For each type of item, the member that spares the provider a lookup of the item's ID.
+const CONTENT_MEMBERS = new Map<unknown, string>([
+    ["message", "content"],
+    ["reasoning", "encrypted_content"],
+    ["compaction", "encrypted_content"],
+    ["function_call", "arguments"],
+    ["function_call_output", "output"],
+    ["custom_tool_call", "input"],
+    ["custom_tool_call_output", "output"],
+]);
+
+// An item without a type is a message if it has a role, and otherwise an item_reference.
+function hasContent(item: Fields): boolean {
+    const member = CONTENT_MEMBERS.get(item.type ?? (isGiven(item.role) ? "message" : undefined));
+    return member !== undefined && isGiven(item[member]) && (member !== "encrypted_content" || item[member] !== "");
+}
+
+// The containers that a request, a tool or an item names. An object without an ID describes a new one.
+function containersOf({ container, container_id, environment }: Fields): unknown[] {
+    return [isObject(container) ? container.id : container, container_id, fieldOf(environment, "container_id")];
+}
+
+function referencesOf(given: Members): Reference[] {
+    const references: Reference[] = [];
+    const add = (param: Member, ...ids: unknown[]): void => {
+        for (const id of ids) if (isGiven(id)) references.push({ id, param, isLookup: true });
+    };
+    add("previous_response_id", given.previous_response_id);
+    add("thread", fieldOf(given.thread, "previous_message_id"));
+    add("container", ...containersOf(given));
+    if (isGiven(given.tools)) for (const tool of objectsOf(given.tools)) add("tools", ...containersOf(tool));
+    if (!isGiven(given.input)) return references;
+    for (const item of objectsOf(given.input)) {
+        if (item.id !== undefined) references.push({ id: item.id, param: "input", isLookup: item.id !== null && !hasContent(item) });
+        add("input", item.approval_request_id, ...containersOf(item));
+    }
+    return references;
+}
+
+const isId = (id: unknown): id is string => typeof id === "string" && /^[!-~]{1,1024}$/.test(id);
+
+// A key has at most 255 bytes. IDs have no spaces.
+const ownerKey = (id: string): string => `llm/response/${id.length <= 200 ? id : `sha256 ${createHash("sha256").update(id).digest("hex")}`}`;
+
+// Returns the IDs in an event that a later request may name.
+function newIdsOf(call: Call, event: UsageEvent): string[] {
+    const { id, output, container } = event.response ?? event.message ?? event;
+    const ids = [call.isStored ? id : undefined, fieldOf(container ?? fieldOf(event.delta, "container"), "id")];
+    for (const item of objectsOf(output)) ids.push(call.isStored || !hasContent(item) ? item.id : undefined, ...containersOf(item));
+    const fresh = new Set(ids.filter(isId).filter((found) => !call.recorded.includes(found)));
+    return [...fresh].slice(0, RECORDED_MAX - call.recorded.length);
+}
+
+const isCallers = (ctx: Context, owner: Owner): boolean => owner.route === ctx.route().name && owner.caller === (ctx.caller()?.id ?? "");
+
+// The client gets the last event only when it can use the IDs on every node. An ID keeps its owner.
+async function recordOwner(ctx: Context, call: Call, ids: string[]): Promise<void> {
     const owner: Owner = { route: ctx.route().name, caller: ctx.caller()?.id ?? "", account: call.target.account };
+    const ttl = settingsOf(ctx).responseDays * 86_400;
+    call.recorded.push(...ids);
     try {
-        await storage.put(ownerKey(id), owner, { ttl: settingsOf(ctx).responseDays * 86_400 });
+        const keys = ids.map(ownerKey).filter((key) => isCallers(ctx, storage.get<Owner>(key) ?? owner));
+        await Promise.all(keys.map((key) => storage.put(key, owner, { ttl })));
     } catch (error) {
-        console.warn(`the response cannot be continued with previous_response_id: ${(error as Error).message}`);
+        console.warn(`the response cannot be continued: ${(error as Error).message}`);
     }
 }
 
-// Returns the only target that knows the response, if that is the caller's.
-async function targetOfResponse(ctx: Context, model: Model, id: unknown): Promise<Target | undefined> {
-    const owner = isResponseId(id) ? (storage.get<Owner>(ownerKey(id)) ?? (await storage.read<Owner>(ownerKey(id)))) : null;
-    if (owner?.route !== ctx.route().name || owner.caller !== (ctx.caller()?.id ?? "")) return undefined;
-    return model.targets.find((target) => target.account === owner.account);
+// Returns the targets that can serve the references, or the first reference that is not the caller's.
+async function resolveReferences(ctx: Context, model: Model, references: Reference[]): Promise<Target[] | Reference> {
+    let pinned: Target | undefined;
+    for (const reference of references) {
+        const { id, isLookup } = reference;
+        const owner = isId(id) ? (storage.get<Owner>(ownerKey(id)) ?? (isLookup ? await storage.read<Owner>(ownerKey(id)) : null)) : null;
+        if (owner === null ? isLookup : !isCallers(ctx, owner)) return reference;
+        if (!isLookup) continue;
+        pinned ??= model.targets.find((target) => target.account === owner?.account);
+        if (pinned === undefined || pinned.account !== owner?.account) return reference;
+    }
+    return pinned === undefined ? (ctx.get<Target[]>(FALLBACKS) ?? model.targets) : [pinned];
 }
 
 // --- requests ---
-
-const isGiven = (value: unknown): boolean => value !== undefined && value !== null;
 
 function mayUse(ctx: Context, { groups }: Model): boolean {
     return groups === undefined || ctx.caller()?.groups.some((group) => groups.includes(group)) === true;
@@ -353,36 +486,72 @@ function listModels(ctx: Context): void {
     }
 }
 
-// Returns the member that could make the provider spend or reveal what the gateway does not see.
-function invalidMember(given: Members): [param: string, problem: string] | undefined {
-    if (typeof given.model !== "string") return ["model", "must be a string"];
-    if (isGiven(given.stream) && typeof given.stream !== "boolean") return ["stream", "must be true or false"];
-    if (isGiven(given.stream_options) && (typeof given.stream_options !== "object" || Array.isArray(given.stream_options)))
-        return ["stream_options", "must be an object"];
-    if (isGiven(given.background) && given.background !== false) return ["background", "is not supported: its usage cannot be counted"];
-    if (isGiven(given.conversation)) return ["conversation", "is not supported: use previous_response_id"];
-    const counts = { n: given.n, max_tokens: given.max_tokens, max_completion_tokens: given.max_completion_tokens, max_output_tokens: given.max_output_tokens };
-    const wrong = Object.entries(counts).find(([, value]) => isGiven(value) && countOf(value) === undefined);
-    return wrong && [wrong[0], "must be a number that is not negative"];
+// The members whose own members are checked, and the names of those.
+const NESTED: Member[] = ["input", "tools", "thread", "container", "stream_options"];
+const CHECKED_NAME = /^(id|type|model|container|container_id|environment|approval_request_id|previous_message_id|include_usage)$/iu;
+
+// Go's parser ignores the case of names, so it could find an ID or a model that the gateway has not seen.
+function hasOtherCase(value: unknown): boolean {
+    return objectsOf(value).some((fields) => Object.keys(fields).some((name) => CHECKED_NAME.test(name) && !/^[a-z_]+$/.test(name)) || hasOtherCaseIn(fields));
 }
 
-// Providers disagree on which limit wins, so the largest counts.
-function outputLimitOf({ max_tokens, max_completion_tokens, max_output_tokens }: Members): number | undefined {
-    const limit = Math.max(countOf(max_tokens) ?? 0, countOf(max_completion_tokens) ?? 0, countOf(max_output_tokens) ?? 0);
-    return limit > 0 ? limit : undefined;
+const hasOtherCaseIn = ({ container, environment }: Fields): boolean => (isGiven(container) || isGiven(environment)) && hasOtherCase([container, environment]);
+
+type Problem = [param: Member, problem: string];
+
+// Returns the member that could make the provider spend or reveal what the gateway does not see.
+function invalidMember(given: Members): Problem | undefined {
+    if (typeof given.model !== "string") return ["model", "must be a string"];
+    if (isGiven(given.stream) && typeof given.stream !== "boolean") return ["stream", "must be true or false"];
+    if (isGiven(given.stream_options) && !isObject(given.stream_options)) return ["stream_options", "must be an object"];
+    if (isGiven(given.background) && given.background !== false) return ["background", "is not supported: its usage cannot be counted"];
+    if (isGiven(given.conversation)) return ["conversation", "is not supported: use previous_response_id"];
+    if (isGiven(given.models ?? given.fallbacks)) return [isGiven(given.models) ? "models" : "fallbacks", "is not supported: the gateway chooses the model"];
+    for (const name of COUNTS) if (isGiven(given[name]) && countOf(given[name]) === undefined) return [name, "must be a number that is not negative"];
+    for (const name of NESTED) {
+        const value = given[name];
+        if (!isGiven(value)) continue;
+        if (Array.isArray(value) && value.length > REFERENCES_MAX) return [name, `must have at most ${REFERENCES_MAX} elements`];
+        if (hasOtherCase(value)) return [name, "has a member whose name is in the wrong case"];
+    }
+    if (isGiven(given.tools) && objectsOf(given.tools).some(({ type }) => typeof type === "string" && type.startsWith("advisor")))
+        return ["tools", "must not have an advisor: the gateway chooses the model"];
+    return surchargeOf(given);
+}
+
+const STANDARD_TIERS = new Set<unknown>(["auto", "default", "flex", "standard_only"]);
+
+// A target has one price, and providers charge a multiple of it for faster service.
+function surchargeOf({ service_tier, speed }: Members): Problem | undefined {
+    const param = !STANDARD_TIERS.has(service_tier ?? "auto") ? "service_tier" : (speed ?? "standard") !== "standard" ? "speed" : undefined;
+    if (param === undefined || !quota.list().some(({ unit }) => unit === "cost")) return undefined;
+    return [param, "is not supported with a cost budget: its surcharge cannot be counted"];
+}
+
+function largestOf(given: Members, names: readonly Member[]): number {
+    return names.reduce((largest, name) => Math.max(largest, countOf(given[name]) ?? 0), 0);
 }
 
 const isReady = (target: Target): boolean => storage.getCache(target.pauseKey) === null;
 
-function setKey(request: DGateRequest, endpoint: Endpoint, { secret }: Target): void {
+// With these a caller would send its key, choose the account that pays, or reach another endpoint.
+const REMOVED_HEADER = /^((x-|x-goog-)?api-key|openai-(organization|project)|anthropic-(workspace|user-profile)-id|x-(http-)?method(-override)?)$/i;
+
+function setHeaders(request: DGateRequest, endpoint: Endpoint, { secret }: Target): void {
+    const { headers } = request;
     request.removeCredentials();
-    request.headers.del("x-api-key");
+    for (const name of headers.keys()) {
+        // The gateway must be able to read the usage, and the client gets the decoded body anyway.
+        if (name.toLowerCase() === "accept-encoding") headers.set(name, "identity");
+        else if (REMOVED_HEADER.test(name)) headers.del(name);
+    }
+    headers.set("Content-Type", "application/json"); // as a form, the same bytes could name another model
     if (secret === undefined) return;
     const key = getSecret(secret)?.trim();
     if (key === undefined) throw new Error(`secret ${secret} does not exist`);
     if (!/^[ -~]*$/.test(key)) throw new Error(`secret ${secret} is not a valid header value`);
-    if (endpoint === MESSAGES) request.headers.set("x-api-key", key);
-    else request.headers.set("Authorization", `Bearer ${key}`);
+    if (endpoint === MESSAGES) headers.set("x-api-key", key);
+    else headers.set("Authorization", `Bearer ${key}`);
 }
 
 // Sends the request to the first target that is not paused, or else to the first.
@@ -391,29 +560,33 @@ function forward(ctx: Context, request: DGateRequest, endpoint: Endpoint, given:
     const target = targets.at(index) as Target;
     const isStream = given.stream === true;
     const options = given.stream_options as { include_usage?: unknown } | null | undefined;
-    const hidesUsage = isStream && endpoint === CHAT && options?.include_usage !== true;
-    request.patchJson(hidesUsage ? { model: target.model, stream_options: { ...options, include_usage: true } } : { model: target.model });
+    const isChatStream = isStream && endpoint === CHAT;
+    const hidesUsage = isChatStream && options?.include_usage !== true;
+    request.patchJson(isChatStream ? { model: target.model, stream_options: { ...options, include_usage: true } } : { model: target.model });
     request.service = target.service;
     request.path = target.basePath + endpoint.path;
     request.defaultTimeout = TIMEOUT_MS;
-    setKey(request, endpoint, target);
+    setHeaders(request, endpoint, target);
 
     const length = request.contentLength;
-    const choices = countOf(given.n) || 1;
-    const limit = outputLimitOf(given);
-    const output = Math.min((limit ?? settingsOf(ctx).defaultOutputTokens) * choices, TOKENS_MAX);
+    // Providers disagree on which limit wins, so the largest counts. One of another API may be ignored.
+    const hasLimit = largestOf(given, endpoint.limits) > 0;
+    const limit = Math.max(largestOf(given, LIMITS), hasLimit ? 0 : settingsOf(ctx).defaultOutputTokens);
+    const output = Math.min(limit * (largestOf(given, CHOICES) || 1), TOKENS_MAX);
     const call: Call = {
         endpoint,
         target,
         fallbacks: targets.slice(index + 1),
         inputEstimate: Math.ceil((length >= 0 ? length : ctx.request().readBody().byteLength) / BYTES_PER_TOKEN),
-        outputLimit: limit === undefined ? undefined : output,
+        outputLimit: hasLimit ? output : undefined,
         isStream,
         hidesUsage,
-        needsOwner: endpoint === RESPONSES && given.store !== false,
+        isStored: endpoint === RESPONSES ? given.store !== false : isGiven(given.thread),
+        recorded: [],
         reservations: [],
         status: 0,
         reported: {},
+        compaction: NO_TOKENS,
         isFinal: false,
     };
     if (reserve(ctx, call, { ...NO_TOKENS, input: call.inputEstimate, output: endpoint === EMBEDDINGS ? 0 : output })) ctx.set(CALL, call);
@@ -432,7 +605,7 @@ export function requestModifier(ctx: Context): void | Promise<void> {
     }
     let given: Members;
     try {
-        given = request.members(MEMBERS);
+        given = request.members(endpoint.members);
     } catch (error) {
         if (!(error instanceof SyntaxError)) throw error;
         return reject(ctx, 400, "invalid_body", error.message);
@@ -442,11 +615,20 @@ export function requestModifier(ctx: Context): void | Promise<void> {
     const model = settingsOf(ctx).models.get(given.model as string);
     if (model === undefined || !mayUse(ctx, model))
         return reject(ctx, 404, "model_not_found", "the model does not exist, or you may not use it; see GET /v1/models", "model");
-    if (!isGiven(given.previous_response_id)) return forward(ctx, request, endpoint, given, ctx.get<Target[]>(FALLBACKS) ?? model.targets);
-    return targetOfResponse(ctx, model, given.previous_response_id).then((target) => {
-        if (target !== undefined) forward(ctx, request, endpoint, given, [target]);
-        else reject(ctx, 400, "previous_response_not_found", "you have no such response at this model's providers", "previous_response_id");
+    const references = referencesOf(given);
+    if (references.length === 0) return forward(ctx, request, endpoint, given, ctx.get<Target[]>(FALLBACKS) ?? model.targets);
+    return resolveReferences(ctx, model, references).then((found) => {
+        if (!Array.isArray(found)) return rejectReference(ctx, found);
+        // Of a repeated ID, the provider gets only the one that was checked.
+        const checked = [...new Set(references.map(({ param }) => param))].filter((param) => typeof given[param] === "object");
+        if (checked.length > 0) request.patchJson(Object.fromEntries(checked.map((param) => [param, given[param]])));
+        forward(ctx, request, endpoint, given, found);
     });
+}
+
+function rejectReference(ctx: Context, { param }: Reference): void {
+    const code = param === "previous_response_id" ? "previous_response_not_found" : "item_not_found";
+    reject(ctx, 400, code, `${param} has an ID that you did not get from this model's provider, or that has expired`, param);
 }
 
 // --- responses ---
@@ -466,15 +648,21 @@ function fallBack(ctx: Context, call: Call, reason: string): void {
     ctx.set(CALL, null);
 }
 
+// Some providers have a usage object in every event.
+function isLastEvent({ message, response, choices }: UsageEvent): boolean {
+    if (isGiven(message) || response?.status === "in_progress" || response?.status === "queued") return false;
+    return objectsOf(choices).every((choice) => Boolean(choice.finish_reason));
+}
+
 function onEvent(ctx: Context, call: Call, event: UsageEvent): void | "drop" | Promise<void> {
-    const { id, usage } = event.response ?? event.message ?? event;
+    const { usage } = event.response ?? event.message ?? event;
     if (typeof usage === "object" && usage !== null) {
         mergeUsage(call, usage);
-        call.isFinal = !isGiven(event.message);
+        call.isFinal = isLastEvent(event);
     }
-    if (call.needsOwner && isResponseId(id)) {
-        call.needsOwner = false;
-        return recordOwner(ctx, call, id);
+    if (call.endpoint === RESPONSES || call.endpoint === MESSAGES) {
+        const ids = newIdsOf(call, event);
+        return ids.length > 0 ? recordOwner(ctx, call, ids) : undefined;
     }
     // Clients read choices[0] of every event that they did not ask for.
     return call.hidesUsage && !(Array.isArray(event.choices) && event.choices.length > 0) ? "drop" : undefined;
@@ -488,7 +676,11 @@ export function responseModifier(ctx: Context): void {
     if (status < 200) throw new Error("the provider switched protocols: its usage cannot be counted");
     if (status < 300) {
         const { member, only } = call.endpoint.watch;
-        upstream.watchEvents({ member, only: call.hidesUsage ? ["usage", "choices"] : only, onEvent: (event: UsageEvent) => onEvent(ctx, call, event) });
+        upstream.watchEvents({ member, only: call.isStream && call.endpoint === CHAT ? ["usage", "choices"] : only, onEvent: (event: UsageEvent) => onEvent(ctx, call, event) });
+    } else if (status < 400) {
+        // The client would follow it, and take its key and prompt along.
+        upstream.headers.del("Location");
+        reject(ctx, 502, "provider_redirected", `the provider responded with the redirect ${status}; check the URL of its service`);
     } else if (status === 429 || status >= 500) {
         pause(call.target, upstream.headers);
         fallBack(ctx, call, String(status));

@@ -86,6 +86,15 @@ test('ai: text, streams and tool calls', async () => {
     await caller.booked(5 * TOKENS);
 });
 
+test('ai: a conversation refers to its own stored items, and another caller cannot', async () => {
+    const [{ vercel }, other] = [await connect(), await connect()];
+    const messages = [{ role: 'user', content: 'Hi' }];
+    messages.push(...(await ai.streamText({ model: vercel.responses('fast'), messages }).response).messages, { role: 'user', content: 'And?' });
+    assert.equal((await ai.generateText({ model: vercel.responses('fast'), messages })).text, TEXT);
+    assert.equal(rig.requests.at(-1).json.input[1].type, 'item_reference');
+    await assert.rejects(ai.generateText({ model: other.vercel.responses('fast'), messages }), { statusCode: 400, responseBody: /item_not_found/ });
+});
+
 test('an abort closes the stream at the provider, and is booked as an estimate', async () => {
     const { openai, anthropic, vercel, caller } = await connect();
     let closed = 0;

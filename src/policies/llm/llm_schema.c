@@ -37,7 +37,7 @@ static const struct policies_field fields[] = {
      .max = 365,
      .default_value = "7",
      .since = 8,
-     .doc = "days for which a caller can continue a response with previous_response_id"},
+     .doc = "days for which a caller can use the IDs of a stored response and its items"},
 };
 
 struct path {

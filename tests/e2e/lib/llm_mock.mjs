@@ -38,7 +38,7 @@ function chat(request, { input, cached, output }) {
 function responses(request, { input, cached, output }) {
     const usage = { input_tokens: input, input_tokens_details: { cached_tokens: cached }, output_tokens: output, output_tokens_details: { reasoning_tokens: 0 }, total_tokens: input + output };
     const part = { type: 'output_text', text: WORDS.join(''), annotations: [] };
-    const item = { type: 'message', id: 'msg_1', status: 'completed', role: 'assistant', content: [part] };
+    const item = { type: 'message', id: `msg_${++serial}`, status: 'completed', role: 'assistant', content: [part] };
     const response = { id: `resp_${++serial}`, object: 'response', created_at: 1, model: request.model, status: 'completed', error: null, incomplete_details: null, output: [item], usage };
     if (!request.stream) return response;
     const at = { item_id: item.id, output_index: 0, content_index: 0 };
