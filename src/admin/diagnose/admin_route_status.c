@@ -15,7 +15,7 @@
 enum { KEY_SIZE = 2 * MODEL_NAME_MAX + 2 };
 
 struct listing {
-    json_t *health; /* by key_of() */
+    json_t *health; /* by key_of(), and by route_health_digest() */
     struct route_guards guards;
     struct admin_request_page page;
     json_t *rows;
@@ -42,6 +42,10 @@ static json_t *worst_health(const struct admin_request *rq,
         if (route_health_state_of(item) > route_health_state_of(json_object_get(by_route, key)))
             (void)json_object_set(by_route, key, item);
     }
+    const char *node = NULL;
+    json_t *result = NULL;
+    json_object_foreach(others->results, node, result)
+        route_health_add_digests(by_route, result, node);
     json_decref(items);
     return by_route;
 }
@@ -50,10 +54,15 @@ static json_t *row_of(struct listing *l, const struct model_ref *ref, struct str
 {
     char key[KEY_SIZE];
     const struct str text = store_value_json(value);
-    json_t *row = json_incref(json_object_get(l->health, key_of(ref->ns, ref->name, key)));
-    if (row == NULL) {
+    char digest[ROUTE_HEALTH_DIGEST_SIZE];
+    json_t *brief = json_object_get(l->health, route_health_digest(ref->ns, ref->name, digest));
+    json_t *row = json_object_get(l->health, key_of(ref->ns, ref->name, key));
+    if (row != NULL && route_health_state_of(row) >= route_health_state_of(brief)) {
+        json_incref(row);
+    } else {
         row = json_pack("{s:o, s:o, s:s}", "namespace", json_text_string(ref->ns), "name",
                         json_text_string(ref->name), "health", "idle");
+        (void)json_object_update(row, brief);
     }
     json_t *route = json_text_parse(text, NULL);
     json_t *guards = route_guards_of(&l->guards, ref->ns, json_object_get(route, "policies"),

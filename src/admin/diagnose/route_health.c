@@ -1,10 +1,13 @@
 #include "admin/diagnose/route_health.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "admin/diagnose/admin_failures.h"
 #include "admin/diagnose/node_gather.h"
 #include "base/container.h"
+#include "base/hash.h"
 #include "base/now.h"
 #include "codec/json/json.h"
 #include "node/node_segment.h"
@@ -14,7 +17,9 @@ enum {
     FAILING_PERCENT = 50,   /* of server errors */
     REJECTING_PERCENT = 90, /* of all errors */
     DEGRADED_PERCENT = 10,  /* of server errors */
-    SENT_MAX = 500,         /* routes that a node sends to another */
+    SENT_MAX = 500,         /* routes that a node sends to another with their details */
+    DIGESTS_MAX = 40000,    /* further routes, of which it sends only a digest and the state */
+    DIGEST_LEN = ROUTE_HEALTH_DIGEST_SIZE - 1,
 };
 
 static const char *const names[] = {
@@ -136,6 +141,46 @@ static int worst_first(const json_t *a, const json_t *b)
     return (int)route_health_state_of(b) - (int)route_health_state_of(a);
 }
 
+const char *route_health_digest(struct str ns, struct str name, char out[ROUTE_HEALTH_DIGEST_SIZE])
+{
+    (void)snprintf(out, ROUTE_HEALTH_DIGEST_SIZE, "%010" PRIx64,
+                   hash_bytes(hash_bytes(0, ns), name) >> (64 - 4 * DIGEST_LEN));
+    return out;
+}
+
+/* Returns a new string: for each item after the first SENT_MAX, its digest and its state's digit. */
+static json_t *digests_of(const json_t *items)
+{
+    struct buf text;
+    bool fits = true;
+    buf_init(&text, (size_t)DIGESTS_MAX * (DIGEST_LEN + 1));
+    for (size_t i = SENT_MAX; fits && i < json_array_size(items); i++) {
+        char digest[ROUTE_HEALTH_DIGEST_SIZE];
+        const json_t *item = json_array_get(items, i);
+        (void)route_health_digest(json_text_str(json_object_get(item, "namespace")),
+                                  json_text_str(json_object_get(item, "name")), digest);
+        digest[DIGEST_LEN] = (char)('0' + route_health_state_of(item));
+        fits = buf_add(&text, (struct str){digest, sizeof(digest)});
+    }
+    json_t *digests = json_text_string(buf_str(&text));
+    buf_finish(&text);
+    return digests;
+}
+
+void route_health_add_digests(json_t *by_digest, const json_t *result, const char *node)
+{
+    const struct str text = json_text_str(json_object_get(result, "digests"));
+    for (size_t at = 0; at + DIGEST_LEN < text.len; at += DIGEST_LEN + 1) {
+        const size_t state = (size_t)(text.p[at + DIGEST_LEN] - '0');
+        if (state < ARRAY_LEN(names) &&
+            state > route_health_state_of(json_object_getn(by_digest, text.p + at, DIGEST_LEN))) {
+            (void)json_object_setn_new(
+                by_digest, text.p + at, DIGEST_LEN,
+                json_pack("{s:s, s:s}", "health", names[state], "node", node));
+        }
+    }
+}
+
 json_t *route_health_find(const struct admin_node_env *env, const json_t *args, struct err *e)
 {
     struct store_read *read = NULL;
@@ -144,7 +189,8 @@ json_t *route_health_find(const struct admin_node_env *env, const json_t *args, 
     json_t *items = route_health_list(env->node, read, args, ROUTE_HEALTH_HEALTHY);
     store_read_end(read);
     node_gather_sort(items, worst_first);
+    json_t *digests = digests_of(items);
     while (json_array_size(items) > SENT_MAX)
         (void)json_array_remove(items, json_array_size(items) - 1);
-    return json_pack("{s:o}", "items", items);
+    return json_pack("{s:o, s:o}", "items", items, "digests", digests);
 }

@@ -24,7 +24,17 @@ json_t *route_health_list(struct node_segment *node, struct store_read *read, co
 /* Returns the state of such an item. item may be NULL. */
 enum route_health_state route_health_state_of(const json_t *item);
 
-/* The node function "route-health". It leaves out the best routes of a long list. */
+enum { ROUTE_HEALTH_DIGEST_SIZE = 11 };
+
+/* Writes a short stand-in for a route's name to out, and returns it. All nodes agree on it. */
+const char *route_health_digest(struct str ns, struct str name, char out[ROUTE_HEALTH_DIGEST_SIZE]);
+
+/* Sets {"health", "node"} in by_digest for the routes that a node's result has only as digests,
+ * unless a worse state is there. */
+void route_health_add_digests(json_t *by_digest, const json_t *result, const char *node);
+
+/* The node function "route-health". Results travel through the cluster log, so the best routes of a
+ * long list are only in "digests". */
 json_t *route_health_find(const struct admin_node_env *env, const json_t *args, struct err *e);
 
 #endif

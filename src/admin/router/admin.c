@@ -18,6 +18,7 @@
 #include "admin/diagnose/admin_failures.h"
 #include "admin/diagnose/admin_findings.h"
 #include "admin/diagnose/admin_route_status.h"
+#include "admin/diagnose/admin_service_health.h"
 #include "admin/diagnose/admin_traces.h"
 #include "admin/ops/admin_cache.h"
 #include "admin/ops/admin_cluster.h"
@@ -40,7 +41,6 @@
 #include "admin/resources/admin_resource.h"
 #include "admin/resources/admin_restore.h"
 #include "admin/status/admin_events.h"
-#include "admin/status/admin_health.h"
 #include "admin/status/admin_info.h"
 #include "admin/status/admin_listeners.h"
 #include "admin/status/admin_logs.h"
@@ -308,8 +308,8 @@ static const struct {
 } node_local_paths[] = {
     {"/api/v1/service-health",
      MODEL_SERVICE,
-     {.get = admin_health_list, .checks_access = true},
-     {.get = admin_health_get, .checks_access = true}},
+     {.get = admin_service_health_list, .checks_access = true},
+     {.get = admin_service_health_get, .checks_access = true}},
     {"/api/v1/route-status",
      MODEL_ROUTE,
      {.get = admin_route_status_list, .checks_access = true},

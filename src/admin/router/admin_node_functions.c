@@ -1,6 +1,7 @@
 #include "admin/router/admin_node_functions.h"
 
 #include "admin/diagnose/admin_failures.h"
+#include "admin/diagnose/admin_service_health.h"
 #include "admin/diagnose/route_health.h"
 #include "admin/diagnose/trace_sessions.h"
 #include "admin/diagnose/traffic_checks.h"
@@ -15,6 +16,7 @@ static const struct {
     admin_node_call_fn fn;
 } FUNCTIONS[] = {
     {"encryption", admin_encryption_describe},
+    {"failing-endpoints", admin_service_health_find},
     {"failures", admin_failures_find},
     {"findings", traffic_checks_run},
     {"logs", admin_node_logs_find},

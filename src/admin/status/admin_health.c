@@ -142,16 +142,16 @@ static bool on_service(void *user, struct str key, struct str value)
     return true;
 }
 
-void admin_health_list(struct admin_request *rq)
+json_t *admin_health_list(struct admin_request *rq, size_t *count)
 {
     struct list l = {.rq = rq};
     const struct model_ref all = {.kind = MODEL_SERVICE, .ns = admin_request_scope(rq)};
     if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE) | ADMIN_REQUEST_BIT(LIMIT) |
-                                            ADMIN_REQUEST_BIT(OFFSET)))
-        return;
+                                            ADMIN_REQUEST_BIT(OFFSET) | ADMIN_REQUEST_BIT(NODES)))
+        return NULL;
     struct store_read *read = admin_request_list_snapshot(rq, &l.page);
     if (read == NULL)
-        return;
+        return NULL;
     struct buf prefix;
     buf_init(&prefix, STORE_KEY_MAX);
     l.services = json_array();
@@ -159,31 +159,34 @@ void admin_health_list(struct admin_request *rq)
         store_each(read, STORE_RESOURCES, buf_str(&prefix), STR(""), on_service, &l);
     buf_finish(&prefix);
     store_read_end(read);
-    admin_response_list(rq, l.services, l.count);
+    *count = l.count;
+    return l.services;
 }
 
-void admin_health_get(struct admin_request *rq)
+json_t *admin_health_get(struct admin_request *rq)
 {
     struct model_ref ref = {.kind = MODEL_SERVICE, .name = rq->parts[rq->part_count - 1]};
     ref.ns = rq->part_count > 1 ? rq->parts[0] : admin_request_ns(rq);
     if (ref.ns.len == 0) {
         admin_response_error(rq, ADMIN_CODE_NAMESPACE_REQUIRED, "namespace is required");
-        return;
+        return NULL;
     }
     if (!admin_authz_check(rq, &ref, ROLES_READ))
-        return;
+        return NULL;
     struct str value = {0};
     struct store_read *read = admin_request_snapshot(rq);
     if (read == NULL)
-        return;
+        return NULL;
     bool found = admin_lookup_find(read, &ref, &value);
     struct model_resource *r = found ? admin_lookup_decode(MODEL_SERVICE, value) : NULL;
     store_read_end(read);
+    json_t *health = NULL;
     if (r != NULL)
-        admin_response_data(rq, 200, admin_health_describe(rq->admin->options.node, &r->service));
+        health = admin_health_describe(rq->admin->options.node, &r->service);
     else if (found)
         admin_stored_reply_unreadable(rq, &ref);
     else
         admin_stored_reply_not_found(rq, &ref);
     model_destroy(r);
+    return health;
 }

@@ -11,9 +11,10 @@ struct node_segment;
 /* Returns a new {"name", "namespace", "urls", "discovery"}. */
 json_t *admin_health_describe(struct node_segment *node, const struct model_service *s);
 
-void admin_health_get(struct admin_request *rq);
+/* Returns that for the service that the request names, or NULL after responding with an error. */
+json_t *admin_health_get(struct admin_request *rq);
 
-/* Lists the health of all services, ordered by name. */
-void admin_health_list(struct admin_request *rq);
+/* The same for the requested page of all services, ordered by name. count is their total. */
+json_t *admin_health_list(struct admin_request *rq, size_t *count);
 
 #endif

@@ -132,8 +132,9 @@ enum exit_status api_call_named(struct client *c, const struct client_request *r
     struct client_request request = *r;
     struct buf path;
     buf_init(&path, PATH_MAX_BYTES);
+    const char *ns = strchr(after, '?') != NULL ? "&namespace=" : "?namespace=";
     const bool ok = buf_addf(&path, "%s/", before) && url_encode(&path, ref->name) &&
-                    buf_addf(&path, "%s%s", after, ref->ns.len > 0 ? "?namespace=" : "") &&
+                    buf_addf(&path, "%s%s", after, ref->ns.len > 0 ? ns : "") &&
                     url_encode(&path, ref->ns);
     request.path = buf_cstr(&path);
     const enum exit_status status =

@@ -22,7 +22,8 @@ static const struct usage USAGE = {
     .summary = SUMMARY,
     .text = "Without NAME, it shows all services. An endpoint is down if its active health checks "
             "fail, ejected after maxFails failed requests, and failing if its last request failed. "
-            "In a cluster, this is the view of the node that you are connected to.",
+            "In a cluster, it shows the view of the node that you are connected to, and the "
+            "endpoints that fail on other nodes.",
 };
 
 static struct str text_of(const json_t *o, const char *name)
@@ -54,9 +55,12 @@ static void add_endpoint(struct table *t, const json_t *service, const json_t *e
     char reason[TEXT_SIZE] = "";
     if (is_failing && !str_eq(health, STR("down")))
         health = is_ejected ? STR("ejected") : STR("failing");
-    if (is_failing)
-        (void)snprintf(reason, sizeof(reason), "%s%.*s", is_check ? "health check: " : "",
+    const struct str node = text_of(endpoint, "node");
+    if (is_failing || node.len > 0) {
+        (void)snprintf(reason, sizeof(reason), "%s%.*s%s%s%.*s", node.len > 0 ? "on node " : "",
+                       STR_ARG(node), node.len > 0 ? ": " : "", is_check ? "health check: " : "",
                        STR_ARG(text_of(error, "reason")));
+    }
     add_row(t, service, text_of(endpoint, "url"), health, str_of(reason));
 }
 
@@ -71,10 +75,13 @@ static void print_table(const json_t *services)
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *service = json_array_get(services, i);
         const json_t *urls = json_object_get(service, "urls");
+        const json_t *others = json_object_get(service, "otherNodes");
         const json_t *discovery = json_object_get(service, "discovery");
         const json_t *error = json_object_get(discovery, "error");
         for (size_t k = 0; k < json_array_size(urls); k++)
             add_endpoint(t, service, json_array_get(urls, k));
+        for (size_t k = 0; k < json_array_size(others); k++)
+            add_endpoint(t, service, json_array_get(others, k));
         if (json_is_object(error))
             add_row(t, service, STR("(discovery)"), STR("failing"), text_of(error, "message"));
         else if (json_array_size(urls) == 0)
@@ -92,8 +99,11 @@ static enum exit_status fetch_all(struct client *c, const char *ns, json_t *serv
         struct client_response response = {0};
         char offset[STR_DIGITS_MAX + 1];
         (void)snprintf(offset, sizeof(offset), "%zu", json_array_size(services));
-        const struct api_query_parameter query[] = {
-            {"namespace", ns}, {"limit", "1000"}, {"offset", offset}, {NULL, NULL}};
+        const struct api_query_parameter query[] = {{"namespace", ns},
+                                                    {"limit", "1000"},
+                                                    {"offset", offset},
+                                                    {"nodes", "all"},
+                                                    {NULL, NULL}};
         status = api_query_get(c, "/api/v1/service-health", query, &response);
         json_t *page = json_object_get(response.json, "data");
         (void)json_array_extend(services, page);
@@ -110,8 +120,9 @@ static enum exit_status fetch_one(struct client *c, const char *ns, const char *
 {
     struct client_response response = {0};
     const struct model_ref ref = {.kind = MODEL_SERVICE, .ns = str_of(ns), .name = str_of(name)};
-    const enum exit_status status = api_call_named(c, &(struct client_request){.method = "GET"},
-                                                   "/api/v1/service-health", &ref, "", &response);
+    const enum exit_status status =
+        api_call_named(c, &(struct client_request){.method = "GET"}, "/api/v1/service-health", &ref,
+                       "?nodes=all", &response);
     (void)json_array_append(services, json_object_get(response.json, "data"));
     client_response_finish(&response);
     return status;

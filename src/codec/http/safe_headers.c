@@ -62,7 +62,9 @@ static const char *const safe[] = {
 };
 
 static const char *const credentials[] = {
-    "Authorization", "Cookie", "Proxy-Authorization", "Set-Cookie", "X-API-Key", "X-DGate-Key",
+    "Api-Key",     "Authorization",        "Cookie",    "Proxy-Authorization",
+    "Set-Cookie",  "X-Amz-Security-Token", "X-API-Key", "X-Auth-Token",
+    "X-DGate-Key", "X-Goog-Api-Key",
 };
 
 static bool is_in(const char *const *names, size_t n, struct str name)

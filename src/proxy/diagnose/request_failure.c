@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "auth/credential.h"
 #include "base/now.h"
@@ -15,19 +16,36 @@
 
 enum { CLIENT_ERROR = 400, SERVER_ERROR = 500, PATH_SHOWN = 512 };
 
+/* Returns the length of the "user:password@" with which the rest of a URL starts, or 0. */
+static size_t userinfo_length(struct str rest)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < rest.len && strchr("/?# ", rest.p[i]) == NULL; i++) {
+        if (rest.p[i] == '@')
+            len = i + 1;
+    }
+    return len;
+}
+
 struct str request_failure_clean(struct str text, char out[REQUEST_FAILURE_REASON_SIZE])
 {
     size_t n = 0;
-    bool is_in_query = false;
-    text = utf8_cut(str_slice(text, 0, str_index(text, '\n', 0)), REQUEST_FAILURE_REASON_SIZE);
-    for (size_t i = 0; i < text.len; i++) {
+    bool is_in_path = false;
+    bool is_hidden = false;
+    text = str_slice(text, 0, str_index(text, '\n', 0));
+    const size_t end = utf8_cut(text, REQUEST_FAILURE_REASON_SIZE).len;
+    for (size_t i = 0; i < end; i++) {
         const char c = text.p[i];
         if (c == ' ')
-            is_in_query = false;
-        else if (c == '?' && i + 1 < text.len && text.p[i + 1] != ' ')
-            is_in_query = true;
-        if (!is_in_query)
+            is_in_path = is_hidden = false;
+        else if (c == '/')
+            is_in_path = true;
+        else if ((c == '?' || (c == '#' && is_in_path)) && i + 1 < end && text.p[i + 1] != ' ')
+            is_hidden = true;
+        if (!is_hidden)
             out[n++] = c;
+        if (c == '/' && str_ends(str_slice(text, 0, i + 1), STR("://")))
+            i += userinfo_length(str_skip(text, i + 1));
     }
     return (struct str){out, n};
 }
@@ -176,13 +194,35 @@ static void describe_status(const struct proxy_request *r, struct request_failur
 /* The HTTP statuses are those of google/rpc/code.proto. */
 static void describe_grpc_status(const struct proxy_request *r, struct request_failure *f)
 {
-    static const uint16_t statuses[] = {200, 499, 500, 400, 504, 404, 409, 403, 429,
-                                        400, 409, 400, 501, 500, 503, 500, 401};
+    enum { UNKNOWN = 2 };
+    static const struct {
+        const char *name;
+        uint16_t http;
+    } codes[] = {
+        {"OK", 200},
+        {"CANCELLED", 499},
+        {"UNKNOWN", 500},
+        {"INVALID_ARGUMENT", 400},
+        {"DEADLINE_EXCEEDED", 504},
+        {"NOT_FOUND", 404},
+        {"ALREADY_EXISTS", 409},
+        {"PERMISSION_DENIED", 403},
+        {"RESOURCE_EXHAUSTED", 429},
+        {"FAILED_PRECONDITION", 400},
+        {"ABORTED", 409},
+        {"OUT_OF_RANGE", 400},
+        {"UNIMPLEMENTED", 501},
+        {"INTERNAL", 500},
+        {"UNAVAILABLE", 503},
+        {"DATA_LOSS", 500},
+        {"UNAUTHENTICATED", 401},
+    };
     const unsigned status = r->grpc.status;
-    f->entry.status = status < ARRAY_LEN(statuses) ? statuses[status] : SERVER_ERROR;
+    const size_t i = status < ARRAY_LEN(codes) ? status : UNKNOWN;
+    f->entry.status = codes[i].http;
     f->entry.is_client_error = f->entry.status < SERVER_ERROR;
     set_cause(f, "grpc_status", r->attempt.started ? "upstream" : "module");
-    set_reason(f, "the call ended with grpc-status %u", status);
+    set_reason(f, "the call ended with grpc-status %u (%s)", status, codes[i].name);
 }
 
 static struct str path_of(const struct proxy_request *r)

@@ -26,7 +26,8 @@ static inline bool request_failure_is_possible(const struct proxy_request *r)
  * succeeded; only the status and the members about the request are set then. */
 bool request_failure_describe(const struct proxy_request *r, struct request_failure *ret);
 
-/* Copies the first line of text without the queries of URLs in it. The result points into out. */
+/* Copies the first line of text without the queries, fragments and credentials of URLs in it. The
+ * result points into out. */
 struct str request_failure_clean(struct str text, char out[REQUEST_FAILURE_REASON_SIZE]);
 
 /* Adds a described failure to the table. The proxy must have shared memory. */

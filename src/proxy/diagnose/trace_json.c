@@ -9,6 +9,7 @@
 #include "catalog/catalog_route.h"
 #include "codec/http/safe_headers.h"
 #include "codec/json/json.h"
+#include "proxy/diagnose/request_failure.h"
 #include "proxy/diagnose/trace_recording.h"
 
 enum { TEXT_MAX = 512, PARAMETERS_MAX = 32, PARAMETER_NAME_MAX = 64 };
@@ -58,6 +59,19 @@ static bool is_listed(const char *list, struct str name, bool ignores_case)
     return false;
 }
 
+/* Location, Referer and their like hold URLs, whose queries are as secret as the request's. */
+static struct str without_query(const struct writer *w, struct str value)
+{
+    char cleaned[REQUEST_FAILURE_REASON_SIZE];
+    struct str marked = {0};
+    const struct str shown = request_failure_clean(value, cleaned);
+    if (shown.len == value.len || str_eq(value, STR("?0")) || str_eq(value, STR("?1")))
+        return value;
+    (void)!arena_printf(&w->t->arena, &marked, "%.*s%s", STR_ARG(shown),
+                        str_contains(value, STR("?")) ? "?***" : "");
+    return marked;
+}
+
 static json_t *header_of(const struct writer *w, struct str name, const struct str *value)
 {
     json_t *o = json_pack("{s:o}", "name", json_text_string(name));
@@ -65,7 +79,7 @@ static json_t *header_of(const struct writer *w, struct str name, const struct s
         (safe_headers_has(name) || is_listed(w->session->show_headers, name, true)) &&
         !safe_headers_is_credential(name) && !is_policy_credential(w->r, name, false)) {
         (void)json_object_set_new(o, "value", json_string(""));
-        set_text(w, o, "value", *value);
+        set_text(w, o, "value", without_query(w, *value));
     }
     return o;
 }
@@ -78,7 +92,8 @@ static json_t *headers_of(const struct writer *w, const struct trace_headers *he
     return list;
 }
 
-/* A parameter without "=" may be a secret as a whole, so its name is hidden too. */
+/* A parameter without a value may be a secret as a whole, such as Base64 with its padding. So its
+ * name is hidden too. */
 static json_t *parameter_of(const struct writer *w, struct str pair)
 {
     const size_t equals = str_index(pair, '=', 0);
@@ -87,7 +102,7 @@ static json_t *parameter_of(const struct writer *w, struct str pair)
         is_listed(w->session->show_query, name, false) && str_index(name, '%', 0) == name.len &&
         str_index(name, '+', 0) == name.len && !is_policy_credential(w->r, name, true);
     json_t *o = json_pack("{s:s}", "name", "***");
-    if (is_shown || equals < pair.len)
+    if (is_shown || (equals + 1 < pair.len && !str_eq(str_skip(pair, equals), STR("=="))))
         set_text(w, o, "name", utf8_cut(name, PARAMETER_NAME_MAX));
     if (is_shown) {
         (void)json_object_set_new(o, "value", json_string(""));
