@@ -22,7 +22,7 @@ enum {
     EVENT_MAX = 32 * 1024 * 1024,
     LIST_TIMEOUT_MS = 70 * 1000, /* the server's own is a minute */
     SHORT_WATCH_MS = 500,        /* a watch that ends sooner without an event has failed */
-    MISSING_ATTEMPTS = 8,        /* about 15 s of 404, before known objects count as deleted */
+    MISSING_ATTEMPTS = 8,        /* lists with 404, before known objects count as deleted */
     CREDIT = 256 * 1024,
 };
 
@@ -38,7 +38,8 @@ struct api_watch {
     bool is_missing;      /* the server does not know the kind */
 
     struct kube_call list;
-    char *next_page; /* NULL: the first */
+    char *next_page;    /* NULL: the first */
+    uint32_t not_found; /* consecutive lists with 404 */
     uint32_t page_size;
 
     /* Of the running watch request: */
@@ -100,7 +101,7 @@ static void end_list(struct api_watch *w)
 static bool may_be_missing(const struct api_watch *w)
 {
     return w->options.is_custom &&
-           (w->stats.lists == 0 || w->is_missing || w->failures >= MISSING_ATTEMPTS);
+           (w->stats.lists == 0 || w->is_missing || w->not_found >= MISSING_ATTEMPTS);
 }
 
 static void on_missing(struct api_watch *w)
@@ -126,6 +127,7 @@ static void on_page(struct kube_call *call, const struct kube_call_result *resul
         result->ok ? api_text_list(result->body, w->options.events->put, w->options.user) : NULL;
     const struct str version = api_text_metadata(list, "resourceVersion");
     set_text(&w->next_page, api_text_metadata(list, "continue"));
+    w->not_found = result->status == 404 ? w->not_found + 1 : 0;
     if (result->status == 404 && may_be_missing(w)) {
         on_missing(w);
     } else if (version.len == 0) {

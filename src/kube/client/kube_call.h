@@ -1,5 +1,5 @@
-/* Kubernetes call: one request to the Kubernetes API server, with a buffered response and a deadline. The
- * owner embeds the zero-initialized struct, and may start it again once it is not running. */
+/* Kubernetes call: one request to the Kubernetes API server, with a buffered response and a
+ * deadline. The owner embeds the zeroed struct, and may start it again once it is not running. */
 #ifndef KUBE_CLIENT_KUBE_CALL_H
 #define KUBE_CLIENT_KUBE_CALL_H
 

@@ -163,7 +163,9 @@ static void on_task(struct loop_task *t)
         struct slot *s = free_slot(q);
         if (s == NULL || ilist_empty(&q->ready) || timeout_is_set(&q->pause))
             return;
-        start(q, s, container_of(ilist_pop(&q->ready), struct entry, ready));
+        struct entry *e = container_of(q->ready.head.next, struct entry, ready);
+        ilist_remove(&e->ready);
+        start(q, s, e);
     }
     loop_schedule(q->loop, &q->task);
 }

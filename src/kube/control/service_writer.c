@@ -217,7 +217,7 @@ static void prepare_slice(struct service_writer *w, struct str key, struct str n
         json_decref(slice);
         return;
     }
-    (void)snprintf(name, sizeof(name), "%.*s-dgate-ipv%c", STR_ARG(service_name), key.p[0]);
+    (void)snprintf(name, sizeof(name), "%.255s-dgate-ipv%c", service_name.p, key.p[0]);
     if (slice != NULL) {
         kube_json_set(slice, "apiVersion", api_path_version(&api_path_endpoint_slices));
         kube_json_set_text(slice, "kind", api_path_endpoint_slices.name);

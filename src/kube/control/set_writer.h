@@ -1,6 +1,6 @@
-/* Set writer: writes the translation's batches to the store, as the set "kubernetes". A batch is one
- * atomic change. If the write path rejects some of its resources, the translation replaces them,
- * and the next batch has the rest. */
+/* Set writer: writes the translation's batches to the store, as the set "kubernetes". A batch is
+ * one atomic change. If the write path rejects some of its resources, the translation replaces
+ * them, and the next batch has the rest. */
 #ifndef KUBE_CONTROL_SET_WRITER_H
 #define KUBE_CONTROL_SET_WRITER_H
 

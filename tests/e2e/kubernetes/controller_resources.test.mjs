@@ -66,8 +66,9 @@ test('endpoints come from all slices, terminating ones last, without a write to 
 // envoy#13910
 test('a route that moves to another Service has its endpoints from the first request on', async () => {
     for (let i = 0; i < 10; i++) await cluster.addBackend(`shop/v${i}`);
-    api.put(endpointSlice('shop/blue-1', 'blue', await cluster.listen('last')), httpRoute('shop/moving', 'blue'));
-    await cluster.serves('moving', 'last'); // so the watch of slices has delivered the others
+    await cluster.addBackend('shop/last');
+    api.put(httpRoute('shop/moving', 'last'));
+    await cluster.serves('moving', 'last'); // so the watches have delivered the other backends
     const load = await loadOn('moving');
     for (let i = 0; i < 10; i++) {
         api.put(httpRoute('shop/moving', `v${i}`));
@@ -90,14 +91,14 @@ test('invalid objects block no others, and their rules are closed', async () => 
         httpRoute('shop/valid', 'v1'),
     ));
     await cluster.serves('valid', 'v1');
-    await cluster.serves('other', 'last');
+    await cluster.serves('other', 'blue');
     await cluster.serves('guarded', 500);
     await api.until('Module', 'shop', 'broken', (m) => verdict(m.status?.conditions, 'Accepted') === 'CompileError');
     for (const name of ['regex', 'nul']) await api.until('HTTPRoute', 'shop', name, (r) => r.status?.parents[0].conditions.some((c) => c.status === 'False'));
     assert.ok((await metrics(pod)).value('dgate_kubernetes_rejections_total') > 0);
 
     api.put(moduleOf('shop/broken', 'export const requestModifier = () => {};'));
-    await cluster.serves('guarded', 'last');
+    await cluster.serves('guarded', 'blue');
     api.delete('HTTPRoute', 'shop', 'broad');
     await cluster.serves('other', 404);
 });
