@@ -164,6 +164,26 @@ static bool serve(const struct parent *p, struct listener *l)
     return error == NULL || kube_run_fail(t, &l->programmed, "Invalid", "%s", error);
 }
 
+/* A listener that cannot be served keeps its hosts, without routes. Otherwise a less specific one
+ * would serve them, without the policies of this one. */
+static void keep_closed(const struct parent *p, const json_t *spec)
+{
+    const struct listener l = {.spec = spec, .resource = json_object()};
+    const struct gateway_ports_target target =
+        gateway_ports_find(p->t, p->gateway_key, kube_json_int(spec, "port", 0));
+    (void)kube_run_hold(p->t, l.resource);
+    if (!target.is_stored || kube_json_is(spec, "hostname", "") || has_protocol(spec, "TCP"))
+        return;
+    complete_resource(p, &l, target.port);
+    if (!has_protocol(spec, "HTTP")) { /* passthrough needs no certificate */
+        kube_json_set_text(l.resource, "protocol", "tls");
+        (void)json_object_del(l.resource, "tlsMode");
+        (void)json_object_del(l.resource, "publicPort");
+        (void)json_object_del(l.resource, "strictMethods");
+    }
+    (void)!kube_run_add(p->t, MODEL_LISTENER, json_incref(l.resource));
+}
+
 static bool overlaps(const struct parent *p, const json_t *spec)
 {
     kube_json_each (other, kube_json_at(p->object, "spec.listeners")) {
@@ -193,6 +213,8 @@ static json_t *translate_listener(const struct parent *p, const json_t *spec)
         "overlaps", overlaps(p, spec), "valid", l.is_valid);
     if (l.is_valid && serve(p, &l))
         kube_json_set_text(entry, "resource", kube_json_text(l.resource, "name"));
+    else if (p->problem.reason == NULL && conflict.reason == NULL && gateway_plan_supports(spec))
+        keep_closed(p, spec);
     kube_json_set(entry, "conflict", kube_json_from_problem(conflict));
     kube_json_set(entry, "accepted", kube_json_from_problem(l.accepted));
     kube_json_set(entry, "refs", kube_json_from_problem(l.refs));

@@ -118,6 +118,15 @@ static void test_listeners(void **state)
           "object Service shop/main-dgate: {spec: {ports: [{port: 443}]}}\n"
           "Gateway shop/main: {listeners: [{conditions: {ResolvedRefs: InvalidCertificateRef, "
           "Programmed: Invalid}}]}\n"}},
+        {"an invalid listener keeps its hosts from a wider one",
+         {"- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, listeners: "
+          "[{name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}, "
+          "{name: b, hostname: b.test, port: 443, protocol: HTTPS, tls: {certificateRefs: "
+          "[{name: gone}]}}]}}\n"
+          "- {kind: HTTPRoute, metadata: {name: r}, spec: {parentRefs: [{name: main}], rules: "
+          "[{}]}}\n",
+          "listener gateway:shop:main:b: {protocol: tls, hosts: [b.test]}\n"
+          "route shop/http:r:0:0: {listeners: [\"gateway:shop:main:https\"]}\n"}},
         {"a Secret of another namespace",
          {"- {kind: Gateway, metadata: {name: main}, spec: {gatewayClassName: dgate, listeners: "
           "[{name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert, "
