@@ -5,7 +5,7 @@ import { ago } from './format.js';
 
 function Endpoint({ u }: { u: Upstream }): JSX.Element {
     const notes = [u.backup && 'backup', u.draining && 'draining', u.slowStart && `slow start at ${u.slowStart} %`, u.weight && `weight ${u.weight}`, u.active && `${u.active} active requests`];
-    const status = u.state === 'down' ? 'down' : u.ejected ? 'ejected after failures' : u.fails > 0 ? `${u.fails} consecutive failures` : u.state === 'up' ? 'up' : 'not checked';
+    const status = u.state === 'down' ? 'down' : u.ejected ? 'ejected after failures' : u.fails > 1 ? `${u.fails} consecutive failures` : u.fails > 0 ? 'failed once' : u.state === 'up' ? 'up' : 'not checked';
     const level = u.state === 'down' || u.ejected ? 'bad' : u.fails > 0 ? 'poor' : u.state === 'up' ? 'good' : 'unknown';
     return (
         <li>

@@ -27,7 +27,7 @@ function serviceFault(h: Health): Fault | undefined {
     if (error) return { level: down.length === h.urls.length ? 'bad' : 'poor', text: `service discovery: ${error.message}` };
     if (down.length === h.urls.length && down.length > 0) return { level: 'bad', text: down.length === 1 ? `upstream down: ${down[0].url}` : `all ${down.length} upstreams are down` };
     if (down.length > 0) return { level: 'poor', text: `${down.length} of ${h.urls.length} upstreams are down` };
-    return failing && { level: 'poor', text: `${failing.url} failed ${failing.fails} ${failing.fails === 1 ? 'time' : 'times'} in a row` };
+    return failing && { level: 'poor', text: `${failing.url} failed ${failing.fails === 1 ? 'once' : `${failing.fails} times in a row`}${failing.lastError ? `: ${failing.lastError.reason}` : ''}` };
 }
 
 async function readHealth(): Promise<Health[]> {

@@ -10,11 +10,12 @@
 #include "base/utf8.h"
 #include "catalog/catalog_listeners.h"
 #include "catalog/catalog_route.h"
+#include "codec/json/json.h"
 #include "node/node_segment.h"
 #include "proxy/client_ip.h"
 #include "proxy/modules/module_call.h"
 
-enum { CLIENT_ERROR = 400, SERVER_ERROR = 500, PATH_SHOWN = 512 };
+enum { CLIENT_ERROR = 400, SERVER_ERROR = 500, PATH_SHOWN = 512, ERROR_BODY_MAX = 2048 };
 
 /* Returns the length of the "user:password@" with which the rest of a URL starts, or 0. */
 static size_t userinfo_length(struct str rest)
@@ -173,14 +174,39 @@ static void describe_truncation(const struct proxy_request *r, struct request_fa
 
 /* --- error statuses that others chose --- */
 
+struct str request_failure_policy_of(struct str module)
+{
+    const struct str prefix = STR("policies.");
+    return str_starts(module, prefix) ? str_skip(module, prefix.len) : (struct str){0};
+}
+
+/* Only its response says why a policy's module rejected the request: as {"error": TEXT}, where what
+ * follows a colon may quote the request, or as {"error": {"code": TEXT}}. */
+static void describe_policy_module(const struct proxy_request *r, struct request_failure *f)
+{
+    const struct str body = buf_str(&r->response.buffer);
+    json_t *json = body.len > 0 && body.len <= ERROR_BODY_MAX ? json_text_parse(body, NULL) : NULL;
+    const json_t *error = json_object_get(json, "error");
+    struct str why = json_text_str(json_is_object(error) ? json_object_get(error, "code") : error);
+    why = str_slice(why, 0, str_index(why, ':', 0));
+    set_cause(f, "policy_status", "policy");
+    f->entry.name = request_failure_policy_of(r->modules->outcome.module);
+    set_reason(f, "policy %.*s responded with %u%s%.*s", STR_ARG(f->entry.name),
+               (unsigned)r->response.status, why.len > 0 ? ": " : "", STR_ARG(why));
+    json_decref(json);
+}
+
 static void describe_status(const struct proxy_request *r, struct request_failure *f)
 {
     const unsigned status = r->response.status;
+    const bool is_module = r->deciding_policy == 0 && r->modules != NULL;
     f->entry.is_client_error = status < SERVER_ERROR;
     if (r->attempt.status == status) {
         set_cause(f, "upstream_status", "upstream");
         set_reason(f, "upstream responded with %u (%.*s)", status, STR_ARG(f->entry.upstream));
-    } else if (r->deciding_policy == 0 && r->modules != NULL) {
+    } else if (is_module && request_failure_policy_of(r->modules->outcome.module).len > 0) {
+        describe_policy_module(r, f);
+    } else if (is_module) {
         set_cause(f, "module_status", "module");
         f->entry.name = r->modules->outcome.module;
         set_reason(f, "module %.*s responded with %u", STR_ARG(f->entry.name), status);

@@ -30,6 +30,9 @@ bool request_failure_describe(const struct proxy_request *r, struct request_fail
  * result points into out. */
 struct str request_failure_clean(struct str text, char out[REQUEST_FAILURE_REASON_SIZE]);
 
+/* Returns the policy that runs as this module, such as "validate"; empty for a user's module. */
+struct str request_failure_policy_of(struct str module);
+
 /* Adds a described failure to the table. The proxy must have shared memory. */
 void request_failure_record(const struct proxy_request *r, const struct request_failure *f);
 

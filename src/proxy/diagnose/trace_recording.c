@@ -163,7 +163,10 @@ static void add_policy(struct proxy_request *r, struct trace_recording *t, enum 
 static void add_module(struct proxy_request *r, struct trace_recording *t, struct str name,
                        enum proxy_action action)
 {
-    struct trace_recording_step s = step_of(t, "module", name.len > 0 ? name : STR("(modules)"));
+    const struct str policy = request_failure_policy_of(name);
+    struct trace_recording_step s =
+        policy.len > 0 ? step_of(t, "policy", policy)
+                       : step_of(t, "module", name.len > 0 ? name : STR("(modules)"));
     const struct script_exchange *x = &r->modules->x;
     s.phase = str_of(pipeline[t->step].label);
     set_outcome(r, action, &s);

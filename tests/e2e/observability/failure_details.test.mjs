@@ -105,6 +105,19 @@ test('URLs in shown headers and in exceptions lose their secrets, as do queries 
     assert.doesNotMatch(JSON.stringify([trace, thrown]), /hunter2/);
 });
 
+test('a rejection by the validate policy names the field, but does not quote the request', async () => {
+    const validate = { body: { type: 'object', properties: { age: { type: 'integer' } } } };
+    await gateway.put('route', { name: 'checked', paths: ['/checked/*'], methods: ['POST'], service: 'web', policies: { validate } });
+    const post = (path, body) => until(`${path} is rejected`, async () =>
+        (await gateway.proxy(path, { method: 'POST', body, headers: { 'Content-Type': 'application/json' } })).status === 400);
+    await post('/checked/syntax', 'hunter2');
+    const trace = await traceOf({ route: 'checked', path: '/checked/type', status: '400' }, () => post('/checked/type', '{"age":"hunter2"}'));
+    assert.deepEqual(trace.failure, { code: 'policy_status', source: 'policy', name: 'validate', reason: 'policy validate responded with 400: body/age must be integer' });
+    assert.deepEqual(trace.steps.filter((s) => s.outcome === 'responded').map((s) => [s.type, s.name]), [['policy', 'validate']]);
+    await until('the syntax error is kept', async () => (await get('failures?route=checked')).some((f) => f.reason.endsWith('body is not JSON')));
+    assert.doesNotMatch(JSON.stringify(await get('failures?route=checked')), /hunter2/);
+});
+
 test('failed service discovery needs attention', async () => {
     const discover = { srv: '_missing._tcp.app.test' };
     await gateway.put('service', { name: 'lost', discover });
