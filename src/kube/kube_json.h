@@ -23,6 +23,7 @@ bool kube_json_has(const json_t *array, const char *text);
 
 /* Iterates over the elements of an array. */
 /* NOLINTBEGIN(bugprone-macro-parentheses): a declared name cannot have parentheses */
+/* NOLINTNEXTLINE(readability-identifier-naming): a loop, like hmap_for_each */
 #define kube_json_each(item, array)                                                                \
     for (struct kube_json_cursor item##_at = {(array), 0, true}; item##_at.is_first;               \
          item##_at.is_first = false)                                                               \

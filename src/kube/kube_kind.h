@@ -65,9 +65,12 @@ struct kube_kind {
 };
 
 #define KUBE_KIND(symbol, definition) extern const struct kube_kind definition;
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wredundant-decls"
 /* NOLINTBEGIN(readability-redundant-declaration): mailboxes share a definition */
 #include "kube/kube_kinds.def"
 /* NOLINTEND(readability-redundant-declaration) */
+#pragma GCC diagnostic pop
 #undef KUBE_KIND
 
 const struct kube_kind *kube_kind_of(enum kube_kind_id id);

@@ -56,7 +56,7 @@ static const char *finish_text(struct kube_run *t, struct buf *b)
 const char *kube_name_path(struct kube_run *t, const char *path, bool is_prefix)
 {
     struct buf b;
-    struct str rest = str_of(path);
+    struct str rest = {path, strlen(path)};
     buf_init(&b, TEXT_MAX);
     while (is_prefix && str_ends(rest, STR("/")))
         rest.len--;

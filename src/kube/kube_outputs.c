@@ -332,7 +332,8 @@ void kube_outputs_reject(struct kube_outputs *o, size_t index, const char *probl
     struct resource *r = find_resource(o, &o->batch.v[index].ref, false);
     if (r->desired == ABSENT) {
         r->delete_at = o->commits + (UINT64_C(1) << r->failed_deletes);
-        r->failed_deletes += r->failed_deletes < BACKOFF_SHIFT_MAX;
+        if (r->failed_deletes < BACKOFF_SHIFT_MAX)
+            r->failed_deletes++;
         return;
     }
     struct rejection *rejection = find_rejection(o, &r->desired);
