@@ -65,6 +65,8 @@ function checkTransport(ctx: Ctx, hasService: boolean): void {
         ctx.response().headers.set("Allow", methods.join(", "));
         throw new RpcError(405, INVALID_REQUEST, "method not allowed");
     }
+    // The guard would not see the messages of a WebSocket.
+    if (/websocket/i.test(headers.values("Upgrade").join())) throw new RpcError(400, INVALID_REQUEST, "WebSockets are not supported");
     if (method !== "POST" && contentLength !== 0 && ctx.request().readBody().byteLength > 0)
         throw new RpcError(400, INVALID_REQUEST, "only a POST may have a body");
     // In another charset, the server would read other names than the gateway.
@@ -184,11 +186,15 @@ function hasOneName(text: string): boolean {
     return names === 1;
 }
 
+/** A stream that the client resumes may replay the response to an earlier tools/list. */
+const mayList = (ctx: Ctx, message: Message | undefined): boolean =>
+    message?.method === "tools/list" || (ctx.request().method === "GET" && ctx.request().headers.has("Last-Event-ID"));
+
 function guard(ctx: Ctx, message: Message | undefined): void {
     const tools = toolsOf(ctx);
     // MCP forbids passing a token on to a server that it was not issued for.
     if (ctx.caller() !== null) ctx.request().removeCredentials();
-    if (message?.method === "tools/list") ctx.request().headers.set("Accept-Encoding", "identity");
+    if (mayList(ctx, message)) ctx.request().headers.set("Accept-Encoding", "identity");
     if (message?.method !== "tools/call") return;
     const { name } = message.params;
     if (typeof name !== "string" || !(tools.has(name) || tools.has("*"))) throw deny(ctx, name);
@@ -210,7 +216,7 @@ function filterEvent(event: string, tools: Set<string>): string {
     const lines = event.split("\n");
     const isData = (line: string): boolean => line.startsWith("data:");
     const data = lines.filter(isData).map((line) => line.slice("data:".length).trim()).join("");
-    return data === "" ? event : [...lines.filter((line) => !isData(line)), `data: ${filterList(data, tools)}`].join("\n");
+    return !data.includes('"tools"') ? event : [...lines.filter((line) => !isData(line)), `data: ${filterList(data, tools)}`].join("\n");
 }
 
 function filterStream(tools: Set<string>, isEventStream: boolean): TransformStream<Uint8Array, Uint8Array> {
@@ -221,7 +227,7 @@ function filterStream(tools: Set<string>, isEventStream: boolean): TransformStre
     return new TransformStream({
         transform(chunk, controller) {
             pending += decoder.decode(chunk, { stream: true });
-            if (pending.length > PENDING_MAX) throw new RangeError("the list of tools is larger than 8 MiB");
+            if (pending.length > PENDING_MAX) throw new RangeError("a message of the server is larger than 8 MiB");
             if (!isEventStream) return;
             // A CR at the end may be the first half of a CRLF.
             const events = pending.replace(/\r\n|\r(?!$)/g, "\n").split("\n\n");
@@ -237,7 +243,7 @@ function filterStream(tools: Set<string>, isEventStream: boolean): TransformStre
 
 export function responseModifier(ctx: Ctx): void {
     const upstream = ctx.upstream();
-    if (ctx.get<Message>(MESSAGE)?.method !== "tools/list" || upstream?.statusCode !== 200) return;
+    if (!mayList(ctx, ctx.get<Message>(MESSAGE)) || upstream?.statusCode !== 200) return;
     const tools = toolsOf(ctx);
     if (ctx.options.tools?.includes("*")) return;
     const isEventStream = /^text\/event-stream/i.test(upstream.headers.get("Content-Type"));
@@ -384,13 +390,32 @@ function mayUse(caller: DGateCaller | null, { auth }: DGateRouteDescription): bo
 
 class ArgumentError extends Error {}
 
-const textOf = (value: unknown): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
+// A number would round a long integer, such as a 64-bit ID. So it travels as a string that begins with
+// a lone surrogate, which no valid text has.
+const LONG_INTEGER = /(?<!\\)"\\udbff(-?\d+)"/g;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+function readArguments(ctx: Ctx, params: Json): unknown {
+    const text = new TextDecoder().decode(ctx.request().readBody());
+    if (!/[:,[]\s*-?\d{16}/.test(text)) return params.arguments;
+    return JSON.parse(text.replace(STRING_OR_NUMBER, (token) => (/^-?\d{16,}$/.test(token) ? `"\\udbff${token}"` : token))).params.arguments;
+}
+
+const jsonOf = (value: unknown): string => JSON.stringify(value).replace(LONG_INTEGER, "$1");
+const textOf = (value: unknown): string => (typeof value === "string" ? value.replace(/^\udbff(?=-?\d+$)/, "") : jsonOf(value));
 
 /** Some upstreams decode "%2F" or strip ";..." before they resolve dot segments. */
 function encodeSegment(name: string, text: string): string {
     if (text === "" || text.split(/[/\\;]/).some((part) => part === "." || part === ".."))
         throw new ArgumentError(`${name} must not be empty, nor have "." or ".." as a segment`);
     return encodeURIComponent(text);
+}
+
+/** A comma between the items stays literal, because some upstreams split before they decode. */
+function encodeQuery(name: string, texts: string[], separator: string | undefined): string[] {
+    const items = texts.map(encodeURIComponent);
+    const values = separator === undefined ? items : [items.join(separator === "," ? separator : encodeURIComponent(separator))];
+    return values.map((value) => `${encodeURIComponent(name)}=${value}`);
 }
 
 function buildRequest(tool: Tool, given: unknown): { target: string; headers: Headers; body: string | undefined } {
@@ -409,7 +434,7 @@ function buildRequest(tool: Tool, given: unknown): { target: string; headers: He
         if (value === undefined || (value === null && !(arg.place === "body" && arg.isRequired))) {
             if (arg.isRequired) throw new ArgumentError(`the argument ${name} is required`);
         } else if (arg.place === "body") {
-            body = JSON.stringify(value);
+            body = jsonOf(value);
             headers.set("Content-Type", "application/json");
         } else {
             const separator: string | undefined = separators.get(`${arg.place === "header" ? "headers" : arg.place}.${arg.name}`);
@@ -419,7 +444,7 @@ function buildRequest(tool: Tool, given: unknown): { target: string; headers: He
                 throw new ArgumentError(`${name} has characters that cannot be sent`);
             if (arg.place === "path") segments.set(arg.name, encodeSegment(name, joined));
             else if (arg.place === "header") headers.set(arg.name, joined);
-            else for (const text of separator === undefined ? texts : [joined]) query.push(`${encodeURIComponent(arg.name)}=${encodeURIComponent(text)}`);
+            else query.push(...encodeQuery(arg.name, texts, separator));
         }
     }
     const path = tool.path.replace(PARAMETER, (_, name: string) => segments.get(name) as string);
@@ -444,7 +469,7 @@ async function callTool(ctx: Ctx, params: Json): Promise<Json> {
     let content: Json;
     let isError = true;
     try {
-        const { target, headers, body } = buildRequest(tool, params.arguments ?? {});
+        const { target, headers, body } = buildRequest(tool, readArguments(ctx, params) ?? {});
         const response = await ctx.fetchRoute(target, { method: tool.method, headers, body, route: tool.route.name, hideCredentials: true });
         content = await contentOf(response, tool);
         isError = !response.ok;

@@ -148,6 +148,7 @@ struct config_limits {
     int64_t node_endpoints;
     int64_t node_quotas;
     int64_t usage_days;
+    int64_t usage_records;
     int64_t node_switches;
     int64_t health_checks; /* active checks in flight */
 };

@@ -741,6 +741,8 @@ const struct keys_key keys_all[] = {
     NUMBER(node_quotas, 32 * KIB, 64, MIB,
            "quota counts in memory (1 KiB each once used); the others are read from the store"),
     NUMBER(usage_days, 400, 1, 3660, "days for which the usage of quotas is kept"),
+    NUMBER(usage_records, 100 * 1000, 1, 100 * 1000 * 1000,
+           "maximum usage records per namespace and month; one per quota, caller and node"),
     NUMBER(node_switches, 256, 64, MIB, "maximum routes that the module circuit breaker tracks"),
     NUMBER(health_checks, 64, 1, 4096, "maximum concurrent active health checks"),
 };

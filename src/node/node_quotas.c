@@ -22,6 +22,8 @@ struct node_quotas_header {
     struct hash_key key;
     _Atomic uint64_t writer;
     _Atomic uint32_t is_flush_requested;
+    _Atomic uint32_t full_count;
+    _Atomic uint64_t full[NODE_QUOTAS_FULL_MAX]; /* hashes of prefixes */
     struct lock locks[LOCKS];
 };
 
@@ -200,6 +202,34 @@ static bool lock_key(struct node_quotas *q, struct str key, struct place *ret)
     return true;
 }
 
+/* --- full namespaces --- */
+
+struct str node_quotas_prefix(struct str key)
+{
+    size_t end = 0;
+    for (int nuls = 0; nuls < 2 && end < key.len; end++)
+        nuls += key.p[end] == '\0';
+    return str_slice(key, 0, end);
+}
+
+void node_quotas_set_full(struct node_quotas *q, const struct str *prefixes, size_t count)
+{
+    assert(count <= NODE_QUOTAS_FULL_MAX);
+    for (size_t i = 0; i < count; i++)
+        atomic_store(&q->header->full[i], hash_keyed(&q->header->key, prefixes[i]));
+    atomic_store(&q->header->full_count, (uint32_t)count);
+}
+
+static bool is_full(const struct node_quotas *q, struct str key)
+{
+    const uint32_t count = atomic_load(&q->header->full_count);
+    const uint64_t hash = hash_keyed(&q->header->key, node_quotas_prefix(key));
+    bool is_listed = count >= NODE_QUOTAS_FULL_MAX;
+    for (uint32_t i = 0; !is_listed && i < count; i++)
+        is_listed = atomic_load(&q->header->full[i]) == hash;
+    return is_listed;
+}
+
 /* --- booking --- */
 
 /* Returns a free way, else the stored one that changed longest ago. */
@@ -217,14 +247,16 @@ static int find_victim(const struct node_quotas *q, uint32_t set)
     return victim;
 }
 
-static void load_slot(struct node_quotas *q, struct place *at, struct str key,
-                      const struct node_quotas_loader *loader)
+static enum node_quotas_status load_slot(struct node_quotas *q, struct place *at, struct str key,
+                                         const struct node_quotas_loader *loader)
 {
     struct node_quotas_stored stored = {0};
     const uint64_t writer = node_quotas_writer(q);
     const int way = find_victim(q, at->set);
     if (way == NO_WAY || writer == 0 || !loader->load(loader->user, key, writer, &stored))
-        return;
+        return NODE_QUOTAS_BUSY;
+    if (!stored.exists && is_full(q, key))
+        return NODE_QUOTAS_FULL;
     struct node_quotas_slot *s = slot_at(q, at->set, way);
     const uint64_t version = next_version(q, at->set);
     hashes_of(q, at->set)[way] = 0;
@@ -239,6 +271,7 @@ static void load_slot(struct node_quotas *q, struct place *at, struct str key,
     hashes_of(q, at->set)[way] =
         hash_owner_set(at->hash, str_slice(key, 0, str_index(key, '\0', 0)));
     at->way = way;
+    return NODE_QUOTAS_OK;
 }
 
 /* Returns the number of unstored slots that the namespace of at's slot has in the set. */
@@ -302,8 +335,8 @@ struct node_quotas_result node_quotas_book(struct node_quotas *q,
     struct node_quotas_result result = {NODE_QUOTAS_BUSY, -1, true};
     struct place at;
     if (lock_key(q, b->key, &at)) {
-        if (at.way == NO_WAY)
-            load_slot(q, &at, b->key, loader);
+        if (at.way == NO_WAY && load_slot(q, &at, b->key, loader) == NODE_QUOTAS_FULL)
+            result = (struct node_quotas_result){NODE_QUOTAS_FULL, -1, false};
         if (at.way != NO_WAY)
             result = book(q, &at, b);
         unlock(q, at.set);

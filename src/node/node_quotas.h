@@ -11,6 +11,7 @@
 enum {
     NODE_QUOTAS_WAYS = 16,  /* slots per set */
     NODE_QUOTAS_SHARE = 12, /* unstored slots that one namespace may have in a set */
+    NODE_QUOTAS_FULL_MAX = 256,
     NODE_QUOTAS_DAYS = 31,
     NODE_QUOTAS_KEY_MAX = 400,
     NODE_QUOTAS_NAME_MAX = 128,
@@ -38,6 +39,7 @@ int64_t node_quotas_sum(const struct node_quotas_counts *c, enum node_quotas_per
 struct node_quotas_stored {
     struct node_quotas_counts own;    /* booked on this node */
     struct node_quotas_counts others; /* booked on other nodes, minus what was reset */
+    bool exists;                      /* some node has stored it */
 };
 
 /* Reads a count into the zeroed *ret, while its slot is locked. Returns false if it cannot. */
@@ -72,7 +74,7 @@ enum node_quotas_mode {
 };
 
 struct node_quotas_booking {
-    struct str key;    /* begins with the namespace and a NUL */
+    struct str key;    /* begins with the namespace, a NUL, the month and a NUL */
     struct str caller; /* for reports; at most NODE_QUOTAS_NAME_MAX bytes */
     enum node_quotas_mode mode;
     enum node_quotas_period per;
@@ -86,6 +88,7 @@ enum node_quotas_status {
     NODE_QUOTAS_OK,
     NODE_QUOTAS_EXCEEDED,
     NODE_QUOTAS_BUSY, /* no slot, or the block is used up: a flush may help */
+    NODE_QUOTAS_FULL, /* the count is new, and its namespace may store no more */
 };
 
 struct node_quotas_result {
@@ -126,6 +129,13 @@ void node_quotas_confirm(struct node_quotas *q, const struct node_quotas_record 
 /* Reloads the other nodes' part of a count, if it has a slot. An empty key means all counts. */
 void node_quotas_refresh(struct node_quotas *q, struct str key,
                          const struct node_quotas_loader *loader);
+
+/* Returns the namespace and the month of a key, with their NULs. */
+struct str node_quotas_prefix(struct str key);
+
+/* Replaces the list of prefixes that may not begin new counts. With NODE_QUOTAS_FULL_MAX of them,
+ * no prefix may. */
+void node_quotas_set_full(struct node_quotas *q, const struct str *prefixes, size_t count);
 
 /* Frees the slots whose keys begin with prefix, stored or not. */
 void node_quotas_drop(struct node_quotas *q, struct str prefix);

@@ -119,6 +119,7 @@ static bool load_record(void *user, struct str store_key, struct str value)
     uint64_t writer = 0;
     l->is_valid = quota_record_parse_store_key(store_key, &key, &writer) &&
                   quota_record_decode(kv_value_json(value), &r);
+    l->ret->exists = true;
     if (l->is_valid && writer == l->writer)
         l->ret->own = r.counts;
     else if (l->is_valid)

@@ -14,6 +14,7 @@
 #include "model/model.h"
 #include "node/node_segment.h"
 #include "process/worker_links.h"
+#include "quota/quota_cap.h"
 #include "quota/quota_record.h"
 #include "quota/quota_store.h"
 #include "store/store.h"
@@ -24,6 +25,8 @@ struct quota_job {
     struct quota_store s;
     struct kv_store *kv;
     struct timeout timer;
+    struct quota_cap cap;
+    struct timeout cap_timer;
     bool is_flushing;
     bool is_due;     /* the timer expired during the flush */
     bool has_failed; /* the last flush failed, so workers cannot hasten the next one */
@@ -54,6 +57,11 @@ static void on_timer(struct timeout *t)
     quota_store_flush(&j->s, on_flushed, j);
 }
 
+static void on_cap_timer(struct timeout *t)
+{
+    quota_cap_update(&container_of(t, struct quota_job, cap_timer)->cap);
+}
+
 static void on_call(void *job, struct worker_links_call *call, struct str args)
 {
     struct quota_job *j = job;
@@ -63,7 +71,7 @@ static void on_call(void *job, struct worker_links_call *call, struct str args)
     worker_links_reply(call, ERR_OK, STR(""));
 }
 
-static void forget_if_deleted(const struct quota_job *j, struct str key)
+static void forget_if_deleted(struct quota_job *j, struct str key)
 {
     struct store_read *read = NULL;
     struct model_ref ref;
@@ -73,8 +81,10 @@ static void forget_if_deleted(const struct quota_job *j, struct str key)
         return;
     const bool exists = store_get(read, STORE_RESOURCES, key, &value);
     store_read_end(read);
-    if (!exists)
+    if (!exists) {
         quota_store_delete_namespace(&j->s, ref.name);
+        quota_cap_forget(&j->cap, ref.name);
+    }
 }
 
 static bool load(void *store, struct str key, uint64_t writer, struct node_quotas_stored *ret)
@@ -88,10 +98,12 @@ static bool load(void *store, struct str key, uint64_t writer, struct node_quota
 
 static void on_applied(void *job, const struct engine_applied *applied)
 {
-    const struct quota_job *j = job;
+    struct quota_job *j = job;
     const struct node_quotas_loader loader = {load, j->s.store};
-    if (applied->reset)
+    if (applied->reset) {
         node_quotas_refresh(j->s.table, STR(""), &loader);
+        quota_cap_forget(&j->cap, STR(""));
+    }
     for (size_t i = 0; i < applied->key_count; i++) {
         const struct engine_key *k = &applied->keys[i];
         struct quota_record_key parts;
@@ -104,6 +116,8 @@ static void on_applied(void *job, const struct engine_applied *applied)
                    quota_record_parse_key(key, &parts)) {
             node_quotas_refresh(j->s.table, key, &loader);
             kv_store_schedule_expiry(j->kv, quota_store_ttl_ms(&j->s, parts.month));
+            if (quota_cap_note(&j->cap, &parts) && !timeout_is_set(&j->cap_timer))
+                timeout_set(&j->cap_timer, INTERVAL_MS);
         }
     }
 }
@@ -117,6 +131,8 @@ static void *create_job(const struct job_env *env)
                                 .keep_days = env->config->limits.usage_days};
     j->kv = env->kv;
     node_quotas_set_writer(j->s.table, quota_record_writer(str_of(env->node_name)));
+    quota_cap_init(&j->cap, &j->s, (size_t)env->config->limits.usage_records);
+    timeout_init(&j->cap_timer, env->loop, on_cap_timer);
     timeout_init(&j->timer, env->loop, on_timer);
     timeout_set(&j->timer, 0);
     return j;
@@ -145,6 +161,8 @@ static void destroy_job(void *job)
 {
     struct quota_job *j = job;
     timeout_finish(&j->timer);
+    timeout_finish(&j->cap_timer);
+    quota_cap_finish(&j->cap);
     free(j);
 }
 

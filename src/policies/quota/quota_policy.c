@@ -27,6 +27,15 @@ static void destroy(void *config)
     quota_config_destroy(config);
 }
 
+static const char *reason_of(enum node_quotas_status status)
+{
+    if (status == NODE_QUOTAS_EXCEEDED)
+        return "is used up";
+    if (status == NODE_QUOTAS_FULL)
+        return "cannot count a new caller: the namespace has reached limits.usage_records";
+    return "cannot be counted: the counts are not being stored, or limits.node_quotas is too small";
+}
+
 static enum proxy_action reject(struct proxy_request *r, const struct quota_ledger *l,
                                 enum node_quotas_status status)
 {
@@ -38,10 +47,7 @@ static enum proxy_action reject(struct proxy_request *r, const struct quota_ledg
         .skip_error_handler = true,
     };
     if (!arena_printf(&r->down->arena, &f.detail, "quota %.*s %s",
-                      STR_ARG(l->config->rules[l->failed].name),
-                      is_exceeded ? "is used up"
-                                  : "cannot be counted: the counts are not being stored, or "
-                                    "limits.node_quotas is too small"))
+                      STR_ARG(l->config->rules[l->failed].name), reason_of(status)))
         return proxy_error_out_of_memory(r);
     if (is_exceeded)
         proxy_request_count(r, PROXY_COUNTER_LIMITED_QUOTA);

@@ -48,7 +48,7 @@ const upstream = http.createServer(async (req, res) => {
     received.push({ method: req.method, url: req.url, headers: req.headers, body });
     if (req.url === '/picture') return res.writeHead(200, { 'Content-Type': 'image/png' }).end(Buffer.from([0x89, 0xff]));
     if (!req.url.startsWith('/server')) return res.writeHead(req.url.endsWith('/gone') ? 410 : 200, { 'Content-Type': 'application/json' }).end('{"from":"api"}');
-    if (req.method === 'GET') return (stream = res.writeHead(200, { 'Content-Type': 'text/event-stream' })).write('data: first\n\n');
+    if (req.method === 'GET' && !req.headers['last-event-id']) return (stream = res.writeHead(200, { 'Content-Type': 'text/event-stream' })).write('data: first\n\n');
     const text = JSON.stringify({ jsonrpc: '2.0', id: 1, result: { tools: LISTED, cacheScope: 'public' } }, null, 1);
     if (!req.url.includes('events')) return res.writeHead(200, { 'Content-Type': 'application/json' }).end(text);
     res.writeHead(200, { 'Content-Type': 'text/event-stream' });
@@ -157,6 +157,23 @@ test('parameters and body members do not collide, and an array is a body', async
     assert.equal((await call('add-trees', { body: [{ name: 'oak' }] })).sent.body, '[{"name":"oak"}]');
 });
 
+test('a list in one query parameter has literal commas', async () => {
+    const validate = { query: { type: 'object', properties: { tags: { type: 'array', items: { type: 'string' } } } }, separators: { 'query.tags': ',' } };
+    await gateway.put('route', { name: 'tagged', paths: ['/tagged'], methods: ['GET'], service: 'api', policies: { validate } });
+    await putMcp('lists', { tools: ['tagged'] });
+    assert.equal((await call('tagged', { tags: ['a b', 'c'] }, {}, '/lists')).sent.url, '/tagged?tags=a%20b,c');
+});
+
+test('64-bit integers are not rounded', async () => {
+    const send = async (name, args) => {
+        await post('/mcp', `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"${name}","arguments":${args}}}`);
+        return received.at(-1);
+    };
+    assert.equal((await send('get-order', '{"id": 9007199254740993,"tags":[-9223372036854775807]}')).url, '/orders/9007199254740993?tags=-9223372036854775807');
+    const body = '{"id":9007199254740993,"note":"\\":9007199254740993","ratio":0.12345678901234566}';
+    assert.equal((await send('put-order', `{"id":1,"body":${body}}`)).body, body);
+});
+
 test('recursive and nested references stay inside the schema', async () => {
     const { properties, $defs } = await schemaOf('add-trees');
     assert.deepEqual(properties.body.items.anyOf, [{ $ref: '#/$defs/Node' }, { $ref: '#/$defs/body' }]);
@@ -193,6 +210,14 @@ test("a guarded server's list is filtered, as JSON and as events, and its stream
     const [response] = await once(http.get(`${gateway.proxyUrl}/server?key=${keys.ada}`), 'response');
     assert.equal(String((await once(response, 'data'))[0]), 'data: first\n\n');
     stream.end();
+});
+
+test('a resumed stream is filtered too, and a WebSocket is rejected', async () => {
+    const resumed = await gateway.proxy(`/server?events&key=${keys.ada}`, { headers: { 'Last-Event-ID': '0' } });
+    assert.equal(resumed.text, 'id: 0\ndata:\n\nid: 1\ndata: {"jsonrpc":"2.0","id":1,"result":{"tools":[{"name":"read"}],"cacheScope":"private"}}\n\n');
+    received.length = 0;
+    const headers = { Connection: 'Upgrade', Upgrade: 'websocket', 'Sec-WebSocket-Version': '13', 'Sec-WebSocket-Key': btoa('0123456789abcdef') };
+    assert.deepEqual([failure(await gateway.proxy(`/server?key=${keys.ada}`, { headers })), received], [[400, -32600], []]);
 });
 
 for (const path of ['/mcp', '/server']) {

@@ -176,6 +176,29 @@ test('a restart loses nothing, and kill -9 only what was not stored yet', async 
     assert.deepEqual(await get('/kept'), [501, '100', '78']);
 });
 
+// A stalled machine may delay one write, so the bound must hold in one of five rounds.
+test('kill -9 under traffic loses at most two seconds', async () => {
+    let round = 0;
+    let loss;
+    do {
+        const name = `killed-${round}`;
+        await gateway.put('route', quotaRoute(name, { name }));
+        const admitted = [];
+        while (admitted.length === 0 || performance.now() - admitted[0] < 2500) {
+            assert.equal((await gateway.proxy(`/${name}`)).status, 501);
+            admitted.push(performance.now());
+            await new Promise((done) => setTimeout(done, 20));
+        }
+        const killedAt = performance.now();
+        await gateway.killAll();
+        await restart();
+        const [kept = 0] = await used(name);
+        assert.ok(kept <= admitted.length);
+        loss = killedAt - (admitted[kept] ?? killedAt);
+    } while (loss > 2000 && ++round < 5);
+    assert.ok(loss <= 2000, `lost ${loss} ms`);
+});
+
 test('periods follow the calendar, and old days expire', async () => {
     for (const per of ['hour', 'day', 'month']) await gateway.put('route', quotaRoute(per, { name: `per-${per}`, limit: 1, per }));
     for (const [time, expected] of [
@@ -219,4 +242,21 @@ test('names, reports and resets are per namespace', () => withTwoTeams({}, async
     await teams.addNamespace('b');
     await addRoute('b');
     assert.equal((await teams.get('b', '/q')).status, 501);
+}));
+
+test('a namespace with too many usage records rejects new callers, and no other does', () => withTwoTeams({ limits: { usage_records: 3 } }, async (teams) => {
+    const addRoute = (ns, name) => teams.ok('root', 'PUT', `route/${ns}/${name}`, quotaRoute(name, { name }));
+    const statusOfNew = async (ns, name) => {
+        await addRoute(ns, name);
+        return (await teams.get(ns, `/${name}`)).status;
+    };
+    for (const name of ['one', 'two', 'three']) assert.equal(await statusOfNew('a', name), 501);
+    await until('a is full', () => teams.gateway.log.includes('limits.usage_records'));
+    await addRoute('a', 'four');
+    assertError(await teams.get('a', '/four'), coded('quota_unavailable'));
+    assert.deepEqual([(await teams.get('a', '/one')).status, await statusOfNew('b', 'four')], [501, 501]);
+    assert.equal((await teams.ok('a', 'GET', 'usage')).count, 3);
+    for (const path of ['route/a/one', 'route/a/two', 'route/a/three', 'route/a/four', 'domain/a/main', 'namespace/a']) await teams.ok('root', 'DELETE', path);
+    await teams.addNamespace('a');
+    assert.equal(await statusOfNew('a', 'five'), 501);
 }));

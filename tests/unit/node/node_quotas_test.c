@@ -96,6 +96,23 @@ static void test_full_table_rejects_and_leaves_a_share(void **state)
     assert_int_equal(take(w, 'c', 0), NODE_QUOTAS_EXCEEDED);
 }
 
+static void test_full_namespace_begins_no_count(void **state)
+{
+    struct world *w = *state;
+    const struct str prefix = node_quotas_prefix(STR("a\0may\0plan\0ada\0"));
+    struct node_quotas_booking b = booking(w, 'a', 0);
+    node_quotas_set_full(&w->q, &prefix, 1);
+    b.key = STR("a\0may\0plan\0bob\0");
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_FULL);
+    b.key = STR("a\0june\0plan\0bob\0");
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_OK);
+    b.key = STR("b\0may\0plan\0bob\0");
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_OK);
+    w->stored.exists = true;
+    b.key = STR("a\0may\0plan\0ada\0");
+    assert_int_equal(book(w, &b).status, NODE_QUOTAS_OK);
+}
+
 static void test_block_returns_with_the_stored_record(void **state)
 {
     struct world *w = *state;
@@ -161,6 +178,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_block_returns_with_the_stored_record, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_full_namespace_begins_no_count, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_late_write_is_repaired, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_correction_goes_to_its_own_period, set_up, tear_down),
     };
