@@ -12,7 +12,6 @@ import test from 'node:test';
 import { promisify } from 'node:util';
 import { temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
 
-const CRDS_URL = /https:\/\/github\.com\/\S+standard-install\.yaml/;
 const READS = /^(curl |kubectl -n \w+ (get|events) )/;
 
 const blocksOf = (file) => [...readFileSync(file, 'utf8').matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, block]) => block);
@@ -41,8 +40,7 @@ class Shell {
             const name = /^# ([\w-]+\.yaml)\n/.exec(block)?.[1];
             if (name !== undefined) writeFileSync(join(this.cwd, name), block);
             for (const step of block.startsWith('$ ') ? block.replaceAll('\\\n', '').split(/^\$ /m).slice(1) : []) {
-                const [line, ...lines] = step.split('\n');
-                const command = line.replace(CRDS_URL, process.env.CRDS);
+                const [command, ...lines] = step.split('\n');
                 const variable = /^([A-Z]+)=/.exec(command)?.[1];
                 if (variable) this.env[variable] = await until(command, () => this.run(`${command}; echo "$${variable}"`), 90000, 500);
                 else await this.expect(command, lines.join('\n').trim());
@@ -56,7 +54,8 @@ async function withoutRelease(t) {
     t.after(() => rmSync(shell.cwd, { recursive: true }));
     symlinkSync(resolve('packaging'), join(shell.cwd, 'packaging'));
     await shell.run('kubectl delete namespace shop legacy --ignore-not-found');
-    await shell.run('helm uninstall dgate --namespace dgate --ignore-not-found --wait --cascade foreground');
+    await shell.run('helm uninstall dgate --namespace dgate --ignore-not-found');
+    await shell.expect('kubectl -n dgate get deployments,pods -o name', '');
     return shell;
 }
 

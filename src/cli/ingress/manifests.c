@@ -72,8 +72,8 @@ static void add_object(json_t *objects, const json_t *given, const char *default
 }
 
 /* The items of the API server's own IngressList have no kind. */
-static void add_all(json_t *objects,
-                    const json_t *value) /* NOLINT(misc-no-recursion): JSON depth */
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the Lists, which the parser limits */
+static void add_all(json_t *objects, const json_t *value)
 {
     if (!json_is_array(json_object_get(value, "items"))) {
         add_object(objects, value, NULL);

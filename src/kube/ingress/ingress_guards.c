@@ -309,11 +309,12 @@ static void add_body_limit(struct annotations *a, json_t *route)
     const unsigned shift = unit != NULL ? 10 * (unsigned)(unit - units + 1) : 0;
     uint64_t n = 0;
     text.len -= unit != NULL;
-    if (str_to_u64(text, max >> shift, &n))
+    if (str_to_u64(text, max >> shift, &n)) {
         kube_json_set(route, "maxRequestBody",
                       json_integer((json_int_t)(n > 0 ? n << shift : max)));
-    else
+    } else {
         annotations_lose(a, "proxy-body-size", "must be a size such as 0, 512k, 8m or 1g");
+    }
 }
 
 /* --- CORS --- */

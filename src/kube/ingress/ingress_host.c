@@ -117,11 +117,12 @@ static void merge_claim(struct kube_run *t, const json_t *claim, const char *own
     if (strcmp(ns, owner) != 0 || kube_run_key(t).name[0] == '\0' ||
         kube_json_at(result, "mtls") != NULL || kube_json_at(result, "passthrough") != NULL)
         return;
-    if (flag(claim, "passthrough"))
+    if (flag(claim, "passthrough")) {
         kube_json_set(result, "passthrough",
                       json_sprintf("%s/%s", ns, kube_json_text(claim, "name")));
-    else
+    } else {
         kube_json_set(result, "mtls", kube_json_share(kube_json_at(claim, "mtls")));
+    }
 }
 
 static void set_client_ca(struct kube_run *t, json_t *listener, json_t *result)
@@ -201,10 +202,11 @@ static void add_last_routes(struct kube_run *t, const char *ns, const json_t *re
     if (kube_json_at(result, "passthrough") == NULL || kube_json_at(result, "listener") == NULL)
         kube_json_push(listeners,
                        json_string(kube_json_text_or(result, "listener", INGRESS_HOST_HTTPS)));
-    if (!has_root)
+    if (!has_root) {
         add_last_route(
             t, ns, "not-found",
             json_pack("{s:O, s:[{s:i}]}", "listeners", listeners, "backends", "status", 404));
+    }
 }
 
 static void translate_host(struct kube_run *t, const json_t *object)

@@ -287,11 +287,12 @@ static void add_upstream_headers(struct annotations *a, const struct nginx_templ
         const struct nginx_template host = nginx_template_constant(a->t, vhost, scope);
         json_t *rewrite = kube_run_hold(a->t, copy_of_section(policies, "rewrite"));
         kube_json_set_text(rewrite, "host", host.text);
-        if (host.text != NULL)
+        if (host.text != NULL) {
             (void)annotations_set_policy(a, "upstream-vhost", policies, "rewrite",
                                          json_incref(rewrite));
-        else
+        } else {
             annotations_lose(a, "upstream-vhost", "%s has no translation here", host.unknown);
+        }
     }
     if (prefix == NULL)
         return;

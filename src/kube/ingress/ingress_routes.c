@@ -185,10 +185,11 @@ static const char *add_route(struct kube_run *t, const json_t *route)
 
 static void report_rejection(const struct ingress *in, const struct draft *d, const char *error)
 {
-    if (error != NULL)
+    if (error != NULL) {
         kube_run_event(
             in->t, ANNOTATIONS_CLOSED,
             kube_run_format(in->t, "%s is not served: %s", label_of(in->t, d->path), error));
+    }
 }
 
 /* Adds a route that responds with status wherever route matches. */
@@ -220,10 +221,11 @@ static struct kube_backend_result resolve(const struct ingress *in, const struct
         common.fields = fields;
     }
     const struct kube_backend_result r = ingress_backend_resolve(in->t, common, backend);
-    if (r.service == NULL)
+    if (r.service == NULL) {
         kube_run_event(
             in->t, r.problem.reason,
             kube_run_format(in->t, "%s: %s", label_of(in->t, d->path), r.problem.message));
+    }
     return r;
 }
 
