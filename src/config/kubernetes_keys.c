@@ -224,12 +224,24 @@ static void imply(json_t *tree, struct config *c, struct report *r)
     c->limits.history_bytes = 0;
 }
 
+/* Each replica would order its own certificates, and fail the challenges of the others. */
+static void reject_acme(json_t *tree, const struct config *c, struct report *r)
+{
+    const json_t *domains = json_object_get(c->init_resources, "domains");
+    bool is_used = keys_value_at(tree, "acme") != NULL;
+    for (size_t i = 0; i < json_array_size(domains); i++)
+        is_used = is_used || json_is_true(json_object_get(json_array_get(domains, i), "acme"));
+    if (is_used)
+        report_problem(r, "acme", "needs shared state, which pods lack; use cert-manager");
+}
+
 void kubernetes_keys_resolve(json_t *tree, struct config *c, struct report *r)
 {
     struct config_kubernetes *k = &c->kubernetes;
     if (!k->enabled)
         return;
     imply(tree, c, r);
+    reject_acme(tree, c, r);
     allow_ports(c, r);
     check_file("kubernetes.token_file", k->token_file, r);
     check_file("kubernetes.ca_file", k->ca_file, r);

@@ -42,6 +42,8 @@ test('an invalid or contradicting key is named', () => {
         ['admin.health_port', { admin: { port: 0, health_port: 20001 } }],
         ['storage.type', { storage: { type: 'file' } }],
         ['admin.read_only', { admin: { port: 0, read_only: false } }],
+        ['acme', { acme: { email: 'a@b.test' } }],
+        ['acme', { proxy: { host: '127.0.0.1', port: 0, tls: { port: 0 }, init_resources: { domains: [{ name: 'd', patterns: ['a.test'], acme: true }] } } }],
         ['cluster.enabled', { cluster: { enabled: true } }],
         ['proxy.static_dirs[0]', { proxy: { host: '127.0.0.1', port: 0, static_dirs: [dirname(api.tokenFile)] } }],
     ];
