@@ -274,6 +274,14 @@ bool kube_outputs_keep(struct kube_outputs *o, struct kube_node *n, const struct
     return true;
 }
 
+/* Only implied claims are left. Their owners may go too, so none can be asked for the content. */
+static void empty_namespace(struct kube_outputs *o, const struct resource *r)
+{
+    struct model_ref ref;
+    if (model_key_parse(r->by_key.key, &ref))
+        (void)set_empty_namespace(o, ref.name, NULL);
+}
+
 void kube_outputs_release(struct kube_outputs *o, struct kube_claim *claims)
 {
     while (claims != NULL) {
@@ -286,6 +294,8 @@ void kube_outputs_release(struct kube_outputs *o, struct kube_claim *claims)
         const struct kube_claim *latest = latest_claim(r);
         if (latest == NULL)
             set_desired(o, r, ABSENT, STR(""));
+        else if (!was_implied && latest->digest == ABSENT)
+            empty_namespace(o, r);
         else if (!was_implied && latest->digest != r->desired) /* its owner has the content */
             kube_graph_mark(o->graph, latest->owner);
     }
