@@ -53,9 +53,17 @@ static const struct target_kind *kind_of(const json_t *ref)
     return NULL;
 }
 
+/* For a reference whose kind was checked. */
+static const struct target_kind *valid_kind_of(const json_t *ref)
+{
+    const struct target_kind *kind = kind_of(ref);
+    assert(kind != NULL);
+    return kind;
+}
+
 static struct kube_key key_of(struct kube_run *t, const json_t *ref)
 {
-    return KUBE_KEY(kind_of(ref)->id, kube_run_key(t).ns, kube_json_text(ref, "name"));
+    return KUBE_KEY(valid_kind_of(ref)->id, kube_run_key(t).ns, kube_json_text(ref, "name"));
 }
 
 static void announce(struct kube_run *t, const json_t *object)
@@ -75,16 +83,16 @@ static bool check_exists(struct kube_run *t, const json_t *ref, struct kube_prob
     const json_t *target = kube_run_get(t, key);
     const char *section = kube_json_text(ref, "sectionName");
     if (target == NULL) {
-        return kube_run_fail(t, problem, "TargetNotFound", "%s %s not found", kind_of(ref)->name,
-                             key.name);
+        return kube_run_fail(t, problem, "TargetNotFound", "%s %s not found",
+                             valid_kind_of(ref)->name, key.name);
     }
-    kube_json_each (item, kube_json_at(target, kind_of(ref)->sections)) {
+    kube_json_each (item, kube_json_at(target, valid_kind_of(ref)->sections)) {
         if (kube_json_is(item, "name", section))
             return true;
     }
     return section[0] == '\0' ||
            kube_run_fail(t, problem, "TargetNotFound", "%s %s has no section %s",
-                         kind_of(ref)->name, key.name, section);
+                         valid_kind_of(ref)->name, key.name, section);
 }
 
 static void check_conflicts(struct kube_run *t, const json_t *ref, json_t *sections,
@@ -106,7 +114,8 @@ static void check_conflicts(struct kube_run *t, const json_t *ref, json_t *secti
             if (json_object_get(theirs, name) != NULL) {
                 (void)kube_run_fail(t, problem, "Conflicted",
                                     "spec.%s does not apply to %s %s: the older Policy %s sets it",
-                                    name, kind_of(ref)->name, kube_json_text(ref, "name"), older);
+                                    name, valid_kind_of(ref)->name, kube_json_text(ref, "name"),
+                                    older);
             }
         }
     }

@@ -1,7 +1,7 @@
 /* Policy CRD: validates a Policy, and announces it to its targets.
  *
  * Its result is {sections, allowOverride}, or {problem}. sections has those of "policies" in their
- * stored form, with unresolved references; also "limits" and "balancing". A disabled one is false. */
+ * stored form, with unresolved references; also "limits" and "balancing". false disables one. */
 #ifndef KUBE_EXTENSIONS_POLICY_CRD_H
 #define KUBE_EXTENSIONS_POLICY_CRD_H
 

@@ -26,7 +26,7 @@ struct ingress_paths {
     VEC_OF(struct ingress_path);
 };
 
-/* Lists the paths of all rules, and the default backend for each host. The caller frees the list. */
+/* Lists the paths of all rules, and the default backend for each host. The caller frees it. */
 struct ingress_paths ingress_path_list(struct annotations *a);
 
 /* Returns the mailbox that all Ingresses with this host and path share. */

@@ -58,15 +58,16 @@ static struct nginx_template expand(struct kube_run *t, struct str rest,
     struct buf b;
     buf_init(&b, TEXT_MAX);
     while (rest.len > 0 && result.unknown == NULL) {
-        struct str text = str_slice(rest, 0, 1);
+        const char c = rest.p[0];
+        struct str text = {&c, 1};
         rest = str_skip(rest, 1);
-        if (text.p[0] == '$') {
+        if (c == '$') {
             const struct str name = take_name(&rest);
             const char *value = constant_of(t, name, scope);
             text = str_of(value == NULL && is_template ? variable_of(t, name) : value);
             if (text.p == NULL)
                 result.unknown = kube_run_format(t, "$%.*s", STR_ARG(name));
-        } else if (text.p[0] == '{' && is_template) {
+        } else if (c == '{' && is_template) {
             text = STR("{brace.open}");
         }
         if (!buf_add(&b, text))

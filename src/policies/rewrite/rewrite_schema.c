@@ -1,6 +1,4 @@
 /* Schema of the rewrite policy: its fields. */
-#include <stdio.h>
-
 #include "base/container.h"
 #include "codec/url.h"
 #include "model/checks.h"
@@ -36,9 +34,11 @@ static enum err_code check_path(struct str text, struct err *e)
         return err_set(e, ERR_INVALID, "must not contain a query; use rewrite.query.set");
     if (!starts_with_group(text))
         return policies_checks_path(text, e);
-    char whole[POLICIES_STRING_MAX + 2];
-    (void)snprintf(whole, sizeof(whole), "/%.*s", STR_ARG(text));
-    return policies_checks_path(str_of(whole), e);
+    char whole[1 + POLICIES_STRING_MAX] = "/";
+    char *end = whole + 1;
+    (void)str_copy_to(
+        &end, str_slice(text, 0, text.len < POLICIES_STRING_MAX ? text.len : POLICIES_STRING_MAX));
+    return policies_checks_path((struct str){whole, (size_t)(end - whole)}, e);
 }
 
 static const struct policies_field fields[] = {
