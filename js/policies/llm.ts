@@ -93,9 +93,10 @@ function settingsOf(ctx: Context): NonNullable<typeof settings> {
 // Compatible servers have other names for the output limit, and for the number of choices.
 const LIMITS = ["max_tokens", "max_completion_tokens", "max_output_tokens", "max_new_tokens", "n_predict"] as const;
 const CHOICES = ["n", "best_of"] as const;
-const COUNTS = [...LIMITS, ...CHOICES];
+const COUNTS: readonly string[] = [...LIMITS, ...CHOICES];
 const MEMBERS = [
-    ...COUNTS,
+    ...LIMITS,
+    ...CHOICES,
     "model",
     "models",
     "fallbacks",
@@ -112,9 +113,13 @@ const MEMBERS = [
 type Member = (typeof MEMBERS)[number] | "input" | "tools" | "thread" | "container";
 type Members = Partial<Record<Member, unknown>>;
 
+// The members by which an item or a tool names something at the provider.
+const NAMING = ["id", "approval_request_id", "container", "container_id", "environment", "model"];
+
 interface Endpoint {
     path: string;
     members: readonly Member[]; // what is read of a request
+    filter?: { lists: Member[]; having: string[] }; // and of its large lists
     limits: Member[]; // the output limits that its specification has
     watch: Omit<DGateWatchOptions, "onEvent">; // the events that have the usage, and what is read of them
     eventBytes: number; // about what an event has besides its text
@@ -129,7 +134,8 @@ const CHAT: Endpoint = {
 };
 const RESPONSES: Endpoint = {
     path: "/responses",
-    members: [...MEMBERS, "input", "tools"],
+    members: MEMBERS,
+    filter: { lists: ["input", "tools"], having: NAMING },
     limits: ["max_output_tokens"],
     watch: { member: ["usage", "response"], only: ["usage", "response", "id", "output"] },
     eventBytes: 240,
@@ -137,7 +143,8 @@ const RESPONSES: Endpoint = {
 const EMBEDDINGS: Endpoint = { path: "/embeddings", members: MEMBERS, limits: [], watch: { member: "usage", only: ["usage"] }, eventBytes: Infinity };
 const MESSAGES: Endpoint = {
     path: "/messages",
-    members: [...MEMBERS, "tools", "thread", "container"],
+    members: [...MEMBERS, "thread", "container"],
+    filter: { lists: ["tools"], having: NAMING },
     limits: ["max_tokens"],
     watch: { member: ["usage", "message"], only: ["usage", "message", "delta", "id", "container"] },
     eventBytes: 120,
@@ -421,7 +428,7 @@ function referencesOf(given: Members): Reference[] {
     if (isGiven(given.tools)) for (const tool of objectsOf(given.tools)) add("tools", ...containersOf(tool));
     if (!isGiven(given.input)) return references;
     for (const item of objectsOf(given.input)) {
-        if (item.id !== undefined) references.push({ id: item.id, param: "input", isLookup: item.id !== null && !hasContent(item) });
+        if (isGiven(item.id)) references.push({ id: item.id, param: "input", isLookup: !hasContent(item) });
         add("input", item.approval_request_id, ...containersOf(item));
     }
     return references;
@@ -507,11 +514,11 @@ function invalidMember(given: Members): Problem | undefined {
     if (isGiven(given.background) && given.background !== false) return ["background", "is not supported: its usage cannot be counted"];
     if (isGiven(given.conversation)) return ["conversation", "is not supported: use previous_response_id"];
     if (isGiven(given.models ?? given.fallbacks)) return [isGiven(given.models) ? "models" : "fallbacks", "is not supported: the gateway chooses the model"];
-    for (const name of COUNTS) if (isGiven(given[name]) && countOf(given[name]) === undefined) return [name, "must be a number that is not negative"];
-    for (const name of NESTED) {
+    for (const name of Object.keys(given) as Member[]) {
         const value = given[name];
-        if (!isGiven(value)) continue;
-        if (Array.isArray(value) && value.length > REFERENCES_MAX) return [name, `must have at most ${REFERENCES_MAX} elements`];
+        if (value !== null && COUNTS.includes(name) && countOf(value) === undefined) return [name, "must be a number that is not negative"];
+        if (!NESTED.includes(name)) continue;
+        if (Array.isArray(value) && value.length > REFERENCES_MAX) return [name, `must have at most ${REFERENCES_MAX} elements with IDs`];
         if (hasOtherCase(value)) return [name, "has a member whose name is in the wrong case"];
     }
     if (isGiven(given.tools) && objectsOf(given.tools).some(({ type }) => typeof type === "string" && type.startsWith("advisor")))
@@ -529,7 +536,9 @@ function surchargeOf({ service_tier, speed }: Members): Problem | undefined {
 }
 
 function largestOf(given: Members, names: readonly Member[]): number {
-    return names.reduce((largest, name) => Math.max(largest, countOf(given[name]) ?? 0), 0);
+    let largest = 0;
+    for (const name of names) if (given[name] !== undefined) largest = Math.max(largest, countOf(given[name]) ?? 0);
+    return largest;
 }
 
 const isReady = (target: Target): boolean => storage.getCache(target.pauseKey) === null;
@@ -605,7 +614,7 @@ export function requestModifier(ctx: Context): void | Promise<void> {
     }
     let given: Members;
     try {
-        given = request.members(endpoint.members);
+        given = request.members(endpoint.members, endpoint.filter);
     } catch (error) {
         if (!(error instanceof SyntaxError)) throw error;
         return reject(ctx, 400, "invalid_body", error.message);
@@ -615,13 +624,12 @@ export function requestModifier(ctx: Context): void | Promise<void> {
     const model = settingsOf(ctx).models.get(given.model as string);
     if (model === undefined || !mayUse(ctx, model))
         return reject(ctx, 404, "model_not_found", "the model does not exist, or you may not use it; see GET /v1/models", "model");
-    const references = referencesOf(given);
+    const references = endpoint.filter !== undefined || isGiven(given.previous_response_id) ? referencesOf(given) : [];
     if (references.length === 0) return forward(ctx, request, endpoint, given, ctx.get<Target[]>(FALLBACKS) ?? model.targets);
     return resolveReferences(ctx, model, references).then((found) => {
         if (!Array.isArray(found)) return rejectReference(ctx, found);
-        // Of a repeated ID, the provider gets only the one that was checked.
-        const checked = [...new Set(references.map(({ param }) => param))].filter((param) => typeof given[param] === "object");
-        if (checked.length > 0) request.patchJson(Object.fromEntries(checked.map((param) => [param, given[param]])));
+        // Of a repeated ID in these objects, the provider gets only the one that was checked.
+        if (isObject(given.thread) || isObject(given.container)) request.patchJson({ thread: given.thread, container: given.container });
         forward(ctx, request, endpoint, given, found);
     });
 }

@@ -206,7 +206,7 @@ export interface Host {
     send(handle: number, status: number, data: Bytes | undefined): void;
 
     // Lists of names are JSON. Both return the reason if the request body is not acceptable.
-    jsonMembers(handle: number, names: string): string; // else the text of an object
+    jsonMembers(handle: number, names: string, lists?: string, having?: string): string; // else the text of an object
     jsonPatch(handle: number, changes: string, removed?: string): string | undefined;
 
     chooseService(handle: number, name: string): boolean;

@@ -10,8 +10,16 @@ export function namesText(names: unknown, what: string): string {
     return JSON.stringify(names);
 }
 
-export function readMembers(handle: number, names: unknown): unknown {
-    const text = host.jsonMembers(handle, namesText(names, "the argument of members()"));
+function readFiltered(handle: number, names: string[], filter: unknown): string {
+    const { lists, having } = (filter ?? {}) as Record<string, unknown>;
+    const listsText = namesText(lists, "lists");
+    if (names.length + (lists as string[]).length > NAMES_MAX) throw new TypeError(`members() takes at most ${NAMES_MAX} names and lists`);
+    return host.jsonMembers(handle, JSON.stringify(names), listsText, namesText(having, "having"));
+}
+
+export function readMembers(handle: number, names: unknown, filter: unknown): unknown {
+    const wanted = namesText(names, "the argument of members()");
+    const text = filter === undefined ? host.jsonMembers(handle, wanted) : readFiltered(handle, names as string[], filter);
     if (!text.startsWith("{")) throw new SyntaxError(text);
     try {
         return JSON.parse(text);

@@ -103,8 +103,8 @@ export class Request {
         this.#query = undefined;
     }
 
-    members(names: unknown): unknown {
-        return readMembers(this.#handle, names);
+    members(names: unknown, filter?: unknown): unknown {
+        return readMembers(this.#handle, names, filter);
     }
 
     patchJson(changes: unknown): void {

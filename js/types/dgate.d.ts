@@ -114,9 +114,13 @@ interface DGateRequest {
     /**
      * Returns these top-level members of a JSON body, without parsing the others. Throws a
      * SyntaxError if the body is not an object, repeats a member, or has one of the names in
-     * another case.
+     * another case. Each member named in lists is returned too, as the list of its objects that have
+     * a member named in having.
      */
-    members<Name extends string>(names: readonly Name[]): Partial<Record<Name, any>>;
+    members<Name extends string>(
+        names: readonly Name[],
+        filter?: { lists: readonly Name[]; having: readonly string[] },
+    ): Partial<Record<Name, any>>;
     /**
      * Replaces or adds top-level members of a JSON body; undefined removes one. All other bytes
      * stay. Throws like members().

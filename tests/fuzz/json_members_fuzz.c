@@ -19,11 +19,34 @@ static void check_output(const struct buf *out, const json_t *expected)
     json_decref(found);
 }
 
+static void check_filter(struct str text, json_t *whole)
+{
+    const struct json_members_filter filter = {STR("[\"a\"]"), STR("[\"a\"]")};
+    json_t *list = json_object_get(whole, "a");
+    json_t *matches = list != NULL ? json_array() : NULL;
+    for (size_t i = 0; i < (json_is_array(list) ? json_array_size(list) : 1); i++) {
+        json_t *element = json_is_array(list) ? json_array_get(list, i) : list;
+        if (json_object_get(element, "a") != NULL)
+            (void)json_array_append(matches, element);
+    }
+    json_t *expected = json_pack("{s:o*}", "a", matches);
+    struct buf out;
+    buf_init(&out, text.len + 64);
+    const enum json_members_result result =
+        json_members_pick_filtered(text, STR("[]"), filter, &out);
+    assert(result != JSON_MEMBERS_INVALID && result != JSON_MEMBERS_FULL);
+    if (result == JSON_MEMBERS_OK)
+        check_output(&out, expected);
+    buf_finish(&out);
+    json_decref(expected);
+}
+
 static void check_valid(struct str text, json_t *whole, const struct buf *picked)
 {
     json_t *expected = json_pack("{s:O*, s:O*}", "a", json_object_get(whole, "a"), "model",
                                  json_object_get(whole, "model"));
     check_output(picked, expected);
+    check_filter(text, whole);
     json_decref(expected);
     assert(json_members_has_object(text, STR("[\"a\"]")) ==
            json_is_object(json_object_get(whole, "a")));

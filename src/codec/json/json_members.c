@@ -24,8 +24,9 @@ struct seen {
 struct cursor {
     struct str text;
     size_t at;
-    size_t count; /* members so far */
-    bool is_complete;
+    size_t count;     /* members so far */
+    bool is_closed;   /* the object has ended */
+    bool is_complete; /* and so has the text */
 };
 
 /* --- tokens: each function consumes one, or returns false --- */
@@ -56,13 +57,35 @@ static bool take(struct cursor *c, char expected)
     return take_adjacent(c, expected);
 }
 
+/* Skips blocks in which every quote follows exactly one backslash. Prompts have many of those. The
+ * two bytes before at must exist. */
+static size_t skip_escaped_quotes(struct str s, size_t at)
+{
+    typedef signed char block __attribute__((vector_size(16)));
+    for (; s.len - at >= sizeof(block); at += sizeof(block)) {
+        block bytes;
+        block previous;
+        block earlier;
+        uint64_t halves[2];
+        memcpy(&bytes, s.p + at, sizeof(block));
+        memcpy(&previous, s.p + at - 1, sizeof(block));
+        memcpy(&earlier, s.p + at - 2, sizeof(block));
+        const block may_end = (block)((bytes == '"') & ((previous != '\\') | (earlier == '\\')));
+        memcpy(halves, &may_end, sizeof(halves));
+        if ((halves[0] | halves[1]) != 0)
+            break;
+    }
+    return at;
+}
+
 /* Sets *ret to the text between the quotes. */
 static bool take_string(struct cursor *c, struct str *ret)
 {
     if (!take(c, '"'))
         return false;
     const struct str s = c->text;
-    for (size_t end = str_index(s, '"', c->at); end < s.len; end = str_index(s, '"', end + 1)) {
+    for (size_t end = str_index(s, '"', c->at); end < s.len;
+         end = str_index(s, '"', skip_escaped_quotes(s, end + 1))) {
         size_t backslashes = 0;
         while (s.p[end - 1 - backslashes] == '\\')
             backslashes++;
@@ -147,24 +170,33 @@ static bool take_value(struct cursor *c)
     }
 }
 
-/* Returns false at the end of the object, where it sets is_complete, and at an error. */
-static bool next_member(struct cursor *c, struct member *ret)
+/* Stops before the value. Returns false at the end of the object, and at an error. */
+static bool next_name(struct cursor *c, struct str *ret)
 {
     if (c->count == 0 && !take(c, '{'))
         return false;
     if (take(c, '}')) {
         (void)skip_space(c);
+        c->is_closed = true;
         c->is_complete = c->at == c->text.len;
         return false;
     }
-    if ((c->count++ > 0 && !take(c, ',')) || !take_string(c, &ret->name) || !take(c, ':'))
-        return false;
+    return (c->count++ == 0 || take(c, ',')) && take_string(c, ret) && take(c, ':');
+}
+
+static bool take_value_text(struct cursor *c, struct str *ret)
+{
     (void)skip_space(c);
     const size_t start = c->at;
     if (!take_value(c))
         return false;
-    ret->value = str_slice(c->text, start, c->at);
+    *ret = str_slice(c->text, start, c->at);
     return true;
+}
+
+static bool next_member(struct cursor *c, struct member *ret)
+{
+    return next_name(c, &ret->name) && take_value_text(c, &ret->value);
 }
 
 /* --- names --- */
@@ -291,31 +323,97 @@ static bool add_member(struct buf *out, bool is_first, const struct member *m)
            buf_add(out, STR("\":")) && buf_add(out, m->value);
 }
 
-enum json_members_result json_members_pick(struct str object, struct str names, struct buf *out)
+/* Consumes a value. Sets *ret if it is an object with one of the members. */
+static enum json_members_result take_element(struct cursor *c, const struct wanted *having,
+                                             bool *ret)
 {
     struct seen seen __attribute__((uninitialized));
-    struct wanted w __attribute__((uninitialized));
-    struct cursor c = {.text = object};
     struct member m;
-    size_t picked = 0;
+    if (skip_space(c) != '{')
+        return take_value(c) ? JSON_MEMBERS_OK : JSON_MEMBERS_INVALID;
+    struct cursor inner = {.text = c->text, .at = c->at};
     seen.n = 0;
-    w.n = 0;
-    if (!add_names(&w, names))
-        return JSON_MEMBERS_TOO_MANY;
-    bool fits = buf_add(out, STR("{"));
-    while (next_member(&c, &m)) {
+    while (next_member(&inner, &m)) {
         size_t index = 0;
         enum json_members_result result = note_name(&seen, m.name);
         if (result == JSON_MEMBERS_OK)
-            result = find(&w, m.name, &index);
+            result = find(having, m.name, &index);
         if (result != JSON_MEMBERS_OK)
             return result;
+        *ret = *ret || index < having->n;
+    }
+    c->at = inner.at;
+    return inner.is_closed ? JSON_MEMBERS_OK : JSON_MEMBERS_INVALID;
+}
+
+/* Consumes a value, and appends the list of its matching elements. Another value than a list is
+ * its own only element. */
+static enum json_members_result add_matches(struct cursor *c, const struct wanted *having,
+                                            struct buf *out)
+{
+    const bool is_list = take(c, '[');
+    size_t count = 0;
+    bool fits = buf_add(out, STR("["));
+    for (bool has_more = !is_list || skip_space(c) != ']'; has_more;
+         has_more = is_list && take(c, ',')) {
+        const size_t start = c->at;
+        bool matches = false;
+        const enum json_members_result result = take_element(c, having, &matches);
+        if (result != JSON_MEMBERS_OK)
+            return result;
+        if (matches) {
+            fits = fits && (count++ == 0 || buf_add(out, STR(","))) &&
+                   buf_add(out, str_slice(c->text, start, c->at));
+        }
+    }
+    if (is_list && !take(c, ']'))
+        return JSON_MEMBERS_INVALID;
+    return fits && buf_add(out, STR("]")) ? JSON_MEMBERS_OK : JSON_MEMBERS_FULL;
+}
+
+enum json_members_result json_members_pick_filtered(struct str object, struct str names,
+                                                    struct json_members_filter filter,
+                                                    struct buf *out)
+{
+    struct seen seen __attribute__((uninitialized));
+    struct wanted w __attribute__((uninitialized));
+    struct wanted having __attribute__((uninitialized));
+    struct cursor c = {.text = object};
+    struct str name;
+    size_t picked = 0;
+    seen.n = 0;
+    w.n = 0;
+    having.n = 0;
+    if (!add_names(&w, filter.lists) || !add_names(&having, filter.having))
+        return JSON_MEMBERS_TOO_MANY;
+    const size_t list_count = w.n;
+    if (!add_names(&w, names))
+        return JSON_MEMBERS_TOO_MANY;
+    bool fits = buf_add(out, STR("{"));
+    while (next_name(&c, &name)) {
+        struct member m = {.name = name, .value = STR("")};
+        size_t index = 0;
+        enum json_members_result result = note_name(&seen, name);
+        if (result == JSON_MEMBERS_OK)
+            result = find(&w, name, &index);
+        if (result != JSON_MEMBERS_OK)
+            return result;
+        if (index >= list_count && !take_value_text(&c, &m.value))
+            return JSON_MEMBERS_INVALID;
         if (index < w.n)
             fits = fits && add_member(out, picked++ == 0, &m);
+        result = index < list_count ? add_matches(&c, &having, out) : JSON_MEMBERS_OK;
+        if (result != JSON_MEMBERS_OK)
+            return result;
     }
     if (!c.is_complete)
         return JSON_MEMBERS_INVALID;
     return fits && buf_add(out, STR("}")) ? JSON_MEMBERS_OK : JSON_MEMBERS_FULL;
+}
+
+enum json_members_result json_members_pick(struct str object, struct str names, struct buf *out)
+{
+    return json_members_pick_filtered(object, names, (struct json_members_filter){0}, out);
 }
 
 static enum json_members_result patch(struct str object, struct wanted *w, struct buf *out)

@@ -27,6 +27,18 @@ enum json_members_result {
 enum json_members_result json_members_pick(struct str object, struct str names, struct buf *out)
     __attribute__((warn_unused_result));
 
+/* Of the members named in lists, only the objects with a member named in having are picked. */
+struct json_members_filter {
+    struct str lists;
+    struct str having;
+};
+
+/* Also picks the filter's members, each as a list. The names of their objects are checked too. */
+enum json_members_result json_members_pick_filtered(struct str object, struct str names,
+                                                    struct json_members_filter filter,
+                                                    struct buf *out)
+    __attribute__((warn_unused_result));
+
 /* Appends object, with the members of the object changes and without those named in removed. All
  * other bytes stay. */
 enum json_members_result json_members_patch(struct str object, struct str changes,

@@ -13,7 +13,7 @@ enum { PATCH_ALLOWANCE = 64 * 1024 };
 struct json_call {
     struct script_run *run;
     struct buf decoded;
-    struct buf arguments[2];
+    struct buf arguments[3];
     struct buf out;
     struct str body;
 };
@@ -99,7 +99,7 @@ static void finish(struct json_call *c)
         buf_finish(&c->arguments[i]);
 }
 
-/* jsonMembers(handle, names): the text of an object, or the reason */
+/* jsonMembers(handle, names, lists, having): the text of an object, or the reason */
 static JSValueRef members(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                           const JSValueRef argv[], JSValueRef *exception)
 {
@@ -109,8 +109,11 @@ static JSValueRef members(JSContextRef ctx, JSObjectRef function, JSObjectRef th
     JSValueRef v = NULL;
     if (begin(&c, ctx, argc, argv, exception)) {
         const char *reason = decode_body(&c);
+        const struct str names = buf_str(&c.arguments[0]);
+        const struct json_members_filter filter = {buf_str(&c.arguments[1]),
+                                                   buf_str(&c.arguments[2])};
         if (reason == NULL)
-            reason = reason_of(json_members_pick(c.body, buf_str(&c.arguments[0]), &c.out));
+            reason = reason_of(json_members_pick_filtered(c.body, names, filter, &c.out));
         v = jsvalue_decode(ctx, reason != NULL ? str_of(reason) : buf_str(&c.out), false);
     }
     finish(&c);

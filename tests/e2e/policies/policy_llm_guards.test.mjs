@@ -61,7 +61,7 @@ test("an ID in input must be the caller's, unless the item has its content", asy
     for (const use of uses) assert.deepEqual(errorOf(await other.post(RESPONSES, { model: 'one', ...use })), NOT_FOUND, JSON.stringify(use));
     for (const item of [{ id: 'msg_unstored' }, { id: 1 }, { type: 'reasoning', id: 'rs_b', encrypted_content: '' }, { type: 'new_type', id: 'x', content: 'x' }])
         assert.deepEqual(errorOf(await owner.post(RESPONSES, { model: 'one', input: [item] })), NOT_FOUND, JSON.stringify(item));
-    for (const input of [[{ ID: 'msg_a' }], [{ environment: { Container_id: 'cntr_a' } }], Array(10_001).fill({})])
+    for (const input of [[{ ID: 'msg_a' }], [{ environment: { Container_id: 'cntr_a' } }], Array(10_001).fill({ id: 'x' })])
         assert.deepEqual(errorOf(await other.post(RESPONSES, { model: 'one', input })), INVALID);
     assert.deepEqual(rig.requests, []);
 
@@ -69,10 +69,8 @@ test("an ID in input must be the caller's, unless the item has its content", asy
     const input = [{ type: 'reasoning', id: 'rs_b', encrypted_content: 'e' }, { type: 'function_call', id: 'fc_b', arguments: '{}' }];
     assert.equal((await other.post(RESPONSES, { model: 'one', input, tools: [{ type: 'code_interpreter', container: { type: 'auto' } }] })).status, 200);
     assert.deepEqual(rig.requests.at(-1).json.input, input);
-    for (const last of ['"msg_b"', 'null']) {
-        await other.post(RESPONSES, `{"model":"one","input":[{"id":"msg_a","id":${last},"role":"user","content":"x"}]}`);
-        assert.doesNotMatch(rig.requests.at(-1).text, /msg_a/);
-    }
+    const repeated = '{"model":"one","input":[{"id":"msg_a","id":null,"role":"user","content":"x"}]}';
+    assert.deepEqual(errorOf(await other.post(RESPONSES, repeated)), INVALID);
 });
 
 test('a stored item goes only to the provider that has it', async () => {

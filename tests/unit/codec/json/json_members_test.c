@@ -106,10 +106,68 @@ static void test_has_object(void **state)
     assert_false(json_members_has_object(STR("[DONE]"), names));
 }
 
+static void test_filter(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        enum json_members_result result;
+        const char *picked;
+    } cases[] = {
+        {"{\"l\":[1,{},{\"x\":{\"id\":1}},[{\"id\":2}],{\"i\\u0064\":3},{\"x\":0,\"id\":4}],\"n\":"
+         "5}",
+         JSON_MEMBERS_OK, "{\"l\":[{\"i\\u0064\":3},{\"x\":0,\"id\":4}],\"n\":5}"},
+        {"{\"l\":\"text\"}", JSON_MEMBERS_OK, "{\"l\":[]}"},
+        {"{\"l\":[ ]}", JSON_MEMBERS_OK, "{\"l\":[]}"},
+        {"{\"l\":{\"id\":1}}", JSON_MEMBERS_OK, "{\"l\":[{\"id\":1}]}"},
+        {"{\"l\":[{\"id\":1,\"id\":2}]}", JSON_MEMBERS_REPEATED, NULL},
+        {"{\"l\":[{\"Id\":1}]}", JSON_MEMBERS_CASE, NULL},
+        {"{\"L\":[]}", JSON_MEMBERS_CASE, NULL},
+        {"{\"l\":[{\"id\":1},]}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"l\":[{\"id\":1]}", JSON_MEMBERS_INVALID, NULL},
+        {"{\"l\":[1}", JSON_MEMBERS_INVALID, NULL},
+    };
+    const struct json_members_filter filter = {STR("[\"l\"]"), STR("[\"id\"]")};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct buf out;
+        buf_init(&out, 256);
+        assert_int_equal(
+            json_members_pick_filtered(str_of(cases[i].text), STR("[\"n\"]"), filter, &out),
+            cases[i].result);
+        if (cases[i].picked != NULL)
+            assert_string_equal(buf_cstr(&out), cases[i].picked);
+        buf_finish(&out);
+    }
+}
+
+/* Strings are scanned in blocks after an escaped quote. */
+static void test_string_ends_at_every_offset(void **state)
+{
+    (void)state;
+    static const char *const ends[] = {"", "\\\"", "\\\\", "\\\\\\\"", "\\\"\\\\"};
+    for (size_t i = 0; i < 50 * sizeof(ends) / sizeof(ends[0]); i++) {
+        struct buf text;
+        struct buf out;
+        buf_init(&text, 256);
+        buf_init(&out, 256);
+        assert_true(buf_add(&text, STR("{\"a\":\"\\\"")));
+        for (size_t k = 0; k < i % 50; k++)
+            assert_true(buf_add(&text, k == 20 ? STR("\\\"") : STR("x")));
+        assert_true(buf_add(&text, str_of(ends[i / 50])));
+        assert_true(buf_add(&text, STR("\"                    ,\"n\":1}")));
+        assert_int_equal(json_members_pick(buf_str(&text), STR("[\"n\"]"), &out), JSON_MEMBERS_OK);
+        assert_string_equal(buf_cstr(&out), "{\"n\":1}");
+        buf_finish(&text);
+        buf_finish(&out);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pick),
+        cmocka_unit_test(test_filter),
+        cmocka_unit_test(test_string_ends_at_every_offset),
         cmocka_unit_test(test_patch),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_has_object),
