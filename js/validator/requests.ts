@@ -33,6 +33,9 @@ const OPTIONS: Options = {
     code: { source: true },
 };
 
+// Characters of a validator's code that are compiled in advance. More could exceed limits.module_startup_ms.
+const WARM_UP_MAX = 2 * 1024 * 1024;
+
 // Every parsed object inherits these, so a schema that names one needs the slower test for presence.
 const INHERITED = /"(?:constructor|valueOf|toString|toLocaleString|hasOwnProperty|isPrototypeOf|propertyIsEnumerable)"/;
 
@@ -67,6 +70,14 @@ function metaValidator(schema: object | boolean): Ajv {
     return ajv;
 }
 
+// JavaScriptCore compiles a function at its first call, which for a large schema could use up the CPU time of a
+// request. These calls move that work to the top-level code, which has limits.module_startup_ms. Each call throws
+// at once, because it destructures null.
+function warmUpCode(code: string): string {
+    const names = [...code.slice(0, WARM_UP_MAX).matchAll(/function (validate\d+)\(/g)].map(([, name]) => name);
+    return names.map((name) => `try{${name}(0,null)}catch{}`).join("");
+}
+
 function checkCode(part: Part, schema: unknown): string | Problem[] {
     const path = `policies.validate.${part}`;
     if (typeof schema !== "boolean" && (typeof schema !== "object" || schema === null || Array.isArray(schema)))
@@ -80,7 +91,8 @@ function checkCode(part: Part, schema: unknown): string | Problem[] {
             return (meta.errors ?? []).slice(0, 1).map((e) => ({ path, text: `${e.instancePath} ${e.message ?? "is invalid"}`.trim() }));
         const check = ajv.compile(schema);
         if ("$async" in check) return [{ path, text: "$async is not supported" }];
-        return `(module,require)=>{${standaloneCode(ajv, check)}\n}`;
+        const code = standaloneCode(ajv, check);
+        return `(module,require)=>{${code}\n${warmUpCode(code)}}`;
     } catch (error) {
         return [{ path, text: error instanceof RangeError ? "is nested too deeply" : (error as Error).message }];
     }
