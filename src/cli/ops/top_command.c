@@ -52,7 +52,7 @@ static void print_table(const struct view *v, const json_t *data)
     (void)snprintf(list, sizeof(list), "%ss", v->kind);
     stats_table_add(t, "server", json_object_get(data, "server"), v->seconds);
     stats_table_add_all(t, v->kind, json_object_get(data, list), v->seconds);
-    table_set_quiet(t);
+    table_set_screen(t, rows() + 2); /* with the headings and the server */
     table_print(t, terminal_width());
     table_destroy(t);
 }

@@ -94,8 +94,9 @@ static enum exit_status parse_tags(struct parser *r, const char *value)
         return diag_usage("documents have no tags");
     if ((r->flags & ACTION_TAGS) == 0)
         return diag_usage("--tag is only valid for list; set a resource's tags with --tags");
-    return tag_filter_add(r->in->tags, str_of(value)) ? EXIT_STATUS_OK
-                                                      : diag_usage("--tag requires a tag");
+    return tag_filter_add(r->in->tags, str_of(value))
+               ? EXIT_STATUS_OK
+               : diag_usage("--tag must be TAG, !TAG, KEY=VALUE or KEY!=VALUE");
 }
 
 static enum exit_status parse_option(struct parser *r, int option)

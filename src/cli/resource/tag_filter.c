@@ -2,27 +2,36 @@
 
 #include "codec/json/json.h"
 
+/* Turns KEY!=VALUE into !KEY=VALUE, and KEY==VALUE into KEY=VALUE. */
+static json_t *condition_of(struct str item)
+{
+    const size_t equals = str_index(item, '=', 0);
+    const struct str key = str_slice(item, 0, equals);
+    const struct str rest = str_skip(item, equals);
+    if (key.len > 1 && rest.len > 0 && str_ends(key, STR("!")))
+        return json_sprintf("!%.*s%.*s", STR_ARG(str_slice(key, 0, key.len - 1)), STR_ARG(rest));
+    if (str_starts(rest, STR("==")) && rest.len > 2)
+        return json_sprintf("%.*s%.*s", STR_ARG(key), STR_ARG(str_skip(rest, 1)));
+    return json_text_string(item);
+}
+
 bool tag_filter_add(json_t *conditions, struct str text)
 {
     const size_t before = json_array_size(conditions);
     struct str item;
-    while (str_next_item(&text, &item)) {
-        const size_t mark = str_index(item, '!', 0);
-        json_t *condition = mark > 0 && str_starts(str_skip(item, mark), STR("!="))
-                                ? json_sprintf("!%.*s%.*s", STR_ARG(str_slice(item, 0, mark)),
-                                               STR_ARG(str_skip(item, mark + 1)))
-                                : NULL;
-        (void)json_array_append_new(conditions,
-                                    condition != NULL ? condition : json_text_string(item));
-    }
+    if (str_contains(text, STR(" in (")) || str_contains(text, STR(" notin (")))
+        return false;
+    while (str_next_item(&text, &item))
+        (void)json_array_append_new(conditions, condition_of(item));
     return json_array_size(conditions) > before;
 }
 
-static bool has_tag(const json_t *resource, struct str tag)
+static bool has_tag(const json_t *resource, struct str wanted)
 {
     const json_t *tags = json_object_get(resource, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
-        if (str_eq(json_text_str(json_array_get(tags, i)), tag))
+        const struct str tag = json_text_str(json_array_get(tags, i));
+        if (str_eq(tag, wanted) || str_eq(str_slice(tag, 0, str_index(tag, '=', 0)), wanted))
             return true;
     }
     return false;

@@ -7,7 +7,8 @@
 #include "base/str.h"
 
 /* Appends the comma-separated conditions of text to the array. A condition is TAG, !TAG or, as in
- * kubectl, KEY!=VALUE for !KEY=VALUE. Returns false if text has none. */
+ * kubectl, KEY!=VALUE or KEY==VALUE. KEY alone also matches KEY=VALUE. Returns false if text has
+ * no condition, or one with "in" or "notin". */
 bool tag_filter_add(json_t *conditions, struct str text) __attribute__((warn_unused_result));
 
 /* Returns the resources that meet all conditions, as a new array. conditions may be NULL. */

@@ -31,7 +31,7 @@ struct cell {
 struct table {
     size_t columns;
     enum table_role *roles; /* by column */
-    bool is_quiet;
+    size_t screen_lines;    /* 0: the table is not on a redrawn screen */
     struct {
         VEC_OF(struct cell);
     } cells;
@@ -64,9 +64,9 @@ void table_set_role(struct table *t, size_t column, enum table_role role)
     t->roles[column] = role;
 }
 
-void table_set_quiet(struct table *t)
+void table_set_screen(struct table *t, size_t lines)
 {
-    t->is_quiet = true;
+    t->screen_lines = lines;
 }
 
 void table_set_wide(void)
@@ -100,7 +100,21 @@ struct column {
 struct layout {
     struct column *v;
     size_t n;
+    bool pads_rows; /* up to the last column, for scripts that expect a space after a cell */
 };
+
+/* Sets the widths. A name that is wider than name_max does not count: it gets a line of its own. */
+static void measure(struct layout *l, const struct table *t, size_t name_max)
+{
+    for (size_t i = 0; i < l->n; i++)
+        l->v[i] = (struct column){.role = t->roles[i]};
+    for (size_t i = 0; i < t->cells.n; i++) {
+        struct column *c = &l->v[i % l->n];
+        const size_t width = t->cells.v[i].width;
+        if (width > c->width && (c->role != TABLE_NAME || width <= name_max || i < l->n))
+            c->width = width;
+    }
+}
 
 /* Returns the width of a row in which no column but a name is wider than cap. */
 static size_t row_width(const struct layout *l, size_t cap)
@@ -127,6 +141,21 @@ static size_t drop_columns(struct layout *l, size_t width)
         }
     }
     return dropped;
+}
+
+/* Long names leave the grid before they displace the other columns. Returns the number of dropped
+ * columns. */
+static size_t choose_columns(struct layout *l, const struct table *t, size_t width)
+{
+    measure(l, t, SIZE_MAX);
+    if (row_width(l, READABLE) <= width)
+        return 0;
+    measure(l, t, width / 2);
+    const size_t dropped = drop_columns(l, width);
+    if (row_width(l, READABLE) <= width)
+        return dropped;
+    measure(l, t, width / 4);
+    return drop_columns(l, width);
 }
 
 /* Shrinks the widest columns until the row fits. */
@@ -163,7 +192,7 @@ static struct str first_line(struct str text, size_t width)
 static size_t print_part(struct column *c)
 {
     struct str shown = c->rest;
-    const bool is_long = term_escape_width(shown) > c->width;
+    const bool is_long = c->role != TABLE_NAME && term_escape_width(shown) > c->width;
     const bool is_cut = is_long && c->role != TABLE_TEXT;
     if (is_long)
         shown = is_cut ? term_escape_cut(shown, c->width - 1) : first_line(shown, c->width);
@@ -178,16 +207,19 @@ static bool print_line(struct layout *l)
 {
     size_t padding = 0;
     bool continues = false;
+    bool is_full = false; /* a long name has taken the rest of the line */
     for (size_t i = 0; i < l->n; i++) {
         struct column *c = &l->v[i];
         if (c->is_dropped)
             continue;
-        if (c->rest.len == 0) {
+        if (is_full || (c->rest.len == 0 && !l->pads_rows)) {
             padding += c->width + GAP;
-            continue;
+        } else {
+            (void)printf("%*s", (int)padding, "");
+            const size_t used = print_part(c);
+            is_full = used > c->width;
+            padding = is_full ? 0 : c->width - used + GAP;
         }
-        (void)printf("%*s", (int)padding, "");
-        padding = c->width - print_part(c) + GAP;
         continues = continues || c->rest.len > 0;
     }
     return continues;
@@ -205,24 +237,31 @@ static void print_row(struct layout *l, const struct cell *cells, bool is_headin
     }
 }
 
+static size_t count_long_names(const struct layout *l, const struct cell *cells)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < l->n; i++)
+        count += l->v[i].role == TABLE_NAME && cells[i].width > l->v[i].width;
+    return count;
+}
+
 void table_print(const struct table *t, size_t width)
 {
     if (t->columns == 0)
         return;
-    struct layout l = {.v = mem_calloc(t->columns, sizeof(*l.v)), .n = t->columns};
-    for (size_t i = 0; i < l.n; i++)
-        l.v[i].role = t->roles[i];
-    for (size_t i = 0; i < t->cells.n; i++) {
-        size_t *w = &l.v[i % l.n].width;
-        *w = t->cells.v[i].width > *w ? t->cells.v[i].width : *w;
-    }
+    struct layout l = {
+        .v = mem_calloc(t->columns, sizeof(*l.v)), .n = t->columns, .pads_rows = width == SIZE_MAX};
     width = is_wide ? SIZE_MAX : width;
-    const size_t dropped = drop_columns(&l, width);
+    const size_t dropped = choose_columns(&l, t, width);
     shrink_columns(&l, width);
-    for (size_t i = 0; i + l.n <= t->cells.n; i += l.n)
+    for (size_t i = 0, lines = 0; i + l.n <= t->cells.n; i += l.n) {
+        lines += 1 + count_long_names(&l, &t->cells.v[i]);
+        if (t->screen_lines > 0 && lines > t->screen_lines)
+            break;
         print_row(&l, &t->cells.v[i], i == 0);
+    }
     free(l.v);
-    if (dropped > 0 && !t->is_quiet) {
+    if (dropped > 0 && t->screen_lines == 0) {
         (void)fflush(stdout);
         diag_note("%zu more column%s: use -o wide", dropped, dropped > 1 ? "s" : "");
     }

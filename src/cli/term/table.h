@@ -14,7 +14,7 @@ enum table_role {
     TABLE_NORMAL, /* the default, except for the first column */
     TABLE_MAJOR,
     TABLE_TEXT, /* never dropped or cut: a long cell continues on the next line */
-    TABLE_NAME, /* never dropped, cut or wrapped; the default for the first column */
+    TABLE_NAME, /* never dropped or cut: a long name gets its own line; the first column's default */
 };
 
 struct table *table_create(size_t columns);
@@ -22,8 +22,9 @@ void table_destroy(struct table *t);
 
 void table_set_role(struct table *t, size_t column, enum table_role role);
 
-/* Omits the note about dropped columns, for a screen that is redrawn. */
-void table_set_quiet(struct table *t);
+/* For a screen that is redrawn: omits the rows after that many lines, and the note about dropped
+ * columns. */
+void table_set_screen(struct table *t, size_t lines);
 
 /* Makes all tables ignore the terminal width: "-o wide". */
 void table_set_wide(void);
@@ -32,7 +33,7 @@ void table_set_wide(void);
  * keeps only the first line of text. */
 void table_add(struct table *t, struct str text);
 
-/* Prints the table to standard output, at most width columns wide unless the names need more. A
+/* Prints the table to standard output, at most width columns wide unless a name needs more. A
  * note on standard error counts the dropped columns. */
 void table_print(const struct table *t, size_t width);
 

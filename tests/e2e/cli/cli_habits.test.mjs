@@ -113,10 +113,13 @@ test('dgate-cli habits', async (t) => {
             ['route list -A --tag web --tag env=test', 'b'],
             ['get routes -A --selector web,env!=test', 'a'],
             ['get routes -n shop -l !env=prod', 'b'],
+            ['get routes -n shop -l env==prod', 'a'],
+            ['get routes -A -l env', 'a b'],
             ['get route a -n shop', 'a'],
             ['describe route/b -n shop', 'b'],
         ]) assert.equal((await run(`${args} -o name`)).stdout.split('\n').join(' ').trim(), names, args);
         await run('get route a -n shop -l web', 2);
+        await run(['get', 'routes', '-l', 'env in (prod,test)'], 2);
         assert.match((await run(['--complete', 'get', 'rou'])).stdout, /^route\t/);
         assert.match((await run(['--complete', 'delete', 'service', 'us'])).stdout, /^used\b/);
     });
@@ -140,6 +143,17 @@ test('dgate-cli habits', async (t) => {
         assert.doesNotMatch(narrow[0], /summary/);
         assert.match((await shown('get routes -o wide'))[0], /summary/);
         assert.match((await run('get routes -o table')).stdout, /Lists the items/);
+        assert.match((await run('namespace list -o table')).stdout, /^shop +$/m);
+
+        // An imported name leaves no room beside it.
+        const long = 'github-actions-list-selected-repositories-for-organization';
+        await gateway.put('route', route(long, { paths: ['/orgs/{org}/actions'] }));
+        for (const [args, heading] of [['get routes', /paths +methods/], ['stats', /REQUESTS +ERRORS/]]) {
+            const lines = await shown(args);
+            assert.deepEqual(lines.filter((line) => [...line].length > 80), [], args);
+            assert.match(lines[0], heading);
+            assert.match(lines[lines.findIndex((line) => line.endsWith(long)) + 1], /^ +\S/);
+        }
     });
 
     await t.test('parameter descriptions are validated', async () => {
