@@ -14,7 +14,7 @@
 #include "config/resources.h"
 #include "model/checks.h"
 
-enum { SPLIT, MOCK, URL, NAME, ISSUER, AUDIENCE, NO_AUTH, SCHEMA_MAX, ROUTE_ORDER };
+enum { SPLIT, MOCK, URL, NAME, ISSUER, AUDIENCE, NO_AUTH, SLASHES, SCHEMA_MAX, ROUTE_ORDER };
 
 static const char *const ORDERS[] = {
     [KONG_FILE_ORDER_ORIGINAL] = "original",
@@ -36,6 +36,8 @@ static const struct usage_option OPTIONS[] = {
     [AUDIENCE] = {"--audience", NULL, "TEXT", "OpenAPI: audience that those JWTs must have"},
     [NO_AUTH] = {"--no-auth", NULL, NULL,
                  "OpenAPI: leave authentication to the upstream, and close no route for it"},
+    [SLASHES] = {"--allow-encoded-slashes", NULL, NULL,
+                 "OpenAPI: accept encoded separators such as %2F in all path parameters"},
     [SCHEMA_MAX] = {"--schema-max", NULL, "BYTES",
                     "OpenAPI: the server's limits.schema_max (default: 65536)"},
     [ROUTE_ORDER] = {"--route-order", NULL, "ORDER",
@@ -158,7 +160,7 @@ static const struct format {
                        struct err *e);
 } FORMATS[] = {
     {"an OpenAPI specification",
-     1 << MOCK | 1 << URL | 1 << NAME | 1 << ISSUER | 1 << AUDIENCE | 1 << NO_AUTH |
+     1 << MOCK | 1 << URL | 1 << NAME | 1 << ISSUER | 1 << AUDIENCE | 1 << NO_AUTH | 1 << SLASHES |
          1 << SCHEMA_MAX,
      openapi_import_detect, convert_openapi},
     {"a file without the field openapi", 1 << ROUTE_ORDER, NULL, convert_kong},
@@ -235,6 +237,7 @@ static enum exit_status parse_option(struct request *r, const struct arguments *
     r->openapi.schema_max = bytes;
     r->openapi.mock = r->openapi.mock || option == MOCK;
     r->openapi.no_auth = r->openapi.no_auth || option == NO_AUTH;
+    r->openapi.allows_encoded_slashes = r->openapi.allows_encoded_slashes || option == SLASHES;
     return EXIT_STATUS_OK;
 }
 
@@ -251,6 +254,8 @@ static enum exit_status check_options(const struct openapi_options *o)
         return diag_usage("--url has no effect with --mock");
     if (o->no_auth && (o->issuer != NULL || o->audience != NULL))
         return diag_usage("--issuer and --audience have no effect with --no-auth");
+    if (o->allows_encoded_slashes && (o->mock || o->no_auth))
+        return diag_usage("--allow-encoded-slashes has no effect with --mock or --no-auth");
     if (o->issuer != NULL && o->audience == NULL)
         return diag_usage("--issuer needs --audience");
     return EXIT_STATUS_OK;

@@ -4,6 +4,7 @@
  * less as the share of the converted paths suggests. */
 #include "cli/openapi/openapi_import.h"
 
+#include "cli/openapi/openapi_escape.h"
 #include "cli/openapi/openapi_route.h"
 #include "cli/openapi/openapi_security.h"
 #include "codec/json/json.h"
@@ -12,6 +13,8 @@ enum { OUTPUT_MIN = 8 * 1024 * 1024, OUTPUT_FACTOR = 4, WORK_FACTOR = 4, TITLE_S
 
 static const char FIELDS[] =
     "openapi info jsonSchemaDialect servers paths components security tags externalDocs $schema";
+static const char COMPONENTS_FIELDS[] = "schemas responses parameters examples requestBodies "
+                                        "headers securitySchemes links callbacks pathItems";
 
 bool openapi_import_detect(const json_t *root)
 {
@@ -57,13 +60,17 @@ static void finish_pass(struct openapi_pass *pass)
 /* Returns the number of paths that were converted within the budget. */
 static size_t run_pass(struct openapi_pass *pass, struct openapi_node paths)
 {
+    const struct openapi_node root = openapi_file_root(pass->file);
+    const struct openapi_node components =
+        openapi_file_resolve(pass->file, openapi_file_member(root, "components"), NULL);
     size_t done = 0;
     pass->routes = json_array();
     pass->services = json_object();
     pass->names = json_object();
     pass->matches = json_object();
-    pass->is_closed = !openapi_route_check_fields(pass, "specification",
-                                                  openapi_file_root(pass->file).json, FIELDS);
+    pass->is_closed = !openapi_route_check_fields(pass, "specification", root.json, FIELDS);
+    if (!openapi_route_check_fields(pass, "components", components.json, COMPONENTS_FIELDS))
+        pass->is_closed = true;
     openapi_security_begin(pass);
     for (void *it = json_object_iter(paths.json); it != NULL;
          it = json_object_iter_next(paths.json, it)) {
@@ -140,6 +147,7 @@ static json_t *convert(struct openapi_pass next, struct openapi_node paths,
         struct openapi_pass pass = next;
         const size_t done = run_pass(&pass, paths);
         if (done == json_object_size(paths.json)) {
+            openapi_escape_restrict(&pass);
             json_t *all = collect(&pass);
             report_savings(&pass);
             *report = pass.report;

@@ -14,6 +14,7 @@ struct openapi_options {
     size_t schema_max; /* bytes of one validate policy */
     bool mock;
     bool no_auth;
+    bool allows_encoded_slashes; /* see openapi_escape.h */
 };
 
 enum { OPENAPI_OPERATION_WHERE_SIZE = 256 };

@@ -2,6 +2,7 @@
 
 #include "base/container.h"
 #include "base/utf8.h"
+#include "cli/openapi/openapi_route.h"
 #include "codec/json/json.h"
 #include "model/route_parameters.h"
 
@@ -9,6 +10,9 @@
 enum { OVERHEAD = 64 };
 
 enum { SHAPE_DEPTH_MAX = 3, SHAPE_VARIANTS_MAX = 8, SHOWN_MAX = 100 };
+
+static const char FIELDS[] = "name in description required deprecated allowEmptyValue style "
+                             "explode allowReserved schema example examples content";
 
 /* --- reading --- */
 
@@ -82,6 +86,8 @@ struct openapi_parameters openapi_parameters_read(struct openapi_operation *op,
             const struct openapi_node node =
                 openapi_operation_resolve(op, openapi_file_element(list, k));
             op->pass->work += OVERHEAD;
+            if (!openapi_route_check_fields(op->pass, op->where, node.json, FIELDS))
+                op->is_closed = true;
             if (node.json != NULL)
                 read_one(op, path, node, seen, &all);
         }

@@ -2,6 +2,8 @@
 
 #include "base/container.h"
 #include "base/utf8.h"
+#include "cli/openapi/openapi_escape.h"
+#include "cli/openapi/openapi_route.h"
 #include "codec/http/http_head.h"
 #include "codec/json/json.h"
 #include "model/policies.h"
@@ -72,6 +74,12 @@ static void report_other_types(struct openapi_operation *op, const struct body *
     buf_finish(&text);
 }
 
+static void check_fields(struct openapi_operation *op, struct openapi_node node, const char *known)
+{
+    if (!openapi_route_check_fields(op->pass, op->where, node.json, known))
+        op->is_closed = true;
+}
+
 static void read_body(struct openapi_operation *op, struct body *b)
 {
     const struct openapi_node body =
@@ -80,14 +88,17 @@ static void read_body(struct openapi_operation *op, struct body *b)
         openapi_operation_resolve(op, openapi_file_member(body, "content"));
     *b = (struct body){.other_types = json_object(),
                        .is_required = json_is_true(json_object_get(body.json, "required"))};
+    check_fields(op, body, "description content required");
     if (body.json != NULL && !json_is_null(body.json) && !json_is_object(content.json))
         kong_report_unsupported(&op->pass->report, op->where,
                                 "requestBody has no content and is not checked");
     for (void *it = json_object_iter(content.json); it != NULL;
          it = json_object_iter_next(content.json, it)) {
-        const struct openapi_node media = {json_object_iter_value(it), content.file};
+        const struct openapi_node media = openapi_operation_resolve(
+            op, (struct openapi_node){json_object_iter_value(it), content.file});
+        check_fields(op, media, "schema example examples encoding");
         op->pass->work += json_object_iter_key_len(it);
-        read_media_type(op, b, json_object_iter_key(it), openapi_operation_resolve(op, media));
+        read_media_type(op, b, json_object_iter_key(it), media);
     }
     report_other_types(op, b);
     /* Nothing could be checked, so the body may stream. */
@@ -126,7 +137,7 @@ static json_t *attempt(struct openapi_schema s, const struct openapi_parameters 
                        const struct body *b)
 {
     json_t *validate = json_object();
-    size_t left = s.op->pass->limit;
+    size_t left = s.op->pass->limit - OPENAPI_ESCAPE_SIZE;
     s.left = left + left / 4;
     openapi_parameters_validate(&s, parameters, validate);
     if (b->schemas.n > 0)

@@ -165,6 +165,32 @@ test('OpenAPI import', async (t) => {
         await expect([[200, 'GET /oauth'], [200, 'GET /cookie']]);
     });
 
+    await t.test('an encoded separator does not lead to an operation with other security', () => withUpstream((req, res) => res.end(), async (url) => {
+        const guarded = { get: { security: [{ key: [] }] } };
+        const list = { get: { parameters: [{ name: 'ids', in: 'path', schema: { type: 'array', items: { type: 'string' } } }] } };
+        const document = spec({
+            '/users/{name}': { get: {}, put: {} }, '/users/{name}/keys': guarded, '/jobs/{ids}': list, '/jobs/{id}:log': guarded, '/files/{path}': { get: {} },
+            '/any/{rest+}': { get: {} }, '/any/a/b': guarded,
+        }, { servers: [{ url }], components: { securitySchemes: { key: { type: 'apiKey', in: 'header', name: 'X-Key' } } } });
+        const report = await deploy(document, '');
+        for (const word of ['--allow-encoded-slashes', 'pet-shop-get-any-rest: ']) assert.ok(report.includes(word), report);
+        await expect([
+            [401, 'GET /users/ada/keys'], [400, 'GET /users/ada%2fkeys'], [401, 'GET /jobs/1:log'], [400, 'GET /jobs/1,2%3Alog'],
+            [200, 'GET /users/a:b'], [200, 'PUT /users/a%2Fb'], [200, 'GET /jobs/1,2'], [200, 'GET /files/a%2Fb'], [200, 'GET /any/c/d'],
+        ]);
+        await deploy(document, '--allow-encoded-slashes');
+        await expect([[200, 'GET /users/a%2Fb']]);
+    }));
+
+    await t.test('unknown fields of parameters, bodies and components are listed', async () => {
+        const parameters = [{ name: 'n', in: 'query', type: 'integer' }];
+        const requestBody = { requierd: true, content: { 'application/json': { shema: {} } } };
+        const report = await deploy(spec({ '/a': { post: { parameters, requestBody } } }), '--mock', 1);
+        for (const field of ['type', 'requierd', 'shema']) assert.ok(report.includes(`POST /a: unknown field ${field}`), report);
+        await deploy(spec({ '/a': { get: {} } }, { components: { security: [{ key: [] }] } }), '--mock', 1);
+        await expect([[503, 'GET /a']]);
+    });
+
     await t.test('a respond policy without afterValidation still precedes authentication', async () => {
         await gateway.put('collection', { name: 'keys', visibility: 'private' });
         const route = (policies) => ({ name: 'early', paths: ['/early/x'], methods: ['GET'], policies });
