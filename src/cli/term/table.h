@@ -14,7 +14,7 @@ enum table_role {
     TABLE_NORMAL, /* the default, except for the first column */
     TABLE_MAJOR,
     TABLE_TEXT, /* never dropped or cut: a long cell continues on the next line */
-    TABLE_NAME, /* never dropped or cut: a long name gets its own line; the first column's default */
+    TABLE_NAME, /* never dropped or cut: a long name gets its own line; default of column 0 */
 };
 
 struct table *table_create(size_t columns);
