@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-26T20:32:40Z"
+date: "2026-12-26T20:47:42Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.7.0
 implementation:
