@@ -92,6 +92,8 @@ export const isReadOnly = (): boolean => me.value?.readOnly === true;
 export const canWrite = (namespace: string): boolean => !isReadOnly() && hasRole('editor', namespace);
 
 /** Returns true if the account may write in any namespace. */
-export const canWriteAnywhere = () => !isReadOnly() && Object.values(me.value?.roles ?? {}).some(r => r !== 'viewer');
+export const canWriteAnywhere = () => !isReadOnly() && isEditorAnywhere();
+
+export const isEditorAnywhere = (): boolean => Object.values(me.value?.roles ?? {}).some(r => r !== 'viewer');
 
 export const message = (error: unknown) => (error instanceof Error ? error.message : String(error));

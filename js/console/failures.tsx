@@ -5,6 +5,7 @@ import { ago, count, ms } from './format.js';
 import { StatusCode } from './indicators.js';
 import { linkTo } from './list_page.js';
 import type { RequestFailure } from './route_status.js';
+import { SourceObject } from './source.js';
 
 function Source({ f }: { f: RequestFailure }): JSX.Element {
     if (f.source === 'module' && f.name && f.namespace) return <span>module <a href={linkTo('module', f.namespace, f.name)}>{f.name}</a></span>;
@@ -22,6 +23,7 @@ function Item({ f, showRoute }: { f: RequestFailure; showRoute: boolean }): JSX.
                 </p>
                 <p class="details">
                     {f.path && <span class="mono">{f.method} {f.route ? '' : f.host}{f.path}</span>}
+                    {showRoute && <SourceObject of={f.sourceObject} />}
                     <Source f={f} />
                     <span class="mono">{f.code}</span>
                     <span>{ms(f.durationMs)}</span>

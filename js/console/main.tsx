@@ -2,7 +2,7 @@
 import { render, type JSX } from 'preact';
 import { effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { canWriteAnywhere, logOut, hasRole, me, message, offline, whoAmI } from './api.js';
+import { canWriteAnywhere, logOut, hasRole, isEditorAnywhere, me, message, offline, whoAmI } from './api.js';
 import { kindOf, kinds, nameOf } from './kinds.js';
 import { CallersPage } from './callers_page.js';
 import { CertificatesPage } from './certificates_page.js';
@@ -37,7 +37,7 @@ const otherPages: Record<string, { title: string; page: (p: { parts: string[] })
     callers: { title: 'Callers', page: CallersPage, isOffered: canWriteAnywhere },
     certificates: { title: 'Certificates', page: CertificatesPage },
     failures: { title: 'Failures', page: FailuresPage },
-    traces: { title: 'Traces', page: TracesPage, isOffered: canWriteAnywhere },
+    traces: { title: 'Traces', page: TracesPage, isOffered: isEditorAnywhere },
     stats: { title: 'Statistics', page: StatsPage },
     usage: { title: 'Usage', page: UsagePage },
     history: { title: 'History', page: HistoryPage },

@@ -11,6 +11,7 @@ import { kindOf } from './kinds.js';
 import { linkTo, selectedNamespace } from './list_page.js';
 import { poll, type Stats } from './lists.js';
 import type { RequestFailure } from './route_status.js';
+import { SourceObject } from './source.js';
 import { queryOf, usePolled } from './use_api.js';
 
 interface Finding {
@@ -22,6 +23,7 @@ interface Finding {
     node?: string;
     message: string;
     hint?: string;
+    sourceObject?: string;
     failure?: RequestFailure;
 }
 
@@ -47,7 +49,7 @@ function Item({ f }: { f: Finding }): JSX.Element {
         <li>
             <span class={`dot ${LEVELS[f.severity]}`} role="img" aria-label={f.severity} />
             <div>
-                <p class="what"><a href={link}>{subject}</a> <span class="faint">{[f.namespace !== 'default' && f.namespace, f.kind !== 'cluster' && f.node && `node ${f.node}`].filter(Boolean).join(', ')}</span></p>
+                <p class="what"><a href={link}>{subject}</a> <span class="faint">{[f.namespace !== 'default' && f.namespace, f.kind !== 'cluster' && f.node && `node ${f.node}`].filter(Boolean).join(', ')}</span> <SourceObject of={f.sourceObject} /></p>
                 <p>{f.message}</p>
                 {f.hint && !f.hint.startsWith(CLI_HINT) && <p class="details">{f.hint}</p>}
             </div>

@@ -14,6 +14,7 @@ import { PolicyCards } from './policy_cards.js';
 import { ConflictNotice, DeleteButton, problemsOf, ResourceFields, suggesterFor, useFirstProblem, useResource } from './resource_page.js';
 import { RouteChain, type Chain } from './route_chain.js';
 import type { RequestFailure, RouteStatus } from './route_status.js';
+import { SourceObject, sourceOf } from './source.js';
 import { TracePanel } from './trace_page.js';
 import { queryOf, usePolled, type Polled } from './use_api.js';
 
@@ -48,6 +49,7 @@ function Overview({ route, status }: { route: Fields; status: Polled<Status> }):
             <Warnings of={status.warnings} />
             <div class="intro">
                 <FaultBanner kind="route" value={route} status={status.data} />
+                {sourceOf(route) && <p><SourceObject of={sourceOf(route)} /></p>}
                 {route.summary && <p>{String(route.summary)}</p>}
                 <Address value={route} />
                 {status.data && <RecentResponses status={status.data} />}

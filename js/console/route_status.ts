@@ -10,6 +10,7 @@ export interface RequestFailure {
     count: number;
     namespace?: string;
     route?: string;
+    sourceObject?: string;
     node?: string;
     /** 0: no response was sent. */
     status: number;

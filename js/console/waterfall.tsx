@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { ms } from './format.js';
 import { StatusCode } from './indicators.js';
 import { titleOf } from './policies.js';
+import { SourceObject } from './source.js';
 
 /** A header or query parameter. Without a value, the server has hidden it. */
 interface Pair { name: string; value?: string }
@@ -29,6 +30,7 @@ export interface Trace {
     host: string;
     path: string;
     client: string;
+    sourceObject?: string;
     status: number;
     durationMs: number;
     query: Pair[];
@@ -76,7 +78,7 @@ export function Waterfall({ trace: t, open }: { trace: Trace; open: boolean }): 
                 <StatusCode status={t.status} /> <b class="mono">{t.method} {t.path}</b> {t.failure?.reason}{' '}
                 <span class="faint">{time(t.durationMs)} · {new Date(t.time).toLocaleTimeString('en-GB')}</span>
             </summary>
-            <p class="details"><span>host {t.host}</span><span>from {t.client}</span>{t.node && <span>node {t.node}</span>}<span>ID <span class="mono">{t.request}</span></span></p>
+            <p class="details"><SourceObject of={t.sourceObject} /><span>host {t.host}</span><span>from {t.client}</span>{t.node && <span>node {t.node}</span>}<span>ID <span class="mono">{t.request}</span></span></p>
             <div class="axis" aria-hidden="true"><span><span>0</span><span>{time(total / 2)}</span><span>{time(total)}</span></span></div>
             <ol class="waterfall" aria-label="Waterfall">{t.steps.map(s => <Row s={s} total={total} />)}</ol>
             {t.truncated && <p class="fault">The trace is too large: some steps or headers are missing.</p>}

@@ -5,6 +5,7 @@
 
 #include "admin/admin_response.h"
 #include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/source_objects.h"
 #include "base/now.h"
 #include "base/time_units.h"
 #include "codec/http/status_filter.h"
@@ -157,6 +158,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     node_gather_sort(items, newest_first);
     while (json_array_size(items) > page.limit)
         (void)json_array_remove(items, json_array_size(items) - 1);
+    source_objects_add(rq->admin->options.store, items);
     node_gather_reply(rq, 200, items, json_array_size(items), others);
 }
 

@@ -7,6 +7,7 @@
 #include "admin/diagnose/endpoint_probe.h"
 #include "admin/diagnose/findings.h"
 #include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/source_objects.h"
 #include "admin/diagnose/traffic_checks.h"
 #include "base/now.h"
 #include "base/time_units.h"
@@ -140,6 +141,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     check_expiry(o, args, &f);
     if (!checks_configuration || check_configuration(rq, args, &f)) {
         json_t *merged = findings_merge(f.items, &f.omitted);
+        source_objects_add(o->store, merged);
         node_gather_reply(rq, 200, merged, json_array_size(merged) + f.omitted, others);
     }
     json_decref(f.items);

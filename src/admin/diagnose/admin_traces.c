@@ -5,6 +5,7 @@
 #include "admin/admin_lookup.h"
 #include "admin/admin_response.h"
 #include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/source_objects.h"
 #include "admin/diagnose/trace_input.h"
 #include "admin/diagnose/trace_sessions.h"
 #include "admin/resources/admin_stored.h"
@@ -203,6 +204,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     node_gather_sort(requests, oldest_first);
     while (json_array_size(requests) > count)
         (void)json_array_remove(requests, count);
+    source_objects_add(rq->admin->options.store, requests);
     const bool is_complete = json_array_size(requests) == count;
     if (is_recording(session) && (is_complete || is_stop(rq)))
         stop_everywhere(rq);

@@ -56,6 +56,7 @@ static void print_finding(const json_t *f)
                       subject, report_text_of(f, "check"), node[0] != '\0' ? ", on node " : "",
                       node);
     report_text_print(TERMINAL_PLAIN, INDENT, "%*s%s", INDENT, "", report_text_of(f, "message"));
+    report_text_print_source(f, INDENT);
     report_text_print(TERMINAL_DIM, INDENT, "%*s%s", INDENT, "", report_text_of(f, "hint"));
 }
 

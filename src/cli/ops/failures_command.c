@@ -53,6 +53,7 @@ static void print_failure(const json_t *f)
         report_text_of(f, "code"), method, method[0] != '\0' ? " " : "",
         has_route ? "" : report_text_of(f, "host"), report_text_of(f, "path"), repeats);
     report_text_print(TERMINAL_PLAIN, INDENT, "%*s%s", INDENT, "", report_text_of(f, "reason"));
+    report_text_print_source(f, INDENT);
 }
 
 /* Tells a misspelled route from one without failures. */

@@ -72,6 +72,13 @@ void report_text_print(enum terminal_style style, size_t indent, const char *fmt
     buf_finish(&line);
 }
 
+void report_text_print_source(const json_t *o, size_t indent)
+{
+    const char *source = report_text_of(o, "sourceObject");
+    if (source[0] != '\0')
+        report_text_print(TERMINAL_PLAIN, indent, "%*ssource: %s", (int)indent, "", source);
+}
+
 bool report_text_is_wanted(enum global_options_format format)
 {
     return format != GLOBAL_OPTIONS_JSON && format != GLOBAL_OPTIONS_YAML;

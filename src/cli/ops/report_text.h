@@ -27,4 +27,7 @@ void report_text_print(enum terminal_style style, size_t indent, const char *fmt
 /* Returns true for the formats that print text; a pipe does not change that. */
 bool report_text_is_wanted(enum global_options_format format);
 
+/* Prints a line with the item's Kubernetes source object, if it has one. */
+void report_text_print_source(const json_t *o, size_t indent);
+
 #endif

@@ -97,6 +97,7 @@ void trace_text_print(const json_t *trace, bool with_headers)
     const json_t *steps = json_object_get(trace, "steps");
     const json_t *failure = json_object_get(trace, "failure");
     print_title(trace);
+    report_text_print_source(trace, INDENT);
     if (with_headers)
         print_headers(json_object_get(trace, "requestHeaders"), '>');
     report_text_print(TERMINAL_DIM, 0, "%10s%10s  %s", "AT (ms)", "TOOK", "STEP");

@@ -1,0 +1,53 @@
+#include "admin/diagnose/source_objects.h"
+
+#include "admin/admin_lookup.h"
+#include "codec/json/json.h"
+
+#define TAG_PREFIX "kubernetes:"
+
+static struct str text_of(const json_t *o, const char *name)
+{
+    return json_text_str(json_object_get(o, name));
+}
+
+static bool read_ref(const json_t *item, struct model_ref *ref)
+{
+    *ref = (struct model_ref){
+        .kind = MODEL_ROUTE, .ns = text_of(item, "namespace"), .name = text_of(item, "route")};
+    if (ref->name.len > 0)
+        return true;
+    ref->name = text_of(item, "name");
+    return ref->name.len > 0 && model_kind_parse_all(text_of(item, "kind"), &ref->kind);
+}
+
+static void add(struct store_read *read, json_t *item)
+{
+    struct model_ref ref;
+    struct str value = {0};
+    if (!read_ref(item, &ref) || !admin_lookup_find(read, &ref, &value) ||
+        !str_contains(value, STR(TAG_PREFIX)))
+        return;
+    struct model_resource *r = admin_lookup_decode(ref.kind, value);
+    json_t *fields = r != NULL ? model_encode(r, MODEL_TO_STORE) : NULL;
+    const json_t *tags = json_object_get(fields, "tags");
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const struct str tag = json_text_str(json_array_get(tags, i));
+        if (str_starts(tag, STR(TAG_PREFIX))) {
+            (void)json_object_set_new(item, "sourceObject",
+                                      json_text_string(str_skip(tag, strlen(TAG_PREFIX))));
+        }
+    }
+    json_decref(fields);
+    model_destroy(r);
+}
+
+void source_objects_add(struct store *store, json_t *items)
+{
+    struct store_read *read = NULL;
+    struct err e = {0};
+    if (json_array_size(items) == 0 || store_read_begin(store, &read, &e) != ERR_OK)
+        return;
+    for (size_t i = 0; i < json_array_size(items); i++)
+        add(read, json_array_get(items, i));
+    store_read_end(read);
+}
