@@ -576,7 +576,8 @@ const struct keys_key keys_all[] = {
                "Lease"),
     KEY("kubernetes.watch_timeout_ms", KEYS_MS, kubernetes.watch_timeout_ms, .default_int = MINUTE,
         .min = SECOND, .max = HOUR,
-        .doc = "duration of one watch request; one that is silent a quarter longer is replaced"),
+        .doc = "duration of one watch request; one that is silent a quarter longer is replaced. "
+               "Below a minute, it is also the interval for reading token_file and ca_file"),
 
     MAP("limits", "limits and timeouts; sizes are in bytes unless the name says otherwise"),
     NUMBER(request_line_max, 16 * KIB, 256, MIB, "maximum size of the request line"),

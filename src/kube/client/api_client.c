@@ -70,7 +70,8 @@ static void read_credentials(struct api_client *c)
         c->tls = tls_client_config_create(&(struct tls_client_config_source){.ca_pem = ca});
     }
     buf_finish(&file);
-    c->reread_ms = loop_now_ms(c->loop) + REREAD_MS;
+    const uint64_t watch_ms = (uint64_t)c->config->watch_timeout_ms;
+    c->reread_ms = loop_now_ms(c->loop) + (watch_ms < REREAD_MS ? watch_ms : REREAD_MS);
 }
 
 static struct http_client_request destination(const struct api_client *c)

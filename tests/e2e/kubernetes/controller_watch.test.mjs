@@ -121,6 +121,15 @@ test('a rotated token is read after a 401', async () => {
     await api.until('HTTPRoute', 'shop', 'after-rotation', (r) => r.status);
 });
 
+// The kubelet replaces a token long before it expires. The pod's short watch timeout stands in for the minute.
+test('a rotated token is read while the old one is still valid', async () => {
+    const mark = api.requests.length;
+    api.intercept = (request) => void Object.assign(request, { sent: request.token, token: api.token });
+    api.rotateToken('token-3');
+    await until('the pod sends the new token', () => api.requests.slice(mark).some((r) => r.sent === 'token-3'), 30000);
+    assert.deepEqual(api.requests.slice(mark).filter((r) => r.status === 401), []);
+});
+
 test('Retry-After delays the next attempt', async () => {
     let rejected;
     api.intercept = (r, response) => r.resource === 'services' && r.isWatch && !rejected && (rejected = r) && api.fail(r, response, 429, { 'Retry-After': '1' });
