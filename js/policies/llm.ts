@@ -455,6 +455,7 @@ async function recordOwner(ctx: Context, call: Call, ids: string[]): Promise<voi
     const owner: Owner = { route: ctx.route().name, caller: ctx.caller()?.id ?? "", account: call.target.account };
     const ttl = settingsOf(ctx).responseDays * 86_400;
     call.recorded.push(...ids);
+    if (ttl === 0) return;
     try {
         const keys = ids.map(ownerKey).filter((key) => isCallers(ctx, storage.get<Owner>(key) ?? owner));
         await Promise.all(keys.map((key) => storage.put(key, owner, { ttl })));

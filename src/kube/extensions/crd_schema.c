@@ -5,6 +5,7 @@
 #include "kube/extensions/crd_schema.h"
 
 #include "base/container.h"
+#include "codec/json/json.h"
 #include "kube/extensions/crd_spec.h"
 #include "kube/kube_json.h"
 #include "model/operations/model_schema.h"
@@ -152,6 +153,17 @@ static json_t *policy_sections(void)
                   json_pack("{s:s, s:s, s:b}", "description",
                             "not available: the replicas share no sessions", "type", "object",
                             KEEP_UNKNOWN, 1));
+    kube_json_set(sections, "quota",
+                  json_pack("{s:s, s:b}", "description",
+                            "not available: the replicas share no counts", KEEP_UNKNOWN, 1));
+    kube_json_set_text(json_text_unconst(kube_json_at(sections, "llm.properties.responseDays")),
+                       "description", "only 0: the replicas share no IDs of stored responses");
+    kube_json_set_text(json_text_unconst(kube_json_at(sections, "llm.properties.models")),
+                       "description",
+                       "for each name that clients may use, its targets in fallback order: "
+                       "{\"fast\": [{\"service\": \"NAME:PORT\", \"secret\": \"NAME/KEY\"}]}");
+    kube_json_set_text(json_object_get(sections, "mcp"), "description",
+                       "Model Context Protocol: guards the MCP server in the rule's backendRefs");
     json_decref(source);
     json_decref(all);
     return sections;

@@ -49,8 +49,8 @@ json_t *crd_spec_read_policies(struct kube_run *t, json_t *input, const char *ba
                                struct model_problems *problems)
 {
     const struct policies_table table = policies_fields();
-    json_t *policies = kube_run_hold(
-        t, policies_read(input, &(struct policies_input){.base = base, .problems = problems}));
+    const struct policies_input in = {.base = base, .of_route = true, .problems = problems};
+    json_t *policies = kube_run_hold(t, policies_read(input, &in));
     for (const struct policies_field *f = table.v; f < table.v + table.n; f++) {
         const char *text = f->check_new != NULL ? kube_json_text_or(policies, f->path, NULL) : NULL;
         struct err e;

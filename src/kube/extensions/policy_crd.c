@@ -212,6 +212,31 @@ static bool has_oidc(json_t *input)
     return false;
 }
 
+static bool check_enabled(struct kube_run *t, json_t *policies, struct kube_problem *problem)
+{
+    const char *name = NULL;
+    json_t *section = NULL;
+    json_object_foreach(policies, name, section)
+    {
+        if (json_is_false(section))
+            return kube_run_fail(t, problem, "Invalid", "spec.%s: list it in disable", name);
+    }
+    return true;
+}
+
+/* Each pod would have its own counts, and know only the IDs of its own responses. */
+static bool avoid_shared_state(struct kube_run *t, json_t *policies, struct kube_problem *problem)
+{
+    json_t *llm = json_object_get(policies, "llm");
+    if (json_object_get(policies, "quota") != NULL)
+        return crd_spec_needs_shared_state(t, "spec.quota", problem);
+    if (kube_json_int(llm, "responseDays", 0) > 0)
+        return crd_spec_needs_shared_state(t, "spec.llm.responseDays", problem);
+    if (llm != NULL)
+        kube_json_set(llm, "responseDays", json_integer(0));
+    return true;
+}
+
 static bool read_policies(struct kube_run *t, const json_t *spec, json_t *sections,
                           struct kube_problem *problem)
 {
@@ -225,7 +250,8 @@ static bool read_policies(struct kube_run *t, const json_t *spec, json_t *sectio
     if (has_oidc(input))
         return crd_spec_needs_shared_state(t, "spec.auth.oidc", problem);
     json_t *policies = crd_spec_read_policies(t, input, "spec", &problems);
-    if (!crd_spec_report(t, &problems, problem))
+    if (!crd_spec_report(t, &problems, problem) || !check_enabled(t, policies, problem) ||
+        !avoid_shared_state(t, policies, problem))
         return false;
     (void)json_object_update(sections, policies);
     if (kube_json_at(policies, "auth.jwt.keyClaim") != NULL) {

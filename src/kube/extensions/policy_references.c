@@ -1,7 +1,5 @@
 #include "kube/extensions/policy_references.h"
 
-#include <stdlib.h>
-
 #include "kube/extensions/secret_copy.h"
 #include "kube/gateway/kube_backend.h"
 #include "kube/kube_json.h"
@@ -9,24 +7,11 @@
 
 struct walk {
     struct kube_run *t;
-    json_t *policies;
+    json_t *resolved; /* the new names, by key_of() the old ones */
     const char *policy_ns;
     const char *user_ns;
     struct kube_problem problem;
 };
-
-/* path may have one index, as in "mirror.targets[0].service". */
-static json_t *value_at(const struct walk *w, const char *path)
-{
-    const char *open = strchr(path, '[');
-    if (open == NULL)
-        return policies_value_at(w->policies, path);
-    char *close = NULL;
-    const unsigned long index = strtoul(open + 1, &close, 10);
-    const char *list = kube_run_format(w->t, "%.*s", (int)(open - path), path);
-    return policies_value_at(json_array_get(policies_value_at(w->policies, list), index),
-                             close + 2);
-}
 
 static const char *fail(struct walk *w, const char *reason, const char *path, const char *text)
 {
@@ -72,19 +57,47 @@ static const char *resolve(struct walk *w, enum model_kind kind, const char *tex
     return copy.name != NULL ? copy.name : fail(w, "RefNotFound", path, copy.error);
 }
 
+/* A reference is known by the address of its text. Its path is ambiguous, because it can have a
+ * user's key such as "gpt-4.1". */
+static const char *key_of(const struct walk *w, const char *name)
+{
+    return kube_run_format(w->t, "%p", (const void *)name);
+}
+
 static void on_reference(void *user, enum model_kind kind, const char *name, const char *path)
 {
     struct walk *w = user;
     const char *resolved = resolve(w, kind, kube_run_format(w->t, "%s", name), path);
     if (resolved != NULL)
-        (void)json_string_set(value_at(w, path), resolved);
+        kube_json_set_text(w->resolved, key_of(w, name), resolved);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth */
+static void replace_names(const struct walk *w, json_t *value)
+{
+    const char *name = NULL;
+    json_t *member = NULL;
+    if (json_is_string(value)) {
+        const char *key = key_of(w, json_string_value(value));
+        const char *resolved = json_string_value(json_object_get(w->resolved, key));
+        if (resolved != NULL)
+            (void)json_string_set(value, resolved);
+    }
+    for (size_t i = 0; i < json_array_size(value); i++)
+        replace_names(w, json_array_get(value, i));
+    json_object_foreach(value, name, member) replace_names(w, member);
 }
 
 bool policy_references_resolve(struct kube_run *t, json_t *policies, const char *policy_ns,
                                const char *user_ns, struct kube_problem *problem)
 {
-    struct walk w = {.t = t, .policies = policies, .policy_ns = policy_ns, .user_ns = user_ns};
+    struct walk w = {.t = t,
+                     .resolved = kube_run_hold(t, json_object()),
+                     .policy_ns = policy_ns,
+                     .user_ns = user_ns};
     policies_each_reference(policies, on_reference, &w);
+    if (json_object_size(w.resolved) > 0)
+        replace_names(&w, policies);
     return w.problem.reason == NULL ||
            kube_run_fail(t, problem, w.problem.reason, "%s", w.problem.message);
 }

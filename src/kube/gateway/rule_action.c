@@ -37,6 +37,7 @@ static bool responds_itself(const json_t *route)
     return kube_json_at(route, "policies.redirect") != NULL ||
            kube_json_at(route, "policies.respond") != NULL ||
            kube_json_at(route, "policies.static") != NULL ||
+           kube_json_at(route, "policies.llm") != NULL ||
            json_array_size(kube_json_at(route, "modules")) > 0;
 }
 
@@ -141,6 +142,11 @@ static bool add_extensions(struct rule_context *c)
     };
     if (!rule_extensions_apply(c->t, &rule, &problem))
         return kube_run_fail(c->t, c->refs, problem.reason, "%s", problem.message);
+    if (kube_json_at(c->route, "policies.mcp") != NULL &&
+        json_array_size(kube_json_at(c->rule, "backendRefs")) == 0) {
+        return kube_run_fail(c->t, c->refs, "InvalidExtension",
+                             "mcp needs an MCP server in backendRefs; rules cannot be its tools");
+    }
     c->service_fields = rule.service_fields;
     return true;
 }

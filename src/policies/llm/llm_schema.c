@@ -33,11 +33,10 @@ static const struct policies_field fields[] = {
      .doc = "output tokens that are reserved for a request without an output limit"},
     {.path = "llm.responseDays",
      .type = POLICIES_INT,
-     .min = 1,
      .max = 365,
      .default_value = "7",
      .since = 8,
-     .doc = "days for which a caller can use the IDs of a stored response and its items"},
+     .doc = "days for which a caller can use the IDs of a stored response and its items; 0: never"},
 };
 
 struct path {

@@ -274,7 +274,7 @@ spec:
                     type: string
                     maxLength: 1024
                   clientIntermediates:
-                    description: maximum intermediate CAs between an mTLS client certificate and its root CA
+                    description: 'maximum intermediate CAs between an mTLS client certificate and its root CA (default: no limit)'
                     type: integer
                     minimum: 0
                     maximum: 100
@@ -288,7 +288,7 @@ spec:
                     type: string
                     maxLength: 100
                   groups:
-                    description: the caller must be in one of these groups; other callers get 403
+                    description: 'the caller must be in one of these groups; other callers get 403 (default: all callers)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -308,7 +308,7 @@ spec:
                     description: forward the email claim of a JWT or OIDC login even if email_verified is false
                     type: boolean
                   failures:
-                    description: wrong passwords allowed per client and minute; further attempts get 429
+                    description: 'wrong passwords allowed per client and minute; further attempts get 429 (default: 10)'
                     type: integer
                     minimum: 1
                     maximum: 100000
@@ -318,11 +318,11 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                     properties:
                       header:
-                        description: header that carries the key; Authorization takes the Bearer scheme
+                        description: 'header that carries the key, or a list of them; Authorization takes the Bearer scheme (default: X-Api-Key)'
                         type: string
                         maxLength: 100
                       query:
-                        description: query parameter that may carry the key instead; hidden in the access log
+                        description: 'query parameter that may carry the key instead; hidden in the access log (default: none)'
                         type: string
                         maxLength: 100
                   basic:
@@ -331,7 +331,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                     properties:
                       realm:
-                        description: realm of the WWW-Authenticate challenge
+                        description: 'realm of the WWW-Authenticate challenge (default: dgate)'
                         type: string
                         maxLength: 100
                   jwt:
@@ -352,7 +352,7 @@ spec:
                           type: string
                           maxLength: 2048
                       audience:
-                        description: value that the aud claim must contain; required unless audiences or allowAnyAudience is set
+                        description: value that the aud claim must contain; required unless audiences, resource or allowAnyAudience is set
                         type: string
                         maxLength: 2048
                       audiences:
@@ -364,7 +364,7 @@ spec:
                           type: string
                           maxLength: 2048
                       audienceClaims:
-                        description: claims that can hold the audience, such as aud and client_id; the first one that the token has counts
+                        description: 'claims that can hold the audience, such as aud and client_id; the first one that the token has counts (default: aud)'
                         type: array
                         minItems: 1
                         maxItems: 256
@@ -375,11 +375,11 @@ spec:
                         description: do not check the audience; tokens for the issuer's other applications are then accepted too
                         type: boolean
                       internalUrl:
-                        description: URL at which the gateway reaches the issuer, if that differs from the public one
+                        description: 'URL at which the gateway reaches the issuer, if that differs from the public one (default: the issuer)'
                         type: string
                         maxLength: 2048
                       tlsCa:
-                        description: CA bundle (PEM) that verifies the issuer's certificate
+                        description: 'CA bundle (PEM) that verifies the issuer''s certificate (default: the system''s CAs)'
                         type: string
                         maxLength: 16384
                       secret:
@@ -394,15 +394,15 @@ spec:
                         type: string
                         maxLength: 100
                       query:
-                        description: query parameter that may carry the token; hidden in logs and spans
+                        description: 'query parameter that may carry the token; hidden in logs and spans (default: none)'
                         type: string
                         maxLength: 100
                       cookie:
-                        description: cookie that carries the token if the request has no other credential
+                        description: 'cookie that carries the token if the request has no other credential (default: none)'
                         type: string
                         maxLength: 100
                       cookieOrigins:
-                        description: other origins whose pages may use the cookie for unsafe methods and WebSockets
+                        description: 'other origins whose pages may use the cookie for unsafe methods and WebSockets (default: none)'
                         type: array
                         minItems: 1
                         maxItems: 256
@@ -413,10 +413,10 @@ spec:
                         description: also accept tokens without exp, which stay valid as long as their key
                         type: boolean
                       maxExpiresIn:
-                        description: reject tokens whose exp is further in the future
+                        description: 'reject tokens whose exp is further in the future (default: no limit)'
                         type: string
                       algorithms:
-                        description: accepted signature algorithms
+                        description: 'accepted signature algorithms (default: RS256, PS256, ES256, EdDSA; with a secret HS256)'
                         type: array
                         minItems: 1
                         maxItems: 256
@@ -424,22 +424,26 @@ spec:
                           type: string
                           maxLength: 100
                       scopes:
-                        description: scopes that the scope or scp claim must all contain; other callers get 403
+                        description: 'scopes that the scope or scp claim must all contain; other callers get 403 (default: none)'
                         type: array
                         minItems: 1
                         maxItems: 256
                         items:
                           type: string
                           maxLength: 100
+                      resource:
+                        description: 'public URL of the API, such as an MCP server: serves its OAuth protected resource metadata (RFC 9728), and is the default audience (default: none)'
+                        type: string
+                        maxLength: 2048
                       groups:
-                        description: claim that lists the caller's groups, such as realm_access.roles
+                        description: 'claim that lists the caller''s groups, such as realm_access.roles (default: groups)'
                         type: string
                         maxLength: 100
                       clockTolerance:
-                        description: allowed clock skew between the issuer and the gateway
+                        description: 'allowed clock skew between the issuer and the gateway (default: 30s)'
                         type: string
                       jwksUri:
-                        description: URL of the issuer's JWKS
+                        description: 'URL of the issuer''s JWKS (default: from OIDC discovery)'
                         type: string
                         maxLength: 2048
                   forward:
@@ -454,19 +458,19 @@ spec:
                         type: string
                         maxLength: 2048
                       groups:
-                        description: the one of responseHeaders that lists the caller's groups
+                        description: 'the one of responseHeaders that lists the caller''s groups (default: none)'
                         type: string
                         maxLength: 100
                       groupSeparator:
-                        description: character between the groups in that header
+                        description: 'character between the groups in that header (default: ,)'
                         type: string
                         maxLength: 1
                       signInUrl:
-                        description: URL or path to which page loads are redirected when the auth service responds 401
+                        description: 'URL or path to which page loads are redirected when the auth service responds 401 (default: none)'
                         type: string
                         maxLength: 2048
                       signInParam:
-                        description: query parameter of signInUrl that gets the page's URL
+                        description: 'query parameter of signInUrl that gets the page''s URL (default: rd)'
                         type: string
                         maxLength: 100
                       signInRelative:
@@ -476,10 +480,10 @@ spec:
                         description: redirect every request that gets 401 to signInUrl, not only page loads
                         type: boolean
                       timeout:
-                        description: timeout of the auth request; on expiry the client gets 503
+                        description: 'timeout of the auth request; on expiry the client gets 503 (default: 2s)'
                         type: string
                       responseHeaders:
-                        description: auth response headers to copy to the upstream request; clients cannot set them; the first one names the caller
+                        description: 'auth response headers to copy to the upstream request; clients cannot set them; the first one names the caller (default: none)'
                         type: array
                         minItems: 1
                         maxItems: 256
@@ -487,7 +491,7 @@ spec:
                           type: string
                           maxLength: 100
                       requestHeaders:
-                        description: request headers to send to the auth service
+                        description: 'request headers to send to the auth service (default: all)'
                         type: array
                         minItems: 1
                         maxItems: 256
@@ -498,6 +502,9 @@ spec:
                     description: 'not available: the replicas share no sessions'
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
+              quota:
+                description: 'not available: the replicas share no counts'
+                x-kubernetes-preserve-unknown-fields: true
               split:
                 description: 'traffic splitting: route some callers to another service (canary release)'
                 type: object
@@ -518,7 +525,7 @@ spec:
                     type: string
                     maxLength: 100
                   percent:
-                    description: percentage of callers (or client addresses, without authentication) routed to the canary; the assignment is sticky
+                    description: 'percentage of callers (or client addresses, without authentication) routed to the canary; the assignment is sticky (default: 0)'
                     type: integer
                     minimum: 0
                     maximum: 100
@@ -533,8 +540,34 @@ spec:
                   query:
                     description: schema of the query parameters as an object; values are converted to numbers and booleans where the schema expects them
                     x-kubernetes-preserve-unknown-fields: true
+                  path:
+                    description: schema of the path parameters, like query
+                    x-kubernetes-preserve-unknown-fields: true
+                  headers:
+                    description: schema of the headers, like query; names are in lower case
+                    x-kubernetes-preserve-unknown-fields: true
+                  cookies:
+                    description: schema of the cookies, like query
+                    x-kubernetes-preserve-unknown-fields: true
+                  separators:
+                    description: parameters whose value is a list, such as query.ids, each with the character that separates the elements
+                    type: object
+                    additionalProperties:
+                      type: string
+                      maxLength: 100
+                  bodyOptional:
+                    description: accept a request without a body
+                    type: boolean
+                  otherTypes:
+                    description: 'media types besides JSON whose bodies pass unchecked, such as text/csv or image/* (default: none)'
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
                   status:
-                    description: response status for invalid requests
+                    description: 'response status for invalid requests (default: 400)'
                     type: integer
                     minimum: 400
                     maximum: 499
@@ -544,7 +577,7 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   path:
-                    description: upstream path, with variables
+                    description: 'upstream path, with variables (default: the request path)'
                     type: string
                     maxLength: 2048
                   prefix:
@@ -552,7 +585,7 @@ spec:
                     type: string
                     maxLength: 2048
                   host:
-                    description: Host header of the upstream request
+                    description: 'Host header of the upstream request (default: the host of the service URL)'
                     type: string
                     maxLength: 2048
                   query:
@@ -645,7 +678,7 @@ spec:
                       type: string
                       maxLength: 2048
                   methods:
-                    description: allowed request methods
+                    description: 'allowed request methods (default: the route''s methods)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -653,7 +686,7 @@ spec:
                       type: string
                       maxLength: 100
                   headers:
-                    description: allowed request headers
+                    description: 'allowed request headers (default: the requested headers)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -667,10 +700,10 @@ spec:
                     description: 'permit credentials with origin "*": every site can then act as the user'
                     type: boolean
                   maxAge:
-                    description: how long browsers may cache a preflight response
+                    description: 'how long browsers may cache a preflight response (default: 10m)'
                     type: string
                   exposeHeaders:
-                    description: response headers that scripts may read, in addition to the safelisted ones
+                    description: 'response headers that scripts may read, in addition to the safelisted ones (default: none)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -687,20 +720,20 @@ spec:
                     type: string
                     maxLength: 2048
                   scheme:
-                    description: 'instead of to: scheme of the target, http or https'
+                    description: 'instead of to: scheme of the target, http or https (default: the request''s)'
                     type: string
                     maxLength: 100
                   host:
-                    description: 'instead of to: host of the target'
+                    description: 'instead of to: host of the target (default: the request''s)'
                     type: string
                     maxLength: 253
                   port:
-                    description: 'instead of to: port of the target'
+                    description: 'instead of to: port of the target (default: that of scheme if it is set, else the request''s)'
                     type: integer
                     minimum: 1
                     maximum: 65535
                   path:
-                    description: 'instead of to: path of the target, with variables'
+                    description: 'instead of to: path of the target, with variables (default: the request''s)'
                     type: string
                     maxLength: 2048
                   prefix:
@@ -711,7 +744,7 @@ spec:
                     description: do not append the request's query to the target
                     type: boolean
                   status:
-                    description: 'redirect status: 301, 302, 303, 307 or 308'
+                    description: 'redirect status: 301, 302, 303, 307 or 308 (default: 308)'
                     type: integer
                     minimum: 301
                     maximum: 308
@@ -721,7 +754,7 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   status:
-                    description: response status
+                    description: 'response status (default: 200)'
                     type: integer
                     minimum: 200
                     maximum: 599
@@ -732,11 +765,18 @@ spec:
                     description: response body, as text
                     type: string
                     maxLength: 65536
+                  contentType:
+                    description: 'Content-Type of the body (default: application/json or text/plain)'
+                    type: string
+                    maxLength: 256
+                  afterValidation:
+                    description: respond in place of the upstream, after rate limits, authentication, validation and request modifiers, instead of before them
+                    type: boolean
                   retryAfter:
                     description: value of the Retry-After header
                     type: string
                   unless:
-                    description: IP addresses and CIDR ranges of clients that bypass the fixed response
+                    description: 'IP addresses and CIDR ranges of clients that bypass the fixed response (default: none)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -755,7 +795,7 @@ spec:
                     type: string
                     maxLength: 2048
                   index:
-                    description: files to serve for a directory, in order; at most 8
+                    description: 'files to serve for a directory, in order; at most 8 (default: index.html)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -763,16 +803,16 @@ spec:
                       type: string
                       maxLength: 255
                   fallback:
-                    description: file to serve in place of a missing one, such as /index.html for a single-page application
+                    description: 'file to serve in place of a missing one, such as /index.html for a single-page application (default: none)'
                     type: string
                     maxLength: 2048
                   fallbackStatus:
-                    description: 'status of the fallback: 200, or 404 for an error page'
+                    description: 'status of the fallback: 200, or 404 for an error page (default: 200)'
                     type: integer
                     minimum: 200
                     maximum: 404
                   precompressed:
-                    description: 'encodings for which FILE.br, FILE.zst or FILE.gz is served, best first: br, zstd, gzip'
+                    description: 'encodings for which FILE.br, FILE.zst or FILE.gz is served, best first: br, zstd, gzip (default: none)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -780,21 +820,21 @@ spec:
                       type: string
                       maxLength: 100
                   types:
-                    description: MIME types by file extension, which add to or replace the built-in ones
+                    description: 'MIME types by file extension, which add to or replace the built-in ones (default: none)'
                     type: object
                     additionalProperties:
                       type: string
                       maxLength: 255
                   cacheControl:
-                    description: Cache-Control header of files other than HTML and the fallback
+                    description: 'Cache-Control header of files other than HTML and the fallback (default: none)'
                     type: string
                     maxLength: 255
                   htmlCacheControl:
-                    description: Cache-Control header of HTML files and the fallback
+                    description: 'Cache-Control header of HTML files and the fallback (default: no-cache)'
                     type: string
                     maxLength: 255
                   revalidate:
-                    description: 'the longest time that a worker serves a small file from memory; 0s: read it for each request'
+                    description: 'the longest time that a worker serves a small file from memory; 0s: read it for each request (default: 250ms)'
                     type: string
               cache:
                 description: HTTP caching of upstream responses
@@ -802,16 +842,16 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   ttl:
-                    description: freshness lifetime, if the upstream specifies none
+                    description: 'freshness lifetime, if the upstream specifies none (default: not cached)'
                     type: string
                   staleWhileRevalidate:
-                    description: how long a stale response is served during revalidation, if the upstream does not specify it
+                    description: 'how long a stale response is served during revalidation, if the upstream does not specify it (default: 0s)'
                     type: string
                   staleIfError:
-                    description: how long a stale response is served when the upstream fails, if the upstream does not specify it
+                    description: 'how long a stale response is served when the upstream fails, if the upstream does not specify it (default: 0s)'
                     type: string
                   vary:
-                    description: request headers to add to the cache key, in addition to the upstream's Vary
+                    description: 'request headers to add to the cache key, in addition to the upstream''s Vary (default: none)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -846,13 +886,13 @@ spec:
                           type: string
                           maxLength: 201
                         percent:
-                          description: percentage of requests to mirror to this service
+                          description: 'percentage of requests to mirror to this service (default: 100)'
                           type: number
                           maximum: 100
                           minimum: 0
                           exclusiveMinimum: true
                   percent:
-                    description: percentage of requests to mirror to service
+                    description: 'percentage of requests to mirror to service (default: 100)'
                     type: number
                     maximum: 100
                     minimum: 0
@@ -863,7 +903,7 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   encodings:
-                    description: content encodings, in order of preference
+                    description: 'content encodings, in order of preference (default: br, gzip)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -871,7 +911,7 @@ spec:
                       type: string
                       maxLength: 100
                   types:
-                    description: media types to compress, such as text/*; event streams are never compressed
+                    description: 'media types to compress, such as text/*; event streams are never compressed (default: text, JSON, XML, JavaScript, SVG, WebAssembly, fonts)'
                     type: array
                     minItems: 1
                     maxItems: 256
@@ -879,10 +919,50 @@ spec:
                       type: string
                       maxLength: 100
                   minSize:
-                    description: minimum body size to compress, in bytes
+                    description: 'minimum body size to compress, in bytes (default: 1024)'
                     type: integer
                     minimum: 0
                     maximum: 2147483647
+              mcp:
+                description: 'Model Context Protocol: guards the MCP server in the rule''s backendRefs'
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  tools:
+                    description: 'tools for every caller: names of routes, or of the service''s tools, where * means all (default: none)'
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 128
+                  groups:
+                    description: 'further tools by group of the caller, such as {"admins": ["delete-order"]} (default: none)'
+                    x-kubernetes-preserve-unknown-fields: true
+                  instructions:
+                    description: 'without a service: text that tells the model how to use the tools (default: none)'
+                    type: string
+                    maxLength: 16384
+              llm:
+                description: 'LLM gateway: model aliases, provider keys, fallback and budgets'
+                type: object
+                required:
+                - models
+                x-kubernetes-preserve-unknown-fields: true
+                properties:
+                  models:
+                    description: 'for each name that clients may use, its targets in fallback order: {"fast": [{"service": "NAME:PORT", "secret": "NAME/KEY"}]}'
+                    x-kubernetes-preserve-unknown-fields: true
+                  defaultOutputTokens:
+                    description: 'output tokens that are reserved for a request without an output limit (default: 4096)'
+                    type: integer
+                    minimum: 0
+                    maximum: 10000000
+                  responseDays:
+                    description: 'only 0: the replicas share no IDs of stored responses'
+                    type: integer
+                    minimum: 0
+                    maximum: 365
           status:
             description: state of the object, written by DGate
             type: object
