@@ -35,6 +35,16 @@ enum proxy_action proxy_backend_reject_missing(struct proxy_request *r)
                               "the route's service does not exist or is not shared", no_detail);
 }
 
+/* The Kubernetes controller closes what is invalid with a fixed status. */
+static struct str status_detail(const struct model_route *route)
+{
+    for (size_t i = 0; i < route->tags.n; i++) {
+        if (str_starts(str_of(route->tags.v[i]), STR("kubernetes:")))
+            return STR("the rule or its backend is invalid; see kubectl describe of its object");
+    }
+    return no_detail;
+}
+
 enum proxy_action proxy_backend_bind(struct proxy_request *r)
 {
     const struct catalog *c = r->proxy->catalog;
@@ -53,6 +63,7 @@ enum proxy_action proxy_backend_bind(struct proxy_request *r)
     return proxy_error_fail(r, &(struct proxy_failure){.code = PROXY_CODE_BACKEND_STATUS,
                                                        .status = pick.status,
                                                        .message = "the backend is a fixed status",
+                                                       .detail = status_detail(r->route->model),
                                                        .skip_error_handler = true});
 }
 

@@ -9,6 +9,7 @@
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/source_objects.h"
 #include "admin/diagnose/traffic_checks.h"
+#include "base/container.h"
 #include "base/now.h"
 #include "base/time_units.h"
 #include "codec/json/json.h"
@@ -109,6 +110,28 @@ static void check_fit(const json_t *c, struct findings *f)
     }
 }
 
+/* --- Kubernetes --- */
+
+/* A user there can change only the source object, and cannot tag a route as public. */
+static void adapt_to_source(json_t *finding)
+{
+    static const char *const hints[][2] = {
+        {"service_unreachable", "check the Service's selector, ports and pods"},
+        {"discovery_failed", "check the Service's EndpointSlices"},
+        {"route_shadowed", "delete the rule, or change its matches or hostnames"},
+        {"route_open", "unless it is public, guard it with a Policy"},
+    };
+    const struct str check = text_of(finding, "check");
+    if (json_object_get(finding, "sourceObject") == NULL)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(hints); i++) {
+        if (str_eq(check, str_of(hints[i][0])))
+            (void)json_object_set_new(finding, "hint", json_string(hints[i][1]));
+    }
+    if (str_eq(check, STR("route_open")))
+        findings_set_severity(finding, FINDINGS_INFO);
+}
+
 /* --- responses --- */
 
 /* Returns false after responding. */
@@ -140,8 +163,10 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
     }
     check_expiry(o, args, &f);
     if (!checks_configuration || check_configuration(rq, args, &f)) {
+        source_objects_add(o->store, f.items);
+        for (size_t i = 0; i < json_array_size(f.items); i++)
+            adapt_to_source(json_array_get(f.items, i));
         json_t *merged = findings_merge(f.items, &f.omitted);
-        source_objects_add(o->store, merged);
         node_gather_reply(rq, 200, merged, json_array_size(merged) + f.omitted, others);
     }
     json_decref(f.items);

@@ -49,6 +49,6 @@ bool reference_grant_allows(struct kube_run *t, struct kube_key from, struct kub
         }
     }
     return kube_run_fail(t, problem, "RefNotPermitted",
-                         "no ReferenceGrant in namespace %s lets a %s of namespace %s use %s %s",
+                         "no ReferenceGrant in namespace %s lets %ss of namespace %s use %s %s",
                          to.ns, kind->name, from.ns, kube_kind_of(to.kind)->name, to.name);
 }

@@ -61,6 +61,16 @@ test('get, failures, doctor and trace name the source object', async () => {
     assert.ok(output.includes(`source: ${SOURCE}`), output);
 });
 
+test('a closed rule points to its object, and an open one is no warning', async () => {
+    const internal = policy('shop/internal', { access: { allow: ['127.0.0.0/8'] } });
+    api.put(httpRoute('shop/closed', 'absent'), httpRoute('shop/open', 'echo'), internal, guarded('internal'));
+    await resolved('internal', 'True');
+    await cluster.serves('closed', 500);
+    await until('the failure is listed', async () => (await run('failures')).includes('kubectl describe'));
+    const findings = (await pod.admin('GET', '/api/v1/doctor')).json.data;
+    assert.equal(findings.find((f) => f.check === 'route_open' && f.sourceObject === 'HTTPRoute/shop/open').severity, 'info');
+});
+
 test('the console names the source object, and offers traces', { skip: missing }, async (t) => {
     const browser = await driveChromium();
     t.after(() => browser.close());
