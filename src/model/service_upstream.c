@@ -1,7 +1,6 @@
 #include "model/service_upstream.h"
 
 #include <regex.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,9 +8,10 @@
 #include "codec/http/http_head.h"
 #include "codec/ip_address.h"
 #include "codec/url.h"
+#include "model/field_rules.h"
 #include "model/service_url.h"
 
-enum { LABEL_MAX = 63, PATH_SIZE = 4096, TEXT_SIZE = 256 };
+enum { LABEL_MAX = 63, TEXT_SIZE = 256 };
 
 /* A choice's value is its index. */
 const struct fields_choice service_upstream_schemes[] = {
@@ -125,37 +125,18 @@ enum err_code service_upstream_check_cookie_domain(struct str text, struct err *
 
 /* --- rules between fields --- */
 
-struct rules {
-    const char *base;
-    struct model_problems *problems;
-    bool broken;
-};
-
-static void __attribute__((format(printf, 3, 4)))
-report(struct rules *r, const char *field, const char *fmt, ...)
-{
-    char path[PATH_SIZE];
-    char text[TEXT_SIZE];
-    va_list args;
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
-    va_end(args);
-    (void)snprintf(path, sizeof(path), "%s%s%s", r->base, r->base[0] != '\0' ? "." : "", field);
-    model_problems_add(r->problems, path, "%s", text);
-    r->broken = true;
-}
-
-static void check_discovery(struct rules *r, const struct model_service *s)
+static void check_discovery(struct field_rules *r, const struct model_service *s)
 {
     size_t sources = 0;
     for (size_t i = 0; i < MODEL_DISCOVERY_COUNT; i++)
         sources += s->upstream.discover[i][0] != '\0';
     if (sources == 0 && (s->urls.n == 0 || s->upstream.scheme != 0))
-        report(r, "discover", "must name a source, such as \"%s\"", source_names[0]);
+        field_rules_report(r, "discover", "must name a source, such as \"%s\"", source_names[0]);
     else if (sources > 1)
-        report(r, "discover", "must name only one source");
+        field_rules_report(r, "discover", "must name only one source");
     else if (sources == 1 && s->urls.n > 0)
-        report(r, "discover", "cannot be combined with urls; use backupUrls for a fallback");
+        field_rules_report(r, "discover",
+                           "cannot be combined with urls; use backupUrls for a fallback");
 }
 
 static bool is_listed(const struct model_strings *list, const char *url)
@@ -166,20 +147,21 @@ static bool is_listed(const struct model_strings *list, const char *url)
     return false;
 }
 
-static void check_backups(struct rules *r, const struct model_service *s)
+static void check_backups(struct field_rules *r, const struct model_service *s)
 {
     const struct model_strings *backups = &s->upstream.backup_urls;
     const size_t max = FIELDS_LIST_MAX - (s->urls.n > 0 ? s->urls.n : 1);
     if (backups->n > max) {
-        report(r, "backupUrls",
-               "must have at most %zu elements: urls and backupUrls together have at most %d", max,
-               FIELDS_LIST_MAX);
+        field_rules_report(
+            r, "backupUrls",
+            "must have at most %zu elements: urls and backupUrls together have at most %d", max,
+            FIELDS_LIST_MAX);
     }
     for (size_t i = 0; i < backups->n; i++) {
         char field[TEXT_SIZE];
         (void)snprintf(field, sizeof(field), "backupUrls[%zu]", i);
         if (is_listed(&s->urls, backups->v[i]))
-            report(r, field, "is also in urls");
+            field_rules_report(r, field, "is also in urls");
     }
 }
 
@@ -196,7 +178,7 @@ static bool is_discoverable(const struct model_service *s, const char *text)
            url.path.len == 0 && !url.has_query && str_eq(url.host, ip_address_text(&address, host));
 }
 
-static void check_draining(struct rules *r, const struct model_service *s)
+static void check_draining(struct field_rules *r, const struct model_service *s)
 {
     for (size_t i = 0; i < s->upstream.draining.n; i++) {
         const char *url = s->upstream.draining.v[i];
@@ -205,10 +187,11 @@ static void check_draining(struct rules *r, const struct model_service *s)
             continue;
         (void)snprintf(field, sizeof(field), "draining[%zu]", i);
         if (!service_upstream_is_discovered(s)) {
-            report(r, field, "must be an element of urls or backupUrls");
+            field_rules_report(r, field, "must be an element of urls or backupUrls");
         } else if (!is_discoverable(s, url)) {
-            report(r, field, "must be an element of backupUrls, or have the form %s://IP:PORT",
-                   service_upstream_scheme(s));
+            field_rules_report(r, field,
+                               "must be an element of backupUrls, or have the form %s://IP:PORT",
+                               service_upstream_scheme(s));
         }
     }
 }
@@ -222,51 +205,53 @@ static bool is_tcp_only(const struct model_service *s)
     return s->urls.n > 0 || strcmp(scheme, "tcp") == 0 || strcmp(scheme, "tls") == 0;
 }
 
-static void check_sticky(struct rules *r, const struct model_service *s)
+static void check_sticky(struct field_rules *r, const struct model_service *s)
 {
     const struct model_sticky *c = &s->upstream.sticky;
     if (c->cookie[0] == '\0') {
         if (c->max_age_ns != 0 || c->path[0] != '\0' || c->domain[0] != '\0' ||
             c->same_site != SERVICE_UPSTREAM_LAX || c->salt[0] != '\0')
-            report(r, "sticky.cookie", "is required: the other fields of sticky need a cookie");
+            field_rules_report(r, "sticky.cookie",
+                               "is required: the other fields of sticky need a cookie");
         return;
     }
     if (is_tcp_only(s))
-        report(r, "sticky.cookie", "has no effect on TCP connections: use the hash balancer");
+        field_rules_report(r, "sticky.cookie",
+                           "has no effect on TCP connections: use the hash balancer");
     /* Browsers discard such a cookie otherwise (RFC 6265bis section 4.1.3.2). */
     if (!str_starts_nocase(str_of(c->cookie), STR("__Host-")))
         return;
     if (c->domain[0] != '\0')
-        report(r, "sticky.domain", "must be empty for a __Host- cookie");
+        field_rules_report(r, "sticky.domain", "must be empty for a __Host- cookie");
     if (c->path[0] != '\0' && strcmp(c->path, "/") != 0)
-        report(r, "sticky.path", "must be / for a __Host- cookie");
+        field_rules_report(r, "sticky.path", "must be / for a __Host- cookie");
 }
 
-static void check_grpc_health(struct rules *r, const struct model_service *s)
+static void check_grpc_health(struct field_rules *r, const struct model_service *s)
 {
     if (!s->upstream.health_grpc) {
         if (s->upstream.health_grpc_service[0] != '\0')
-            report(r, "healthGrpcService", "has no effect without healthGrpc");
+            field_rules_report(r, "healthGrpcService", "has no effect without healthGrpc");
         return;
     }
     if (s->health_path[0] != '\0')
-        report(r, "healthGrpc", "cannot be combined with healthPath");
+        field_rules_report(r, "healthGrpc", "cannot be combined with healthPath");
     else if (s->health_statuses.n > 0)
-        report(r, "healthStatuses", "has no effect with healthGrpc");
+        field_rules_report(r, "healthStatuses", "has no effect with healthGrpc");
 }
 
-static void check_connect_health(struct rules *r, const struct model_service *s)
+static void check_connect_health(struct field_rules *r, const struct model_service *s)
 {
     if (s->health_connect && (s->health_path[0] != '\0' || s->upstream.health_grpc))
-        report(r, "healthConnect", "cannot be combined with healthPath or healthGrpc");
+        field_rules_report(r, "healthConnect", "cannot be combined with healthPath or healthGrpc");
     else if (s->health_connect && s->health_statuses.n > 0)
-        report(r, "healthStatuses", "has no effect with healthConnect");
+        field_rules_report(r, "healthStatuses", "has no effect with healthConnect");
 }
 
 bool service_upstream_check(const struct model_service *s, const char *base,
                             struct model_problems *problems)
 {
-    struct rules r = {.base = base, .problems = problems};
+    struct field_rules r = {.base = base, .problems = problems};
     check_discovery(&r, s);
     check_backups(&r, s);
     check_draining(&r, s);

@@ -1,6 +1,5 @@
 #include "model/operations/relations.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,33 +7,14 @@
 #include "codec/x509/certificate.h"
 #include "codec/x509/certificate_list.h"
 #include "model/backends.h"
+#include "model/field_rules.h"
 #include "model/fields.h"
 #include "model/model_listener.h"
 #include "model/rate.h"
 #include "model/rate_limits.h"
 #include "model/service_upstream.h"
 
-enum { PATH_SIZE = 4096, TEXT_SIZE = 256, ACME_NAMES_MAX = 100, SCHEDULES_MAX = 16 };
-
-struct rules {
-    const char *base;
-    struct model_problems *problems;
-    bool broken;
-};
-
-static void __attribute__((format(printf, 3, 4)))
-report(struct rules *r, const char *field, const char *fmt, ...)
-{
-    char path[PATH_SIZE];
-    char text[TEXT_SIZE];
-    va_list args;
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
-    va_end(args);
-    (void)snprintf(path, sizeof(path), "%s%s%s", r->base, r->base[0] != '\0' ? "." : "", field);
-    model_problems_add(r->problems, path, "%s", text);
-    r->broken = true;
-}
+enum { ACME_NAMES_MAX = 100, SCHEDULES_MAX = 16 };
 
 /* Returns the name of the first algorithm that hashOn applies to. */
 static const char *first_hashing_balancer(void)
@@ -50,98 +30,103 @@ static const char *first_hashing_balancer(void)
     return names[balance];
 }
 
-static void check_balance(struct rules *r, const struct model_service *s)
+static void check_balance(struct field_rules *r, const struct model_service *s)
 {
     if (s->hash_on[0] != '\0' && !model_balance_uses_hash_key(s->balance))
-        report(r, "hashOn", "has no effect without \"balance\": \"%s\"", first_hashing_balancer());
+        field_rules_report(r, "hashOn", "has no effect without \"balance\": \"%s\"",
+                           first_hashing_balancer());
     if (s->weights.n != 0 && s->weights.n != s->urls.n)
-        report(r, "weights", "must have as many elements as urls: %zu, not %zu", s->urls.n,
-               s->weights.n);
+        field_rules_report(r, "weights", "must have as many elements as urls: %zu, not %zu",
+                           s->urls.n, s->weights.n);
 }
 
 /* Rejects a health check setting that differs from its default while active checks are disabled. */
-static void check_unused(struct rules *r, const char *name, int64_t value)
+static void check_unused(struct field_rules *r, const char *name, int64_t value)
 {
     const struct fields_field *f = fields_find(MODEL_SERVICE, str_of(name), MODEL_FROM_STORE);
     if (value != f->default_int)
-        report(r, name, "has no effect without healthPath");
+        field_rules_report(r, name, "has no effect without healthPath");
 }
 
-static void check_health(struct rules *r, const struct model_service *s)
+static void check_health(struct field_rules *r, const struct model_service *s)
 {
     if (service_upstream_has_health_check(s))
         return;
     if (s->fail_fast && s->max_fails == 0)
-        report(r, "failFast", "has no effect without maxFails or healthPath");
+        field_rules_report(r, "failFast", "has no effect without maxFails or healthPath");
     check_unused(r, "healthInterval", s->health_interval_ns);
     check_unused(r, "healthTimeout", s->health_timeout_ns);
     check_unused(r, "healthyThreshold", s->healthy_threshold);
     check_unused(r, "unhealthyThreshold", s->unhealthy_threshold);
     if (s->health_statuses.n > 0)
-        report(r, "healthStatuses", "has no effect without healthPath");
+        field_rules_report(r, "healthStatuses", "has no effect without healthPath");
 }
 
-static void check_limits(struct rules *r, const struct model_route *route)
+static void check_limits(struct field_rules *r, const struct model_route *route)
 {
     struct err e = {0};
     struct rate rate = {route->rate_limit, route->rate_period_ns, route->rate_burst};
     const bool has_rate = route->rate_limit > 0 || route->rates.windows.n > 0;
     const bool limited = has_rate || route->max_concurrent > 0;
     if (route->rate_limit == 0 && route->rate_burst > 0)
-        report(r, "rateBurst", "has no effect without rateLimit");
+        field_rules_report(r, "rateBurst", "has no effect without rateLimit");
     if (route->rate_limit == 0 && route->rate_period_ns != MODEL_RATE_PERIOD_NS)
-        report(r, "ratePeriod", "has no effect without rateLimit");
+        field_rules_report(r, "ratePeriod", "has no effect without rateLimit");
     if (!has_rate && route->rate_scope != RATE_NODE)
-        report(r, "rateScope", "has no effect without rateLimit or rateWindows");
+        field_rules_report(r, "rateScope", "has no effect without rateLimit or rateWindows");
     if (route->rate_scope == RATE_NODE && route->rate_block > 0)
-        report(r, "rateBlock", "has no effect without rateScope cluster");
+        field_rules_report(r, "rateBlock", "has no effect without rateScope cluster");
     if (!limited && route->limit_by[0] != '\0')
-        report(r, "limitBy", "has no effect without rateLimit, rateWindows or maxConcurrent");
+        field_rules_report(r, "limitBy",
+                           "has no effect without rateLimit, rateWindows or maxConcurrent");
     if (rate_check(&rate, &e) != ERR_OK)
-        report(r, "rateBurst", "%s", e.msg);
+        field_rules_report(r, "rateBurst", "%s", e.msg);
 }
 
-static void check_raw_path(struct rules *r, const struct model_route *route)
+static void check_raw_path(struct field_rules *r, const struct model_route *route)
 {
     if (route->raw_path && route->strip_path)
-        report(r, "rawPath", "cannot be combined with stripPath, which changes the path");
+        field_rules_report(r, "rawPath",
+                           "cannot be combined with stripPath, which changes the path");
 }
 
 /* Checks the fields that a canary needs and that other modules must not set. */
-static void check_canary(struct rules *r, const struct model_module *m)
+static void check_canary(struct field_rules *r, const struct model_module *m)
 {
     static const char *const others[] = {"maxErrors", "maxCpu"};
     const int64_t values[] = {m->max_errors, m->max_cpu};
     if (m->version_of[0] != '\0') {
         if (m->share == 0 && m->header[0] == '\0' && m->cookie[0] == '\0') {
-            report(r, "share",
-                   "is required unless header or cookie is set: otherwise no request reaches the "
-                   "canary");
+            field_rules_report(
+                r, "share",
+                "is required unless header or cookie is set: otherwise no request reaches the "
+                "canary");
         }
         if (strcmp(m->version_of, m->name) == 0)
-            report(r, "versionOf", "must be another module");
+            field_rules_report(r, "versionOf", "must be another module");
         return;
     }
     if (m->share != 0)
-        report(r, "share", "has no effect without versionOf");
+        field_rules_report(r, "share", "has no effect without versionOf");
     if (m->header[0] != '\0')
-        report(r, "header", "has no effect without versionOf");
+        field_rules_report(r, "header", "has no effect without versionOf");
     if (m->cookie[0] != '\0')
-        report(r, "cookie", "has no effect without versionOf");
+        field_rules_report(r, "cookie", "has no effect without versionOf");
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         const struct fields_field *f =
             fields_find(MODEL_MODULE, str_of(others[i]), MODEL_FROM_STORE);
         if (values[i] != f->default_int)
-            report(r, others[i], "has no effect without versionOf");
+            field_rules_report(r, others[i], "has no effect without versionOf");
     }
 }
 
-static void check_schedules(struct rules *r, const struct model_module *m)
+static void check_schedules(struct field_rules *r, const struct model_module *m)
 {
     if (m->schedules.n > SCHEDULES_MAX)
-        report(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
+        field_rules_report(r, "schedules", "has more than %d expressions", SCHEDULES_MAX);
     if (m->schedules.n > 0 && m->version_of[0] != '\0')
-        report(r, "schedules", "cannot be set on a canary: scheduled runs use the stable module");
+        field_rules_report(r, "schedules",
+                           "cannot be set on a canary: scheduled runs use the stable module");
 }
 
 static const char *text_of(const struct model_resource *r, const struct fields_field *f)
@@ -150,7 +135,7 @@ static const char *text_of(const struct model_resource *r, const struct fields_f
 }
 
 /* key_field is the private key's field, or NULL if the kind has none. */
-static void check_certificate(struct rules *r, const struct model_resource *resource,
+static void check_certificate(struct field_rules *r, const struct model_resource *resource,
                               const struct fields_field *key_field)
 {
     struct err e = {0};
@@ -164,25 +149,27 @@ static void check_certificate(struct rules *r, const struct model_resource *reso
     if (cert[0] == '\0' && key[0] == '\0')
         return;
     if (cert[0] == '\0' || key[0] == '\0') {
-        report(r, cert[0] == '\0' ? cert_field->name : key_field->name,
-               "is missing: %s and %s must be set together", cert_field->name, key_field->name);
+        field_rules_report(r, cert[0] == '\0' ? cert_field->name : key_field->name,
+                           "is missing: %s and %s must be set together", cert_field->name,
+                           key_field->name);
     } else if ((resource->kind == MODEL_LISTENER
                     ? certificate_list_check(str_of(cert), str_of(key), &e)
                     : certificate_read(str_of(cert), str_of(key), &read, &e)) != ERR_OK) {
-        report(r, e.reason == ERR_REASON_PRIVATE_KEY ? key_field->name : cert_field->name, "%s",
-               e.msg);
+        field_rules_report(r,
+                           e.reason == ERR_REASON_PRIVATE_KEY ? key_field->name : cert_field->name,
+                           "%s", e.msg);
     }
     certificate_unref(read);
 }
 
-static void check_ca_bundle(struct rules *r, const char *field, const char *text)
+static void check_ca_bundle(struct field_rules *r, const char *field, const char *text)
 {
     struct err e = {0};
     struct x509_store_st *read = NULL;
     if (text[0] == '\0')
         return;
     if (certificate_read_ca_bundle(str_of(text), &read, &e) != ERR_OK)
-        report(r, field, "%s", e.msg);
+        field_rules_report(r, field, "%s", e.msg);
     certificate_free_ca_bundle(read);
 }
 
@@ -199,7 +186,7 @@ static bool is_public_host(const char *text)
     return str_contains(host, STR(".")) && !ip_address_parse(host, &address);
 }
 
-static void check_http2(struct rules *r, const struct model_service *s)
+static void check_http2(struct field_rules *r, const struct model_service *s)
 {
     if (!s->http2)
         return;
@@ -210,57 +197,61 @@ static void check_http2(struct rules *r, const struct model_service *s)
                  str_starts(str_of(s->urls.v[i]), STR("tls:"));
     }
     if (s->http2_only)
-        report(r, "http2", "has no effect with http2Only");
+        field_rules_report(r, "http2", "has no effect with http2Only");
     else if (!secure)
-        report(r, "http2",
-               "has no effect without an https URL; use http2Only for HTTP/2 without TLS");
+        field_rules_report(
+            r, "http2", "has no effect without an https URL; use http2Only for HTTP/2 without TLS");
 }
 
-static void check_acme(struct rules *r, const struct model_domain *d)
+static void check_acme(struct field_rules *r, const struct model_domain *d)
 {
     if (!d->acme)
         return;
     if (d->cert[0] != '\0')
-        report(r, "acme", "cannot be combined with cert");
+        field_rules_report(r, "acme", "cannot be combined with cert");
     if (d->patterns.n > ACME_NAMES_MAX)
-        report(r, "acme", "a certificate has at most %d hosts", ACME_NAMES_MAX);
+        field_rules_report(r, "acme", "a certificate has at most %d hosts", ACME_NAMES_MAX);
     for (size_t i = 0; i < d->patterns.n; i++) {
         if (is_public_host(d->patterns.v[i]))
             continue;
-        report(r, "acme",
-               "ACME supports only exact public host names such as shop.example.com, not %s: set "
-               "cert and key instead",
-               d->patterns.v[i]);
+        field_rules_report(
+            r, "acme",
+            "ACME supports only exact public host names such as shop.example.com, not %s: set "
+            "cert and key instead",
+            d->patterns.v[i]);
     }
 }
 
-static void check_listener(struct rules *r, const struct model_listener *l)
+static void check_listener(struct field_rules *r, const struct model_listener *l)
 {
     static const char needs_tls[] = "needs protocol https, or tls with tlsMode terminate";
     if (l->tls_mode != MODEL_LISTENER_PASSTHROUGH && l->protocol != MODEL_LISTENER_TLS)
-        report(r, "tlsMode", "needs protocol tls");
+        field_rules_report(r, "tlsMode", "needs protocol tls");
     if (l->cert[0] != '\0' && !model_listener_terminates(l))
-        report(r, "cert", "%s", needs_tls);
+        field_rules_report(r, "cert", "%s", needs_tls);
     if (l->client_ca[0] != '\0' && !model_listener_terminates(l))
-        report(r, "clientCa", "%s", needs_tls);
+        field_rules_report(r, "clientCa", "%s", needs_tls);
     if (l->client_ca[0] == '\0' && l->client_cert != MODEL_CLIENT_CERT_REQUIRED)
-        report(r, "clientCert", "has no effect without clientCa");
+        field_rules_report(r, "clientCert", "has no effect without clientCa");
     if (l->strict_methods && !model_listener_is_http(l))
-        report(r, "strictMethods", "needs protocol http or https");
+        field_rules_report(r, "strictMethods", "needs protocol http or https");
     if (l->public_port != 0 && !model_listener_is_http(l))
-        report(r, "publicPort", "needs protocol http or https");
+        field_rules_report(r, "publicPort", "needs protocol http or https");
     if (l->protocol == MODEL_LISTENER_TCP && l->hosts.n > 0)
-        report(r, "hosts", "needs protocol http, https or tls: a TCP connection names no host");
+        field_rules_report(r, "hosts",
+                           "needs protocol http, https or tls: a TCP connection names no host");
     if (l->all_namespaces && model_listener_is_open(l))
-        report(r, "allNamespaces", "needs a name in namespaces, for requests without a route");
+        field_rules_report(r, "allNamespaces",
+                           "needs a name in namespaces, for requests without a route");
     if (l->protocol == MODEL_LISTENER_TCP && model_listener_is_open(l))
-        report(r, "namespaces", "must be names with protocol tcp: no host selects a namespace");
+        field_rules_report(r, "namespaces",
+                           "must be names with protocol tcp: no host selects a namespace");
 }
 
 bool relations_check(const struct model_resource *r, const char *base,
                      struct model_problems *problems)
 {
-    struct rules rules = {.base = base, .problems = problems};
+    struct field_rules rules = {.base = base, .problems = problems};
     rules.broken = !backends_check(r, base, problems);
     if (r->kind == MODEL_SERVICE) {
         check_balance(&rules, &r->service);
@@ -268,9 +259,9 @@ bool relations_check(const struct model_resource *r, const char *base,
         check_http2(&rules, &r->service);
         rules.broken = !service_upstream_check(&r->service, base, problems) || rules.broken;
         if (r->service.tls_ca[0] != '\0' && r->service.tls_skip_verify)
-            report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
+            field_rules_report(&rules, "tlsCa", "has no effect with tlsSkipVerify");
         if (r->service.tls_subject_names.n > 0 && r->service.tls_skip_verify)
-            report(&rules, "tlsSubjectNames", "has no effect with tlsSkipVerify");
+            field_rules_report(&rules, "tlsSubjectNames", "has no effect with tlsSkipVerify");
     } else if (r->kind == MODEL_ROUTE) {
         check_limits(&rules, &r->route);
         rules.broken = !rate_limits_check_route(r, base, problems) || rules.broken;
@@ -283,7 +274,7 @@ bool relations_check(const struct model_resource *r, const char *base,
     } else if (r->kind == MODEL_DOMAIN) {
         check_acme(&rules, &r->domain);
         if (r->domain.client_ca[0] == '\0' && r->domain.client_cert != MODEL_CLIENT_CERT_REQUIRED)
-            report(&rules, "clientCert", "has no effect without clientCa");
+            field_rules_report(&rules, "clientCert", "has no effect without clientCa");
     }
     return !rules.broken;
 }
@@ -291,7 +282,7 @@ bool relations_check(const struct model_resource *r, const char *base,
 bool relations_check_certificates(const struct model_resource *r, const char *base,
                                   struct model_problems *problems)
 {
-    struct rules rules = {.base = base, .problems = problems};
+    struct field_rules rules = {.base = base, .problems = problems};
     check_certificate(&rules, r, fields_private_key(r->kind));
     if (r->kind == MODEL_SERVICE)
         check_ca_bundle(&rules, "tlsCa", r->service.tls_ca);
