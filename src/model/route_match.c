@@ -199,7 +199,7 @@ static bool is_consumed(struct str name)
 }
 
 /* earlier has the conditions of this source that precede it. */
-static void check_name(struct reader *d, struct str name, json_t *earlier)
+static void check_name(struct reader *d, struct str name, const json_t *value, json_t *earlier)
 {
     const char *other = NULL;
     json_t *unused = NULL;
@@ -211,10 +211,12 @@ static void check_name(struct reader *d, struct str name, json_t *earlier)
     }
     if (d->source != ROUTE_MATCH_HEADERS)
         return;
-    if (str_eq_nocase(name, STR("host")))
-        report(d, NULL, "cannot be a condition; use the route's hosts");
-    else if (is_consumed(name))
+    if (str_eq_nocase(name, STR("host"))) {
+        if (json_object_get(value, "regex") == NULL)
+            report(d, NULL, "cannot be a condition, except with regex; use the route's hosts");
+    } else if (is_consumed(name)) {
         report(d, NULL, "cannot be a condition: it describes the connection or the framing");
+    }
     json_object_foreach(earlier, other, unused)
     {
         if (str_eq_nocase(name, str_of(other)))
@@ -241,7 +243,7 @@ static void read_source(struct reader *d, json_t *given, json_t *when)
     {
         const struct str shown = utf8_cut(str_of(name), QUOTED_MAX);
         (void)snprintf(d->path, sizeof(d->path), "%s.%s.%.*s", d->base, source, STR_ARG(shown));
-        check_name(d, str_of(name), out);
+        check_name(d, str_of(name), value, out);
         (void)json_object_set_new(out, name, read_condition(d, value));
     }
     if (json_object_size(out) > 0)

@@ -1,6 +1,7 @@
 #include "route/route_rule.h"
 
 #include "base/mem.h"
+#include "codec/http/http_head.h"
 #include "codec/json/json.h"
 #include "route/regexp.h"
 #include "route/route_input.h"
@@ -41,6 +42,7 @@ struct route_rule *route_rule_create(const struct model_route *model)
             struct route_rule_condition *c = &r->v[r->n++];
             *c = (struct route_rule_condition){
                 .source = s, .name = str_of(name), .test = route_match_condition_of(value)};
+            c->is_host = s == ROUTE_MATCH_HEADERS && str_eq_nocase(c->name, STR("host"));
             (void)compile(&c->test, &c->regexp, NULL);
             r->counts[s]++;
             r->exact_count += c->test.exact != NULL;
@@ -140,12 +142,22 @@ static enum route_rule_result test_received(const struct route_rule_condition *c
     return result;
 }
 
+static enum route_rule_result test_host(const struct route_rule_condition *c,
+                                        struct route_input *in)
+{
+    struct str host = in->request->head != NULL ? in->request->head->host : STR("");
+    host.len -= str_ends(host, STR("."));
+    return test_value(c, host, in);
+}
+
 static enum route_rule_result test_condition(const struct route_rule_condition *c,
                                              struct route_input *in)
 {
     const enum router_assumption assumes = in->request->assumes;
     if (!route_input_charge(in, CONDITION_STEPS))
         return ROUTE_RULE_UNDECIDED;
+    if (c->is_host)
+        return test_host(c, in);
     if (assumes != ROUTER_ASSUMES_NOTHING && c->source == ROUTE_MATCH_HEADERS &&
         route_input_announces(in, c->name))
         return c->test.is_absent ? ROUTE_RULE_FAILS : ROUTE_RULE_ASSUMED;

@@ -12,6 +12,7 @@ struct route_rule_condition {
     struct str name;
     struct route_match_condition test;
     struct regexp *regexp; /* NULL unless test.regex is a valid expression */
+    bool is_host;          /* tests the host, without its port and final dot */
 };
 
 struct route_rule {

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "change/validate/change_check.h"
 #include "change/validate/listener_routes.h"
+#include "change/validate/validation_cache.h"
 #include "model/model_listener.h"
 #include "route/host_index.h"
 #include "route/host_pattern.h"
@@ -20,7 +21,6 @@ struct entry {
     struct hmap_node node; /* by name */
     const struct model_listener *model;
     const struct change_part *part; /* NULL: stored */
-    struct model_resource *stored;
     bool has_new_routes;
 };
 
@@ -33,36 +33,42 @@ struct check {
     struct hmap listeners; /* those that were needed so far */
 };
 
-static struct entry *add_entry(struct check *c, const struct change_part *part, struct str value)
+static struct entry *add_entry(struct check *c, const struct change_view_item *item)
 {
-    struct model_resource *stored =
-        part == NULL ? model_decode_stored(MODEL_LISTENER, store_value_json(value), NULL) : NULL;
-    if (part == NULL && stored == NULL)
+    const struct model_listener *model =
+        item->part != NULL ? &item->part->resource->listener
+                           : validation_cache_listener(c->facts, item->key, item->value);
+    if (model == NULL)
         return NULL;
     struct entry *e = mem_calloc(1, sizeof(*e));
-    e->part = part;
-    e->stored = stored;
-    e->model = part != NULL ? &part->resource->listener : &stored->listener;
+    e->part = item->part;
+    e->model = model;
     hmap_add(&c->listeners, &e->node, str_of(e->model->name));
     return e;
 }
 
 static bool add_item(void *user, const struct change_view_item *item)
 {
-    (void)add_entry(user, item->part, item->value);
+    (void)add_entry(user, item);
     return true;
 }
 
 static struct entry *find(struct check *c, struct str name)
 {
     const struct model_ref ref = {.kind = MODEL_LISTENER, .name = name};
-    const struct change_part *part = NULL;
-    struct str value = {0};
+    struct change_view_item item = {0};
+    struct entry *e = NULL;
+    struct buf key;
     struct hmap_node *n = hmap_get(&c->listeners, name);
     if (n != NULL)
         return container_of(n, struct entry, node);
-    return change_view_get(c->request->view, &ref, &part, &value) ? add_entry(c, part, value)
-                                                                  : NULL;
+    buf_init(&key, STORE_KEY_MAX);
+    if (model_key(&key, &ref) && change_view_get(c->request->view, &ref, &item.part, &item.value)) {
+        item.key = buf_str(&key);
+        e = add_entry(c, &item);
+    }
+    buf_finish(&key);
+    return e;
 }
 
 /* --- listeners --- */
@@ -289,7 +295,6 @@ void change_listeners_check(const struct change_hosts_request *r, const struct c
         if (e->model->namespaces.n > 1 && (changed != NULL || e->has_new_routes))
             listener_routes_check_conflicts(r, facts, e->model, changed);
         hmap_remove(&c.listeners, n);
-        model_destroy(e->stored);
         free(e);
     }
     hmap_finish(&c.listeners);

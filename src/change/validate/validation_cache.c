@@ -15,7 +15,7 @@ enum { FACTS_MAX = 10 * 1000 }; /* about 13 MiB of routes */
 struct fact {
     struct hmap_node node; /* by key, which follows */
     uint64_t revision;
-    struct model_resource *resource; /* the route; NULL for a module or an undecodable value */
+    struct model_resource *resource; /* NULL for a module or an undecodable value */
     struct validation_cache_route route;
     struct change_module module;
     char key[];
@@ -162,6 +162,15 @@ static void read_route(struct fact *fact)
     }
 }
 
+static void drop_pem(struct model_listener *l)
+{
+    char **const texts[] = {&l->cert, &l->key, &l->client_ca};
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        free(*texts[i]);
+        *texts[i] = mem_strdup("");
+    }
+}
+
 /* Decodes the value. An undecodable one has no route and no imports. */
 static void read_fact(struct fact *fact, struct str value)
 {
@@ -177,6 +186,8 @@ static void read_fact(struct fact *fact, struct str value)
         fact->resource = model_decode(ref.kind, json, MODEL_FROM_STORE, NULL, "", &problems);
         if (fact->resource != NULL && ref.kind == MODEL_ROUTE)
             read_route(fact);
+        if (fact->resource != NULL && ref.kind == MODEL_LISTENER)
+            drop_pem(&fact->resource->listener);
     }
     model_problems_finish(&problems);
     json_decref(json);
@@ -204,6 +215,13 @@ const struct validation_cache_route *validation_cache_route(struct validation_ca
 {
     const struct fact *fact = get(f, key, value);
     return fact->resource != NULL ? &fact->route : NULL;
+}
+
+const struct model_listener *validation_cache_listener(struct validation_cache *f, struct str key,
+                                                       struct str value)
+{
+    const struct fact *fact = get(f, key, value);
+    return fact->resource != NULL ? &fact->resource->listener : NULL;
 }
 
 const struct change_module *validation_cache_module(struct validation_cache *f, struct str key,

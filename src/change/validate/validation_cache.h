@@ -1,4 +1,4 @@
-/* Validation cache: facts about stored routes and modules, cached by revision so that the
+/* Validation cache: facts about stored routes, listeners and modules, cached by revision so that the
  * users of a module are not decoded for every change. Used by change/ and dgate-runtime. */
 #ifndef CHANGE_VALIDATE_VALIDATION_CACHE_H
 #define CHANGE_VALIDATE_VALIDATION_CACHE_H
@@ -26,6 +26,10 @@ struct validation_cache_route {
  * evicted. */
 const struct validation_cache_route *validation_cache_route(struct validation_cache *f,
                                                             struct str key, struct str value);
+
+/* The same for a listener. Its certificates and its key are empty. */
+const struct model_listener *validation_cache_listener(struct validation_cache *f, struct str key,
+                                                       struct str value);
 
 /* An import in a module's compiled form. */
 struct change_import {

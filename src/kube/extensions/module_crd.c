@@ -7,6 +7,7 @@
 #include "kube/extensions/secret_copy.h"
 #include "kube/kube_json.h"
 #include "kube/kube_name.h"
+#include "model/reserved_name.h"
 
 #define NOT_ALLOWED   "NamespaceNotAllowed"
 #define COMPILE_ERROR "CompileError"
@@ -28,6 +29,11 @@ static bool check_fields(struct kube_run *t, const json_t *spec, struct kube_pro
     static const char *const own[] = {"source", "configMapRef", "secrets", "options", NULL};
     const char *name = NULL;
     json_t *value = NULL;
+    if (str_starts(str_of(kube_run_key(t).name), STR(RESERVED_NAME_MODULE_PREFIX))) {
+        return kube_run_fail(t, problem, "Invalid",
+                             "metadata.name: must not begin with \"" RESERVED_NAME_MODULE_PREFIX
+                             "\"");
+    }
     json_object_foreach(json_text_unconst(spec), name, value)
     {
         if (strcmp(name, "schedules") == 0)

@@ -7,6 +7,7 @@
 #include "codec/json/json.h"
 #include "kube/kube_json.h"
 #include "kube/kube_name.h"
+#include "model/reserved_name.h"
 
 enum { CREDENTIALS_MAX = 2000 };
 
@@ -78,7 +79,9 @@ static const json_t *begin(struct kube_run *t, struct copy *c)
                    kube_run_format(t, "%.*s", (int)(part - name - 1), name)},
         .part = part,
     };
-    c->name = kube_name_fit(t, strcmp(c->secret.ns, c->ns) == 0 ? name : key.name, MODEL_NAME_MAX);
+    if (strcmp(c->secret.ns, c->ns) != 0)
+        name = kube_run_format(t, RESERVED_NAME_PREFIX "%s", key.name);
+    c->name = kube_name_fit(t, name, MODEL_NAME_MAX);
     kube_run_set_source(t, c->secret);
     const json_t *secret = kube_run_get(t, c->secret);
     if (secret == NULL)

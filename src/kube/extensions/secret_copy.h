@@ -1,5 +1,6 @@
 /* Copies of Secrets: secret resources, and collections of credentials. A copy is in the namespace
- * of its users, and exists while it has one. */
+ * of its users, and exists while it has one. A copy from another namespace has a reserved name, so
+ * that modules cannot use it. */
 #ifndef KUBE_EXTENSIONS_SECRET_COPY_H
 #define KUBE_EXTENSIONS_SECRET_COPY_H
 
@@ -17,7 +18,7 @@ enum secret_copy_format {
     SECRET_COPY_CALLERS,  /* like HTPASSWD, and each other entry is a caller's API key */
 };
 
-/* Copies one entry. Its name is "NAME/KEY", or "NAMESPACE/NAME/KEY" in another namespace. */
+/* Copies one entry. Its name is "NAME/KEY" in the namespace of the Secret. */
 struct secret_copy secret_copy_entry(struct kube_run *t, const char *user_ns,
                                      struct kube_key secret, const char *entry);
 

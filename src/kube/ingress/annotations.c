@@ -9,6 +9,7 @@
 
 #define PREFIX     "nginx.ingress.kubernetes.io/"
 #define IGNORE_KEY "dgate.io/ignore-annotations"
+#define SHARE_KEY  "dgate.io/share-hosts-with"
 
 enum treatment { SETTING, GUARD, HARMLESS, IGNORED, CLOSES };
 
@@ -66,7 +67,8 @@ static const char *foreign_name(const char *key)
 bool annotations_is_relevant(const char *key)
 {
     return str_starts(str_of(key), STR(PREFIX)) || foreign_name(key) != NULL ||
-           strcmp(key, IGNORE_KEY) == 0 || strcmp(key, "kubernetes.io/ingress.class") == 0;
+           strcmp(key, IGNORE_KEY) == 0 || strcmp(key, SHARE_KEY) == 0 ||
+           strcmp(key, "kubernetes.io/ingress.class") == 0;
 }
 
 /* --- reports --- */
@@ -133,6 +135,7 @@ static bool read_own(struct annotations *a, const char *name, const json_t *json
         ((treatment == IGNORED || treatment == CLOSES) && json_is_string(json) && is_off(value) &&
          !str_starts(str_of(name), STR("enable-access"))))
         return false;
+    a->closes_hosts = a->closes_hosts || strcmp(name, "server-snippet") == 0;
     if (treatment == CLOSES)
         annotations_close(a, name, "has no translation, and may guard something");
     else if (treatment != IGNORED && !json_is_string(json))
@@ -147,7 +150,7 @@ static bool read_own(struct annotations *a, const char *name, const json_t *json
 
 struct annotations annotations_read(struct kube_run *t, const json_t *object)
 {
-    struct annotations a = {t, object, kube_run_hold(t, json_object()), false};
+    struct annotations a = {.t = t, .object = object, .values = kube_run_hold(t, json_object())};
     json_t *all = json_text_unconst(kube_json_at(object, "metadata.annotations"));
     const json_t *waived = split(t, json_text_str(json_object_get(all, IGNORE_KEY)));
     const char *key = NULL;
@@ -173,6 +176,12 @@ struct annotations annotations_read(struct kube_run *t, const json_t *object)
     }
     buf_finish(&ignored);
     return a;
+}
+
+json_t *annotations_shared_with(const struct annotations *a)
+{
+    const json_t *all = kube_json_at(a->object, "metadata.annotations");
+    return split(a->t, json_text_str(json_object_get(all, SHARE_KEY)));
 }
 
 const char *annotations_text(const struct annotations *a, const char *name)

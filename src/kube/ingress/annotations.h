@@ -17,6 +17,7 @@ struct annotations {
     const json_t *object;
     json_t *values;
     bool is_closed;
+    bool closes_hosts; /* a lost guard also covers the other Ingresses of its hosts */
 };
 
 /* Reports the annotations that have no translation. */
@@ -24,6 +25,9 @@ struct annotations annotations_read(struct kube_run *t, const json_t *object);
 
 /* Returns true if the annotation with that full name can affect the translation. */
 bool annotations_is_relevant(const char *key);
+
+/* Returns the namespaces that may add paths to its hosts, as a held list; "*" stands for all. */
+json_t *annotations_shared_with(const struct annotations *a);
 
 /* Returns NULL if it is absent. */
 const char *annotations_text(const struct annotations *a, const char *name);

@@ -95,6 +95,8 @@ static void translate(struct kube_run *t, const json_t *object)
     } else {
         struct ingress_host_claim claim = {.mtls = ingress_guards_read_mtls(&a)};
         claim.passes_through = annotations_bool(&a, "ssl-passthrough", false);
+        claim.shared_with = annotations_shared_with(&a);
+        claim.closes = a.closes_hosts;
         const json_t *hosts = claim_hosts(&a, &paths, claim);
         ingress_routes_add(&a, &paths, claim.mtls, claim.passes_through);
         if (!claim.passes_through)

@@ -92,7 +92,9 @@ json_t *ingress_canary_split(const json_t *rule, const json_t *route, const char
         kube_json_set(
             variant, "name",
             json_sprintf("%s:canary%zu", kube_json_text(route, "name"), json_array_size(routes)));
-        kube_json_set(variant, "when", json_deep_copy(kube_json_at(condition, "when")));
+        json_t *when = json_deep_copy(kube_json_at(condition, "when"));
+        (void)json_object_update_recursive(when, json_object_get(variant, "when"));
+        kube_json_set(variant, "when", when);
         if (json_is_true(kube_json_at(condition, "isCanary")))
             kube_json_set_text(variant, "service", canary_service);
         kube_json_push(routes, variant);

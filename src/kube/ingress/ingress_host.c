@@ -59,12 +59,14 @@ void ingress_host_claim(struct kube_run *t, const char *name, const json_t *obje
                         const struct ingress_host_claim *claim)
 {
     const struct kube_key key = kube_run_key(t);
-    kube_run_post(t, KUBE_KEY(KUBE_INGRESS_HOST, "", name),
-                  json_pack("{s:s, s:s, s:s, s:s*, s:o*, s:b, s:b, s:b}", "age",
-                            kube_name_age(t, object), "ns", key.ns, "name", key.name, "secret",
-                            claim->secret, "mtls", kube_json_share(claim->mtls), "passthrough",
-                            claim->passes_through, "regex", claim->has_regex, "root",
-                            claim->has_root));
+    kube_run_post(
+        t, KUBE_KEY(KUBE_INGRESS_HOST, "", name),
+        json_pack(
+            "{s:s, s:s, s:s, s:s*, s:o*, s:b, s:b, s:b, s:b, s:o*}", "age",
+            kube_name_age(t, object), "ns", key.ns, "name", key.name, "secret", claim->secret,
+            "mtls", kube_json_share(claim->mtls), "passthrough", claim->passes_through, "regex",
+            claim->has_regex, "root", claim->has_root, "closes", claim->closes, "sharedWith",
+            json_array_size(claim->shared_with) > 0 ? kube_json_share(claim->shared_with) : NULL));
 }
 
 static bool flag(const json_t *value, const char *name)
@@ -77,11 +79,30 @@ static bool requires_cert(const json_t *result)
     return kube_json_is(result, "mtls.clientCert", "required");
 }
 
+/* The rules without a host have no owner. */
+static bool admits(const json_t *result, const char *ns)
+{
+    const json_t *shared = kube_json_at(result, "sharedWith");
+    return kube_json_at(result, "owner") == NULL || kube_json_is(result, "owner", ns) ||
+           json_object_get(shared, ns) != NULL || json_object_get(shared, "*") != NULL;
+}
+
+json_t *ingress_host_condition(const char *name)
+{
+    if (!str_starts(str_of(name), STR("*.")))
+        return NULL;
+    return json_pack("{s:{s:{s:o, s:b}}}", "headers", "Host", "regex",
+                     json_sprintf("[^.]+\\Q%s\\E", name + 1), "ignoreCase", 1);
+}
+
 struct ingress_host ingress_host_get(struct kube_run *t, const char *name)
 {
     const json_t *result = kube_run_result(t, KUBE_KEY(KUBE_INGRESS_HOST, "", name));
     return (struct ingress_host){
         .listener = kube_json_text_or(result, "listener", INGRESS_HOST_HTTPS),
+        .foreign_owner =
+            admits(result, kube_run_key(t).ns) ? NULL : kube_json_text(result, "owner"),
+        .closed_by = kube_json_text_or(result, "closedBy", NULL),
         .has_tls = flag(result, "tls"),
         .has_regex = flag(result, "regex"),
         .mtls = kube_json_at(result, "mtls"),
@@ -103,12 +124,27 @@ static const json_t *covering_host(struct kube_run *t, const char *name)
     return kube_json_at(above, "listener") != NULL ? above : kube_json_at(above, "cover");
 }
 
+static void set_owner(const json_t *claims, const char *owner, json_t *result)
+{
+    kube_json_set_text(result, "owner", owner);
+    kube_json_each (claim, claims) {
+        if (!kube_json_is(claim, "ns", owner))
+            continue;
+        kube_json_each (ns, kube_json_at(claim, "sharedWith"))
+            kube_json_set(kube_json_object_in(result, "sharedWith"), json_string_value(ns),
+                          json_true());
+    }
+}
+
 static void merge_claim(struct kube_run *t, const json_t *claim, const char *owner, json_t *result)
 {
     const char *ns = kube_json_text(claim, "ns");
     const char *secret = kube_json_text_or(claim, "secret", NULL);
     if (flag(claim, "regex"))
         kube_json_set(result, "regex", json_true());
+    if (flag(claim, "closes") && kube_run_key(t).name[0] != '\0' &&
+        kube_json_at(result, "closedBy") == NULL)
+        kube_json_set(result, "closedBy", json_sprintf("%s/%s", ns, kube_json_text(claim, "name")));
     if (secret != NULL)
         kube_json_set(result, "tls", json_true());
     if (secret != NULL && secret[0] != '\0' && kube_json_at(result, "keyPair") == NULL &&
@@ -145,7 +181,7 @@ static void set_client_ca(struct kube_run *t, json_t *listener, json_t *result)
 }
 
 /* Below a wildcard with a listener, a host needs its own too, or it would get the wildcard's
- * routes. Without a certificate, it uses that of the wildcard. */
+ * routes. Without a certificate, it uses that of the wildcard, if that admits its namespace. */
 static void add_listener(struct kube_run *t, const json_t *cover, json_t *result)
 {
     const char *host = kube_run_key(t).name;
@@ -153,7 +189,7 @@ static void add_listener(struct kube_run *t, const json_t *cover, json_t *result
         kube_name_fit(t, kube_run_format(t, INGRESS_HOST_HTTPS ":%s", host), MODEL_NAME_MAX);
     const bool passes_through = kube_json_at(result, "passthrough") != NULL;
     const bool has_mtls = kube_json_at(result, "mtls") != NULL;
-    if (kube_json_at(result, "keyPair") == NULL)
+    if (kube_json_at(result, "keyPair") == NULL && admits(cover, kube_json_text(result, "owner")))
         kube_json_set(result, "keyPair", kube_json_share(kube_json_at(cover, "keyPair")));
     const json_t *pair = kube_json_at(result, "keyPair");
     if (pair == NULL && cover == NULL && !passes_through && !has_mtls)
@@ -185,6 +221,7 @@ static void add_last_route(struct kube_run *t, const char *ns, const char *purpo
         kube_name_fit(t, kube_run_format(t, "ingress-%s:%s", purpose, host), MODEL_NAME_MAX));
     (void)json_object_update_new(route, json_pack("{s:s, s:[s], s:[s], s:[s]}", "namespace", ns,
                                                   "hosts", host, "paths", "/**", "methods", "*"));
+    kube_json_set(route, "when", ingress_host_condition(host));
     (void)!kube_run_add(t, MODEL_ROUTE, route); /* an invalid host has no other routes either */
 }
 
@@ -219,7 +256,11 @@ static void translate_host(struct kube_run *t, const json_t *object)
     json_t *result = json_object();
     bool has_root = false;
     (void)object;
+    if (oldest != NULL && key.name[0] != '\0')
+        set_owner(claims, owner, result);
     kube_json_each (claim, claims) {
+        if (!admits(result, kube_json_text(claim, "ns")))
+            continue;
         merge_claim(t, claim, owner, result);
         has_root = has_root || flag(claim, "root");
     }

@@ -1,7 +1,8 @@
 /* Hosts of Ingresses: the listeners, and what all Ingresses of one host have in common.
  *
- * A host with a certificate, mTLS or passthrough has a listener of its own on the HTTPS port. Only
- * the namespace of its oldest Ingress may turn on mTLS or passthrough. */
+ * A host belongs to the namespace of its oldest Ingress, which may share it with others. Only the
+ * owner may turn on mTLS or passthrough. A host with a certificate, mTLS or passthrough has a
+ * listener of its own on the HTTPS port. */
 #ifndef KUBE_INGRESS_INGRESS_HOST_H
 #define KUBE_INGRESS_INGRESS_HOST_H
 
@@ -12,8 +13,10 @@
 
 /* What one Ingress asks of a host. */
 struct ingress_host_claim {
-    const char *secret; /* of the certificate; "": the default one; NULL: no TLS */
-    const json_t *mtls; /* see ingress_guards_read_mtls(); may be NULL */
+    const char *secret;        /* of the certificate; "": the default one; NULL: no TLS */
+    const json_t *mtls;        /* see ingress_guards_read_mtls(); may be NULL */
+    const json_t *shared_with; /* see annotations_shared_with() */
+    bool closes;               /* all Ingresses of the host */
     bool passes_through;
     bool has_regex;
     bool has_root;
@@ -21,7 +24,9 @@ struct ingress_host_claim {
 
 /* Its memory lasts until translate() returns. */
 struct ingress_host {
-    const char *listener; /* on the HTTPS port */
+    const char *listener;      /* on the HTTPS port */
+    const char *foreign_owner; /* the namespace that keeps this Ingress out, or NULL */
+    const char *closed_by;     /* "NAMESPACE/NAME" of an Ingress that closes the host, or NULL */
     bool has_tls;
     bool has_regex;
     const json_t *mtls; /* may be NULL */
@@ -40,5 +45,8 @@ void ingress_host_claim(struct kube_run *t, const char *name, const json_t *obje
                         const struct ingress_host_claim *claim);
 
 struct ingress_host ingress_host_get(struct kube_run *t, const char *name);
+
+/* Returns the "when" that limits a wildcard to one label, or NULL for other hosts. */
+json_t *ingress_host_condition(const char *name);
 
 #endif

@@ -103,6 +103,10 @@ static void check_host(const struct ingress *in, const struct draft *d)
     const bool gets_connections = str_eq(str_of(d->host.passthrough), str_of(self));
     if (d->host.error != NULL) {
         annotations_close(in->a, subject, d->host.error);
+    } else if (d->host.closed_by != NULL && !in->a->closes_hosts) {
+        annotations_close(in->a, subject,
+                          kube_run_format(in->t, "the server-snippet of Ingress %s may guard it",
+                                          d->host.closed_by));
     } else if (in->passes_through ? !gets_connections
                                   : in->mtls != NULL && !json_equal(in->mtls, d->host.mtls)) {
         annotations_close(in->a, subject,
@@ -117,6 +121,19 @@ static void check_host(const struct ingress *in, const struct draft *d)
     if (d->host.warning != NULL)
         kube_run_event(in->t, "InvalidCertificate",
                        kube_run_format(in->t, "%s: %s", subject, d->host.warning));
+}
+
+static bool may_use_host(struct kube_run *t, const struct ingress_path *p)
+{
+    const char *owner = ingress_host_get(t, p->host).foreign_owner;
+    if (owner != NULL) {
+        kube_run_event(t, "HostConflict",
+                       kube_run_format(t,
+                                       "%s is not served: its oldest Ingress is in namespace %s, "
+                                       "and lacks %s in dgate.io/share-hosts-with",
+                                       p->host, owner, kube_run_key(t).ns));
+    }
+    return owner == NULL;
 }
 
 static bool redirects_to_https(const struct ingress *in, const struct draft *d)
@@ -170,6 +187,7 @@ static json_t *new_http_route(const struct ingress *in, const struct draft *d, c
         kube_json_push(listeners, json_string(INGRESS_HOST_HTTP));
     if (d->host.passthrough == NULL || d->host.error != NULL)
         kube_json_push(listeners, json_string(d->host.listener));
+    kube_json_set(route, "when", ingress_host_condition(d->path->host));
     (void)json_object_update_new(route,
                                  json_pack("{s:[s], s:[s]}", "paths", pattern, "methods", "*"));
     return route;
@@ -268,6 +286,10 @@ static void add_path(const struct ingress *in, const struct draft *d)
             add_closed(in, d, new_http_route(in, d, "", ingress_path_cover(in->t, d->path)), 503);
         return;
     }
+    /* As in nginx. An expression without case would otherwise get /ADMIN, without the guard. */
+    if (d->host.has_regex && pattern[0] == '~' && !str_starts(str_of(pattern), STR("~(?i)")) &&
+        (in->a->is_closed || ingress_guards_restrict(in->a)))
+        pattern = kube_run_format(in->t, "~(?i)%s", pattern + 1);
     json_t *route = new_http_route(in, d, "", pattern);
     if (in->a->is_closed) {
         add_closed(in, d, route, 503);
@@ -348,6 +370,8 @@ void ingress_routes_add(struct annotations *a, const struct ingress_paths *paths
     if (passes_through)
         check_passthrough(&in);
     for (size_t i = 0; i < paths->n; i++) {
+        if (!may_use_host(a->t, &paths->v[i]))
+            continue;
         announce(a, &paths->v[i], NULL);
         vec_push(&drafts, draft_of(&in, &paths->v[i]));
     }
@@ -355,7 +379,8 @@ void ingress_routes_add(struct annotations *a, const struct ingress_paths *paths
     for (size_t i = 0; i < drafts.n; i++) {
         const struct draft *d = &drafts.v[i];
         add_path(&in, d);
-        if (a->is_closed || (size_t)json_integer_value(json_object_get(firsts, d->path->host)) != i)
+        if (a->is_closed ||
+            (size_t)json_integer_value(json_object_get(firsts, d->path->host)) != d->path->index)
             continue;
         add_app_root(&in, d);
         if (passes_through)

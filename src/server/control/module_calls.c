@@ -6,6 +6,7 @@
 #include "change/change_part.h"
 #include "codec/json/json.h"
 #include "codec/json/json_limit.h"
+#include "model/reserved_name.h"
 #include "script/script.h"
 
 struct pending {
@@ -68,6 +69,16 @@ static bool check_delete(const struct model_ref *ref, struct err *e)
     return false;
 }
 
+static bool check_reserved(const struct change_item *item, struct err *e)
+{
+    const struct model_ref ref = item->resource != NULL ? model_ref_of(item->resource) : item->ref;
+    if (!reserved_name_is(ref.kind == MODEL_DOCUMENT ? ref.collection : ref.name))
+        return true;
+    (void)err_set(e, ERR_FORBIDDEN,
+                  "modules may not change the collections " RESERVED_NAME_PREFIX "*");
+    return false;
+}
+
 static bool make_item(uint64_t op, struct str ns, json_t *args, struct change_item *item,
                       struct err *e)
 {
@@ -109,7 +120,8 @@ void module_calls_run(struct change_sink *sink, struct worker_links_call *call, 
     if (object != NULL && !json_is_object(object))
         (void)err_set(&e, ERR_INVALID, "an object is expected");
     if (!json_is_object(object) || !set_namespace(object, ns, &e) ||
-        !make_item(op, ns, object, &item, &e)) {
+        !make_item(op, ns, object, &item, &e) || !check_reserved(&item, &e)) {
+        model_destroy(item.resource);
         reply_error(call, &e);
         json_decref(object);
         return;

@@ -40,6 +40,7 @@ struct port {
 
 struct entry {
     char *name;
+    uint64_t revision;
     int64_t protocol;
     size_t port; /* index in ports */
 };
@@ -81,19 +82,42 @@ static size_t position(const struct table *t, int64_t number)
     return i;
 }
 
+struct loader {
+    struct table *fresh;
+    const struct table *old; /* sorted by name, like the store */
+    size_t next;             /* in old */
+};
+
+static void add_entry(struct table *t, const char *name, uint64_t revision, int64_t protocol,
+                      int64_t port)
+{
+    const size_t at = position(t, port);
+    if (at == t->ports.n)
+        vec_push(&t->ports, ((struct port){.number = (uint16_t)port}));
+    vec_push(t, ((struct entry){mem_strdup(name), revision, protocol, at}));
+}
+
+/* Decodes only the listeners that changed, because their certificates are large. */
 static bool add_stored(void *user, struct str key, struct str value)
 {
-    struct table *t = user;
+    struct loader *l = user;
     struct err e = {0};
-    (void)key;
+    struct model_ref ref = {0};
+    const uint64_t revision = store_value_revision(value);
+    const bool has_name = model_key_parse(key, &ref);
+    while (has_name && l->next < l->old->n &&
+           str_cmp(str_of(l->old->v[l->next].name), ref.name) <= 0) {
+        const struct entry *old = &l->old->v[l->next++];
+        if (old->revision == revision && str_eq(str_of(old->name), ref.name)) {
+            add_entry(l->fresh, old->name, revision, old->protocol,
+                      l->old->ports.v[old->port].number);
+            return true;
+        }
+    }
     struct model_resource *r = model_decode_stored(MODEL_LISTENER, store_value_json(value), &e);
     if (r == NULL)
         return true; /* the workers log it */
-    const struct model_listener *l = &r->listener;
-    const size_t at = position(t, l->port);
-    if (at == t->ports.n)
-        vec_push(&t->ports, ((struct port){.number = (uint16_t)l->port}));
-    vec_push(t, ((struct entry){mem_strdup(l->name), l->protocol, at}));
+    add_entry(l->fresh, r->listener.name, revision, r->listener.protocol, r->listener.port);
     model_destroy(r);
     return true;
 }
@@ -108,7 +132,8 @@ static bool load(struct listener_ports *p)
         log_warn("server", "cannot read the listeners: %s", e.msg);
         return false;
     }
-    store_each(read, STORE_RESOURCES, PREFIX, STR(""), add_stored, &fresh);
+    store_each(read, STORE_RESOURCES, PREFIX, STR(""), add_stored,
+               &(struct loader){&fresh, &p->table, 0});
     store_read_end(read);
     for (size_t i = 0; i < p->table.ports.n; i++) {
         const struct port *old = &p->table.ports.v[i];
@@ -252,8 +277,12 @@ static void on_applied(void *job, const struct engine_applied *applied)
         const struct engine_key *k = &applied->keys[i];
         affected = k->table == STORE_RESOURCES && str_starts(k->key, PREFIX);
     }
+    struct listener_ports *p = job;
+    /* Another store may have the same revisions. No stored value has revision 0. */
+    for (size_t i = 0; applied->reset && i < p->table.n; i++)
+        p->table.v[i].revision = 0;
     if (affected)
-        update(job);
+        update(p);
 }
 
 static bool write_up(struct buf *out, const struct entry *l, const struct port *port)

@@ -588,7 +588,8 @@ bool replica_state_sync(struct replica *r, const struct script_state_request *re
     struct store_read *read = NULL;
     if (!open_store(r, e) || store_read_begin(r->store, &read, e) != ERR_OK)
         return false;
-    bool ok = state_reads_run(read, request->op, request->ns, request->args, out, e);
+    bool ok =
+        state_reads_run(read, request->op, request->ns, request->module, request->args, out, e);
     store_read_end(read);
     return ok;
 }

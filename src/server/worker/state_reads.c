@@ -3,6 +3,7 @@
 #include "codec/json/json.h"
 #include "codec/json/json_limit.h"
 #include "common/pagination.h"
+#include "model/reserved_name.h"
 #include "server/worker/storage_reads.h"
 #include "store/store_clock.h"
 
@@ -52,7 +53,7 @@ static json_t *require_collection(struct store_read *read, const struct scope *s
         (void)err_set(e, ERR_INVALID, "collection is required");
         return NULL;
     }
-    json_t *found = get_one(read, &ref);
+    json_t *found = reserved_name_is(name) ? json_null() : get_one(read, &ref);
     if (!str_eq(scope->module_ns, scope->ns) &&
         !str_eq(json_text_str(json_object_get(found, "visibility")), STR("public"))) {
         (void)err_set(e, ERR_FORBIDDEN,
@@ -174,7 +175,7 @@ static bool add_secret(void *user, struct str key, struct str value)
     (void)key;
     struct err e;
     struct model_resource *r = model_decode_stored(MODEL_SECRET, store_value_json(value), &e);
-    if (r != NULL)
+    if (r != NULL && !reserved_name_is(str_of(r->secret.name)))
         (void)json_object_set_new(user, r->secret.name, json_text_string(str_of(r->secret.data)));
     model_destroy(r);
     return true;
@@ -209,7 +210,7 @@ static uint64_t clock_ms(struct store_read *read)
 }
 
 bool state_reads_run(struct store_read *read, enum script_state_op op, struct str ns,
-                     struct str args, struct buf *out, struct err *e)
+                     struct str module, struct str args, struct buf *out, struct err *e)
 {
     bool ok = false;
     json_t *object = json_limit_parse(args, JSON_LIMIT_RESOURCE, e);
@@ -220,6 +221,9 @@ bool state_reads_run(struct store_read *read, enum script_state_op op, struct st
         ok = storage_reads_get(read, ns, object, clock_ms(read), out, e);
     else if (op == SCRIPT_STORAGE_LIST)
         ok = storage_reads_list(read, ns, object, clock_ms(read), out, e);
+    else if (op == SCRIPT_GET_SECRET && reserved_name_is(name) &&
+             !str_starts(module, STR(RESERVED_NAME_MODULE_PREFIX)))
+        ok = write_result(json_null(), out, e);
     else if (op == SCRIPT_GET_SECRET)
         ok = write_result(get_secret(read, ns, name), out, e);
     else if (op == SCRIPT_GET_SECRETS)

@@ -11,7 +11,7 @@
  * ns, and appends the JSON result. Returns false and sets e for an unknown collection, invalid
  * arguments or a result that does not fit in out. */
 bool state_reads_run(struct store_read *read, enum script_state_op op, struct str ns,
-                     struct str args, struct buf *out, struct err *e)
+                     struct str module, struct str args, struct buf *out, struct err *e)
     __attribute__((warn_unused_result));
 
 #endif

@@ -264,3 +264,43 @@ test('a canary has the guards and rewrites of its main Ingress', async () => {
     assert.match(cookies.a, /^INGRESSCOOKIE=/);
     for (let i = 0; i < 10; i++) await check([url, 'a /x', { headers: { Cookie: cookies.a } }], [url, 'b /x', { headers: { Cookie: cookies.b } }]);
 });
+
+test('a wildcard host matches one label', async () => {
+    const canary = { canary: 'true', 'canary-by-header': 'X-Beta', 'canary-by-cookie': 'beta' };
+    await apply(
+        ingress('shop/wild', '*.wild.test', { '/p': 'a' }), ingress('shop/wild-canary', '*.wild.test', { '/p': 'b' }, canary),
+        ingress('shop/rest', undefined, { '/rest': 'b' }));
+    const beta = { headers: { 'X-Beta': 'always' } };
+    await check(
+        ['http://x.wild.test/p', 'a /p'], ['http://x.wild.test/p', 'a /p', { headers: { Host: 'X.Wild.Test.:80' } }], ['http://x.wild.test/p', 'b /p', beta],
+        ['http://y.x.wild.test/p', '404'], ['http://y.x.wild.test/p', '404', beta], ['http://wild.test/p', '404'],
+        ['http://x.wild.test/rest', '404'], ['http://y.x.wild.test/rest', 'b /rest']);
+});
+
+test('another namespace gets a host or its certificate only with consent', async () => {
+    // Within one second, the names decide which is older.
+    const owners = (annotations) => [
+        ingress('other/owner', 'owned.test', { '/': 'a' }, { 'whitelist-source-range': '10.0.0.0/8', ...annotations }),
+        ingress('other/star', '*.star.test', { '/': 'a' }, annotations, { tls: [{ hosts: ['*.star.test'], secretName: 'star' }] })];
+    await apply(
+        tlsSecret('other/star', ca.issue(['*.star.test'])), tlsSecret('shop/owned', ca.issue(['owned.test'])), ...owners({}),
+        ingress('shop/guest', 'owned.test', { '/login': 'a' }, {}, { tls: [{ hosts: ['owned.test'], secretName: 'owned' }] }),
+        ingress('shop/below-star', 'x.star.test', { '/': 'a' }));
+    const certificate = async (host) => (await shown(cluster.httpsPort, host)).subject.CN;
+    await event('guest', 'HostConflict');
+    await check(['http://owned.test/login', '403']);
+    assert.deepEqual([await certificate('owned.test'), await certificate('x.star.test')], ['fallback.test', 'fallback.test']);
+    await apply(...owners({ 'dgate.io/share-hosts-with': 'blog, shop' }));
+    await check(['https://owned.test/login', 'a /login'], ['https://owned.test/', '403'], ['https://x.star.test/', 'a /']);
+});
+
+test("a second Ingress does not get around a server-snippet, or a guard's case", async () => {
+    await apply(
+        ingress('shop/server', 's.test', { '/x': 'a' }, { 'server-snippet': 'location /admin { deny all; }' }), ingress('shop/server-rest', 's.test', { '/': 'a' }),
+        ingress('shop/case-wide', 'case.test', { '/(.*)': 'a' }, { 'rewrite-target': '/$1' }),
+        ingress('shop/case', 'case.test', { '/admin': 'a' }, { 'whitelist-source-range': '10.0.0.0/8' }));
+    await check(['http://s.test/admin', '503'], ['http://case.test/ADMIN/x', '403'], ['http://case.test/x', 'a /x']);
+    await event('server-rest', 'Closed');
+    api.put(ingress('shop/server', 's.test', { '/x': 'a' }, { 'server-snippet': 'gzip on;', 'dgate.io/ignore-annotations': 'server-snippet' }));
+    await becomes('http://s.test/admin', 'a /admin');
+});

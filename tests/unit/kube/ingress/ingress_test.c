@@ -209,7 +209,8 @@ static void test_several_ingresses(void **state)
          ROUTE "null\nroute shop/ingress:z:0: {}", "PathConflict"},
         /* another namespace cannot turn on mTLS for the host */
         {INGRESS(NEWER, MTLS, "h.test", ROOT) INGRESS(
-             OLDER ", namespace: blog", N "temporal-redirect: /x", "h.test", PATH("/b", "Exact")),
+             OLDER ", namespace: blog", N "temporal-redirect: /x, dgate.io/share-hosts-with: shop",
+             "h.test", PATH("/b", "Exact")),
          CLOSED "\nlistener ingress:https:h.test: null", "Closed"},
         {INGRESS(NEWER, MTLS ", " N "auth-tls-match-cn: CN=a", "h.test", ROOT)
              INGRESS(OLDER, MTLS, "h.test", PATH("/b", "Exact")),

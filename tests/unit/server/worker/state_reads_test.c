@@ -42,7 +42,7 @@ static void run(enum script_state_op op, const char *ns, const char *args, size_
     struct buf b;
     buf_init(&b, max);
     assert_int_equal(store_read_begin(fixture.store, &read, &e), ERR_OK);
-    const bool ok = state_reads_run(read, op, str_of(ns), str_of(args), &b, &e);
+    const bool ok = state_reads_run(read, op, str_of(ns), STR("m"), str_of(args), &b, &e);
     store_read_end(read);
     out[0] = '\0';
     if (!ok) {
