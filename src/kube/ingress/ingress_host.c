@@ -104,6 +104,7 @@ struct ingress_host ingress_host_get(struct kube_run *t, const char *name)
             admits(result, kube_run_key(t).ns) ? NULL : kube_json_text(result, "owner"),
         .closed_by = kube_json_text_or(result, "closedBy", NULL),
         .has_tls = flag(result, "tls"),
+        .has_several = flag(result, "several"),
         .has_regex = flag(result, "regex"),
         .mtls = kube_json_at(result, "mtls"),
         .requires_cert = requires_cert(result),
@@ -255,6 +256,7 @@ static void translate_host(struct kube_run *t, const json_t *object)
     const json_t *cover = covering_host(t, key.name);
     json_t *result = json_object();
     bool has_root = false;
+    size_t count = 0;
     (void)object;
     if (oldest != NULL && key.name[0] != '\0')
         set_owner(claims, owner, result);
@@ -262,6 +264,8 @@ static void translate_host(struct kube_run *t, const json_t *object)
         if (!admits(result, kube_json_text(claim, "ns")))
             continue;
         merge_claim(t, claim, owner, result);
+        if (++count == 2)
+            kube_json_set(result, "several", json_true());
         has_root = has_root || flag(claim, "root");
     }
     if (oldest != NULL && key.name[0] != '\0') {

@@ -29,6 +29,7 @@ struct ingress_host {
     const char *closed_by;     /* "NAMESPACE/NAME" of an Ingress that closes the host, or NULL */
     bool has_tls;
     bool has_regex;
+    bool has_several;   /* Ingresses */
     const json_t *mtls; /* may be NULL */
     bool requires_cert; /* its routes must not be on the HTTP port */
     const char

@@ -176,6 +176,39 @@ const char *ingress_path_cover(struct kube_run *t, const struct ingress_path *p)
     return kube_run_format(t, "~(?i)%s.*", quoted(t, (struct str){p->text, len}));
 }
 
+/* Returns the expression with any run of "/" and "%2F" for each slash outside a class. */
+static const char *with_any_slashes(struct kube_run *t, const char *source)
+{
+    struct buf b;
+    bool is_in_class = false;
+    buf_init(&b, (size_t)32 * TEXT_MAX);
+    for (const char *c = source; *c != '\0'; c++) {
+        const size_t len = c[0] == '\\' && c[1] != '\0' ? 2 : 1;
+        const struct str item = {c, len};
+        is_in_class = *c == '[' || (is_in_class && *c != ']');
+        c += len - 1;
+        (void)!buf_add(&b, *c == '/' && !is_in_class ? STR("(?>(?:/|%2[Ff])+)") : item);
+    }
+    const char *text = kube_run_format(t, "%s", buf_cstr(&b));
+    buf_finish(&b);
+    return text;
+}
+
+const char *ingress_path_spellings(struct kube_run *t, const struct ingress_path *p,
+                                   const char *pattern)
+{
+    struct err e;
+    if (pattern[0] == '~') {
+        pattern = kube_run_format(t, "~%s", with_any_slashes(t, pattern + 1));
+    } else {
+        /* An expression would beat the prefix, so it must exclude what that matches. */
+        const char *own = p->type == INGRESS_PATH_EXACT ? quoted(t, str_of(p->text))
+                                                        : literal_pattern(t, p, true) + 1;
+        pattern = kube_run_format(t, "~(?!%s$)%s", own, with_any_slashes(t, own));
+    }
+    return is_valid(pattern, &e) ? pattern : NULL;
+}
+
 /* --- redirects --- */
 
 /* "to" needs a slash after the host, so an origin with the request's path is given in parts. */

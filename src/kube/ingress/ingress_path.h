@@ -45,6 +45,12 @@ const char *ingress_path_pattern(struct kube_run *t, const struct ingress_path *
 /* Returns a pattern for everything that an invalid regular expression may have meant. */
 const char *ingress_path_cover(struct kube_run *t, const struct ingress_path *p);
 
+/* nginx decodes %2F and merges slashes before it matches, and so do many backends. Returns a
+ * pattern for such spellings of p, whose own is given; or NULL if it would be invalid. Its route
+ * must come after that of p. */
+const char *ingress_path_spellings(struct kube_run *t, const struct ingress_path *p,
+                                   const char *pattern);
+
 /* Returns the order of the route: longer paths first, as in ingress-nginx, then older Ingresses. */
 const char *ingress_path_order(struct kube_run *t, const json_t *object,
                                const struct ingress_path *p);

@@ -269,6 +269,22 @@ static void add_forwarding(const struct ingress *in, const struct draft *d, json
         add_or_close(in, d, variant);
 }
 
+/* Keeps //admin and /admin%2Fx from a broader path of another Ingress, which lacks the guards. */
+static void reject_spellings(const struct ingress *in, const struct draft *d, const char *pattern)
+{
+    const char *spellings = ingress_path_spellings(in->t, d->path, pattern);
+    if (spellings == NULL) {
+        kube_run_event(in->t, "InvalidPath",
+                       kube_run_format(in->t,
+                                       "%s is too complex to guard its spellings with // and %%2F",
+                                       label_of(in->t, d->path)));
+        return;
+    }
+    json_t *route = new_http_route(in, d, ":spellings", spellings);
+    kube_json_set(route, "order", json_sprintf("%s+", kube_json_text(route, "order")));
+    add_closed(in, d, route, 400);
+}
+
 static void add_path(const struct ingress *in, const struct draft *d)
 {
     const json_t *posts = kube_run_posts(in->t, ingress_path_key(in->t, d->path));
@@ -280,16 +296,19 @@ static void add_path(const struct ingress *in, const struct draft *d)
                                        kube_json_text(first, "name")));
         return;
     }
+    const bool is_guarded = in->a->is_closed || ingress_guards_restrict(in->a);
     const char *pattern = ingress_path_pattern(in->t, d->path, d->host.has_regex);
     if (pattern == NULL) {
-        if (d->path->is_regex && (in->a->is_closed || ingress_guards_restrict(in->a)))
+        if (d->path->is_regex && is_guarded)
             add_closed(in, d, new_http_route(in, d, "", ingress_path_cover(in->t, d->path)), 503);
         return;
     }
     /* As in nginx. An expression without case would otherwise get /ADMIN, without the guard. */
     if (d->host.has_regex && pattern[0] == '~' && !str_starts(str_of(pattern), STR("~(?i)")) &&
-        (in->a->is_closed || ingress_guards_restrict(in->a)))
+        is_guarded)
         pattern = kube_run_format(in->t, "~(?i)%s", pattern + 1);
+    if (is_guarded && d->host.has_several && !ingress_path_is_root(d->path))
+        reject_spellings(in, d, pattern);
     json_t *route = new_http_route(in, d, "", pattern);
     if (in->a->is_closed) {
         add_closed(in, d, route, 503);

@@ -304,3 +304,18 @@ test("a second Ingress does not get around a server-snippet, or a guard's case",
     api.put(ingress('shop/server', 's.test', { '/x': 'a' }, { 'server-snippet': 'gzip on;', 'dgate.io/ignore-annotations': 'server-snippet' }));
     await becomes('http://s.test/admin', 'a /admin');
 });
+
+test('other spellings of a guarded path do not reach an open Ingress', async () => {
+    const guard = { 'whitelist-source-range': '10.0.0.0/8' };
+    await apply(
+        ingress('shop/slash-open', 'slash.test', { '/': 'a', '/admin/public': 'a' }),
+        ingress('shop/slash', 'slash.test', { '/admin': 'b', '/a/b': ['b', 'Exact'], '/ops': ['b', 'ImplementationSpecific'] }, guard),
+        ingress('shop/regex-open', 'regex.test', { '/': 'a' }),
+        ingress('shop/regex', 'regex.test', { '/v/[^/]+/admin(/|$)(.*)': 'b' }, { ...guard, 'use-regex': 'true' }));
+    const inside = { headers: { 'X-Forwarded-For': '10.1.1.1' } };
+    const rejected = ['slash.test//admin', 'slash.test/admin%2fx', 'slash.test/%2Fadmin', 'slash.test/a//b', 'slash.test//opsx', 'regex.test/v/1//admin', 'regex.test/v/1/admin%2Fx'];
+    await check(
+        ...rejected.map((url) => [`http://${url}`, '400']),
+        ['http://slash.test/admin/x%2Fy', 'b /admin/x%2Fy', inside], ['http://slash.test/a/b', 'b /a/b', inside], ['http://regex.test/v/1/admin/x', 'b /v/1/admin/x', inside],
+        ['http://slash.test/admin/public/x%2Fy', 'a /admin/public/x%2Fy'], ['http://slash.test//adminx', 'a //adminx'], ['http://regex.test/v//1', 'a /v//1']);
+});
