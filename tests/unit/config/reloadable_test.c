@@ -106,7 +106,7 @@ static void test_restart_keys(void **state)
             k->type == KEYS_REJECTED || k->type == KEYS_TRANSLATED || k->type == KEYS_RESOURCES)
             fail_msg("%s cannot be shown", k->path);
     }
-    assert_int_equal(n, 29);
+    assert_int_equal(n, 30);
 }
 
 int main(void)
