@@ -107,7 +107,7 @@ uninstall: ## undo "make install" from this folder; keeps configuration and data
 	@while read -r file || [ -n "$$file" ]; do \
 	    case $$file in */dgate/config.yaml) ;; *) echo "removing $(DESTDIR)$$file"; rm -f "$(DESTDIR)$$file" ;; esac; \
 	done <$(BUILD)/installed.txt
-	@rmdir "$(DESTDIR)$(PREFIX)/share/doc/dgate/monitoring" "$(DESTDIR)$(PREFIX)/share/doc/dgate" 2>/dev/null || true
+	@rmdir "$(DESTDIR)$(PREFIX)"/share/{doc/dgate/monitoring,doc/dgate,dgate/policies,dgate} 2>/dev/null || true
 
 docs: deps-docs ## build the manual as a static site with search into build/site
 	@tools/docs $(BUILD)/site

@@ -34,6 +34,7 @@ test('make install puts everything in its place, and make uninstall removes it b
         'usr/local/lib/systemd/system/dgate.service',
         'usr/local/lib/sysusers.d/dgate.conf',
         ...PROGRAMS.map((name) => `${SHARE}/bash-completion/completions/${name}`),
+        `${SHARE}/dgate/policies/llm.ts`, `${SHARE}/dgate/policies/mcp.ts`,
         ...['CHANGELOG.md', 'LICENSE', 'NOTICES', 'sbom.cdx.json'].map((name) => `${SHARE}/doc/dgate/${name}`),
         `${SHARE}/doc/dgate/monitoring/dgate-alerts.yaml`, `${SHARE}/doc/dgate/monitoring/dgate-dashboard.json`,
         ...PROGRAMS.map((name) => `${SHARE}/fish/vendor_completions.d/${name}.fish`),
