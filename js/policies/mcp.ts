@@ -243,7 +243,7 @@ function filterStream(tools: Set<string>, isEventStream: boolean): TransformStre
 
 export function responseModifier(ctx: Ctx): void {
     const upstream = ctx.upstream();
-    if (!mayList(ctx, ctx.get<Message>(MESSAGE)) || upstream?.statusCode !== 200) return;
+    if (!mayList(ctx, ctx.get<Message>(MESSAGE) ?? undefined) || upstream?.statusCode !== 200) return;
     const tools = toolsOf(ctx);
     if (ctx.options.tools?.includes("*")) return;
     const isEventStream = /^text\/event-stream/i.test(upstream.headers.get("Content-Type"));
