@@ -44,6 +44,8 @@ interface Target {
     labels: { model: string; target: string };
     account: string; // identifies where responses are stored
     pauseKey: string;
+    key: string | undefined; // the secret's value at keyReadAt
+    keyReadAt: number;
 }
 
 interface Model {
@@ -54,6 +56,7 @@ interface Model {
 
 const TIMEOUT_MS = 600_000; // as in the SDKs
 const PAUSE_MAX_S = 60;
+const KEY_REUSE_MS = 20;
 const BYTES_PER_TOKEN = 4;
 const TOKENS_MAX = 1e9;
 const MILLION = 1e6;
@@ -71,6 +74,8 @@ function readTarget(alias: string, { service, model = alias, secret, basePath = 
         labels: { model: alias, target: `${service}/${model}` },
         account,
         pauseKey: `llm/pause/${account} ${model}`,
+        key: undefined,
+        keyReadAt: 0,
     };
 }
 
@@ -94,7 +99,7 @@ function settingsOf(ctx: Context): NonNullable<typeof settings> {
 const LIMITS = ["max_tokens", "max_completion_tokens", "max_output_tokens", "max_new_tokens", "n_predict"] as const;
 const CHOICES = ["n", "best_of"] as const;
 const COUNTS: readonly string[] = [...LIMITS, ...CHOICES];
-const MEMBERS = [
+const MEMBERS = Object.freeze([
     ...LIMITS,
     ...CHOICES,
     "model",
@@ -108,7 +113,7 @@ const MEMBERS = [
     "conversation",
     "previous_response_id",
     "store",
-] as const;
+] as const);
 
 type Member = (typeof MEMBERS)[number] | "input" | "tools" | "thread" | "container";
 type Members = Partial<Record<Member, unknown>>;
@@ -143,7 +148,7 @@ const RESPONSES: Endpoint = {
 const EMBEDDINGS: Endpoint = { path: "/embeddings", members: MEMBERS, limits: [], watch: { member: "usage", only: ["usage"] }, eventBytes: Infinity };
 const MESSAGES: Endpoint = {
     path: "/messages",
-    members: [...MEMBERS, "thread", "container"],
+    members: Object.freeze([...MEMBERS, "thread", "container"] as const),
     filter: { lists: ["tools"], having: NAMING },
     limits: ["max_tokens"],
     watch: { member: ["usage", "message"], only: ["usage", "message", "delta", "id", "container"] },
@@ -547,7 +552,18 @@ const isReady = (target: Target): boolean => storage.getCache(target.pauseKey) =
 // With these a caller would send its key, choose the account that pays, or reach another endpoint.
 const REMOVED_HEADER = /^((x-|x-goog-)?api-key|openai-(organization|project)|anthropic-(workspace|user-profile)-id|x-(http-)?method(-override)?)$/i;
 
-function setHeaders(request: DGateRequest, endpoint: Endpoint, { secret }: Target): void {
+// Reading a secret takes a twentieth of a call's CPU time, so the calls of a burst share one read.
+function keyOf(target: Target, secret: string): string {
+    const now = Date.now();
+    if (target.key !== undefined && Math.abs(now - target.keyReadAt) < KEY_REUSE_MS) return target.key;
+    const key = getSecret(secret)?.trim();
+    if (key === undefined) throw new Error(`secret ${secret} does not exist`);
+    if (!/^[ -~]*$/.test(key)) throw new Error(`secret ${secret} is not a valid header value`);
+    target.keyReadAt = now;
+    return (target.key = key);
+}
+
+function setHeaders(request: DGateRequest, endpoint: Endpoint, target: Target): void {
     const { headers } = request;
     request.removeCredentials();
     for (const name of headers.keys()) {
@@ -556,10 +572,8 @@ function setHeaders(request: DGateRequest, endpoint: Endpoint, { secret }: Targe
         else if (REMOVED_HEADER.test(name)) headers.del(name);
     }
     headers.set("Content-Type", "application/json"); // as a form, the same bytes could name another model
-    if (secret === undefined) return;
-    const key = getSecret(secret)?.trim();
-    if (key === undefined) throw new Error(`secret ${secret} does not exist`);
-    if (!/^[ -~]*$/.test(key)) throw new Error(`secret ${secret} is not a valid header value`);
+    if (target.secret === undefined) return;
+    const key = keyOf(target, target.secret);
     if (endpoint === MESSAGES) headers.set("x-api-key", key);
     else headers.set("Authorization", `Bearer ${key}`);
 }
@@ -599,7 +613,7 @@ function forward(ctx: Context, request: DGateRequest, endpoint: Endpoint, given:
         compaction: NO_TOKENS,
         isFinal: false,
     };
-    if (reserve(ctx, call, { ...NO_TOKENS, input: call.inputEstimate, output: endpoint === EMBEDDINGS ? 0 : output })) ctx.set(CALL, call);
+    if (reserve(ctx, call, { input: call.inputEstimate, cached: 0, cacheWrite: 0, output: endpoint === EMBEDDINGS ? 0 : output })) ctx.set(CALL, call);
 }
 
 export function requestModifier(ctx: Context): void | Promise<void> {

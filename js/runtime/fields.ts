@@ -77,7 +77,8 @@ export class Fields {
     }
 
     keys(): string[] {
-        return [...new Set(this.entries().map((e) => e[0]))];
+        const text = host.fieldNames(this.#handle, this.#side);
+        return text === "" ? [] : [...new Set(text.split("\n"))];
     }
 
     forEach(callback: (value: string, name: string, fields: this) => void): void {

@@ -197,6 +197,7 @@ export interface Host {
     fieldAdd(handle: number, side: Side, name: string, value: string): void;
     fieldDelete(handle: number, side: Side, name: string): void;
     fieldList(handle: number, side: Side): string[];
+    fieldNames(handle: number, side: Side): string; // one per line
     fieldText(handle: number, side: Side): string; // see src/script/host/host_headers.c
 
     // undefined: the upstream's response cannot have a body.

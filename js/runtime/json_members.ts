@@ -4,10 +4,16 @@ import { host } from "./host";
 
 const NAMES_MAX = 64; // src/codec/json/json_members.h
 
+const frozenTexts = new WeakMap<object, string>();
+
 export function namesText(names: unknown, what: string): string {
+    const known = frozenTexts.get(names as object);
+    if (known !== undefined) return known;
     if (!Array.isArray(names) || names.length > NAMES_MAX || !names.every((name) => typeof name === "string"))
         throw new TypeError(`${what} must be a list of at most ${NAMES_MAX} member names`);
-    return JSON.stringify(names);
+    const text = JSON.stringify(names);
+    if (Object.isFrozen(names)) frozenTexts.set(names, text);
+    return text;
 }
 
 function readFiltered(handle: number, names: string[], filter: unknown): string {

@@ -4,8 +4,10 @@
 #include "script/host/host_headers.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "script/host/body_headers.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_message.h"
@@ -164,6 +166,31 @@ static JSValueRef list_all(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     return list;
 }
 
+/* fieldNames(handle, side): the names, one per line. One string costs less than an array. */
+static JSValueRef list_names(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                             const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct script_run *r = host_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    const struct http_headers *headers = headers_of(r->x, (int)host_number(ctx, argc, argv, 1));
+    size_t size = 1;
+    for (uint32_t i = 0; i < headers->n; i++)
+        size += headers->v[i].name.len + 1;
+    char *text = mem_alloc(size);
+    char *at = text;
+    for (uint32_t i = 0; i < headers->n; i++) {
+        if (i > 0)
+            *at++ = '\n';
+        (void)str_copy_to(&at, headers->v[i].name);
+    }
+    JSValueRef v = jsvalue_latin1(ctx, (struct str){text, (size_t)(at - text)});
+    free(text);
+    return v;
+}
+
 static bool add_line(struct buf *b, struct str name, struct str value)
 {
     char *at = buf_reserve(b, name.len + value.len + 2);
@@ -306,6 +333,7 @@ static JSValueRef delete (JSContextRef ctx, JSObjectRef function, JSObjectRef th
 }
 
 const struct host_function host_headers_functions[] = {
-    {"fieldGet", get}, {"fieldValues", values}, {"fieldList", list_all}, {"fieldText", as_text},
-    {"fieldSet", set}, {"fieldAdd", add},       {"fieldDelete", delete}, {NULL, NULL},
+    {"fieldGet", get},       {"fieldValues", values},    {"fieldList", list_all},
+    {"fieldText", as_text},  {"fieldSet", set},          {"fieldAdd", add},
+    {"fieldDelete", delete}, {"fieldNames", list_names}, {NULL, NULL},
 };
