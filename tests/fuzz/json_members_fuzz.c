@@ -21,7 +21,7 @@ static void check_output(const struct buf *out, const json_t *expected)
 
 static void check_filter(struct str text, json_t *whole)
 {
-    const struct json_members_filter filter = {STR("[\"a\"]"), STR("[\"a\"]")};
+    const struct json_members_filter filter = {STR("[\"a\"]"), STR("[\"a\"]"), NULL};
     json_t *list = json_object_get(whole, "a");
     json_t *matches = list != NULL ? json_array() : NULL;
     for (size_t i = 0; i < (json_is_array(list) ? json_array_size(list) : 1); i++) {
@@ -54,7 +54,7 @@ static void check_valid(struct str text, json_t *whole, const struct buf *picked
     struct buf out;
     buf_init(&out, text.len + 64);
     const enum json_members_result result =
-        json_members_patch(text, STR("{\"model\":\"m\"}"), STR("[\"a\"]"), &out);
+        json_members_patch(text, STR(""), STR("{\"model\":\"m\"}"), STR("[\"a\"]"), &out);
     assert(result == JSON_MEMBERS_OK);
     (void)json_object_set_new(whole, "model", json_string("m"));
     (void)json_object_del(whole, "a");

@@ -23,6 +23,7 @@ struct seen {
 
 struct cursor {
     struct str text;
+    struct str checked; /* a valid value within text; empty: none */
     size_t at;
     size_t count;     /* members so far */
     bool is_closed;   /* the object has ended */
@@ -188,7 +189,10 @@ static bool take_value_text(struct cursor *c, struct str *ret)
 {
     (void)skip_space(c);
     const size_t start = c->at;
-    if (!take_value(c))
+    if (c->checked.len > 0 && c->text.p + start == c->checked.p &&
+        c->checked.len <= c->text.len - start)
+        c->at += c->checked.len;
+    if (c->at == start && !take_value(c))
         return false;
     *ret = str_slice(c->text, start, c->at);
     return true;
@@ -398,6 +402,8 @@ enum json_members_result json_members_pick_filtered(struct str object, struct st
             result = find(&w, name, &index);
         if (result != JSON_MEMBERS_OK)
             return result;
+        (void)skip_space(&c);
+        const size_t start = c.at;
         if (index >= list_count && !take_value_text(&c, &m.value))
             return JSON_MEMBERS_INVALID;
         if (index < w.n)
@@ -405,6 +411,8 @@ enum json_members_result json_members_pick_filtered(struct str object, struct st
         result = index < list_count ? add_matches(&c, &having, out) : JSON_MEMBERS_OK;
         if (result != JSON_MEMBERS_OK)
             return result;
+        if (filter.ret_largest != NULL && c.at - start > filter.ret_largest->len)
+            *filter.ret_largest = str_slice(object, start, c.at);
     }
     if (!c.is_complete)
         return JSON_MEMBERS_INVALID;
@@ -416,10 +424,11 @@ enum json_members_result json_members_pick(struct str object, struct str names, 
     return json_members_pick_filtered(object, names, (struct json_members_filter){0}, out);
 }
 
-static enum json_members_result patch(struct str object, struct wanted *w, struct buf *out)
+static enum json_members_result patch(struct str object, struct str checked, struct wanted *w,
+                                      struct buf *out)
 {
     struct seen seen __attribute__((uninitialized));
-    struct cursor c = {.text = object};
+    struct cursor c = {.text = object, .checked = checked};
     struct member m;
     size_t written = 0;
     seen.n = 0;
@@ -452,8 +461,8 @@ static enum json_members_result patch(struct str object, struct wanted *w, struc
     return fits && buf_add(out, str_skip(object, copied)) ? JSON_MEMBERS_OK : JSON_MEMBERS_FULL;
 }
 
-enum json_members_result json_members_patch(struct str object, struct str changes,
-                                            struct str removed, struct buf *out)
+enum json_members_result json_members_patch(struct str object, struct str checked,
+                                            struct str changes, struct str removed, struct buf *out)
 {
     struct wanted w __attribute__((uninitialized));
     struct cursor c = {.text = changes};
@@ -464,7 +473,7 @@ enum json_members_result json_members_patch(struct str object, struct str change
             return JSON_MEMBERS_TOO_MANY;
     if (!c.is_complete)
         return JSON_MEMBERS_INVALID;
-    return add_names(&w, removed) ? patch(object, &w, out) : JSON_MEMBERS_TOO_MANY;
+    return add_names(&w, removed) ? patch(object, checked, &w, out) : JSON_MEMBERS_TOO_MANY;
 }
 
 bool json_members_has_object(struct str object, struct str names)

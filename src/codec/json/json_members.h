@@ -31,6 +31,7 @@ enum json_members_result json_members_pick(struct str object, struct str names, 
 struct json_members_filter {
     struct str lists;
     struct str having;
+    struct str *ret_largest; /* may be NULL; gets the largest value, for json_members_patch() */
 };
 
 /* Also picks the filter's members, each as a list. The names of their objects are checked too. */
@@ -40,9 +41,9 @@ enum json_members_result json_members_pick_filtered(struct str object, struct st
     __attribute__((warn_unused_result));
 
 /* Appends object, with the members of the object changes and without those named in removed. All
- * other bytes stay. */
-enum json_members_result json_members_patch(struct str object, struct str changes,
-                                            struct str removed, struct buf *out)
+ * other bytes stay. checked is empty, or a value within object that is known to be valid. */
+enum json_members_result json_members_patch(struct str object, struct str checked,
+                                            struct str changes, struct str removed, struct buf *out)
     __attribute__((warn_unused_result));
 
 /* Returns true if object is valid, and one of the named members is an object. */

@@ -53,6 +53,13 @@ static const char *decode_body(struct json_call *c)
     return result == CONTENT_CODING_DONE ? NULL : "the body does not match its Content-Encoding";
 }
 
+/* Only the received body stays the same between two calls. */
+static bool is_received(const struct json_call *c)
+{
+    const struct script_body *b = &c->run->x->request_body;
+    return !b->replaced && c->body.p == b->bytes.p;
+}
+
 static const char *reason_of(enum json_members_result result)
 {
     static const char *const reasons[] = {
@@ -111,7 +118,8 @@ static JSValueRef members(JSContextRef ctx, JSObjectRef function, JSObjectRef th
         const char *reason = decode_body(&c);
         const struct str names = buf_str(&c.arguments[0]);
         const struct json_members_filter filter = {buf_str(&c.arguments[1]),
-                                                   buf_str(&c.arguments[2])};
+                                                   buf_str(&c.arguments[2]),
+                                                   is_received(&c) ? &c.run->checked_json : NULL};
         if (reason == NULL)
             reason = reason_of(json_members_pick_filtered(c.body, names, filter, &c.out));
         v = jsvalue_decode(ctx, reason != NULL ? str_of(reason) : buf_str(&c.out), false);
@@ -131,7 +139,8 @@ static JSValueRef patch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     if (begin(&c, ctx, argc, argv, exception)) {
         reason = decode_body(&c);
         if (reason == NULL) {
-            reason = reason_of(json_members_patch(c.body, buf_str(&c.arguments[0]),
+            const struct str checked = is_received(&c) ? c.run->checked_json : STR("");
+            reason = reason_of(json_members_patch(c.body, checked, buf_str(&c.arguments[0]),
                                                   buf_str(&c.arguments[1]), &c.out));
         }
         if (reason == NULL)

@@ -56,9 +56,9 @@ static void test_patch(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct buf out;
         buf_init(&out, 256);
-        assert_int_equal(
-            json_members_patch(str_of(cases[i][0]), STR("{\"a\":2}"), STR("[\"x\"]"), &out),
-            JSON_MEMBERS_OK);
+        assert_int_equal(json_members_patch(str_of(cases[i][0]), STR(""), STR("{\"a\":2}"),
+                                            STR("[\"x\"]"), &out),
+                         JSON_MEMBERS_OK);
         assert_string_equal(buf_cstr(&out), cases[i][1]);
         buf_finish(&out);
     }
@@ -127,7 +127,7 @@ static void test_filter(void **state)
         {"{\"l\":[{\"id\":1]}", JSON_MEMBERS_INVALID, NULL},
         {"{\"l\":[1}", JSON_MEMBERS_INVALID, NULL},
     };
-    const struct json_members_filter filter = {STR("[\"l\"]"), STR("[\"id\"]")};
+    const struct json_members_filter filter = {STR("[\"l\"]"), STR("[\"id\"]"), NULL};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct buf out;
         buf_init(&out, 256);
@@ -162,9 +162,27 @@ static void test_string_ends_at_every_offset(void **state)
     }
 }
 
+static void test_patch_skips_the_checked_value(void **state)
+{
+    (void)state;
+    const struct str text = STR("{\"a\":1,\"b\": [{\"c\":\"]\"}] ,\"x\":2}");
+    struct str largest = {0};
+    const struct json_members_filter filter = {.ret_largest = &largest};
+    struct buf out;
+    buf_init(&out, 100);
+    assert_int_equal(json_members_pick_filtered(text, STR("[]"), filter, &out), JSON_MEMBERS_OK);
+    assert_true(str_eq(largest, STR("[{\"c\":\"]\"}]")));
+    buf_clear(&out);
+    assert_int_equal(json_members_patch(text, largest, STR("{\"x\":3}"), STR("[]"), &out),
+                     JSON_MEMBERS_OK);
+    assert_true(str_eq(buf_str(&out), STR("{\"a\":1,\"b\": [{\"c\":\"]\"}] ,\"x\":3}")));
+    buf_finish(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_patch_skips_the_checked_value),
         cmocka_unit_test(test_pick),
         cmocka_unit_test(test_filter),
         cmocka_unit_test(test_string_ends_at_every_offset),
