@@ -78,7 +78,7 @@ export class Fields {
 
     keys(): string[] {
         const text = host.fieldNames(this.#handle, this.#side);
-        return text === "" ? [] : [...new Set(text.split("\n"))];
+        return text === "" ? [] : [...new Set(text.toLowerCase().split("\n"))];
     }
 
     forEach(callback: (value: string, name: string, fields: this) => void): void {
