@@ -129,7 +129,7 @@ test-arm64: ## cross-build for arm64 into build/arm64 and run a smoke test under
 	tools/cross-arm64
 
 format: ## format src/ and tests/ with clang-format
-	find src tests -name '*.[ch]' -print0 | xargs -0 -r clang-format -i
+	find src tests -name node_modules -prune -o -name '*.[ch]' -print0 | xargs -0 -r clang-format -i
 
 clean: ## remove build/
 	rm -rf $(BUILD)
