@@ -87,11 +87,6 @@ static void schedule(struct acme *a);
 static void begin_order(struct acme *a);
 static void open_account(struct acme *a, const json_t *stored);
 
-static struct str member(const json_t *object, const char *name)
-{
-    return json_text_str(json_object_get(object, name));
-}
-
 static struct str label_of(struct str key, char out[MODEL_LABEL_SIZE])
 {
     struct model_ref ref;
@@ -300,7 +295,7 @@ static bool wants_partial(const struct acme *a)
     if (change.gains && a->renew_ms == 0) /* the domain has new hosts */
         return true;
     if (change.loses && a->failures < KEEP_ATTEMPTS &&
-        certificate_read_expiry(member(a->certificate, "cert"), &expires_ms) &&
+        certificate_read_expiry(json_text_member(a->certificate, "cert"), &expires_ms) &&
         expires_ms > now_ms + KEEP_MARGIN_MS)
         return false;
     return change.gains || a->renew_ms <= now_ms;
@@ -386,7 +381,7 @@ static void publish(void *user, const struct acme_challenge *c)
 static void begin_order(struct acme *a)
 {
     /* Only the account that ordered a certificate may replace it. */
-    const struct str issued_to = member(a->certificate, "account");
+    const struct str issued_to = json_text_member(a->certificate, "account");
     const bool replaces = a->certificate != NULL && a->registered &&
                           (issued_to.len == 0 || str_eq(issued_to, acme_account_url(a->account)));
     const struct acme_order_options options = {
@@ -451,13 +446,14 @@ static void on_account(void *user, const struct acme_response *failure)
 static bool fits_credentials(const struct acme *a, const json_t *stored)
 {
     return a->options.eab_kid.len == 0 || json_object_get(stored, "eabKid") == NULL ||
-           str_eq(member(stored, "eabKid"), a->options.eab_kid);
+           str_eq(json_text_member(stored, "eabKid"), a->options.eab_kid);
 }
 
 /* Registers a new account if stored is NULL or unusable. */
 static void open_account(struct acme *a, const json_t *stored)
 {
-    a->account_key = fits_credentials(a, stored) ? acme_key_read(member(stored, "key")) : NULL;
+    a->account_key =
+        fits_credentials(a, stored) ? acme_key_read(json_text_member(stored, "key")) : NULL;
     a->registered = a->account_key != NULL;
     if (!a->registered)
         a->account_key = acme_key_generate();
@@ -469,8 +465,8 @@ static void open_account(struct acme *a, const json_t *stored)
         .email = a->options.email,
         .eab_kid = a->options.eab_kid,
         .eab_hmac_key = a->options.eab_hmac_key,
-        .account_url = a->registered ? member(stored, "account") : STR(""),
-        .update_contact = !str_eq(member(stored, "email"), a->options.email),
+        .account_url = a->registered ? json_text_member(stored, "account") : STR(""),
+        .update_contact = !str_eq(json_text_member(stored, "email"), a->options.email),
         .done = on_account,
         .user = a};
     a->account = acme_account_open(&options);

@@ -74,11 +74,6 @@ static void fail_with(struct acme_order *o, const char *what, struct str detail)
     fail(o, &e, 0);
 }
 
-static struct str string_member(const json_t *json, const char *name)
-{
-    return json_text_str(json_object_get(json, name));
-}
-
 static void post(struct acme_order *o, struct str url, const json_t *payload, acme_client_fn fn)
 {
     acme_client_post(o->options.acme_client, url, payload, fn, o);
@@ -123,7 +118,7 @@ static void finalize(struct acme_order *o)
     if (certificate_request_generate(o->options.names, o->options.n, &o->key, &request) &&
         base64_encode_as(&text, buf_str(&request), BASE64_URL | BASE64_RAW)) {
         json_t *payload = json_pack("{s:o}", "csr", json_text_string(buf_str(&text)));
-        post(o, string_member(o->order, "finalize"), payload, on_order);
+        post(o, json_text_member(o->order, "finalize"), payload, on_order);
         json_decref(payload);
     } else {
         fail_with(o, "too many names for one certificate", (struct str){0});
@@ -135,13 +130,13 @@ static void finalize(struct acme_order *o)
 static void fail_invalid_order(struct acme_order *o, const json_t *order)
 {
     fail_with(o, "the ACME server rejected the order",
-              string_member(json_object_get(order, "error"), "detail"));
+              json_text_member(json_object_get(order, "error"), "detail"));
 }
 
 static void on_order(void *user, const struct acme_response *response)
 {
     struct acme_order *o = user;
-    const struct str status = string_member(response->json, "status");
+    const struct str status = json_text_member(response->json, "status");
     if (response->error != NULL) {
         fail_response(o, response);
         return;
@@ -149,7 +144,7 @@ static void on_order(void *user, const struct acme_response *response)
     json_decref(o->order);
     o->order = json_deep_copy(response->json);
     if (str_eq(status, STR("valid")))
-        post(o, string_member(o->order, "certificate"), NULL, on_certificate);
+        post(o, json_text_member(o->order, "certificate"), NULL, on_certificate);
     else if (str_eq(status, STR("ready")) && o->key.len == 0)
         finalize(o);
     else if (!str_eq(status, STR("invalid")))
@@ -173,8 +168,8 @@ static void fail_name(struct acme_order *o, struct str reason)
 static struct str error_of(const json_t *challenge)
 {
     const json_t *error = json_object_get(challenge, "error");
-    const struct str detail = string_member(error, "detail");
-    return detail.len > 0 ? detail : string_member(error, "type");
+    const struct str detail = json_text_member(error, "detail");
+    return detail.len > 0 ? detail : json_text_member(error, "type");
 }
 
 /* step-ca leaves the authorization pending, and only the challenge has the error. A server that
@@ -182,7 +177,7 @@ static struct str error_of(const json_t *challenge)
 static void follow_challenge(struct acme_order *o, const json_t *challenge,
                              const struct acme_response *response)
 {
-    const struct str status = string_member(challenge, "status");
+    const struct str status = json_text_member(challenge, "status");
     const struct str error = str_eq(status, STR("valid")) ? STR("") : error_of(challenge);
     const bool is_retried =
         str_eq(status, STR("processing")) && o->waited_ms + pause_ms(response) <= RETRYING_MAX_MS;
@@ -227,7 +222,7 @@ static const json_t *choose_challenge(const struct acme_order *o, const json_t *
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *c = json_array_get(list, i);
         for (unsigned k = 0; k < ARRAY_LEN(types); k++) {
-            if (!str_eq(string_member(c, "type"), str_of(types[k])) ||
+            if (!str_eq(json_text_member(c, "type"), str_of(types[k])) ||
                 (found != NULL && k != preferred))
                 continue;
             found = c;
@@ -241,7 +236,7 @@ static void start_challenge(struct acme_order *o, const json_t *authorization)
 {
     enum acme_challenge_type challenge_type = ACME_HTTP_01;
     const json_t *c = choose_challenge(o, authorization, &challenge_type);
-    const struct str token = string_member(c, "token");
+    const struct str token = json_text_member(c, "token");
     struct buf key_authorization;
     if (c == NULL) {
         fail_with(o, "the ACME server offers neither http-01 nor tls-alpn-01 for",
@@ -250,7 +245,7 @@ static void start_challenge(struct acme_order *o, const json_t *authorization)
     }
     buf_init(&key_authorization, TEXT_MAX);
     buf_clear(&o->challenge);
-    if (buf_add(&o->challenge, string_member(c, "url")) && buf_add(&key_authorization, token) &&
+    if (buf_add(&o->challenge, json_text_member(c, "url")) && buf_add(&key_authorization, token) &&
         buf_add(&key_authorization, STR(".")) &&
         acme_key_thumbprint(o->options.key, &key_authorization)) {
         const struct acme_challenge challenge = {.challenge_type = challenge_type,
@@ -271,14 +266,14 @@ static struct str reason_of(const json_t *authorization)
     struct str why = {0};
     for (size_t i = 0; i < json_array_size(list) && why.len == 0; i++)
         why = error_of(json_array_get(list, i));
-    return why.len > 0 ? why : string_member(authorization, "status");
+    return why.len > 0 ? why : json_text_member(authorization, "status");
 }
 
 static const json_t *started_challenge(const struct acme_order *o, const json_t *authorization)
 {
     const json_t *list = json_object_get(authorization, "challenges");
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (str_eq(string_member(json_array_get(list, i), "url"), buf_str(&o->challenge)))
+        if (str_eq(json_text_member(json_array_get(list, i), "url"), buf_str(&o->challenge)))
             return json_array_get(list, i);
     }
     return NULL;
@@ -299,13 +294,14 @@ static void end_with_failed_names(struct acme_order *o, bool names_left)
 static void on_authorization(void *user, const struct acme_response *response)
 {
     struct acme_order *o = user;
-    const struct str status = string_member(response->json, "status");
+    const struct str status = json_text_member(response->json, "status");
     if (response->error != NULL) {
         fail_response(o, response);
         return;
     }
     buf_clear(&o->name);
-    (void)!buf_add(&o->name, string_member(json_object_get(response->json, "identifier"), "value"));
+    (void)!buf_add(&o->name,
+                   json_text_member(json_object_get(response->json, "identifier"), "value"));
     if (str_eq(status, STR("valid"))) {
         o->next++;
         next_authorization(o);

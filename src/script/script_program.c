@@ -22,11 +22,6 @@
 
 enum { WRAPPED_MAX = 32 * 1024 * 1024, IMPORTS_MAX = 256 * 1024, ROUTE_TEXT_MAX = 4 * 1024 * 1024 };
 
-static struct str member(const json_t *object, const char *key)
-{
-    return json_text_str(json_object_get(object, key));
-}
-
 /* Builds [{"name","line","column"}, ...] from the two import arrays of the compiled form. */
 static JSValueRef imports_of(JSContextRef ctx, const json_t *compiled)
 {
@@ -88,15 +83,15 @@ static bool add_module(struct script_program *p, struct vm_entry *e, uint64_t nu
     e->exception = NULL;
     const bool waits = compiled_flag(m, "waits");
     const JSValueRef wrapper =
-        wrap(ctx, member(m->compiled, "js"), waits, str_of(url), &e->exception);
+        wrap(ctx, json_text_member(m->compiled, "js"), waits, str_of(url), &e->exception);
     const JSValueRef argv[] = {
         p->object,
         jsvalue_text(ctx, str_of(m->name)),
         jsvalue_text(ctx, str_of(url)),
         wrapper != NULL ? wrapper : JSValueMakeUndefined(ctx),
-        jsvalue_text(ctx, member(m->compiled, "map")),
+        jsvalue_text(ctx, json_text_member(m->compiled, "map")),
         imports_of(ctx, m->compiled),
-        jsvalue_text(ctx, member(m->compiled, "flavour")),
+        jsvalue_text(ctx, json_text_member(m->compiled, "flavour")),
         JSValueMakeBoolean(ctx, compiled_flag(m, "readsResponseBody")),
         JSValueMakeBoolean(ctx, waits),
         jsvalue_text(ctx, str_of(m->version_of)),
@@ -246,7 +241,7 @@ static bool is_tracked(const struct model_module *m)
 
 static bool mentions(const struct model_module *m, struct str name)
 {
-    return str_contains(member(m->compiled, "js"), name);
+    return str_contains(json_text_member(m->compiled, "js"), name);
 }
 
 static bool exports(const struct model_module *m, struct str name)
@@ -435,7 +430,8 @@ uint64_t script_program_fingerprint(const struct model_route *route,
         const struct model_module *m = modules[i];
         const struct str limits = {(const char *)&m->limits, sizeof(m->limits)};
         h = hash_bytes(h, str_of(m->name));
-        h = hash_bytes(h, m->payload != NULL ? str_of(m->payload) : member(m->compiled, "js"));
+        h = hash_bytes(h, m->payload != NULL ? str_of(m->payload)
+                                             : json_text_member(m->compiled, "js"));
         h = hash_bytes(h, limits);
         h = hash_bytes(h + (uint64_t)m->api, STR(""));
     }

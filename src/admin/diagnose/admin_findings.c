@@ -15,30 +15,25 @@
 #include "codec/json/json.h"
 #include "store/store.h"
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 /* --- the server --- */
 
 static void check_cluster(const struct admin_options *o, struct findings *f)
 {
     json_t *status = o->cluster.status != NULL ? o->cluster.status(o->cluster.user) : NULL;
     const json_t *members = json_object_get(status, "members");
-    struct findings_subject node = {.kind = "cluster", .name = text_of(status, "node_id")};
-    if (text_of(status, "problem").len > 0)
+    struct findings_subject node = {.kind = "cluster", .name = json_text_member(status, "node_id")};
+    if (json_text_member(status, "problem").len > 0)
         (void)findings_add(f, FINDINGS_CLUSTER_PROBLEM, node, "%.*s",
-                           STR_ARG(text_of(status, "problem")));
+                           STR_ARG(json_text_member(status, "problem")));
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
-        node.name = text_of(member, "id");
+        node.name = json_text_member(member, "id");
         if (json_is_false(json_object_get(member, "alive"))) {
             (void)findings_add(f, FINDINGS_NODE_DOWN, node, "node %.*s is down",
                                STR_ARG(node.name));
-        } else if (text_of(member, "problem").len > 0) {
+        } else if (json_text_member(member, "problem").len > 0) {
             (void)findings_add(f, FINDINGS_CLUSTER_PROBLEM, node, "%.*s",
-                               STR_ARG(text_of(member, "problem")));
+                               STR_ARG(json_text_member(member, "problem")));
         }
     }
     json_decref(status);
@@ -49,11 +44,12 @@ static void check_listeners(const struct admin_options *o, struct findings *f)
     json_t *rows = o->listener_status != NULL ? o->listener_status(o->user) : NULL;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        const struct findings_subject listener = {.kind = "listener", .name = text_of(row, "name")};
-        if (str_eq(text_of(row, "state"), STR("failed"))) {
+        const struct findings_subject listener = {.kind = "listener",
+                                                  .name = json_text_member(row, "name")};
+        if (str_eq(json_text_member(row, "state"), STR("failed"))) {
             (void)findings_add(f, FINDINGS_LISTENER_DOWN, listener, "port %d is not open: %.*s",
                                (int)json_integer_value(json_object_get(row, "port")),
-                               STR_ARG(text_of(row, "error")));
+                               STR_ARG(json_text_member(row, "error")));
         }
     }
     json_decref(rows);
@@ -64,8 +60,8 @@ static void check_listeners(const struct admin_options *o, struct findings *f)
 static struct findings_subject owner_of(const json_t *certificate)
 {
     return (struct findings_subject){json_string_value(json_object_get(certificate, "kind")),
-                                     text_of(certificate, "namespace"),
-                                     text_of(certificate, "name")};
+                                     json_text_member(certificate, "namespace"),
+                                     json_text_member(certificate, "name")};
 }
 
 static void check_expiry(const struct admin_options *o, const json_t *args, struct findings *f)
@@ -77,7 +73,7 @@ static void check_expiry(const struct admin_options *o, const json_t *args, stru
         const int64_t ends_ms = json_integer_value(json_object_get(c, "endsMs"));
         char when[NOW_RFC3339_SIZE];
         now_rfc3339(ends_ms, when);
-        if (!node_gather_covers(args, text_of(c, "namespace")))
+        if (!node_gather_covers(args, json_text_member(c, "namespace")))
             continue;
         if (ends_ms <= now_ms) {
             (void)findings_add(f, FINDINGS_CERTIFICATE_EXPIRED, owner_of(c),
@@ -103,10 +99,10 @@ static void check_fit(const json_t *c, struct findings *f)
                            json_array_size(hosts) > 1 ? " and others" : "",
                            STR_ARG(first.len > 0 ? first : STR("no host")),
                            json_array_size(names) > 1 ? " and others" : "");
-    } else if (str_eq(text_of(c, "problem"), STR("not_yet_valid"))) {
+    } else if (str_eq(json_text_member(c, "problem"), STR("not_yet_valid"))) {
         (void)findings_add(f, FINDINGS_CERTIFICATE_MISMATCH, owner_of(c),
                            "its certificate is not valid before %.*s",
-                           STR_ARG(text_of(c, "notBefore")));
+                           STR_ARG(json_text_member(c, "notBefore")));
     }
 }
 
@@ -121,7 +117,7 @@ static void adapt_to_source(json_t *finding)
         {"route_shadowed", "delete the rule, or change its matches or hostnames"},
         {"route_open", "unless it is public, guard it with a Policy"},
     };
-    const struct str check = text_of(finding, "check");
+    const struct str check = json_text_member(finding, "check");
     if (json_object_get(finding, "sourceObject") == NULL)
         return;
     for (size_t i = 0; i < ARRAY_LEN(hints); i++) {

@@ -9,11 +9,6 @@
 
 enum { SENT_MAX = 500 }; /* endpoints that a node sends to another */
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 /* --- the called side --- */
 
 struct search {
@@ -24,7 +19,7 @@ struct search {
 
 static bool is_failing(const json_t *endpoint)
 {
-    return str_eq(text_of(endpoint, "state"), STR("down")) ||
+    return str_eq(json_text_member(endpoint, "state"), STR("down")) ||
            json_is_true(json_object_get(endpoint, "ejected")) ||
            json_is_true(json_object_get(json_object_get(endpoint, "lastError"), "current"));
 }
@@ -55,7 +50,7 @@ json_t *admin_service_health_find(const struct admin_node_env *env, const json_t
     struct store_read *read = NULL;
     if (store_read_begin(env->store, &read, e) != ERR_OK)
         return NULL;
-    struct search s = {env->node, text_of(args, "service"), json_array()};
+    struct search s = {env->node, json_text_member(args, "service"), json_array()};
     node_gather_each(read, args, MODEL_SERVICE, on_service, &s);
     store_read_end(read);
     return json_pack("{s:o}", "items", s.items);
@@ -66,12 +61,13 @@ json_t *admin_service_health_find(const struct admin_node_env *env, const json_t
 static void add_other_nodes(json_t *service, const json_t *items)
 {
     json_t *endpoints = json_array();
-    const struct str ns = text_of(service, "namespace");
-    const struct str name = text_of(service, "name");
+    const struct str ns = json_text_member(service, "namespace");
+    const struct str name = json_text_member(service, "name");
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
         json_t *endpoint = json_object_get(item, "endpoint");
-        if (str_eq(text_of(item, "name"), name) && str_eq(text_of(item, "namespace"), ns)) {
+        if (str_eq(json_text_member(item, "name"), name) &&
+            str_eq(json_text_member(item, "namespace"), ns)) {
             (void)json_object_set(endpoint, "node", json_object_get(item, "node"));
             (void)json_array_append(endpoints, endpoint);
         }

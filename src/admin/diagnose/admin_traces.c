@@ -13,11 +13,6 @@
 #include "codec/json/json.h"
 #include "model/roles.h"
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 static bool may_trace(const struct admin_request *rq, struct str ns)
 {
     return (str_eq(ns, STR("*")) ? roles_everywhere(rq->roles) : roles_in(rq->roles, ns)) >=
@@ -112,7 +107,7 @@ void admin_traces_start(struct admin_request *rq)
 
 static int newest_first(const json_t *a, const json_t *b)
 {
-    return str_cmp(text_of(b, "startedAt"), text_of(a, "startedAt"));
+    return str_cmp(json_text_member(b, "startedAt"), json_text_member(a, "startedAt"));
 }
 
 void admin_traces_list(struct admin_request *rq)
@@ -123,7 +118,7 @@ void admin_traces_list(struct admin_request *rq)
     const struct str scope = admin_request_scope(rq);
     json_t *list = trace_sessions_list(rq->admin->options.node);
     for (size_t i = json_array_size(list); i-- > 0;) {
-        const struct str ns = text_of(json_array_get(list, i), "namespace");
+        const struct str ns = json_text_member(json_array_get(list, i), "namespace");
         if (!may_trace(rq, ns) || (scope.len > 0 && !str_eq(scope, ns)))
             (void)json_array_remove(list, i);
     }
@@ -154,7 +149,7 @@ static void stop_everywhere(struct admin_request *rq)
 
 static bool is_recording(const json_t *session)
 {
-    return str_eq(text_of(session, "state"), STR("recording"));
+    return str_eq(json_text_member(session, "state"), STR("recording"));
 }
 
 /* Returns the session of a node that still records, or else of any. It is borrowed, or NULL. */
@@ -176,7 +171,7 @@ static json_t *session_of(const struct admin_request *rq,
 /* A node's own order decides among requests that began in the same millisecond. */
 static int oldest_first(const json_t *a, const json_t *b)
 {
-    return str_cmp(text_of(a, "time"), text_of(b, "time"));
+    return str_cmp(json_text_member(a, "time"), json_text_member(b, "time"));
 }
 
 static bool is_stop(const struct admin_request *rq)
@@ -197,7 +192,7 @@ static void reply(struct admin_request *rq, const struct admin_node_call_result 
         reply_not_found(rq);
         return;
     }
-    if (!check_role(rq, text_of(session, "namespace")))
+    if (!check_role(rq, json_text_member(session, "namespace")))
         return;
     const size_t count = (size_t)json_integer_value(json_object_get(session, "count"));
     json_t *requests = node_gather_items(rq, others);
@@ -230,7 +225,7 @@ static void read_session(struct admin_request *rq)
     json_t *args = args_of(rq, false);
     json_t *local = node_gather_run(rq, trace_sessions_read, args);
     const json_t *session = json_object_get(local, "session");
-    if (session != NULL && !check_role(rq, text_of(session, "namespace"))) {
+    if (session != NULL && !check_role(rq, json_text_member(session, "namespace"))) {
         json_decref(local);
         local = NULL;
     } else if (session != NULL && is_stop(rq)) {

@@ -72,15 +72,10 @@ void findings_set_severity(json_t *finding, enum findings_severity severity)
     (void)json_object_set_new(finding, "severity", json_string(severities[severity]));
 }
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 /* Returns FINDINGS_CHECK_COUNT for a check of a newer node. */
 static size_t check_of(const json_t *finding)
 {
-    const struct str name = text_of(finding, "check");
+    const struct str name = json_text_member(finding, "check");
     size_t i = 0;
     while (i < ARRAY_LEN(checks) && !str_eq(name, str_of(checks[i].name)))
         i++;
@@ -89,7 +84,7 @@ static size_t check_of(const json_t *finding)
 
 static int rank_of(const json_t *finding)
 {
-    const struct str name = text_of(finding, "severity");
+    const struct str name = json_text_member(finding, "severity");
     size_t i = 0;
     while (i < ARRAY_LEN(severities) && !str_eq(name, str_of(severities[i])))
         i++;
@@ -107,9 +102,10 @@ static void format_identity(const json_t *finding, char out[MESSAGE_SIZE])
     size_t check = check_of(finding);
     if (check == FINDINGS_ROUTE_REJECTING || check == FINDINGS_ROUTE_DEGRADED)
         check = FINDINGS_ROUTE_FAILING;
-    (void)snprintf(out, MESSAGE_SIZE, "%zu\n%.*s\n%.*s\n%.*s\n%.*s", check,
-                   STR_ARG(text_of(finding, "kind")), STR_ARG(text_of(finding, "namespace")),
-                   STR_ARG(text_of(finding, "name")), STR_ARG(text_of(finding, "url")));
+    (void)snprintf(
+        out, MESSAGE_SIZE, "%zu\n%.*s\n%.*s\n%.*s\n%.*s", check,
+        STR_ARG(json_text_member(finding, "kind")), STR_ARG(json_text_member(finding, "namespace")),
+        STR_ARG(json_text_member(finding, "name")), STR_ARG(json_text_member(finding, "url")));
 }
 
 json_t *findings_merge(json_t *items, size_t *omitted)

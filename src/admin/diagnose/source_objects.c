@@ -5,19 +5,15 @@
 
 #define TAG_PREFIX "kubernetes:"
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 static bool read_ref(const json_t *item, struct model_ref *ref)
 {
-    *ref = (struct model_ref){
-        .kind = MODEL_ROUTE, .ns = text_of(item, "namespace"), .name = text_of(item, "route")};
+    *ref = (struct model_ref){.kind = MODEL_ROUTE,
+                              .ns = json_text_member(item, "namespace"),
+                              .name = json_text_member(item, "route")};
     if (ref->name.len > 0)
         return true;
-    ref->name = text_of(item, "name");
-    return ref->name.len > 0 && model_kind_parse_all(text_of(item, "kind"), &ref->kind);
+    ref->name = json_text_member(item, "name");
+    return ref->name.len > 0 && model_kind_parse_all(json_text_member(item, "kind"), &ref->kind);
 }
 
 static void add(struct store_read *read, json_t *item)

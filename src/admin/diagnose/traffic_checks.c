@@ -19,11 +19,6 @@ struct job {
     struct findings findings;
 };
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 static int number_of(const json_t *o, const char *name)
 {
     return (int)json_integer_value(json_object_get(o, name));
@@ -41,13 +36,13 @@ static void add_route(struct job *j, const json_t *item)
     enum findings_check check = FINDINGS_ROUTE_REJECTING;
     if (state != ROUTE_HEALTH_REJECTING)
         check = state == ROUTE_HEALTH_FAILING ? FINDINGS_ROUTE_FAILING : FINDINGS_ROUTE_DEGRADED;
-    const struct findings_subject route = {"route", text_of(item, "namespace"),
-                                           text_of(item, "name")};
+    const struct findings_subject route = {"route", json_text_member(item, "namespace"),
+                                           json_text_member(item, "name")};
     json_t *finding = findings_add(
         &j->findings, check, route, "%d of its last %d requests %s%s%.*s",
         state == ROUTE_HEALTH_REJECTING ? errors : server, errors + number_of(recent, "ok"),
         state == ROUTE_HEALTH_REJECTING ? "were rejected" : "failed", failure != NULL ? ": " : "",
-        STR_ARG(text_of(failure, "reason")));
+        STR_ARG(json_text_member(failure, "reason")));
     if (failure != NULL)
         (void)json_object_set(finding, "failure", failure);
 }
@@ -112,18 +107,18 @@ static void check_unmatched(struct job *j, struct str ns)
     const struct findings_subject subject = {ns.len > 0 ? "namespace" : "server", ns, ns};
     json_t *f = newest_unmatched(j, ns, false);
     if (f != NULL) {
-        json_t *finding =
-            findings_add(&j->findings, FINDINGS_UNMATCHED_REQUESTS, subject, "%.*s %.*s%.*s: %.*s",
-                         STR_ARG(text_of(f, "method")), STR_ARG(text_of(f, "host")),
-                         STR_ARG(text_of(f, "path")), STR_ARG(text_of(f, "reason")));
+        json_t *finding = findings_add(
+            &j->findings, FINDINGS_UNMATCHED_REQUESTS, subject, "%.*s %.*s%.*s: %.*s",
+            STR_ARG(json_text_member(f, "method")), STR_ARG(json_text_member(f, "host")),
+            STR_ARG(json_text_member(f, "path")), STR_ARG(json_text_member(f, "reason")));
         (void)json_object_set_new(finding, "failure", f);
     }
     f = newest_unmatched(j, ns, true);
     if (f != NULL) {
-        const struct str host = text_of(f, "host");
+        const struct str host = json_text_member(f, "host");
         json_t *finding = findings_add(&j->findings, FINDINGS_TLS_HANDSHAKES_FAILING, subject,
                                        "%.*s: %.*s", STR_ARG(host.len > 0 ? host : STR("no SNI")),
-                                       STR_ARG(text_of(f, "reason")));
+                                       STR_ARG(json_text_member(f, "reason")));
         (void)json_object_set_new(finding, "failure", f);
     }
 }
@@ -142,18 +137,19 @@ static struct str endpoint_problem(const struct job *j, const struct model_ref *
 {
     const json_t *error = json_object_get(endpoint, "lastError");
     const json_t *probe = endpoint_probe_result(json_object_get(j->args, "probes"), service,
-                                                text_of(endpoint, "url"));
-    const bool is_down = str_eq(text_of(endpoint, "state"), STR("down"));
+                                                json_text_member(endpoint, "url"));
+    const bool is_down = str_eq(json_text_member(endpoint, "state"), STR("down"));
     if (json_is_string(probe))
         return json_text_str(probe);
     /* An ejection lasts until the next request, so a connection test is more recent. */
     if (!is_down && probe != NULL &&
-        str_contains(text_of(error, "reason"), str_of(exchange_reset_text(EXCHANGE_CONNECT))))
+        str_contains(json_text_member(error, "reason"),
+                     str_of(exchange_reset_text(EXCHANGE_CONNECT))))
         return STR("");
     if (!is_down && !json_is_true(json_object_get(endpoint, "ejected")) &&
         !json_is_true(json_object_get(error, "current")))
         return STR("");
-    return error != NULL ? text_of(error, "reason") : STR("it is down");
+    return error != NULL ? json_text_member(error, "reason") : STR("it is down");
 }
 
 static void check_endpoints(struct job *j, const struct model_ref *ref, const json_t *urls)
@@ -164,7 +160,7 @@ static void check_endpoints(struct job *j, const struct model_ref *ref, const js
         down += endpoint_problem(j, ref, json_array_get(urls, i)).len > 0;
     for (size_t i = 0; i < n; i++) {
         const json_t *endpoint = json_array_get(urls, i);
-        const struct str url = text_of(endpoint, "url");
+        const struct str url = json_text_member(endpoint, "url");
         const struct str problem = endpoint_problem(j, ref, endpoint);
         if (down == n) {
             (void)findings_add(&j->findings, FINDINGS_SERVICE_UNREACHABLE, findings_subject_of(ref),
@@ -197,7 +193,8 @@ static void on_service(void *user, const struct model_ref *ref, struct str value
         (void)findings_add(
             &j->findings, has_none ? FINDINGS_SERVICE_UNREACHABLE : FINDINGS_DISCOVERY_FAILED,
             findings_subject_of(ref), "%sdiscovery of %.*s: %.*s", has_none ? "no endpoints: " : "",
-            STR_ARG(text_of(discovery, "target")), STR_ARG(text_of(error, "message")));
+            STR_ARG(json_text_member(discovery, "target")),
+            STR_ARG(json_text_member(error, "message")));
     }
     json_decref(health);
     model_destroy(r);

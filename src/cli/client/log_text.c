@@ -7,11 +7,6 @@
 
 enum { CLOCK_SIZE = 32 };
 
-static struct str text_of(const json_t *object, const char *key)
-{
-    return json_text_str(json_object_get(object, key));
-}
-
 static long long number_of(const json_t *object, const char *key)
 {
     return json_integer_value(json_object_get(object, key));
@@ -39,9 +34,9 @@ bool log_text_add_time(struct buf *b, struct str text)
 /* Appends "greet:lib/a.ts:4:29", or "shop/greet:4:29" outside the default namespace. */
 static bool add_location(struct buf *b, const json_t *line, const char *source)
 {
-    const struct str ns = text_of(line, "namespace");
-    const struct str module = text_of(line, "module");
-    const struct str file = text_of(line, "file");
+    const struct str ns = json_text_member(line, "namespace");
+    const struct str module = json_text_member(line, "module");
+    const struct str file = json_text_member(line, "file");
     bool ok = true;
     if (module.len == 0)
         return true;
@@ -62,34 +57,34 @@ static bool add_location(struct buf *b, const json_t *line, const char *source)
 /* Appends the failed request, if any. */
 static bool add_request(struct buf *b, const json_t *line)
 {
-    const struct str method = text_of(line, "method");
+    const struct str method = json_text_member(line, "method");
     const long long status = number_of(line, "status");
-    return method.len == 0 ||
-           (buf_addf(b, "   %.*s ", STR_ARG(method)) && buf_add(b, text_of(line, "path")) &&
-            (status == 0 || buf_addf(b, " %lld", status)));
+    return method.len == 0 || (buf_addf(b, "   %.*s ", STR_ARG(method)) &&
+                               buf_add(b, json_text_member(line, "path")) &&
+                               (status == 0 || buf_addf(b, " %lld", status)));
 }
 
 static bool add_line(struct buf *b, const json_t *line, const char *source)
 {
-    const struct str node = text_of(line, "node");
-    return log_text_add_time(b, text_of(line, "time")) &&
+    const struct str node = json_text_member(line, "node");
+    return log_text_add_time(b, json_text_member(line, "time")) &&
            (node.len == 0 || buf_addf(b, " [%.*s]", STR_ARG(node))) &&
-           (source != NULL || buf_addf(b, " %-5.*s", STR_ARG(text_of(line, "level")))) &&
+           (source != NULL || buf_addf(b, " %-5.*s", STR_ARG(json_text_member(line, "level")))) &&
            add_location(b, line, source) && buf_add(b, STR(" ")) &&
-           buf_add(b, text_of(line, "text")) && add_request(b, line);
+           buf_add(b, json_text_member(line, "text")) && add_request(b, line);
 }
 
 static bool add_item(struct buf *b, const json_t *item)
 {
-    const struct str ns = text_of(item, "namespace");
-    const struct str kind = text_of(item, "resource");
-    const struct str collection = text_of(item, "collection");
-    bool ok = buf_addf(b, " %.*s %.*s ", STR_ARG(text_of(item, "command")), STR_ARG(kind));
+    const struct str ns = json_text_member(item, "namespace");
+    const struct str kind = json_text_member(item, "resource");
+    const struct str collection = json_text_member(item, "collection");
+    bool ok = buf_addf(b, " %.*s %.*s ", STR_ARG(json_text_member(item, "command")), STR_ARG(kind));
     if (!str_eq(kind, STR("namespace")))
         ok = ok && buf_addf(b, "%.*s/", STR_ARG(ns));
     if (collection.len > 0)
         ok = ok && buf_addf(b, "%.*s/", STR_ARG(collection));
-    return ok && buf_add(b, text_of(item, "name"));
+    return ok && buf_add(b, json_text_member(item, "name"));
 }
 
 static bool add_change(struct buf *b, const json_t *change)
@@ -97,9 +92,9 @@ static bool add_change(struct buf *b, const json_t *change)
     size_t i = 0;
     const json_t *item = NULL;
     const json_t *items = json_object_get(change, "items");
-    const struct str author = text_of(change, "author");
+    const struct str author = json_text_member(change, "author");
     const long long more = number_of(change, "more");
-    bool ok = log_text_add_time(b, text_of(change, "time")) &&
+    bool ok = log_text_add_time(b, json_text_member(change, "time")) &&
               buf_addf(b, " change %lld", number_of(change, "revision"));
     if (items == NULL)
         ok = ok && add_item(b, change);
@@ -131,7 +126,7 @@ bool log_text_add_change(struct buf *b, const json_t *change)
 
 enum terminal_style log_text_style(const json_t *line)
 {
-    const struct str level = text_of(line, "level");
+    const struct str level = json_text_member(line, "level");
     if (str_eq(level, STR("error")))
         return TERMINAL_RED;
     if (str_eq(level, STR("warn")))

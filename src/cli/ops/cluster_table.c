@@ -7,11 +7,6 @@
 #include "cli/term/terminal.h"
 #include "codec/json/json.h"
 
-static struct str text_of(const json_t *member, const char *name)
-{
-    return json_text_str(json_object_get(member, name));
-}
-
 static struct str role_of(const json_t *member)
 {
     if (json_is_true(json_object_get(member, "is_leader")))
@@ -26,7 +21,8 @@ static struct str state_of(const json_t *member)
     const json_t *alive = json_object_get(member, "alive");
     if (!json_is_true(alive))
         return json_is_false(alive) ? STR("down") : STR("unknown");
-    return text_of(member, "problem").len > 0 ? text_of(member, "problem") : STR("up");
+    return json_text_member(member, "problem").len > 0 ? json_text_member(member, "problem")
+                                                       : STR("up");
 }
 
 void cluster_table_print(const json_t *status)
@@ -46,10 +42,10 @@ void cluster_table_print(const json_t *status)
     }
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
-        table_add(t, text_of(m, "id"));
+        table_add(t, json_text_member(m, "id"));
         table_add(t, role_of(m));
-        table_add(t, text_of(m, "addr"));
-        table_add(t, text_of(m, "version"));
+        table_add(t, json_text_member(m, "addr"));
+        table_add(t, json_text_member(m, "version"));
         table_add(t, state_of(m));
     }
     table_print(t, terminal_width());
@@ -57,11 +53,12 @@ void cluster_table_print(const json_t *status)
     cluster_rotation_print(status);
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
-        if (text_of(m, "warning").len > 0)
-            diag_note("%.*s: %.*s", STR_ARG(text_of(m, "id")), STR_ARG(text_of(m, "warning")));
+        if (json_text_member(m, "warning").len > 0)
+            diag_note("%.*s: %.*s", STR_ARG(json_text_member(m, "id")),
+                      STR_ARG(json_text_member(m, "warning")));
     }
-    const struct str problem = text_of(status, "problem");
-    const struct str node = text_of(status, "node_id");
+    const struct str problem = json_text_member(status, "problem");
+    const struct str node = json_text_member(status, "node_id");
     if (problem.len > 0)
         diag_note("%.*s: %.*s", STR_ARG(node), STR_ARG(problem));
 }

@@ -72,11 +72,6 @@ static json_t *complete_url(const char *text)
 
 /* --- output --- */
 
-static struct str member(const json_t *object, const char *key)
-{
-    return json_text_str(json_object_get(object, key));
-}
-
 static bool add_outcome(struct buf *b, const json_t *data)
 {
     static const char *const outcomes[][2] = {
@@ -90,11 +85,11 @@ static bool add_outcome(struct buf *b, const json_t *data)
     const char *name = NULL;
     json_t *value = NULL;
     for (size_t i = 0; i < ARRAY_LEN(outcomes); i++) {
-        if (str_eq(member(data, "result"), str_of(outcomes[i][0])))
-            return buf_addf(b, "%s%.*s", outcomes[i][1], STR_ARG(member(data, "allow")));
+        if (str_eq(json_text_member(data, "result"), str_of(outcomes[i][0])))
+            return buf_addf(b, "%s%.*s", outcomes[i][1], STR_ARG(json_text_member(data, "allow")));
     }
-    bool ok = buf_addf(b, "route %.*s/%.*s", STR_ARG(member(route, "namespace")),
-                       STR_ARG(member(route, "name")));
+    bool ok = buf_addf(b, "route %.*s/%.*s", STR_ARG(json_text_member(route, "namespace")),
+                       STR_ARG(json_text_member(route, "name")));
     json_object_foreach(json_object_get(route, "params"), name, value) ok =
         ok && buf_addf(b, "\n  {%s} = %.*s", name, STR_ARG(json_text_str(value)));
     const json_t *tags = json_object_get(route, "tags");
@@ -105,10 +100,10 @@ static bool add_outcome(struct buf *b, const json_t *data)
 
 static void add_row(struct table *t, const json_t *route, const char *verdict)
 {
-    table_add(t, member(route, "name"));
-    table_add(t, member(route, "pattern"));
+    table_add(t, json_text_member(route, "name"));
+    table_add(t, json_text_member(route, "pattern"));
     table_add(t, str_of(verdict));
-    table_add(t, member(route, "detail"));
+    table_add(t, json_text_member(route, "detail"));
 }
 
 static void print_routes(const json_t *data)
@@ -129,7 +124,8 @@ static void print_routes(const json_t *data)
     for (size_t i = 0; i < json_array_size(others); i++) {
         const json_t *route = json_array_get(others, i);
         add_row(t, route,
-                str_starts(member(route, "reason"), STR("outranked")) ? "loses" : "no match");
+                str_starts(json_text_member(route, "reason"), STR("outranked")) ? "loses"
+                                                                                : "no match");
     }
     (void)putchar('\n');
     table_print(t, terminal_width());
@@ -142,7 +138,7 @@ static void print_explanation(enum global_options_format format, const json_t *d
 {
     struct buf b;
     if (format == GLOBAL_OPTIONS_NAME) {
-        print_lines(member(json_object_get(data, "route"), "name"));
+        print_lines(json_text_member(json_object_get(data, "route"), "name"));
         return;
     }
     if (print_shows_all_fields(format)) {
@@ -152,8 +148,8 @@ static void print_explanation(enum global_options_format format, const json_t *d
     buf_init(&b, TEXT_MAX);
     const bool is_preflight = json_is_true(json_object_get(data, "preflight"));
     if (buf_addf(&b, "%s%.*s %.*s%.*s -> ", is_preflight ? "preflight for " : "",
-                 STR_ARG(member(data, "method")), STR_ARG(member(data, "host")),
-                 STR_ARG(member(data, "path"))) &&
+                 STR_ARG(json_text_member(data, "method")), STR_ARG(json_text_member(data, "host")),
+                 STR_ARG(json_text_member(data, "path"))) &&
         add_outcome(&b, data))
         print_lines(buf_str(&b));
     buf_finish(&b);

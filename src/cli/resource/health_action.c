@@ -26,19 +26,14 @@ static const struct usage USAGE = {
             "endpoints that fail on other nodes.",
 };
 
-static struct str text_of(const json_t *o, const char *name)
-{
-    return json_text_str(json_object_get(o, name));
-}
-
 static void add_row(struct table *t, const json_t *service, struct str url, struct str health,
                     struct str reason)
 {
     char name[TEXT_SIZE];
-    const struct str ns = text_of(service, "namespace");
+    const struct str ns = json_text_member(service, "namespace");
     const bool is_default = str_eq(ns, STR("default"));
     (void)snprintf(name, sizeof(name), "%.*s%s%.*s", STR_ARG(is_default ? STR("") : ns),
-                   is_default ? "" : "/", STR_ARG(text_of(service, "name")));
+                   is_default ? "" : "/", STR_ARG(json_text_member(service, "name")));
     table_add(t, str_of(name));
     table_add(t, url);
     table_add(t, health);
@@ -50,18 +45,18 @@ static void add_endpoint(struct table *t, const json_t *service, const json_t *e
     const json_t *error = json_object_get(endpoint, "lastError");
     const bool is_ejected = json_is_true(json_object_get(endpoint, "ejected"));
     const bool is_failing = is_ejected || json_is_true(json_object_get(error, "current"));
-    const bool is_check = str_eq(text_of(error, "source"), STR("check"));
-    struct str health = text_of(endpoint, "state");
+    const bool is_check = str_eq(json_text_member(error, "source"), STR("check"));
+    struct str health = json_text_member(endpoint, "state");
     char reason[TEXT_SIZE] = "";
     if (is_failing && !str_eq(health, STR("down")))
         health = is_ejected ? STR("ejected") : STR("failing");
-    const struct str node = text_of(endpoint, "node");
+    const struct str node = json_text_member(endpoint, "node");
     if (is_failing || node.len > 0) {
         (void)snprintf(reason, sizeof(reason), "%s%.*s%s%s%.*s", node.len > 0 ? "on node " : "",
                        STR_ARG(node), node.len > 0 ? ": " : "", is_check ? "health check: " : "",
-                       STR_ARG(text_of(error, "reason")));
+                       STR_ARG(json_text_member(error, "reason")));
     }
-    add_row(t, service, text_of(endpoint, "url"), health, str_of(reason));
+    add_row(t, service, json_text_member(endpoint, "url"), health, str_of(reason));
 }
 
 static void print_table(const json_t *services)
@@ -83,7 +78,8 @@ static void print_table(const json_t *services)
         for (size_t k = 0; k < json_array_size(others); k++)
             add_endpoint(t, service, json_array_get(others, k));
         if (json_is_object(error))
-            add_row(t, service, STR("(discovery)"), STR("failing"), text_of(error, "message"));
+            add_row(t, service, STR("(discovery)"), STR("failing"),
+                    json_text_member(error, "message"));
         else if (json_array_size(urls) == 0)
             add_row(t, service, STR("(discovery)"), STR("unknown"), STR("no endpoints yet"));
     }

@@ -406,6 +406,11 @@ struct str json_text_str(const json_t *value)
     return (struct str){json_string_value(value), json_string_length(value)};
 }
 
+struct str json_text_member(const json_t *object, const char *name)
+{
+    return json_text_str(json_object_get(object, name));
+}
+
 /* Appends s with each invalid UTF-8 byte replaced by U+FFFD. */
 static void replace_invalid_utf8(struct buf *b, struct str s)
 {

@@ -34,6 +34,9 @@ bool json_text_nests_too_deep(const json_t *value);
 /* Returns the string of value, borrowed. The result is empty if value is not a string. */
 struct str json_text_str(const json_t *value);
 
+/* The same for a member of object, which may be NULL. */
+struct str json_text_member(const json_t *object, const char *name);
+
 /* Creates a JSON string. Invalid UTF-8 bytes become U+FFFD. */
 json_t *json_text_string(struct str s) __attribute__((warn_unused_result));
 

@@ -24,11 +24,6 @@ static const char *const STANDARD_CONDITIONS[] = {
 static const char *const OWN_MEMBERS[] = {"addresses", "attachedListenerSets", "listeners",
                                           "loadBalancer", "supportedFeatures"};
 
-static struct str text_at(const json_t *object, const char *key)
-{
-    return json_text_str(json_object_get(object, key));
-}
-
 static bool is_empty(const json_t *v)
 {
     return v == NULL || json_is_null(v) || (json_is_array(v) && json_array_size(v) == 0) ||
@@ -73,7 +68,7 @@ static bool same(const json_t *a, const json_t *b, const char *ignored)
 static json_t *find_by(const json_t *list, const char *key, const json_t *like)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (str_eq(text_at(json_array_get(list, i), key), text_at(like, key)))
+        if (str_eq(json_text_member(json_array_get(list, i), key), json_text_member(like, key)))
             return json_array_get(list, i);
     }
     return NULL;
@@ -83,7 +78,7 @@ static json_t *find_by(const json_t *list, const char *key, const json_t *like)
 
 static bool is_own_condition(const json_t *condition)
 {
-    const struct str type = text_at(condition, "type");
+    const struct str type = json_text_member(condition, "type");
     for (size_t i = 0; i < ARRAY_LEN(STANDARD_CONDITIONS); i++) {
         if (str_eq(type, str_of(STANDARD_CONDITIONS[i])))
             return true;
@@ -96,9 +91,10 @@ static json_t *stamp(const json_t *desired, const json_t *old, const char *now)
     json_t *condition = json_copy(json_text_unconst(desired));
     json_t *since = json_object_get(old, "lastTransitionTime");
     /* The CRDs' default conditions date from 1970. */
-    const bool stays = since != NULL &&
-                       str_eq(text_at(old, "status"), text_at(desired, "status")) &&
-                       !str_starts(json_text_str(since), STR("1970-"));
+    const bool stays =
+        since != NULL &&
+        str_eq(json_text_member(old, "status"), json_text_member(desired, "status")) &&
+        !str_starts(json_text_str(since), STR("1970-"));
     (void)json_object_set_new(condition, "lastTransitionTime",
                               stays ? json_incref(since) : json_string(now));
     return condition;
@@ -181,7 +177,7 @@ static json_t *merge_shared(const struct status_merge_input *in, const char *mem
     json_t *out = json_array();
     for (size_t i = 0; i < json_array_size(observed); i++) {
         json_t *old = json_array_get(observed, i);
-        if (!str_eq(text_at(old, "controllerName"), str_of(in->controller))) {
+        if (!str_eq(json_text_member(old, "controllerName"), str_of(in->controller))) {
             (void)json_array_append(out, old);
             continue;
         }

@@ -11,11 +11,6 @@
 #include "policies/oidc/oidc_state.h"
 #include "proxy/proxy_error.h"
 
-static struct str string_member(const json_t *object, const char *name)
-{
-    return json_text_str(json_object_get(object, name));
-}
-
 static void warn(const struct proxy_request *r, const char *text, struct str why)
 {
     struct oidc_config *l = oidc_state_config(r);
@@ -53,7 +48,7 @@ static enum proxy_action exchange_code(struct proxy_request *r, struct oidc_call
                       add(&form, "code_verifier", str_of(c->attempt->verifier));
     const bool has_client_auth =
         fits && oidc_client_auth_add(r, c->login, c->provider, &form, &authorization);
-    const struct proxy_fetch_request q = {.url = string_member(c->provider, "token_endpoint"),
+    const struct proxy_fetch_request q = {.url = json_text_member(c->provider, "token_endpoint"),
                                           .authorization = buf_str(&authorization),
                                           .form = buf_str(&form),
                                           .ca_pem = c->login->ca_pem};
@@ -79,10 +74,10 @@ static enum proxy_action read_token_response(struct proxy_request *r, struct oid
     if (f->status == 0)
         return fail(r, PROXY_CODE_IDENTITY_PROVIDER_UNAVAILABLE, text, f->error);
     c->tokens = json_incref(f->json);
-    c->id_token = string_member(c->tokens, "id_token");
+    c->id_token = json_text_member(c->tokens, "id_token");
     if (c->id_token.len > 0)
         return PROXY_NEXT;
-    const struct str why = string_member(c->tokens, "error");
+    const struct str why = json_text_member(c->tokens, "error");
     /* A code is single-use and short-lived: a user who returns to this URL must log in again. */
     if (str_eq(why, STR("invalid_grant")))
         return fail(r, PROXY_CODE_LOGIN_EXPIRED, "login expired: open the page again", why);
@@ -129,8 +124,8 @@ static enum proxy_action check_id_token(struct proxy_request *r, struct oidc_cal
 /* Returns false if there is no userinfo endpoint or no access token. */
 static bool request_userinfo(struct proxy_request *r, struct oidc_callback *c)
 {
-    const struct str url = string_member(c->provider, "userinfo_endpoint");
-    const struct str token = string_member(c->tokens, "access_token");
+    const struct str url = json_text_member(c->provider, "userinfo_endpoint");
+    const struct str token = json_text_member(c->tokens, "access_token");
     struct buf authorization;
     buf_init(&authorization, OIDC_CLIENT_AUTH_HEADER_MAX);
     const bool fits = url.len > 0 && token.len > 0 && buf_add(&authorization, STR("Bearer ")) &&
@@ -149,7 +144,7 @@ static bool request_userinfo(struct proxy_request *r, struct oidc_callback *c)
 static void merge_userinfo(const struct proxy_request *r, struct oidc_callback *c)
 {
     json_t *userinfo = c->fetch.status == 200 ? c->fetch.json : NULL;
-    if (str_eq(string_member(userinfo, "sub"), string_member(c->claims, "sub"))) {
+    if (str_eq(json_text_member(userinfo, "sub"), json_text_member(c->claims, "sub"))) {
         email_claims_add_userinfo(c->claims, userinfo);
     } else {
         warn(r, "the userinfo request failed",

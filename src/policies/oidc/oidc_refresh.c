@@ -130,11 +130,6 @@ void oidc_refresh_destroy(struct oidc_refresh *r)
     free(r);
 }
 
-static struct str string_member(const json_t *object, const char *name)
-{
-    return json_text_str(json_object_get(object, name));
-}
-
 static void on_timer(struct timeout *t)
 {
     struct token_refresh *n = container_of(t, struct token_refresh, timer);
@@ -151,8 +146,8 @@ static void warn(const struct token_refresh *n, const char *what, const char *en
                  const char *why)
 {
     log_warn("server", "%s: %.*s: %s (namespace %.*s)", what,
-             STR_ARG(string_member(n->params, endpoint)), why,
-             STR_ARG(string_member(n->params, "namespace")));
+             STR_ARG(json_text_member(n->params, endpoint)), why,
+             STR_ARG(json_text_member(n->params, "namespace")));
 }
 
 /* --- the store --- */
@@ -307,9 +302,9 @@ static void on_userinfo(void *user, const struct fetch_json_response *response)
 static void request_userinfo(struct token_refresh *n)
 {
     json_t *authorization = json_sprintf("Bearer %s", json_string_value(n->access_token));
-    const struct fetch_json_request request = {.url = string_member(n->params, "userinfo"),
+    const struct fetch_json_request request = {.url = json_text_member(n->params, "userinfo"),
                                                .authorization = json_text_str(authorization),
-                                               .ca_pem = string_member(n->params, "ca"),
+                                               .ca_pem = json_text_member(n->params, "ca"),
                                                .timeout_ms = n->owner->request_ms};
     n->fetch = fetch_json_start(n->owner->loop, n->owner->pool, &request, on_userinfo, n);
     json_decref(authorization);
@@ -322,9 +317,10 @@ static void apply_tokens(struct token_refresh *n, const json_t *tokens)
         (void)json_object_set(n->session, "refreshToken", next);
     if (json_object_get(n->session, "accessToken") != NULL)
         oidc_session_set_access_token(n->session, tokens, now_wall_ms());
-    read_id_token(n, string_member(tokens, "id_token"));
+    read_id_token(n, json_text_member(tokens, "id_token"));
     n->access_token = json_incref(json_object_get(tokens, "access_token"));
-    if (json_string_length(n->access_token) == 0 || string_member(n->params, "userinfo").len == 0) {
+    if (json_string_length(n->access_token) == 0 ||
+        json_text_member(n->params, "userinfo").len == 0) {
         update_claims(n, n->claims); /* no userinfo: these are the only new claims */
     } else if (json_equal(json_object_get(n->session, "refreshToken"), n->spent)) {
         request_userinfo(n);
@@ -341,7 +337,7 @@ static void on_tokens(void *user, const struct fetch_json_response *response)
     const enum oidc_refresh_lease_outcome outcome =
         oidc_refresh_lease_classify(response->status, response->json);
     (void)err_set(&why, ERR_UNAVAILABLE, "status %u, error \"%.*s\"", (unsigned)response->status,
-                  STR_ARG(string_member(response->json, "error")));
+                  STR_ARG(json_text_member(response->json, "error")));
     n->fetch = NULL;
     if (outcome == OIDC_REFRESH_LEASE_OUTAGE) {
         postpone(n, response->error != NULL ? response->error : why.msg);
@@ -353,8 +349,8 @@ static void on_tokens(void *user, const struct fetch_json_response *response)
         return;
     }
     log_info("server", "session ended: %.*s rejected its refresh token: %s (namespace %.*s)",
-             STR_ARG(string_member(n->params, "url")), why.msg,
-             STR_ARG(string_member(n->params, "namespace")));
+             STR_ARG(json_text_member(n->params, "url")), why.msg,
+             STR_ARG(json_text_member(n->params, "namespace")));
     n->is_rejected = true;
     save(n, finish);
 }
@@ -363,14 +359,14 @@ static void request_tokens(struct token_refresh *n)
 {
     struct buf form;
     buf_init(&form, FORM_MAX);
-    if (buf_add(&form, string_member(n->params, "form")) &&
+    if (buf_add(&form, json_text_member(n->params, "form")) &&
         buf_add(&form, STR("&refresh_token=")) &&
-        url_encode(&form, string_member(n->session, "refreshToken"))) {
+        url_encode(&form, json_text_member(n->session, "refreshToken"))) {
         const struct fetch_json_request request = {
-            .url = string_member(n->params, "url"),
-            .authorization = string_member(n->params, "authorization"),
+            .url = json_text_member(n->params, "url"),
+            .authorization = json_text_member(n->params, "authorization"),
             .form = buf_str(&form),
-            .ca_pem = string_member(n->params, "ca"),
+            .ca_pem = json_text_member(n->params, "ca"),
             .timeout_ms = n->owner->request_ms,
         };
         n->fetch = fetch_json_start(n->owner->loop, n->owner->pool, &request, on_tokens, n);
@@ -430,7 +426,7 @@ static void acquire(struct token_refresh *n)
     json_decref(n->session);
     n->session = read_session(n, &n->revision);
     const int64_t lease_left_ms = oidc_refresh_lease_end_ms(n->session) - now;
-    const bool is_due = string_member(n->session, "refreshToken").len > 0 &&
+    const bool is_due = json_text_member(n->session, "refreshToken").len > 0 &&
                         oidc_refresh_lease_due_ms(n->session, OIDC_REFRESH_LEASE_MIN_MS) <= now;
     const bool holder_is_slow = lease_left_ms > 0 && lease_ms(n) - lease_left_ms > LEASE_WAIT_MS;
     if (!is_due || holder_is_slow) {
@@ -455,13 +451,13 @@ static struct token_refresh *create(struct oidc_refresh *r, struct str name, jso
     change_log_new_id(n->id);
     timeout_init(&n->timer, r->loop, on_timer);
     hmap_add(&r->refreshes, &n->node, (struct str){n->name, name.len});
-    fair_pool_add(&r->slots, &n->slot, string_member(params, "namespace"), 1);
+    fair_pool_add(&r->slots, &n->slot, json_text_member(params, "namespace"), 1);
     return n;
 }
 
 static void join(struct oidc_refresh *r, struct worker_links_call *call, json_t *params)
 {
-    const struct str name = string_member(params, "name");
+    const struct str name = json_text_member(params, "name");
     struct hmap_node *running = hmap_get(&r->refreshes, name);
     struct token_refresh *n = running != NULL ? container_of(running, struct token_refresh, node)
                                               : create(r, name, params);
@@ -474,7 +470,7 @@ static void join(struct oidc_refresh *r, struct worker_links_call *call, json_t 
 void oidc_refresh_run(struct oidc_refresh *r, struct worker_links_call *call, struct str args)
 {
     json_t *params = json_text_parse(args, NULL);
-    const struct str ns = string_member(params, "namespace");
+    const struct str ns = json_text_member(params, "namespace");
     if (fair_pool_admits(&r->slots, ns)) {
         join(r, call, params);
     } else {

@@ -96,11 +96,6 @@ static json_int_t number_of(const json_t *state, const char *name)
     return json_integer_value(json_object_get(state, name));
 }
 
-static struct str text_of(const json_t *state, const char *name)
-{
-    return json_text_str(json_object_get(state, name));
-}
-
 static bool is_set(const json_t *state, const char *name)
 {
     return json_is_true(json_object_get(state, name));
@@ -113,16 +108,17 @@ static bool is_superseded(const struct cluster *c, const json_t *own, const json
 {
     const json_t *listed = json_object_get(json_object_get(own, "ids"), c->identity.name);
     const json_t *current = json_object_get(json_object_get(peer, "ids"), c->node);
-    const struct str id = listed != NULL ? text_of(listed, "id") : str_of(c->identity.member_id);
+    const struct str id =
+        listed != NULL ? json_text_member(listed, "id") : str_of(c->identity.member_id);
     return id.len > 0 && !c->identity.is_learner &&
-           str_eq(text_of(current, "peer_url"), str_of(c->peer_url)) &&
-           !str_eq(text_of(current, "id"), id);
+           str_eq(json_text_member(current, "peer_url"), str_of(c->peer_url)) &&
+           !str_eq(json_text_member(current, "id"), id);
 }
 
 /* A member that is missing for any other reason than a recovery was removed, and stays so. */
 static void follow_peer(struct cluster *c, const json_t *own, const json_t *peer)
 {
-    const struct str voters = text_of(peer, "voters");
+    const struct str voters = json_text_member(peer, "voters");
     if (c->process == NULL) {
         (void)!etcd_client_set_members(c->client, voters, NULL);
     } else if (cluster_has_moved(c) && number_of(peer, "recovery") > number_of(own, "recovery") &&
@@ -142,7 +138,8 @@ static bool is_ahead(const json_t *a, const json_t *b)
 {
     const json_int_t x = number_of(a, "position");
     const json_int_t y = number_of(b, "position");
-    return x != y ? x > y : str_cmp(text_of(a, "node_id"), text_of(b, "node_id")) < 0;
+    return x != y ? x > y
+                  : str_cmp(json_text_member(a, "node_id"), json_text_member(b, "node_id")) < 0;
 }
 
 static size_t count_items(struct str list)
@@ -161,17 +158,17 @@ static bool is_chosen(const json_t *own, const struct join_survey_response *all,
     bool is_best = is_set(own, "is_stranded");
     for (size_t i = 0; i < n; i++) {
         const json_t *peer = all[i].state;
-        const struct str name = text_of(peer, "node_id");
-        if (!is_set(peer, "is_stranded") || str_eq(name, text_of(own, "node_id")) ||
-            !str_eq(text_of(peer, "cluster"), text_of(own, "cluster")) ||
-            !str_eq(text_of(peer, "voters"), text_of(own, "voters")))
+        const struct str name = json_text_member(peer, "node_id");
+        if (!is_set(peer, "is_stranded") || str_eq(name, json_text_member(own, "node_id")) ||
+            !str_eq(json_text_member(peer, "cluster"), json_text_member(own, "cluster")) ||
+            !str_eq(json_text_member(peer, "voters"), json_text_member(own, "voters")))
             continue;
         is_best = is_best && !is_ahead(peer, own);
         (void)json_object_setn_new(others, name.p, name.len, json_true());
     }
     const size_t found = json_object_size(others);
     json_decref(others);
-    return is_best && found > 0 && found + 1 == count_items(text_of(own, "voters"));
+    return is_best && found > 0 && found + 1 == count_items(json_text_member(own, "voters"));
 }
 
 static void on_recovered(void *user, const struct err *e)
@@ -192,7 +189,7 @@ static void on_surveyed(void *user, const struct join_survey_response *all, size
     json_t *own = cluster_move_state(m);
     for (size_t i = 0; i < n && peer == NULL; i++) {
         if (is_set(all[i].state, "has_quorum") &&
-            str_eq(text_of(all[i].state, "cluster"), text_of(own, "cluster")))
+            str_eq(json_text_member(all[i].state, "cluster"), json_text_member(own, "cluster")))
             peer = all[i].state;
     }
     if (peer != NULL) {
@@ -217,7 +214,7 @@ static bool check_twin(void *user, const struct shared_log_node *n)
     if (!str_eq(n->id, str_of(s->cluster->node)))
         return true;
     json_t *description = json_text_parse(n->description, NULL);
-    const struct str url = text_of(description, "peer_url");
+    const struct str url = json_text_member(description, "peer_url");
     s->is_found = url.len > 0 && !str_eq(url, str_of(s->cluster->peer_url));
     json_decref(description);
     return false;

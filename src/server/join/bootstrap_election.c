@@ -23,22 +23,17 @@ json_t *bootstrap_election_state(const struct bootstrap_election *b)
                      (json_int_t)b->rank);
 }
 
-static struct str text_of(const json_t *state, const char *name)
-{
-    return json_text_str(json_object_get(state, name));
-}
-
 static bool is_self(const struct bootstrap_election *b, const json_t *state)
 {
-    return str_eq(text_of(state, "instance"), str_of(b->instance));
+    return str_eq(json_text_member(state, "instance"), str_of(b->instance));
 }
 
 static bool precedes(const struct bootstrap_election *b, const json_t *state)
 {
     const size_t rank = (size_t)json_integer_value(json_object_get(state, "rank"));
-    int order = str_cmp(text_of(state, "node_id"), str_of(b->self.node));
+    int order = str_cmp(json_text_member(state, "node_id"), str_of(b->self.node));
     if (order == 0)
-        order = str_cmp(text_of(state, "instance"), str_of(b->instance));
+        order = str_cmp(json_text_member(state, "instance"), str_of(b->instance));
     return json_is_true(json_object_get(state, "is_candidate")) &&
            (rank != b->rank ? rank < b->rank : order < 0);
 }

@@ -10,11 +10,6 @@
 
 enum { CSR_MAX = 64 * 1024, HOST_MAX = 255 };
 
-static struct str string_member(const json_t *object, const char *name)
-{
-    return json_text_str(json_object_get(object, name));
-}
-
 /* HMAC input: a prefix, then the values of the named members. */
 struct hmac_input {
     struct str parts[6];
@@ -27,7 +22,7 @@ static struct hmac_input hmac_input_of(const json_t *object, const char *const *
     struct hmac_input c = {.parts = {prefix}, .n = 1};
     assert(n < ARRAY_LEN(c.parts));
     for (size_t i = 0; i < n; i++)
-        c.parts[c.n++] = string_member(object, names[i]);
+        c.parts[c.n++] = json_text_member(object, names[i]);
     return c;
 }
 
@@ -43,7 +38,7 @@ static struct hmac_input request_hmac_input(const json_t *request)
 static struct hmac_input response_hmac_input(const json_t *response, const json_t *request)
 {
     return hmac_input_of(response, response_members, ARRAY_LEN(response_members),
-                         string_member(request, "proof"));
+                         json_text_member(request, "proof"));
 }
 
 static void sign(const struct join_messages *self, json_t *object, const struct hmac_input *c)
@@ -56,7 +51,8 @@ static void sign(const struct join_messages *self, json_t *object, const struct 
 static bool verify(const struct join_messages *self, const json_t *object,
                    const struct hmac_input *c)
 {
-    return secret_hmac_verify(str_of(self->token), c->parts, c->n, string_member(object, "proof"));
+    return secret_hmac_verify(str_of(self->token), c->parts, c->n,
+                              json_text_member(object, "proof"));
 }
 
 void join_messages_sign_response(const struct join_messages *self, const json_t *request,
@@ -101,10 +97,10 @@ static enum err_code validate_request(const struct join_messages *self, const js
     const struct hmac_input hmac_input = request_hmac_input(request);
     if (!verify(self, request, &hmac_input))
         return err_set(e, ERR_FORBIDDEN, "cluster.token does not match this cluster's token");
-    if (!str_eq(string_member(request, "cluster"), str_of(self->cluster)))
+    if (!str_eq(json_text_member(request, "cluster"), str_of(self->cluster)))
         return err_set(e, ERR_CONFLICT, "this is the cluster \"%s\", not \"%.*s\"", self->cluster,
-                       STR_ARG(string_member(request, "cluster")));
-    if (str_eq(string_member(request, "node_id"), str_of(self->node))) {
+                       STR_ARG(json_text_member(request, "cluster")));
+    if (str_eq(json_text_member(request, "node_id"), str_of(self->node))) {
         return err_set(
             e, ERR_CONFLICT,
             "the contacted member is also named \"%s\": each node needs a unique node_id",
@@ -122,11 +118,11 @@ json_t *join_messages_create_response(const struct join_messages *self,
     json_t *response = NULL;
     if (validate_request(self, request, is_local, e) != ERR_OK)
         return NULL;
-    const struct str host = string_member(request, "host");
-    const struct str node = string_member(request, "node_id");
+    const struct str host = json_text_member(request, "host");
+    const struct str node = json_text_member(request, "node_id");
     buf_init(&csr, CSR_MAX);
     if (host.len == 0 || host.len > HOST_MAX || node.len == 0 ||
-        !base64_decode(&csr, string_member(request, "order"), NULL)) {
+        !base64_decode(&csr, json_text_member(request, "order"), NULL)) {
         (void)err_set(e, ERR_INVALID, "node_id, host and order are required");
     } else if (cluster_files_sign(files, buf_str(&csr), node.p, host.p, &cert, e) == ERR_OK) {
         response = json_pack("{s:s, s:s, s:o}", "authority", files->ca_cert, "certificate", cert,
@@ -145,7 +141,7 @@ enum err_code join_messages_read_response(const struct join_messages *self,
     if (!join_messages_verify_response(self, request, response))
         return err_set(e, ERR_FORBIDDEN,
                        "cannot authenticate the join response: cluster.token does not match");
-    return cluster_files_save_admission(files, string_member(response, "authority"),
-                                        string_member(response, "certificate"),
-                                        string_member(response, "members"), e);
+    return cluster_files_save_admission(files, json_text_member(response, "authority"),
+                                        json_text_member(response, "certificate"),
+                                        json_text_member(response, "members"), e);
 }

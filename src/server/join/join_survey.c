@@ -42,11 +42,6 @@ struct join_survey {
 
 /* --- messages --- */
 
-static struct str text_of(const json_t *object, const char *name)
-{
-    return json_text_str(json_object_get(object, name));
-}
-
 /* The HMAC covers the direction, the cluster name, the request's nonce and the state, if any. */
 enum { PARTS = 4 };
 static void get_parts(const struct join_messages *self, const json_t *request,
@@ -54,8 +49,8 @@ static void get_parts(const struct join_messages *self, const json_t *request,
 {
     parts[0] = response != NULL ? STR("state") : STR("survey");
     parts[1] = str_of(self->cluster);
-    parts[2] = text_of(request, "survey");
-    parts[3] = text_of(response, "state");
+    parts[2] = json_text_member(request, "survey");
+    parts[3] = json_text_member(response, "state");
 }
 
 static void sign(const struct join_messages *self, json_t *message, const struct str parts[PARTS])
@@ -70,7 +65,7 @@ static bool verify(const struct join_messages *self, const json_t *request, cons
     struct str parts[PARTS];
     get_parts(self, request, response, parts);
     return secret_hmac_verify(str_of(self->token), parts, PARTS,
-                              text_of(response != NULL ? response : request, "proof"));
+                              json_text_member(response != NULL ? response : request, "proof"));
 }
 
 bool join_survey_is_request(const json_t *request)
@@ -124,7 +119,7 @@ static void on_response(void *user, const json_t *response, const struct err *e)
     c->request = NULL;
     c->response.responded = e->code != ERR_UNAVAILABLE && e->code != ERR_TIMEOUT;
     if (response != NULL && verify(&c->owner->in.self, c->owner->body, response))
-        c->response.state = json_text_parse(text_of(response, "state"), NULL);
+        c->response.state = json_text_parse(json_text_member(response, "state"), NULL);
     end_call(c);
 }
 
