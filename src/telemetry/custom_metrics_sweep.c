@@ -9,6 +9,7 @@
 #include "engine/job.h"
 #include "io/timeout.h"
 #include "model/model.h"
+#include "model/reserved_name.h"
 #include "node/node_metrics.h"
 #include "node/node_segment.h"
 #include "store/store.h"
@@ -43,7 +44,7 @@ static void check(const struct sweep *s, struct store_read *read,
     const struct str name = str_of(series->module);
     uint64_t revision =
         revision_of(read, (struct model_ref){.kind = MODEL_MODULE, .ns = ns, .name = name});
-    if (revision == 0 && str_starts(name, STR("policies.")))
+    if (revision == 0 && str_starts(name, STR(RESERVED_NAME_MODULE_PREFIX)))
         revision = revision_of(read, (struct model_ref){.kind = MODEL_NAMESPACE, .name = ns});
     node_metrics_expire(s->table, series->id, revision, now_wall_ms());
 }

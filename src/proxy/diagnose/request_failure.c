@@ -11,6 +11,7 @@
 #include "catalog/catalog_listeners.h"
 #include "catalog/catalog_route.h"
 #include "codec/json/json.h"
+#include "model/reserved_name.h"
 #include "node/node_segment.h"
 #include "proxy/client_ip.h"
 #include "proxy/modules/module_call.h"
@@ -176,7 +177,7 @@ static void describe_truncation(const struct proxy_request *r, struct request_fa
 
 struct str request_failure_policy_of(struct str module)
 {
-    const struct str prefix = STR("policies.");
+    const struct str prefix = STR(RESERVED_NAME_MODULE_PREFIX);
     return str_starts(module, prefix) ? str_skip(module, prefix.len) : (struct str){0};
 }
 
