@@ -6,7 +6,7 @@ import type { EditorState } from '@codemirror/state';
 import scopes, { type Member } from 'dgate-api-table';
 
 type Node = ReturnType<typeof syntaxTree>['topNode'];
-/** What an expression evaluates to: a scope of the table, or a function or promise that yields one. */
+/** An expression's type: a scope of the table, or a function or promise that yields one. */
 type Value = Partial<Pick<Member, 'type' | 'async' | 'kind'>>;
 interface Source { state: EditorState; context: string }
 

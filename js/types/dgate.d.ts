@@ -523,7 +523,7 @@ interface DGateOutcome {
     readonly reason: "completed" | "error" | "aborted" | "disconnected";
     /** The gateway's error code, such as "module_failed", or null. */
     readonly code: string | null;
-    /** What watchEvents() has passed on or dropped. Absent if the response was not watched. */
+    /** The events that watchEvents() has passed on or dropped. Absent if the response was not watched. */
     readonly events?: {
         readonly count: number;
         /** Bytes after decompression. */
@@ -549,7 +549,7 @@ interface DGateRouteDescription extends Pick<DGateRoute, "name" | "paths" | "met
     readonly parameters: NonNullable<DGateRoute["parameters"]>;
     /** The validate policy, with its schemas. */
     readonly validate?: Readonly<Record<string, any>>;
-    /** What the auth policy requires: one of the groups, if any, and all scopes of a JWT. */
+    /** The auth policy requires one of the groups, if any, and all scopes of a JWT. */
     readonly auth?: { readonly optional: boolean; readonly groups: readonly string[]; readonly scopes: readonly string[] };
     /** Whether the cors policy allows this request's Origin. Absent without either. */
     readonly allowsOrigin?: boolean;

@@ -21,7 +21,7 @@ struct findings {
     size_t omitted;
 };
 
-/* What a finding is about. kind is that of a resource, "cluster" or "server". */
+/* The subject of a finding. kind is that of a resource, "cluster" or "server". */
 struct findings_subject {
     const char *kind;
     struct str ns; /* both may be empty */

@@ -7,7 +7,7 @@
 
 struct table;
 
-/* What happens to a column when the table is too wide. Columns are dropped in the order of these
+/* A column's priority when the table is too wide. Columns are dropped in the order of these
  * roles, and within a role from the right. A long cell of the first three roles may be cut. */
 enum table_role {
     TABLE_MINOR,

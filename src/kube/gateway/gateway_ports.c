@@ -1,4 +1,4 @@
-/* Whoever may edit a Gateway's Service can name another Gateway's target port in it. So a port
+/* An editor of a Gateway's Service can name another Gateway's target port in it. So a port
  * stays with the Gateway that has it, and only a new pod decides by age. The leader repairs the
  * other Service.
  *

@@ -11,7 +11,7 @@
 #define INGRESS_HOST_HTTP  "ingress:http"
 #define INGRESS_HOST_HTTPS "ingress:https"
 
-/* What one Ingress asks of a host. */
+/* One Ingress's settings for a host. */
 struct ingress_host_claim {
     const char *secret;        /* of the certificate; "": the default one; NULL: no TLS */
     const json_t *mtls;        /* see ingress_guards_read_mtls(); may be NULL */

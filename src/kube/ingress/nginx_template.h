@@ -5,7 +5,7 @@
 
 #include "kube/kube_run.h"
 
-/* What is known about the requests of one path. */
+/* The known values of the requests of one path. */
 struct nginx_template_scope {
     const char *host; /* "" or a wildcard: unknown */
     bool has_tls;

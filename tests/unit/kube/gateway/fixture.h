@@ -1,4 +1,4 @@
-/* What the table tests of Gateway API share: a cluster with a Gateway, Services and certificates. */
+/* Fixture of the Gateway API table tests: a cluster with a Gateway, Services and certificates. */
 #ifndef UNIT_KUBE_GATEWAY_FIXTURE_H
 #define UNIT_KUBE_GATEWAY_FIXTURE_H
 
