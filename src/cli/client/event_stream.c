@@ -264,7 +264,8 @@ enum exit_status event_stream_follow_ticking(struct client *c, const char *path,
         if (on_tick != NULL && !s->has_ended && s->lost_ms == 0)
             on_tick(user);
     }
-    if (s->has_ended && status == EXIT_STATUS_OK)
+    /* The stream may have ended in the same step that made a descriptor ready. */
+    if (event_stream_has_ended(s, &status) && status == EXIT_STATUS_OK)
         diag_note("the server has stopped");
     event_stream_destroy(s);
     if (signals >= 0)
