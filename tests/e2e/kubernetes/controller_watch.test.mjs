@@ -113,11 +113,15 @@ test('a silent watch is replaced, and resumes without a list', async () => {
 
 test('a rotated token is read after a 401', async () => {
     const mark = api.requests.length;
-    api.rotateToken('token-2');
-    api.endWatches();
+    // The pod also reads the file periodically, and then one rotation causes no 401.
+    await until('a 401', () => {
+        if (api.requests.slice(mark).some((r) => r.status === 401)) return true;
+        api.rotateToken(`${api.token}-next`);
+        api.endWatches();
+        return false;
+    }, 30000, 500);
     api.put(httpRoute('shop/after-rotation', 'blue'));
     await cluster.serves('after-rotation', 'blue');
-    assert.ok(api.requests.slice(mark).some((r) => r.status === 401 && r.token === 'token-1'));
     await api.until('HTTPRoute', 'shop', 'after-rotation', (r) => r.status);
 });
 
