@@ -254,7 +254,7 @@ class Analysis {
     #property(node: ts.PropertyAccessExpression): void {
         const name = node.name.text;
         if (READERS.has(name)) this.#readsBy(node.expression);
-        if (ts.isCallExpression(node.parent) && node.parent.expression === node) this.#method(name, node.parent);
+        if (ts.isCallExpression(node.parent) && node.parent.expression === node) this.#method(node, node.parent.arguments.length);
         if (name === "body" && !isAssigned(node)) this.#readsBodyProperty.push(this.#bodyOf(node.expression));
         if (name === "sleep" && ts.isIdentifier(node.expression) && isBlockingCall(node))
             if (this.#dgateNames.has(node.expression.text)) this.problems.add(node.name.getStart(), NO_SLEEP);
@@ -264,10 +264,13 @@ class Analysis {
         if (node.expression.getText() === "module.exports") this.#exports.add(name);
     }
 
-    #method(name: string, call: ts.CallExpression): void {
-        const count = call.arguments.length;
-        if (name === "patchJson" || (name === "members" && count === 1) || (name === "retry" && count === 0)) this.#reads("request");
-        if (name === "watchEvents" && count === 1) this.facts.watchesEvents = true;
+    #method(callee: ts.PropertyAccessExpression, count: number): void {
+        const name = callee.name.text;
+        const needsBody = name === "patchJson" || (name === "members" && count === 1) || (name === "retry" && count === 0);
+        const watches = name === "watchEvents" && count === 1;
+        if (!(needsBody || watches) || this.#bindings.isOwnObject(callee.expression)) return;
+        if (needsBody) this.#reads("request");
+        else this.facts.watchesEvents = true;
     }
 
     // While responseModifiers run, ctx.response is the upstream's.

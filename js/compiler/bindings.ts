@@ -122,6 +122,16 @@ export class Bindings {
         return "unknown";
     }
 
+    // Whether an expression cannot be an object of a request: a literal, "this", an import or a top-level constant.
+    isOwnObject(expression: ts.Expression): boolean {
+        const e = unwrap(expression);
+        if (isLiteral(e) || e.kind === ts.SyntaxKind.ThisKeyword) return true;
+        if (!ts.isIdentifier(e)) return false;
+        const declaration = this.#declared.get(e.text);
+        if (declaration === undefined) return true;
+        return declaration !== null && this.#constant(e.text) !== undefined && ts.isSourceFile(declaration.parent.parent.parent);
+    }
+
     #member(name: string): Subject {
         if (name === "request") return "request";
         if (name === "upstream") return "response";
