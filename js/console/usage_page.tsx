@@ -29,15 +29,15 @@ const amount = new Intl.NumberFormat('en', { maximumFractionDigits: 6 });
 const isUsedUp = (r: Row): boolean => typeof r.limit === 'number' && r.used >= r.limit;
 
 const COLUMNS: Column<Row>[] = [
-    { id: 'caller', label: 'Caller', wraps: true, sortKey: r => r.caller, cell: r => <span class="name" title={r.callerId ?? undefined}>{r.caller} {isUsedUp(r) && <span class="tag bad">used up</span>}</span> },
+    { id: 'caller', label: 'Caller', wraps: true, sortKey: r => r.caller, cell: r => <span title={r.callerId ?? undefined}>{r.caller} {isUsedUp(r) && <span class="tag bad">used up</span>}</span> },
     { id: 'quota', label: 'Quota', wraps: true, sortKey: r => r.quota, cell: r => <>{r.quota} <span class="faint">{r.unit}{r.namespace !== 'default' && ` in ${r.namespace}`}</span></> },
     { id: 'used', label: 'Used', number: true, sortKey: r => r.used, cell: r => amount.format(r.used) },
 ];
-const WHEN: Column<Row> = { id: 'when', label: 'Date (UTC)', sortKey: r => r.day ?? r.month ?? '', cell: r => r.day ?? r.month };
+const WHEN: Column<Row> = { id: 'when', label: 'Date (UTC)', width: 120, sortKey: r => r.day ?? r.month ?? '', cell: r => r.day ?? r.month };
 
 const periodColumns = (onReset: (r: Row) => void): Column<Row>[] => [
     ...COLUMNS,
-    { id: 'limit', label: 'Limit', number: true, minor: 1, sortKey: r => r.limit ?? Infinity, cell: r => (typeof r.limit === 'number' ? `${amount.format(r.limit)} / ${r.per}` : <span class="faint">none</span>) },
+    { id: 'limit', label: 'Limit', number: true, width: 170, minor: 1, sortKey: r => r.limit ?? Infinity, cell: r => (typeof r.limit === 'number' ? `${amount.format(r.limit)} / ${r.per}` : <span class="faint">none</span>) },
     { id: 'ends', label: 'Period ends', minor: 2, cell: r => <span title={r.resetsAt}>{timeLeft(r.resetsAt!)}</span> },
     { id: 'reset', label: 'Action', width: 90, cell: r => canWrite(r.namespace) && <button type="button" class="plain" aria-label={`Reset ${r.quota} of ${r.caller}`} onClick={() => onReset(r)}>Reset</button> },
 ];
