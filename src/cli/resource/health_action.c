@@ -77,9 +77,9 @@ static void print_table(const json_t *services)
             add_endpoint(t, service, json_array_get(urls, k));
         for (size_t k = 0; k < json_array_size(others); k++)
             add_endpoint(t, service, json_array_get(others, k));
+        const struct str message = json_text_member(error, "message");
         if (json_is_object(error))
-            add_row(t, service, STR("(discovery)"), STR("failing"),
-                    json_text_member(error, "message"));
+            add_row(t, service, STR("(discovery)"), STR("failing"), message);
         else if (json_array_size(urls) == 0)
             add_row(t, service, STR("(discovery)"), STR("unknown"), STR("no endpoints yet"));
     }
