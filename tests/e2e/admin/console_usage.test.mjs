@@ -1,60 +1,48 @@
-// The console's Usage page in Chromium: reports, the CSV export and the reset of a count.
+// The console's Usage page, in Chromium. Skipped without Chromium.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import test, { after, before } from 'node:test';
-import { driveChromium, missing as skip } from '../lib/chromium.mjs';
+import test from 'node:test';
+import { driveChromium, missing } from '../lib/chromium.mjs';
 import { check, close, openConsole, write } from '../lib/console.mjs';
-import { Gateway, until } from '../lib/gateway.mjs';
-import { clockAt, quotaRoute, usage } from '../lib/quotas.mjs';
+import { withGateway } from '../lib/gateway.mjs';
+import { clockAt, quotaRoute } from '../lib/quotas.mjs';
 
-const HOSTILE = '=<img src=x onerror=alert(1)>';
-const clock = clockAt('2035-01-15T10:00:00Z');
-const gateway = new Gateway({ workers: 1 }, { env: clock.env });
-const callers = {};
-let browser;
-
-const callAs = async (name) => (await gateway.proxy('/prices', { headers: { 'X-Api-Key': callers[name] } })).status;
-const rowOf = (page, text) => page.getByRole('row').filter({ hasText: text });
-
-before(async () => {
-    await gateway.start();
-    await gateway.put('collection', { name: 'partners', visibility: 'private' });
-    await gateway.put('route', quotaRoute('prices', { name: 'plan', limit: 3, per: 'month' }, { policies: { auth: { credentials: 'partners', key: {} } } }));
-    for (const [caller, calls] of [['acme', 3], [HOSTILE, 1]]) {
-        callers[caller] = (await gateway.admin('POST', '/api/v1/credential', { collection: 'partners', caller })).json.data.key;
-        for (let i = 0; i < calls; i++) await callAs(caller);
-    }
-    await until('all calls are reported', async () => (await usage(gateway)).reduce((sum, row) => sum + row.used, 0) === 4);
-    if (!skip) browser = await driveChromium();
-});
-after(async () => {
-    await browser?.close();
-    await gateway.remove();
-    clock.remove();
-});
-
-test('the report by day has a search and a CSV export', { skip }, async () => {
-    const page = await openConsole(browser, gateway, '#/usage/day');
-    await rowOf(page, HOSTILE).getByText('2035-01-15').waitFor();
-    await check(page);
-    const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Export CSV' }).click()]);
-    const csv = readFileSync(await download.path(), 'utf8');
-    assert.match(csv, /^default,plan,acme,[^,]+,2035-01-15,3,requests\r?$/m);
-    assert.doesNotMatch(csv, /,"?=/, 'no cell is a formula');
-    await write(page, page.getByLabel('Search callers and quotas'), 'acme');
-    await rowOf(page, HOSTILE).waitFor({ state: 'detached' });
-    assert.equal(await rowOf(page, 'acme').count(), 1);
-    await close(page);
-});
-
-test('a used-up quota is marked, and a reset admits the caller again', { skip }, async () => {
-    const page = await openConsole(browser, gateway, '#/usage');
-    await rowOf(page, 'acme').getByText('used up').waitFor();
-    assert.equal(await callAs('acme'), 429);
-    await check(page);
-    await page.getByRole('button', { name: 'Reset plan of acme' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Reset' }).click();
-    await page.getByText('used up').waitFor({ state: 'detached' });
-    await until('acme is admitted', async () => (await callAs('acme')) === 501);
-    await close(page);
+test('an operator finds a used-up quota, resets it, and exports the usage', { skip: missing }, async (t) => {
+    const today = new Date().toISOString().slice(0, 10);
+    const clock = clockAt(`${today}T12:00:00Z`);
+    t.after(() => clock.remove());
+    await withGateway({ workers: 1 }, async (gateway) => {
+        await gateway.put('collection', { name: 'callers', visibility: 'private' });
+        await gateway.put('route', quotaRoute('q', { name: 'plan', limit: 1 }, { policies: { auth: { credentials: 'callers', key: {} } } }));
+        const { key } = (await gateway.admin('POST', '/api/v1/credential', { collection: 'callers', caller: '=<b>ada' })).json.data;
+        const status = async () => (await gateway.proxy('/q', { headers: { 'X-Api-Key': key } })).status;
+        assert.deepEqual([await status(), await status()], [501, 429]);
+        const browser = await driveChromium();
+        try {
+            const page = await openConsole(browser, gateway);
+            await page.getByRole('link', { name: 'Usage', exact: true }).click();
+            await page.getByRole('row', { name: /=<b>ada used up plan requests 1 1 \/ month/ }).waitFor();
+            await check(page);
+            await page.getByRole('button', { name: 'Reset plan of' }).click();
+            await page.getByRole('dialog').getByRole('button', { name: 'Reset' }).click();
+            await page.getByRole('row', { name: /=<b>ada plan requests 0 / }).waitFor();
+            assert.equal(await status(), 501);
+            await page.getByRole('link', { name: 'By day' }).click();
+            await page.getByRole('row', { name: `${today} =<b>ada plan requests 2` }).waitFor();
+            await check(page);
+            const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Export CSV' }).click()]);
+            assert.match(readFileSync(await download.path(), 'utf8'), new RegExp(`\r\ndefault,plan,'=<b>ada,key:[^,]+,${today},2,requests\r\n$`));
+            const search = page.getByLabel('Search callers and quotas');
+            await write(page, search, 'bob');
+            await page.getByText('No matches.').waitFor();
+            await write(page, search, 'ada');
+            await page.getByRole('row', { name: /=<b>ada/ }).waitFor();
+            await search.clear();
+            await page.getByLabel('To', { exact: true }).fill('2020-01-31');
+            await page.getByText('No usage.').waitFor();
+            await close(page);
+        } finally {
+            await browser.close();
+        }
+    }, { env: clock.env });
 });

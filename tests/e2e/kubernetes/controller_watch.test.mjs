@@ -113,15 +113,18 @@ test('a silent watch is replaced, and resumes without a list', async () => {
 
 test('a rotated token is read after a 401', async () => {
     const mark = api.requests.length;
+    const retired = [];
     // The pod also reads the file periodically, and then one rotation causes no 401.
     await until('a 401', () => {
         if (api.requests.slice(mark).some((r) => r.status === 401)) return true;
+        retired.push(api.token);
         api.rotateToken(`${api.token}-next`);
         api.endWatches();
         return false;
     }, 30000, 500);
     api.put(httpRoute('shop/after-rotation', 'blue'));
     await cluster.serves('after-rotation', 'blue');
+    assert.ok(api.requests.slice(mark).some((r) => r.status === 401 && retired.includes(r.token)));
     await api.until('HTTPRoute', 'shop', 'after-rotation', (r) => r.status);
 });
 
