@@ -254,18 +254,17 @@ enum exit_status event_stream_follow_ticking(struct client *c, const char *path,
                                              event_stream_fn on_event, void (*on_tick)(void *user),
                                              void *user)
 {
-    enum exit_status status = EXIT_STATUS_OK;
     const int signals = interrupt_catch();
     struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = STDOUT_FILENO}};
     (void)signal(SIGPIPE, SIG_IGN);
     struct event_stream *s = event_stream_create(c, path, on_event, user);
-    while (!event_stream_has_ended(s, &status) &&
+    while (!s->has_ended &&
            event_stream_poll(s, fds, ARRAY_LEN(fds), on_tick != NULL ? WAIT_MS : -1) == 0) {
         if (on_tick != NULL && !s->has_ended && s->lost_ms == 0)
             on_tick(user);
     }
-    /* The stream may have ended in the same step that made a descriptor ready. */
-    if (event_stream_has_ended(s, &status) && status == EXIT_STATUS_OK)
+    const enum exit_status status = s->status;
+    if (s->has_ended && status == EXIT_STATUS_OK)
         diag_note("the server has stopped");
     event_stream_destroy(s);
     if (signals >= 0)
