@@ -3,6 +3,7 @@
  * to the device's peer address thus reaches the local address, through real TCP.
  *
  *   delay_line DEVICE ONE_WAY_MS */
+#include <err.h>
 #include <fcntl.h>
 #include <linux/if_tun.h>
 #include <net/if.h>
@@ -28,12 +29,6 @@ struct packet {
 
 static struct packet queue[QUEUE];
 static size_t head, tail;
-
-static void fail(const char *what)
-{
-    perror(what);
-    exit(1);
-}
 
 static int64_t now_ns(void)
 {
@@ -66,7 +61,7 @@ static void deliver(int fd, int64_t now)
     for (int i = 0; i < BATCH && head < tail && queue[head % QUEUE].due_ns <= now; i++) {
         const struct packet *p = &queue[head++ % QUEUE];
         if (write(fd, p->bytes, p->len) < 0)
-            fail("write");
+            err(1, "write");
     }
 }
 
@@ -82,7 +77,7 @@ int main(int argc, char **argv)
     struct pollfd tun = {.fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC),
                          .events = POLLIN};
     if (tun.fd < 0 || ioctl(tun.fd, TUNSETIFF, &request) != 0)
-        fail("/dev/net/tun");
+        err(1, "/dev/net/tun");
     for (;;) {
         receive(tun.fd, now_ns() + delay_ns);
         deliver(tun.fd, now_ns());
