@@ -57,6 +57,8 @@ dgate_compile_options(dgate_kube_control)
 target_link_libraries(dgate_kube_control PUBLIC dgate_upstream)
 list(PREPEND DGATE_LOWER_LAYERS dgate_kube_control)
 target_compile_definitions(dgate_process PRIVATE DGATE_VERSION="${PROJECT_VERSION}")
+# The upgrade tests patch the version in a copy of the server, so LTO must not inline it.
+set_source_files_properties(src/process/version.c PROPERTIES COMPILE_OPTIONS -fno-lto)
 if(TARGET dgate_script)
     target_sources(dgate_script PRIVATE ${DGATE_JS_OBJECTS})
     add_dependencies(dgate_script dgate_js)
@@ -104,13 +106,6 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/commands/main.c)
     add_executable(dgate-server src/server/commands/main.c)
     dgate_compile_options(dgate-server)
     target_link_libraries(dgate-server PRIVATE ${DGATE_LOWER_LAYERS})
-
-    # The server with a different version string. The end-to-end upgrade tests build it.
-    add_executable(dgate-server-next EXCLUDE_FROM_ALL src/server/commands/main.c src/process/version.c)
-    dgate_compile_options(dgate-server-next)
-    target_compile_definitions(dgate-server-next PRIVATE DGATE_VERSION="${PROJECT_VERSION}-next")
-    target_link_libraries(dgate-server-next PRIVATE ${DGATE_LOWER_LAYERS})
-    set_target_properties(dgate-server-next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/next)
 endif()
 
 if(NOT DGATE_SANITIZE)

@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, readdirSync, readlinkSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test from 'node:test';
-import { BIN, Gateway, SERVER, childrenOf, request, until, withUpstream } from '../lib/gateway.mjs';
+import { Gateway, SERVER, childrenOf, request, temporaryDirectory, until, withUpstream } from '../lib/gateway.mjs';
 import { Load } from '../lib/load.mjs';
 import { echoUpgrade, echoes, openTunnel } from '../lib/tunnel.mjs';
 
-const BUILD = dirname(BIN);
-const NEXT = join(BUILD, 'next', 'dgate-server-next');
-
-// The same program with another version text: only linked anew.
-test.before(() => {
-    const made = spawnSync('cmake', ['--build', BUILD, '--target', 'dgate-server-next'], { encoding: 'utf8' });
-    assert.equal(made.status, 0, made.stdout + made.stderr);
-    assert.ok(statSync(NEXT).isFile());
-});
-
 const versionOf = (program) => spawnSync(program, ['--version'], { encoding: 'utf8' }).stdout.trim().split(' ')[1];
+
+// A copy of the server whose version ends in "x".
+const NEXT = join(temporaryDirectory(), 'dgate-server-next');
+test.before(() => {
+    const old = versionOf(SERVER);
+    const next = old.replace(/.$/, 'x');
+    writeFileSync(NEXT, readFileSync(SERVER, 'latin1').replaceAll(`${old}\0`, `${next}\0`), { encoding: 'latin1', mode: 0o755 });
+    assert.equal(versionOf(NEXT), next);
+});
+test.after(() => rmSync(dirname(NEXT), { recursive: true }));
 
 // As a package manager does it: the new file takes the name of the old one, which lives on in the processes.
 function install(gateway, program) {
