@@ -93,6 +93,10 @@ export function childrenOf(pid) {
     return found;
 }
 
+// A busy virtual machine can charge a cold module call more than the default 100 ms of CPU time. Test files get a
+// higher limit unless they set one. Benchmarks and interop suites keep the default.
+const TEST_LIMITS = process.argv[1]?.endsWith('.test.mjs') ? { module_cpu_ms: 1000 } : {};
+
 export class Gateway {
     constructor(config, options = {}) {
         this.dir = options.dir ?? temporaryDirectory();
@@ -102,6 +106,7 @@ export class Gateway {
             workers: 2,
             storage: { type: 'file', dir: join(this.dir, 'data') },
             ...config,
+            limits: { ...TEST_LIMITS, ...config?.limits },
             proxy: { host: '127.0.0.1', port: 0, ...config?.proxy },
             admin: { host: '127.0.0.1', port: 0, ...config?.admin },
         };

@@ -14,7 +14,7 @@ let gateway;
 const upstreams = [];
 
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { module_idle_ms: 1000, module_wall_ms: 1500, compile_timeout_ms: 60000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 100, module_idle_ms: 1000, module_wall_ms: 1500, compile_timeout_ms: 60000 } }).start();
 });
 
 after(async () => {
@@ -318,7 +318,7 @@ test('the CPU limit counts for each piece', async () => {
 });
 
 test('a stream that loops is stopped in a worker that has seen no error yet', async () => {
-    await withGateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }, async (fresh) => {
+    await withGateway({ workers: 1, limits: { module_cpu_ms: 100, compile_timeout_ms: 60000 } }, async (fresh) => {
         const source = `export const requestHandler = () => new Response(new ReadableStream({
             async pull() { await new Promise((done) => setTimeout(done, 1)); for (;;); } }, { highWaterMark: 0 }));`;
         await fresh.module('loop', source, { moduleType: 'typescript' });
