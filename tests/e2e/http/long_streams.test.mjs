@@ -1,6 +1,7 @@
 // Long responses and the connection pool, GOAWAY retries, HTTP/2 upload windows, and broken gRPC streams.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import net from 'node:net';
@@ -26,9 +27,14 @@ function streaming(open) {
     };
 }
 
-async function subscribe(gateway, path, count) {
+async function subscribers(gateway, path, count) {
     const clients = await Promise.all(Array.from({ length: count }, () => Raw.connect(gateway.proxyPort)));
     await Promise.all(clients.map((c) => c.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).see(/^HTTP\/1.1 200[^]*first/, 30000)));
+    return clients;
+}
+
+async function subscribe(gateway, path, count) {
+    const clients = await subscribers(gateway, path, count);
     return () => clients.forEach((c) => c.close());
 }
 
@@ -42,6 +48,24 @@ test('streams do not use up the connection pool, and do not enlarge it when they
         await until('only the pool is left', () => new Promise((done) => server.getConnections((_, n) => done(n <= 4))));
         assert.equal((await gateway.proxy('/a/page')).text, 'page');
         for (const close of closers) close();
+    }));
+});
+
+const fewFiles = Number(/Max open files +(\d+)/.exec(readFileSync('/proc/self/limits', 'utf8'))[1]) < 16384 && 'it needs ulimit -n 16384';
+
+test('one worker holds 5,000 streams with the default limits', { skip: fewFiles }, async () => {
+    const open = [];
+    await withUpstream(streaming(open), (url) => withGateway({ workers: 1 }, async (gateway) => {
+        await add(gateway, 'a', url);
+        const clients = [];
+        try {
+            while (clients.length < 5000) clients.push(...await subscribers(gateway, clients.length < 4000 ? '/a/events' : '/a/lines', 250));
+            assert.equal((await gateway.proxy('/a/page')).text, 'page');
+            for (const response of open) response.write('second\n');
+            for (const client of clients) await client.see(/second/, 30000);
+        } finally {
+            for (const client of clients) client.close();
+        }
     }));
 });
 
@@ -245,4 +269,25 @@ test('gRPC-Web passes through to an HTTP/1.1 upstream', async () => {
         await call('application/grpc-web-text', MESSAGE.toString('base64'));
         assert.deepEqual(seen, ['application/grpc', MESSAGE.toString()]);
     }));
+});
+
+test('grpcWeb: pass sends gRPC-Web to an HTTP/2 upstream, which gets gRPC by default', async (t) => {
+    const end = Buffer.from('\x80\0\0\0\x10grpc-status: 0\r\n', 'latin1');
+    let seen;
+    const server = http2.createServer(async (request, response) => {
+        seen = [request.headers['content-type'], Buffer.concat(await request.toArray()).toString()];
+        response.writeHead(200, { 'Content-Type': 'application/grpc-web+proto' }).end(Buffer.concat([MESSAGE, end]));
+    }).listen(0, '127.0.0.1');
+    t.after(() => server.close());
+    await once(server, 'listening');
+    await withGateway({ workers: 1 }, async (gateway) => {
+        const url = `h2c://127.0.0.1:${server.address().port}`;
+        const call = () => gateway.proxy('/a/Add', { method: 'POST', headers: { 'Content-Type': 'application/grpc-web+proto' }, body: MESSAGE });
+        await add(gateway, 'a', url);
+        await call();
+        assert.deepEqual(seen, ['application/grpc+proto', MESSAGE.toString()]);
+        await add(gateway, 'a', url, { grpcWeb: 'pass' });
+        assert.deepEqual((await call()).bytes, Buffer.concat([MESSAGE, end]));
+        assert.deepEqual(seen, ['application/grpc-web+proto', MESSAGE.toString()]);
+    });
 });
