@@ -63,6 +63,17 @@ test('Content-Length: 0 and Expect arrive as received, over both HTTP versions',
     session.close();
 });
 
+test('the query, other headers and the body arrive as received', async () => {
+    await gateway.put('route', route('signed'));
+    const query = '?b=%7e%2f+&a&a=&&c=[1]|%2B;d=/../';
+    const headers = 'x-amz-Z: a  b\r\nAuthorization: AWS4 a=b, c=d\r\nX-Amz-A: 2\r\nX-Empty: \r\nx-amz-a: 1\r\nCookie: b=1\r\nCookie: a=2\r\nAccept-Encoding: x, GZIP;q=0.50\r\nContent-Encoding: aws-chunked\r\n';
+    const { seen } = await send(`PUT /signed${query}`, `${headers}Content-Length: 6\r\n\r\n\0\xff\r\n`);
+    assert.equal(seen.split(' ')[1], `/signed${query}`);
+    assert.ok(seen.includes(`\r\n${headers}`), seen);
+    assert.ok(seen.endsWith('\r\n\r\n\0\xff\r\n\r\n'), seen);
+    assert.doesNotMatch(seen, /^(User-Agent|Accept|Content-Type):/im);
+});
+
 test('a chunked body stays chunked on a retry', async () => {
     const up = await RawUpstream.listen(answering((_, c) => (c.index === 0 ? void c.socket.destroy() : response(c.text))));
     await add('again', up.url);
@@ -148,6 +159,20 @@ test('setting a header replaces it on the responses of the gateway too', async (
         assert.ok(got.status >= 300);
         for (const [header, value] of Object.entries(set)) assert.deepEqual(all(got, header.toLowerCase()), [value], `${name} ${header}`);
     }
+});
+
+test('setting a header replaces it on upstream, cached and module responses', async () => {
+    const own = { 'Content-Type': 'text/plain', 'Cache-Control': 'max-age=60', 'X-Mode': 'own' };
+    const set = { 'Content-Type': 'text/html', 'Cache-Control': 'max-age=5', 'X-Mode': 'set' };
+    const headers = { response: { set } };
+    await gateway.module('own', `export const requestHandler = () => new Response('x', { headers: ${JSON.stringify(own)} });`);
+    await gateway.put('route', route('made', { modules: ['own'], policies: { headers } }));
+    await withUpstream((_, reply) => reply.writeHead(200, { ...own, 'X-Mode': ['one', 'two'] }).end('x'), async (url) => {
+        await add('stored', url, { policies: { headers, cache: {} } });
+        const responses = [await gateway.proxy('/stored'), await gateway.proxy('/stored'), await gateway.proxy('/made')];
+        assert.match(responses[1].headers['cache-status'], /hit/);
+        for (const got of responses) for (const [header, value] of Object.entries(set)) assert.deepEqual(all(got, header.toLowerCase()), [value], header);
+    });
 });
 
 test('the cache serves only codings that the client accepts', async () => {
