@@ -132,7 +132,7 @@ describe('ACME', { concurrency: 4 }, () => {
 
     it('honours Retry-After as seconds and as a date, at every step', () => withMock(async (gateway, acme, clock) => {
         const inFiveHours = () => new Date(Date.now() + 5 * HOUR * 1000).toUTCString();
-        const steps = ['/directory', '/nonce', '/new-account', '/new-order', '/authorization', '/challenge', '/finalize'];
+        const steps = ['/directory', '/nonce', '/new-account', '/new-order', '/authorization', '/challenge', '/order', '/finalize', '/certificate'];
         for (const [i, step] of steps.entries()) {
             const headers = { 'Retry-After': i % 2 ? inFiveHours() : 5 * HOUR };
             acme.intercept = ({ path }) => (path.startsWith(step) ? problem(429, 'rateLimited', {}, headers) : undefined);
@@ -162,6 +162,22 @@ describe('ACME', { concurrency: 4 }, () => {
         retryAfter = DAY;
         await want(gateway, 'b');
         assert.ok(await failure(gateway, 'b') > 23 * HOUR);
+    }));
+
+    it('honours Retry-After of the renewal information', () => withMock(async (gateway, acme, clock) => {
+        const inDays = (days) => new Date(Date.now() + days * DAY * 1000).toISOString();
+        const body = { suggestedWindow: { start: inDays(60), end: inDays(61) } };
+        acme.intercept = ({ path }) => (path.startsWith('/renewal') ? { headers: { 'Retry-After': 20 * HOUR }, body } : undefined);
+        const polls = () => acme.sentTo('/renewal').length;
+        await order(gateway, acme, 'a');
+        await until('the first poll', () => polls() === 1, 30000);
+        await order(gateway, acme, 'b'); // the response to the poll is stored by then
+        await until('the poll for the second domain', () => polls() === 2, 30000);
+        await gateway.admin('DELETE', '/api/v1/domain/b');
+        clock.advance(19 * HOUR);
+        assert.equal(await stays(polls, TICK_MS), 2);
+        clock.advance(HOUR + MINUTE);
+        await until('the next poll', () => polls() === 3, 30000);
     }));
 
     it('leaves out a dead or rejected host, and adds it when it works', () => withMock(async (gateway, acme, clock) => {
