@@ -1,12 +1,14 @@
 // Changed certificate files take effect without a reload, and cut no connection.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import net from 'node:net';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import tls from 'node:tls';
+import { WebSocket, WebSocketServer } from 'ws';
 import { TestCa } from '../lib/certificates.mjs';
 import { freePort, request, temporaryDirectory, tlsPortOf, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { shown } from '../lib/tls_client.mjs';
@@ -40,18 +42,21 @@ const pair = (...names) => {
 };
 
 describe('certificate files', { concurrency: 3 }, () => {
-    it('of the listeners are loaded while a stream stays open', async () => {
+    it('of the listeners are loaded while a stream and a WebSocket stay open', async () => {
         const files = volume(pair('first.test'));
         const keys = { cert_file: files.path('cert'), key_file: files.path('key') };
         const adminPort = await freePort();
         let events;
-        await withUpstream((req, res) => (events = res).write('one\n'), (url) => withGateway({ proxy: { tls: { port: 0, ...keys } }, admin: { tls: { port: adminPort, ...keys } } }, async (gateway) => {
+        await withUpstream((req, res) => (events = res).write('one\n'), (url, server) => withGateway({ proxy: { tls: { port: 0, ...keys } }, admin: { tls: { port: adminPort, ...keys } } }, async (gateway) => {
             const port = await tlsPortOf(gateway);
             await gateway.put('service', { name: 's', urls: [url] });
             await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], service: 's' });
             let received = '';
             const stream = https.get({ host: '127.0.0.1', port, ca: ca.cert, servername: 'first.test' }, (res) => res.on('data', (chunk) => (received += chunk)));
             await until('the stream is open', () => received === 'one\n');
+            new WebSocketServer({ server }).on('connection', (peer) => peer.on('error', () => {}).on('message', (data) => peer.send(data)));
+            const socket = new WebSocket(`wss://127.0.0.1:${port}/`, { ca: ca.cert, servername: 'first.test' });
+            await once(socket, 'open');
             const pids = () => gateway.children().map((c) => c.pid).sort();
             const before = pids();
             const everyWorkerShows = (name) => until(`all show ${name}`, async () => (await Promise.all(Array.from({ length: 12 }, () => shown(port)))).every((c) => c.subject.CN === name));
@@ -73,6 +78,10 @@ describe('certificate files', { concurrency: 3 }, () => {
             events.end('two\n');
             await until('the stream goes on', () => received === 'one\ntwo\n');
             stream.destroy();
+            let echoed;
+            socket.on('message', (data) => (echoed = String(data))).send('still open');
+            await until('the WebSocket goes on', () => echoed === 'still open');
+            socket.terminate();
             assert.deepEqual(pids(), before);
 
             // New processes start with the configuration of the last reload.

@@ -255,3 +255,9 @@ test('the gateway presents a client certificate, whose key is never returned', a
         });
     });
 });
+
+test('OpenSSL\'s key exchange groups are not narrowed for upstreams', () => withSecure({ ecdhCurve: 'P-521' }, (req, res) => res.end('ok'), (server, port) => withGateway({ workers: 1 }, async (gateway) => {
+    await gateway.put('service', { name: 's', urls: [`https://127.0.0.1:${port}`] });
+    await gateway.put('route', { name: 'r', paths: ['/'], methods: ['GET'], service: 's' });
+    assert.equal((await gateway.proxy('/')).text, 'ok');
+}, trusted)));
