@@ -17,6 +17,7 @@ import * as crossings from './scenarios/crossings.mjs';
 import * as dev from './scenarios/dev.mjs';
 import * as discovery from './scenarios/discovery.mjs';
 import * as distant from './scenarios/distant_upload.mjs';
+import * as kong from './scenarios/kong_import.mjs';
 import * as kubernetes from './scenarios/kubernetes.mjs';
 import * as listeners from './scenarios/listeners.mjs';
 import * as llm from './scenarios/llm.mjs';
@@ -33,7 +34,7 @@ import * as files from './scenarios/static_files.mjs';
 import * as tcp from './scenarios/tcp.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, files, size, scale, tcp, tls, distant, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, namespaces, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, tcp, tls, distant, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, kong, namespaces, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));
