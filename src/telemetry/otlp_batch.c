@@ -3,9 +3,11 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/container.h"
 #include "base/fair_pool.h"
+#include "base/ilist.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
@@ -17,24 +19,34 @@ enum {
     INTERVAL_MS = 1000,
     FLUSH_COUNT = 512,               /* this many items are sent without waiting */
     WAITING_BYTES = 8 * 1024 * 1024, /* serialized size, including the request in flight */
-    BYTES_MAX = 2 * WAITING_BYTES,   /* with the reserve for other owners */
     ENVELOPE_BYTES = 16 * 1024,
+    /* Receivers limit the size of a request, many to 1 MiB. It must also beat the timeout. */
+    REQUEST_BYTES = 1024 * 1024 - ENVELOPE_BYTES,
     DRAIN_MS = 1000,
     WARN_INTERVAL_MS = 10000,
     WHY_SIZE = 256,
 };
 
+/* The items of one otlp_batch_add(). They are sent together. */
+struct entry {
+    struct ilist_node node;
+    struct fair_pool_item share; /* its weight is the length of text */
+    size_t count;
+    uint64_t number;
+    char text[]; /* "ITEM,ITEM," */
+};
+
 struct otlp_batch {
     struct otlp_batch_options options;
     struct otlp_sender *sender;
-    struct buf items; /* queued items as JSON, each followed by a comma */
-    size_t count;     /* queued items */
-    uint64_t last;    /* number of the last queued item */
-    size_t sending;   /* items in flight */
+    struct fair_pool pool; /* of the entries in both lists */
+    struct ilist queued;
+    struct ilist in_flight;
+    size_t count;   /* queued items */
+    uint64_t last;  /* number of the last item that was queued or dropped */
+    size_t sending; /* items in flight */
     uint64_t sending_last;
-    size_t sending_bytes;
-    json_t *waiting_by_owner; /* objects: owner -> bytes */
-    json_t *sending_by_owner;
+    bool is_behind;       /* queued items did not fit into the last request */
     bool has_successor;   /* set by otlp_batch_hand_over() */
     bool ended;           /* nothing more is sent */
     struct timeout timer; /* flush interval; while draining, the deadline */
@@ -69,17 +81,54 @@ void otlp_batch_drop(struct otlp_batch *b, size_t items, const char *why)
     report_dropped_rate_limited(b);
 }
 
+static struct entry *first_of(struct ilist *entries)
+{
+    return ilist_empty(entries) ? NULL : container_of(entries->head.next, struct entry, node);
+}
+
+static void free_entries(struct ilist *entries)
+{
+    ilist_for_each_safe (n, next, entries) {
+        struct entry *e = container_of(n, struct entry, node);
+        ilist_remove(n);
+        fair_pool_remove(&e->share);
+        free(e);
+    }
+}
+
+/* Moves the oldest entries to in_flight: as many as fit into a request, but at least one. */
+static void take_entries(struct otlp_batch *b)
+{
+    size_t bytes = 0;
+    b->sending = 0;
+    for (struct entry *e = first_of(&b->queued); e != NULL; e = first_of(&b->queued)) {
+        bytes += e->share.weight;
+        if (bytes > REQUEST_BYTES && b->sending > 0)
+            break;
+        ilist_push(&b->in_flight, ilist_pop(&b->queued));
+        b->sending += e->count;
+        b->sending_last = e->number;
+    }
+    b->count -= b->sending;
+    b->is_behind = b->count > 0;
+    if (!b->is_behind)
+        b->sending_last = b->last;
+}
+
 static bool write_body(const struct otlp_batch *b, struct buf *body)
 {
     const char *const *names = b->options.names;
-    const struct str items = buf_str(&b->items);
     json_t *resource = otlp_sender_resource(b->sender);
-    const bool ok =
+    bool ok =
         buf_addf(body, "{\"%s\":[{\"resource\":", names[0]) && json_text_write(body, resource) &&
-        buf_addf(body, ",\"%s\":[{\"scope\":{\"name\":\"dgate\"},\"%s\":[", names[1], names[2]) &&
-        buf_add(body, str_slice(items, 0, items.len - 1)) && buf_add(body, STR("]}]}]}"));
+        buf_addf(body, ",\"%s\":[{\"scope\":{\"name\":\"dgate\"},\"%s\":[", names[1], names[2]);
     json_decref(resource);
-    return ok;
+    ilist_for_each (n, &b->in_flight) {
+        const struct entry *e = container_of(n, struct entry, node);
+        ok = ok && buf_add(body, (struct str){e->text, e->share.weight});
+    }
+    body->len--; /* the last comma */
+    return ok && buf_add(body, STR("]}]}]}"));
 }
 
 static void send_items(struct otlp_batch *b)
@@ -87,17 +136,10 @@ static void send_items(struct otlp_batch *b)
     struct buf body;
     if (b->ended || b->count == 0 || otlp_sender_is_busy(b->sender))
         return;
-    buf_init(&body, BYTES_MAX + ENVELOPE_BYTES);
+    take_entries(b);
+    buf_init(&body, WAITING_BYTES + ENVELOPE_BYTES);
     const bool ok = write_body(b, &body);
     assert(ok);
-    b->sending = b->count;
-    b->sending_last = b->last;
-    b->sending_bytes = b->items.len;
-    json_decref(b->sending_by_owner);
-    b->sending_by_owner = b->waiting_by_owner;
-    b->waiting_by_owner = json_object();
-    b->count = 0;
-    buf_finish(&b->items);
     otlp_sender_send_text(b->sender, &body);
 }
 
@@ -120,11 +162,10 @@ static void on_sent(void *user, const char *why)
     }
     if (why != NULL)
         otlp_batch_drop(b, b->sending, why);
-    b->sending_bytes = 0;
-    (void)json_object_clear(b->sending_by_owner);
+    free_entries(&b->in_flight);
     if (b->options.settled != NULL)
         b->options.settled(b->options.user, b->sending_last);
-    if (b->drained != NULL || b->count >= FLUSH_COUNT)
+    if (b->drained != NULL || b->is_behind || b->count >= FLUSH_COUNT)
         send_items(b);
     if (b->drained != NULL && !otlp_sender_is_busy(b->sender))
         end_drain(b);
@@ -158,8 +199,9 @@ struct otlp_batch *otlp_batch_create(const struct otlp_batch_options *options)
         free(b);
         return NULL;
     }
-    buf_init(&b->items, BYTES_MAX);
-    b->waiting_by_owner = json_object();
+    fair_pool_init(&b->pool, WAITING_BYTES);
+    ilist_init(&b->queued);
+    ilist_init(&b->in_flight);
     timeout_init(&b->timer, options->loop, on_timer);
     timeout_set(&b->timer, INTERVAL_MS);
     return b;
@@ -175,9 +217,9 @@ void otlp_batch_destroy(struct otlp_batch *b)
     report_dropped(b);
     timeout_finish(&b->timer);
     otlp_sender_destroy(b->sender);
-    buf_finish(&b->items);
-    json_decref(b->waiting_by_owner);
-    json_decref(b->sending_by_owner);
+    free_entries(&b->queued);
+    free_entries(&b->in_flight);
+    fair_pool_finish(&b->pool);
     free(b);
 }
 
@@ -186,19 +228,19 @@ void otlp_batch_hand_over(struct otlp_batch *b)
     b->has_successor = true;
 }
 
-/* Charges bytes to the owner. Returns false if they exceed its share. */
-static bool admit(struct otlp_batch *b, struct str owner, size_t bytes)
+/* array is "[ITEM,ITEM]". Returns false if it exceeds the owner's share. */
+static bool enqueue(struct otlp_batch *b, struct str owner, struct str array, size_t count)
 {
-    const char *key = owner.len > 0 ? owner.p : "";
-    const json_int_t waiting =
-        json_integer_value(json_object_getn(b->waiting_by_owner, key, owner.len));
-    const json_int_t sending =
-        json_integer_value(json_object_getn(b->sending_by_owner, key, owner.len));
-    if (!fair_pool_reserve_allows(WAITING_BYTES, b->items.len + b->sending_bytes,
-                                  (size_t)(waiting + sending), bytes))
+    const size_t len = array.len - 1;
+    if (!fair_pool_admits_with_reserve(&b->pool, owner, len))
         return false;
-    (void)json_object_setn_new_nocheck(b->waiting_by_owner, key, owner.len,
-                                       json_integer(waiting + (json_int_t)bytes));
+    struct entry *e = mem_alloc(sizeof(*e) + len);
+    e->count = count;
+    e->number = b->last;
+    memcpy(e->text, array.p + 1, len);
+    e->text[len - 1] = ',';
+    fair_pool_add(&b->pool, &e->share, owner, len);
+    ilist_push(&b->queued, &e->node);
     return true;
 }
 
@@ -214,12 +256,9 @@ void otlp_batch_add_for(struct otlp_batch *b, struct str owner, json_t *items, u
     buf_init(&text, WAITING_BYTES);
     const bool serialized = json_text_write(&text, items);
     json_decref(items);
-    const struct str all = buf_str(&text); /* "[ITEM,ITEM]" */
-    const bool queued = serialized && n > 0 && admit(b, owner, all.len) &&
-                        buf_add(&b->items, str_slice(all, 1, all.len - 1)) &&
-                        buf_add(&b->items, STR(","));
-    buf_finish(&text);
     b->last = number;
+    const bool queued = serialized && n > 0 && enqueue(b, owner, buf_str(&text), n);
+    buf_finish(&text);
     if (!queued) {
         otlp_batch_drop(b, n, "the collector is too slow");
         return;

@@ -33,6 +33,7 @@ enum {
     BACKOFF_MS = 1000,
     DOUBLINGS_MAX = 5,
     RETRY_AFTER_MAX_S = 60 * 60,
+    REUSE_MS = 100, /* a connection that has been idle for longer may be closed */
     WARN_INTERVAL_MS = 10000,
     MESSAGE_MAX = 160, /* bytes of the collector's message in the log */
     TEXT_SIZE = 256,
@@ -52,6 +53,7 @@ struct otlp_sender {
     struct buf response;
     uint64_t rejected; /* items of partial successes since the last warning */
     uint64_t quiet_until_ms;
+    uint64_t reuse_until_ms; /* a backlog needs no handshake for each request */
     bool no_retries;
     struct timeout timer; /* backoff before a retry */
 };
@@ -114,6 +116,7 @@ static void finish_attempt(struct otlp_sender *s)
                        (unsigned)s->status, message.len > 0 ? ": " : "",
                        STR_ARG(utf8_cut(message, MESSAGE_MAX)));
     }
+    s->reuse_until_ms = ok ? loop_now_ms(s->options.loop) + REUSE_MS : 0;
     if (ok)
         report_partial_success(s, response);
     json_decref(response);
@@ -153,6 +156,7 @@ static void start_attempt(struct otlp_sender *s)
 {
     const struct config_pairs *extra = &s->options.config->otlp.headers;
     struct http_headers fields = {.cap = (uint32_t)extra->n + 2};
+    const bool fresh = loop_now_ms(s->options.loop) >= s->reuse_until_ms;
     char agent[TEXT_SIZE];
     (void)snprintf(agent, sizeof(agent), "dgate/%s", version_text());
     fields.v = mem_calloc(fields.cap, sizeof(*fields.v));
@@ -173,7 +177,7 @@ static void start_attempt(struct otlp_sender *s)
                                                                           : HTTP_CLIENT_PLAIN,
                                                 .head = &head,
                                                 .connect_timeout_ms = TIMEOUT_MS,
-                                                .fresh = true};
+                                                .fresh = fresh};
     const struct buffered_request_options options = {.loop = s->options.loop,
                                                      .client = s->client,
                                                      .request_body = buf_str(&s->body),

@@ -29,7 +29,7 @@ async function withCollector(fn, respond = () => ({ status: 200 })) {
                 return;
             }
             const { status, headers = {} } = respond(collector.exports.length);
-            collector.exports.push({ status, headers: req.headers, text });
+            collector.exports.push({ status, headers: req.headers, text, socket: req.socket });
             if (status === 200) take(JSON.parse(text));
             res.writeHead(status, { 'Content-Type': 'application/json', ...headers }).end('{}');
         });
@@ -182,6 +182,22 @@ test('data is buffered while the collector is down', async () => {
         assert.ok(collector.exports.length > away);
         assert.doesNotMatch(gateway.log, /dropped/);
     }, (n) => n < away ? { status: 503, headers: { 'Retry-After': '1' } } : { status: 200 });
+});
+
+test('a backlog is sent in order, in requests of at most 1 MiB on one connection', async () => {
+    let status = 503;
+    await withTraces({}, async (gateway, collector) => {
+        const paths = Array.from({ length: 200 }, (_, i) => `/${i}/${'x'.repeat(7000)}`);
+        await gateway.proxy('/first');
+        await until('an export fails', () => collector.exports.length > 0);
+        for (const path of paths) await gateway.proxy(path);
+        status = 200;
+        const spans = await spansOf(collector, 2 * (paths.length + 1));
+        assert.ok(spans.flatMap((s) => s.attributes['url.path'] ?? []).join() === ['/first', ...paths].join());
+        const backlog = collector.exports.filter((e) => e.status === 200).slice(1);
+        assert.deepEqual(backlog.map((e) => e.text.length <= 1024 * 1024), [true, true, true]);
+        assert.equal(new Set(backlog.map((e) => e.socket)).size, 1);
+    }, () => ({ status, headers: { 'Retry-After': '1' } }));
 });
 
 test('all drops are logged, the last ones at shutdown', async () => {
