@@ -48,7 +48,7 @@ struct otlp_sender {
     struct buf body; /* in flight; empty: none */
     struct buffered_request request;
     unsigned attempts;
-    uint16_t status;         /* of the response; 0: none yet */
+    uint16_t status;         /* of the response; 0: none */
     uint64_t retry_after_ms; /* from Retry-After; 0: none */
     struct buf response;
     uint64_t rejected; /* items of partial successes since the last warning */
@@ -105,20 +105,39 @@ static void report_partial_success(struct otlp_sender *s, const json_t *response
     s->quiet_until_ms = now_ms + WARN_INTERVAL_MS;
 }
 
-static void finish_attempt(struct otlp_sender *s)
+static void describe_failure(const struct otlp_sender *s,
+                             const struct buffered_request_result *result, const json_t *response,
+                             char why[TEXT_SIZE])
 {
-    char why[TEXT_SIZE] = "no response from the collector";
+    const struct str message = json_text_str(json_object_get(response, "message"));
+    const char *detail = result->reset.detail;
+    if (result->status == 404) { /* often the endpoint has the signal's path already */
+        (void)snprintf(why, TEXT_SIZE, "the collector responded with 404 to POST %.*s",
+                       STR_ARG(utf8_cut(s->target, MESSAGE_MAX)));
+    } else if (result->status != 0) {
+        (void)snprintf(why, TEXT_SIZE, "the collector responded with %u%s%.*s",
+                       (unsigned)result->status, message.len > 0 ? ": " : "",
+                       STR_ARG(utf8_cut(message, MESSAGE_MAX)));
+    } else if (result->outcome == BUFFERED_REQUEST_TIMED_OUT) {
+        (void)snprintf(why, TEXT_SIZE, "no response from the collector in %d s",
+                       TIMEOUT_MS / MS_PER_S);
+    } else {
+        (void)snprintf(why, TEXT_SIZE, "no response from the collector: %s%s%s",
+                       exchange_reset_text(result->reset.code), detail != NULL ? ": " : "",
+                       detail != NULL ? detail : "");
+    }
+}
+
+static void finish_attempt(struct otlp_sender *s, const struct buffered_request_result *result)
+{
+    char why[TEXT_SIZE] = "";
     const bool ok = s->status >= 200 && s->status < 300;
     json_t *response = s->response.len > 0 ? json_text_parse(buf_str(&s->response), NULL) : NULL;
-    const struct str message = json_text_str(json_object_get(response, "message"));
-    if (s->status != 0) {
-        (void)snprintf(why, sizeof(why), "the collector responded with %u%s%.*s",
-                       (unsigned)s->status, message.len > 0 ? ": " : "",
-                       STR_ARG(utf8_cut(message, MESSAGE_MAX)));
-    }
     s->reuse_until_ms = ok ? loop_now_ms(s->options.loop) + REUSE_MS : 0;
     if (ok)
         report_partial_success(s, response);
+    else
+        describe_failure(s, result, response, why);
     json_decref(response);
     buf_finish(&s->response);
     if (!ok && should_retry(s)) {
@@ -143,7 +162,7 @@ static void on_done(void *user, const struct buffered_request_result *result)
 {
     struct otlp_sender *s = user;
     s->status = result->status;
-    finish_attempt(s);
+    finish_attempt(s, result);
 }
 
 static void add_header(struct http_headers *fs, const char *name, const char *value)

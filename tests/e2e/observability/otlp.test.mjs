@@ -7,7 +7,7 @@ import https from 'node:https';
 import { join } from 'node:path';
 import test from 'node:test';
 import { TestCa } from '../lib/certificates.mjs';
-import { SERVER, childrenOf, request, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SERVER, childrenOf, freePort, request, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const PARENT = '00f067aa0ba902b7';
@@ -198,6 +198,23 @@ test('a backlog is sent in order, in requests of at most 1 MiB on one connection
         assert.deepEqual(backlog.map((e) => e.text.length <= 1024 * 1024), [true, true, true]);
         assert.equal(new Set(backlog.map((e) => e.socket)).size, 1);
     }, () => ({ status, headers: { 'Retry-After': '1' } }));
+});
+
+test('the log says why an export fails', async () => {
+    const untrusted = https.createServer(new TestCa().issue(['localhost']));
+    await new Promise((done) => untrusted.listen(0, '127.0.0.1', done));
+    // A stopping server makes its last attempt at once.
+    const expectReason = (endpoint, reason) => withGateway({ workers: 1, otlp: { endpoint } }, async (gateway) => {
+        await gateway.stop();
+        await gateway.logged(new RegExp(`metrics were not sent: .*${reason}`));
+    });
+    try {
+        await expectReason(`https://localhost:${untrusted.address().port}`, 'TLS with the peer failed: .*certificate');
+        await expectReason(`http://127.0.0.1:${await freePort()}`, 'the connection was refused');
+        await withUpstream((req, res) => res.writeHead(404).end(), (url) => expectReason(`${url}/v1/traces`, '404 to POST /v1/traces/v1/metrics'));
+    } finally {
+        untrusted.close();
+    }
 });
 
 test('all drops are logged, the last ones at shutdown', async () => {
