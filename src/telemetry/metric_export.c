@@ -71,10 +71,15 @@ static const char *unit_of(const char *family)
     static const struct {
         const char *word;
         const char *unit;
-    } units[] = {{"request", "{request}"},        {"responses", "{response}"},
-                 {"connections", "{connection}"}, {"websockets", "{connection}"},
-                 {"handshake", "{handshake}"},    {"error", "{error}"},
-                 {"retries", "{retry}"},          {"calls", "{call}"}};
+    } units[] = {{"request", "{request}"},
+                 {"responses", "{response}"},
+                 {"connections", "{connection}"},
+                 {"websockets", "{connection}"},
+                 {"handshake", "{handshake}"},
+                 {"error", "{error}"},
+                 {"retries", "{retry}"},
+                 {"calls", "{call}"},
+                 {"bytes", "By"}};
     for (size_t i = 0; i < ARRAY_LEN(units); i++) {
         if (str_contains(str_of(family), str_of(units[i].word)))
             return units[i].unit;

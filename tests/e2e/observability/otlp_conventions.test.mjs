@@ -49,7 +49,7 @@ describe('OTLP', { concurrency: 3 }, () => {
             return all['dgate.route.duration'] && all;
         });
         for (const [name, unit] of Object.entries(units)) assert.match(unit, /^(s|By|\{[a-z]+\})$/, name);
-        assert.deepEqual([units['dgate.route.requests.active'], units['dgate.route.duration'], units['dgate.route.sent']], ['{request}', 's', 'By']);
+        assert.deepEqual([units['dgate.route.requests.active'], units['dgate.route.duration'], units['dgate.route.sent'], units['dgate.tcp.bytes']], ['{request}', 's', 'By', 'By']);
     }));
 
     it('gives spans the attributes of the HTTP conventions', () => withOtlp({}, async ({ gateway, got, spans, url }) => {
