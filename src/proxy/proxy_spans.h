@@ -30,6 +30,7 @@ struct proxy_span {
 /* Valid only during the callback. */
 struct proxy_spans {
     struct trace_context context; /* its span is the parent; 0: none */
+    struct str state;             /* the parent's tracestate; empty: none */
     const struct proxy_span *spans;
     size_t span_count;
     struct str method;

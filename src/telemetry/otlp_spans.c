@@ -151,6 +151,8 @@ json_t *otlp_spans_create(const struct proxy_spans *t, uint64_t wall_ns)
                       time_of(s->end_ns + wall_ns), "attributes", attributes_of(t, s));
         if (parent != 0)
             (void)json_object_set_new(o, "parentSpanId", id(parent));
+        if (t->state.len > 0)
+            (void)json_object_set_new(o, "traceState", json_text_string(t->state));
         if (s->failed)
             (void)json_object_set_new(o, "status", json_pack("{s:i}", "code", STATUS_ERROR));
         (void)json_array_append_new(array, o);

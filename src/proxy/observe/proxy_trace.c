@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/buf.h"
 #include "catalog/catalog_route.h"
 #include "codec/hex.h"
 #include "model/model.h"
@@ -10,6 +11,8 @@
 #include "proxy/proxy_spans.h"
 
 enum { SPANS_MAX = 32, PERCENT = 100 };
+enum { STATE_MAX = 32 * 514 }; /* the longest valid tracestate: 32 members */
+enum { SPAN_STATE_MAX = 512 }; /* a longer one is not repeated in every span */
 
 struct proxy_trace {
     struct trace_context context;
@@ -49,6 +52,24 @@ static uint32_t begin_span(struct proxy_request *r, enum proxy_span_kind kind, s
                                                   .begin_ns = proxy_request_now(r),
                                                   .name = name};
     return t->span_count++;
+}
+
+/* Returns the received tracestate: as many of its header lines as fit into STATE_MAX. */
+static struct str received_state(struct proxy_request *r)
+{
+    const struct http_headers *received = &r->down->request->headers;
+    struct str state = {0};
+    struct buf all;
+    bool ok = true;
+    buf_init(&all, STATE_MAX);
+    for (uint32_t i = 0; ok && i < received->n; i++) {
+        const struct http_header *h = &received->v[i];
+        if (str_eq_nocase(h->name, TRACESTATE) && h->value.len > 0)
+            ok = buf_addf(&all, "%s%.*s", all.len > 0 ? "," : "", STR_ARG(h->value));
+    }
+    ok = all.len > 0 && arena_copy(&r->down->arena, buf_str(&all), &state);
+    buf_finish(&all);
+    return ok ? state : (struct str){0};
 }
 
 /* A valid traceparent decides on sampling; otherwise options.trace_percent does. */
@@ -162,8 +183,10 @@ void proxy_trace_end(struct proxy_request *r)
     t->spans[0].end_ns = proxy_request_now(r);
     t->spans[0].status = r->response.status;
     t->spans[0].failed = r->response.status >= 500 || r->truncated;
+    const struct str state = t->context.span != 0 ? received_state(r) : (struct str){0};
     const struct proxy_spans traced = {
         .context = t->context,
+        .state = state.len <= SPAN_STATE_MAX ? state : (struct str){0},
         .spans = t->spans,
         .span_count = t->span_count,
         .method = r->down->request->method,
@@ -202,10 +225,9 @@ void proxy_trace_headers(struct proxy_request *r, struct str *traceparent, struc
     if (r->proxy->options.on_trace == NULL)
         return;
     const struct http_header *parent = http_head_find_name(received, TRACEPARENT);
-    const struct http_header *state = http_head_find_name(received, TRACESTATE);
     if (parent != NULL && trace_context_parse(parent->value, &c)) {
         *traceparent = parent->value;
-        *tracestate = state != NULL ? state->value : (struct str){0};
+        *tracestate = received_state(r);
     }
     if (t == NULL)
         return;

@@ -81,14 +81,21 @@ describe('OTLP', { concurrency: 3 }, () => {
                 return Response.json({ plain: await send(), own: await send({ traceparent: 'mine' }), before });
             } };`);
         await gateway.put('route', { name: 'm', paths: ['/m'], methods: ['GET'], modules: ['m'] });
-        const call = async (flags) => (await gateway.proxy('/m', { headers: { traceparent: `00-${TRACE}-00f067aa0ba902b7-${flags}`, tracestate: 'a=b' } })).json;
+        const call = async (flags) => (await gateway.proxy('/m', { headers: { traceparent: `00-${TRACE}-00f067aa0ba902b7-${flags}`, tracestate: ['a=b', 'c=d'] } })).json;
         const { plain, own } = await call('01');
-        const expected = [`00-${TRACE}-${(await spans(2))[0].spanId}-01`, 'a=b'];
+        const expected = [`00-${TRACE}-${(await spans(2))[0].spanId}-01`, 'a=b,c=d'];
         assert.deepEqual([plain.traceparent, plain.tracestate], expected);
         assert.deepEqual([own.traceparent, own.tracestate], ['mine', undefined]);
         const unsampled = await call('00');
         assert.deepEqual([unsampled.before.traceparent, unsampled.before.tracestate], expected);
         assert.equal(unsampled.plain.traceparent, `00-${TRACE}-00f067aa0ba902b7-00`);
+    }));
+
+    it('gives spans the tracestate of their parent', () => withOtlp({}, async ({ gateway, spans }) => {
+        const traceparent = `00-${TRACE}-00f067aa0ba902b7-01`;
+        const long = `a=${'x'.repeat(256)},b=${'x'.repeat(256)}`;
+        for (const headers of [{ traceparent, tracestate: ['ot=th:8', 'a=b'] }, { tracestate: 'a=b' }, { traceparent, tracestate: long }]) await gateway.proxy('/other', { headers });
+        assert.deepEqual((await spans(6)).map((span) => span.traceState ?? ''), ['ot=th:8,a=b', 'ot=th:8,a=b', '', '', '', '']);
     }));
 
     it('honours a long Retry-After, and one that is a date', () => withOtlp({}, async ({ gateway, got }) => {
