@@ -387,6 +387,28 @@ static void normalize_host(char **host)
     *host = address;
 }
 
+/* Settings copied from other exporters often have these. They would misdescribe the request. */
+static void drop_fixed_otlp_headers(struct reader *d)
+{
+    struct config_pairs *headers = &d->c->otlp.headers;
+    size_t kept = 0;
+    for (size_t i = 0; i < headers->n; i++) {
+        const struct config_pair h = headers->v[i];
+        const struct str name = str_of(h.name);
+        if (!str_eq_nocase(name, STR("Host")) && !str_eq_nocase(name, STR("Content-Type")) &&
+            !str_eq_nocase(name, STR("Content-Encoding"))) {
+            headers->v[kept++] = h;
+            continue;
+        }
+        report_warning(d->r, "otlp.headers",
+                       "%s is ignored: DGate sends uncompressed JSON to the host of otlp.endpoint",
+                       h.name);
+        free(h.name);
+        free(h.value);
+    }
+    headers->n = kept;
+}
+
 static void derive(struct reader *d)
 {
     struct config *c = d->c;
@@ -395,6 +417,7 @@ static void derive(struct reader *d)
     if (keys_value_at(d->tree, "proxy.console_log_level") == NULL)
         c->proxy.console_log_level = c->log_level;
     normalize_host(&c->test_server.host);
+    drop_fixed_otlp_headers(d);
     size_t len = strlen(c->storage_dir);
     while (len > 1 && c->storage_dir[len - 1] == '/')
         c->storage_dir[--len] = '\0';

@@ -217,6 +217,17 @@ test('the log says why an export fails', async () => {
     }
 });
 
+test('headers that would misdescribe an export are ignored, with a warning', async () => {
+    const fixed = { 'Content-Type': 'application/x-protobuf', 'content-encoding': 'gzip', Host: 'other.test' };
+    await withTraces({ headers: { ...fixed, 'X-Key': 'k' } }, async (gateway, collector) => {
+        await gateway.proxy('/');
+        await spansOf(collector, 2);
+        const [{ headers }] = collector.exports;
+        assert.deepEqual([headers['content-encoding'], headers['x-key']], [undefined, 'k']);
+        for (const name of Object.keys(fixed)) await gateway.logged(`${name} is ignored`);
+    });
+});
+
 test('all drops are logged, the last ones at shutdown', async () => {
     await withTraces({}, async (gateway, collector) => {
         await gateway.proxy('/first');
