@@ -11,7 +11,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
 .PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
-.PHONY: test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
+.PHONY: interop-collector test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -91,6 +91,9 @@ interop: deps-interop release ## run third-party conformance suites: h2spec, gRP
 	node tests/interop/packages.mjs
 	node tests/interop/mcp.mjs
 	node tests/interop/llm.mjs
+
+interop-collector: deps-test release ## export to an OpenTelemetry Collector, which is built first (needs Go)
+	node tests/interop/otel_collector.mjs
 
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
 	node bench/bench.mjs

@@ -1,4 +1,4 @@
-// make interop: an OpenTelemetry Collector receives all signals over TLS, and passes on what it understood.
+// make interop-collector: an OpenTelemetry Collector receives all signals over TLS, and passes on what it understood.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
