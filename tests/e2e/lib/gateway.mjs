@@ -95,7 +95,7 @@ export function childrenOf(pid) {
 
 // A busy virtual machine can charge a cold module call more than the default 100 ms of CPU time. Test files get a
 // higher limit unless they set one. Benchmarks and interop suites keep the default.
-const TEST_LIMITS = process.argv[1]?.endsWith('.test.mjs') ? { module_cpu_ms: 1000 } : {};
+const TEST_LIMITS = process.argv[1]?.endsWith('.test.mjs') ? { module_cpu_ms: 500 } : {};
 
 export class Gateway {
     constructor(config, options = {}) {

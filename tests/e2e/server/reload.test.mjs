@@ -232,7 +232,7 @@ test('keys that need a restart are named and stay', async () => {
             c.proxy.port = 1;
             c.admin.host = '127.0.0.2';
             c.test_server = { port: 0 };
-            c.limits = { node_counts: 2048 };
+            c.limits.node_counts = 2048;
         }, /nothing to reload/);
         assert.match(log, /workers needs a restart: keeping 2, the file has 3/);
         assert.match(log, /storage\.type needs a restart: keeping "file", the file has "memory"/);
