@@ -49,6 +49,7 @@ size_t str_index(struct str s, char c, size_t from)
 {
     if (from >= s.len)
         return s.len;
+    assert(s.p != NULL); /* without it, gcc 14 warns about callers that test for NULL */
     const char *hit = memchr(s.p + from, c, s.len - from);
     return hit == NULL ? s.len : (size_t)(hit - s.p);
 }

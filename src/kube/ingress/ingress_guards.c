@@ -1,5 +1,7 @@
 #include "kube/ingress/ingress_guards.h"
 
+#include <string.h>
+
 #include "base/container.h"
 #include "codec/http/http_head.h"
 #include "codec/json/json.h"
@@ -166,8 +168,9 @@ static void add_sign_in(struct annotations *a, const struct nginx_template_scope
     url = take_return_parameter(a->t, url, forward);
     struct nginx_template expanded = nginx_template_constant(a->t, url, scope);
     for (size_t i = 0; expanded.text == NULL && i < ARRAY_LEN(own_origins); i++) {
-        if (str_starts(str_of(url), str_of(own_origins[i])))
-            expanded = nginx_template_constant(a->t, url + strlen(own_origins[i]) - 1, scope);
+        const size_t len = strlen(own_origins[i]);
+        if (strncmp(url, own_origins[i], len) == 0)
+            expanded = nginx_template_constant(a->t, url + len - 1, scope);
     }
     if (expanded.text == NULL) {
         annotations_lose(a, "auth-signin", "%s has no translation; clients get 401",
