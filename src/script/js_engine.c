@@ -155,9 +155,8 @@ static void end_old(struct script_vm *vm)
     struct js_engine *old = vm->old;
     if (old == NULL)
         return;
-    ilist_for_each_safe (n, next, &old->programs) {
-        script_program_abandon(container_of(n, struct script_program, node));
-    }
+    while (!ilist_empty(&old->programs)) /* abandoning one program can free others */
+        script_program_abandon(container_of(old->programs.head.next, struct script_program, node));
     timeout_clear(&vm->retire);
     vm->end_old = false;
     vm->old = NULL;
@@ -219,6 +218,7 @@ static void recycle(struct script_vm *vm)
     vm->old = vm->current;
     vm->current = NULL;
     vm->oversize_checks = 0;
+    mmap_limit(vm->limits.heap_bytes + RESERVE); /* the old instance may still grow a little */
     log_warn("script",
              "modules exceed limits.module_heap_mb: reloading them in a new JavaScript engine");
     if (vm->host.recycled != NULL)
@@ -242,12 +242,43 @@ static bool awaits_queue(struct script_vm *vm)
     return is_queued && vm->old->queue_waits++ < WAIT_MS / RETRY_MS;
 }
 
+/* Stopping one run can free other runs and programs, so the runs are collected first. */
+static void stop_waiting_runs(const struct js_engine *e)
+{
+    struct ilist runs;
+    struct ilist_node *n = NULL;
+    if (e == NULL)
+        return;
+    ilist_init(&runs);
+    ilist_for_each (p, &e->programs) {
+        while ((n = ilist_pop(&container_of(p, struct script_program, node)->runs)) != NULL)
+            ilist_push(&runs, n);
+    }
+    while ((n = ilist_pop(&runs)) != NULL) {
+        struct script_run *r = container_of(n, struct script_run, node);
+        ilist_push(&r->program->runs, n);
+        script_run_stop_if_waiting(r);
+    }
+}
+
+/* A release can take seconds. Runs that keep allocating meanwhile would reach the hard limit, where
+ * the JavaScript engine may abort. */
+static void limit_growth_while_waiting(struct script_vm *vm)
+{
+    if (script_vm_growth(vm) <= script_vm_budget(vm) + vm->retired_bytes + (RESERVE / 4))
+        return;
+    stop_waiting_runs(vm->old);
+    stop_waiting_runs(vm->current);
+    script_run_report(vm);
+}
+
 static void on_recycle_task(struct loop_task *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, recycle_task);
     const bool old_is_done = vm->old != NULL && (vm->end_old || ilist_empty(&vm->old->programs));
     if ((vm->recycle_requested || old_is_done) && (is_releasing(vm) || awaits_queue(vm))) {
         timeout_set(&vm->retry, RETRY_MS);
+        limit_growth_while_waiting(vm);
         return;
     }
     if (vm->recycle_requested && vm->current != NULL && !leak_guard_release(vm))

@@ -492,6 +492,12 @@ void script_run_abandon(struct script_run *r)
     (void)drop_pending(r);
 }
 
+void script_run_stop_if_waiting(struct script_run *r)
+{
+    if (!ilist_empty(&r->pending) && !r->is_dropped)
+        stop(r, SCRIPT_HEAP);
+}
+
 static void discard_call(struct script_run *r)
 {
     assert(r->vm->entry == NULL);

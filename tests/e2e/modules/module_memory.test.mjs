@@ -143,8 +143,26 @@ test('one after the other, each is stopped as early as the first', async () => {
     });
 });
 
+test('a call that keeps allocating while an old VM is released does not kill the worker', async () => {
+    const limits = { module_heap_mb: 64, module_cpu_ms: 2000, hang_cpu_ms: 60000, module_stops_max: 0 };
+    await withGateway({ workers: 1, limits }, async (g) => {
+        for (const [i, [, body]] of GREEDY.entries()) {
+            await g.module(`m${i}`, handler(body));
+            await g.put('route', { name: `m${i}`, paths: [`/${i}`], methods: ['GET'], modules: [`m${i}`] });
+        }
+        const [{ pid }] = g.children('worker');
+        await g.proxy('/0'); // its many buffers make the release take seconds
+        await g.proxy('/1');
+        for (const path of ['/2', '/3', '/2']) {
+            const { status, json } = await g.proxy(path, { timeout: 60000 });
+            assert.deepEqual([status, json.limit], [503, 'heap'], path);
+        }
+        assert.equal(g.children('worker')[0].pid, pid);
+    });
+});
+
 test('who takes too much memory is stopped, and nobody else notices', async (t) => {
-    await withGateway({ workers: 1 }, async (g) => {
+    await withGateway({ workers: 1, limits: { module_cpu_ms: 100 } }, async (g) => {
         await g.module('reader', 'export const requestHandler = (ctx: any) => ctx.response().json(ctx.request().readBody().byteLength);');
         await g.put('route', { name: 'reader', paths: ['/reader'], methods: ['POST'], modules: ['reader'] });
         await g.module('greedy', `export const requestHandler = async (ctx: any) => {
