@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdatomic.h>
 #include <time.h>
@@ -62,6 +63,17 @@ static struct str read_all(int fd, size_t len)
         }                                                                                          \
     } while (0)
 
+/* Fills an empty pipe, so that the next write waits. Returns the number of bytes. */
+static size_t fill(int fd)
+{
+    static const char bytes[PIPE_BUF];
+    const int size = fcntl(fd, F_SETPIPE_SZ, PIPE_BUF); /* rounded up to a page */
+    assert_true(size > 0);
+    for (int n = 0; n < size; n += PIPE_BUF)
+        assert_int_equal(write(fd, bytes, sizeof(bytes)), sizeof(bytes));
+    return (size_t)size;
+}
+
 /* Covers both blocking and non-blocking descriptors. */
 static void test_stalled_reader(void **state)
 {
@@ -73,6 +85,7 @@ static void test_stalled_reader(void **state)
         uint64_t tried = 0;
         assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
         assert_int_equal(fcntl(ends[1], F_SETFL, flags), 0);
+        const size_t filled = fill(ends[1]);
         struct line_queue *q = create(ends[1]);
         memset(line, 'x', sizeof(line) - 1);
         line[sizeof(line) - 2] = '\n';
@@ -80,8 +93,8 @@ static void test_stalled_reader(void **state)
             added += add(q, line);
         assert_int_equal(added + line_queue_dropped(q), tried);
         assert_int_equal(reported, 0);
-        const struct str got = read_all(ends[0], added * (sizeof(line) - 1));
-        assert_int_equal(got.len, added * (sizeof(line) - 1));
+        const struct str got = read_all(ends[0], filled + (added * (sizeof(line) - 1)));
+        assert_int_equal(got.len - filled, added * (sizeof(line) - 1));
         until(reported == 10);
         assert_string_equal(reported_reason, "the reader is too slow");
         assert_true(add(q, "again\n"));
