@@ -59,15 +59,19 @@ static struct str received_state(struct proxy_request *r)
 {
     const struct http_headers *received = &r->down->request->headers;
     struct str state = {0};
-    struct buf all;
-    bool ok = true;
+    struct buf all; /* each line with a comma after it */
+    size_t len = 0;
     buf_init(&all, STATE_MAX);
-    for (uint32_t i = 0; ok && i < received->n; i++) {
+    for (uint32_t i = 0; i < received->n; i++) {
         const struct http_header *h = &received->v[i];
-        if (str_eq_nocase(h->name, TRACESTATE) && h->value.len > 0)
-            ok = buf_addf(&all, "%s%.*s", all.len > 0 ? "," : "", STR_ARG(h->value));
+        if (!str_eq_nocase(h->name, TRACESTATE) || h->value.len == 0)
+            continue;
+        if (!buf_add(&all, h->value) || !buf_add(&all, STR(",")))
+            break;
+        len = all.len - 1;
     }
-    ok = all.len > 0 && arena_copy(&r->down->arena, buf_str(&all), &state);
+    const bool ok =
+        len > 0 && arena_copy(&r->down->arena, str_slice(buf_str(&all), 0, len), &state);
     buf_finish(&all);
     return ok ? state : (struct str){0};
 }

@@ -89,6 +89,9 @@ describe('OTLP', { concurrency: 3 }, () => {
         const unsampled = await call('00');
         assert.deepEqual([unsampled.before.traceparent, unsampled.before.tracestate], expected);
         assert.equal(unsampled.plain.traceparent, `00-${TRACE}-00f067aa0ba902b7-00`);
+        const long = Array.from({ length: 20 }, (_, i) => `k${i}=${'x'.repeat(250)}`).join();
+        const headers = { traceparent: plain.traceparent, tracestate: long };
+        assert.equal((await gateway.proxy('/m', { headers })).json.plain.tracestate, long);
     }));
 
     it('gives spans the tracestate of their parent', () => withOtlp({}, async ({ gateway, spans }) => {
