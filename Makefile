@@ -10,7 +10,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .SHELLFLAGS := -euo pipefail -c
 .DELETE_ON_ERROR:
 .NOTPARALLEL:
-.PHONY: all release dev run test lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
+.PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-collector test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
@@ -20,6 +20,11 @@ release:
 	@tools/bootstrap --check run
 	@cmake --preset release -B $(BUILD) --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD) -j "$$(nproc)"
+
+# Ninja configures again by itself when a CMake file changes.
+fast: ## build the programs without LTO into build/fast/bin: seconds after an edit
+	@[ -e $(BUILD)/fast/build.ninja ] || cmake --preset fast -B $(BUILD)/fast --log-level=WARNING >/dev/null
+	@cmake --build $(BUILD)/fast -j "$$(nproc)"
 
 dev: ## build unit tests and fuzz targets with ASan and UBSan into build/dev
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
@@ -38,6 +43,9 @@ test: deps-test ## run unit tests (ASan, UBSan), fuzz targets (corpus and 5 s ea
 	FUZZ_SEED=1 tools/fuzz 5 || failed+=" fuzz"; \
 	tools/test-e2e || failed+=" end-to-end"; \
 	if [ -n "$$failed" ]; then echo "test: FAILED:$$failed"; exit 1; fi; echo "test: all passed"
+
+e2e: deps-test fast ## run end-to-end tests on the fast build: FILE=tests/e2e/... (default: all)
+	@DGATE_BIN=$(abspath $(BUILD))/fast/bin tools/test-e2e $(FILE)
 
 GATES := check-format check-layers "check-symbols $(BUILD)" check-headers check-paths check-links.mjs \
 	check-gates check-types check-scripts check-tidy
