@@ -1,7 +1,35 @@
-// The server of the last release. tools/released builds it on first use.
+// Servers of earlier releases, and their upgrade to this build.
 import { execFileSync } from 'node:child_process';
+import { copyFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { TIMEOUT_MS } from '../e2e/lib/cluster.mjs';
+import { SERVER, temporaryDirectory, until } from '../e2e/lib/gateway.mjs';
 
-const folder = execFileSync('tools/released', ['f6f50a2'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim();
+export const LAST_RELEASE = 'c44c59c';
 
-export const OLD = join(folder, 'dgate-server');
+// The server program of a release. tools/released builds it on first use.
+export function released(commit) {
+    const folder = execFileSync('tools/released', [commit], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim();
+    return join(folder, 'dgate-server');
+}
+
+// start(options) starts a server. Each one gets its own copy of the released program.
+export async function startReleased(commit, start) {
+    const dir = temporaryDirectory();
+    const program = join(dir, 'dgate-server');
+    copyFileSync(released(commit), program);
+    const node = await start({ dir, command: [program] });
+    node.ownsDir = true;
+    return node;
+}
+
+// Upgrades such a server by SIGUSR2, and waits until all its workers and control run this build.
+export async function upgrade(node) {
+    const program = join(node.dir, 'dgate-server');
+    copyFileSync(SERVER, `${program}.new`);
+    renameSync(`${program}.new`, program);
+    node.child.kill('SIGUSR2');
+    await until('the upgrade is done', () => /upgraded from/.test(node.log), TIMEOUT_MS);
+    const isNew = ({ pid }) => statSync(`/proc/${pid}/exe`).ino === statSync(program).ino;
+    await until('the new version serves', () => node.children().every(isNew), TIMEOUT_MS);
+}

@@ -1,35 +1,14 @@
-// SIGUSR2 from release f6f50a2 to this build under load: on a single server, and node by node in a
-// cluster.
+// SIGUSR2 from the last release, or from the one that UPGRADE_FROM names, to this build under load: on
+// a single server, and node by node in a cluster.
 import assert from 'node:assert/strict';
-import { copyFileSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
 import test from 'node:test';
 import { TIMEOUT_MS, settled, withServers } from '../e2e/lib/cluster.mjs';
-import { SERVER, temporaryDirectory, until, withUpstream } from '../e2e/lib/gateway.mjs';
+import { until, withUpstream } from '../e2e/lib/gateway.mjs';
 import { Load } from '../e2e/lib/load.mjs';
-import { OLD } from './released.mjs';
+import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
+const FROM = process.env.UPGRADE_FROM ?? LAST_RELEASE;
 const echo = (req, res) => res.end(`${req.headers['x-policy']} ${req.headers['x-module']}`);
-
-// start(options) starts a server. Each one gets its own copy of the released program.
-async function startReleased(start) {
-    const dir = temporaryDirectory();
-    const program = join(dir, 'dgate-server');
-    copyFileSync(OLD, program);
-    const node = await start({ dir, command: [program] });
-    node.ownsDir = true;
-    return node;
-}
-
-async function upgrade(node) {
-    const program = join(node.dir, 'dgate-server');
-    copyFileSync(SERVER, `${program}.new`);
-    renameSync(`${program}.new`, program);
-    node.child.kill('SIGUSR2');
-    await until('the upgrade is done', () => /upgraded from/.test(node.log), TIMEOUT_MS);
-    // Only the new version has error codes.
-    await until('the new version serves', async () => (await node.proxy('/missing')).json.code === 'no_route', TIMEOUT_MS);
-}
 
 // Upgrades the nodes in turn. After each, every node must accept a write.
 async function upgradeUnderLoad(nodes, url) {
@@ -57,12 +36,12 @@ async function upgradeUnderLoad(nodes, url) {
 }
 
 test('a single server upgrades without losing a request', () => withServers((servers) => withUpstream(echo, async (url) => {
-    await upgradeUnderLoad([await startReleased((options) => servers.start({}, options))], url);
+    await upgradeUnderLoad([await startReleased(FROM, (options) => servers.start({}, options))], url);
 })));
 
 test('a cluster upgrades node by node without losing a request', () => withServers((servers) => withUpstream(echo, async (url) => {
     const nodes = [];
-    for (const name of ['a', 'b', 'c']) nodes.push(await startReleased((options) => servers.node(name, nodes[0], {}, options)));
+    for (const name of ['a', 'b', 'c']) nodes.push(await startReleased(FROM, (options) => servers.node(name, nodes[0], {}, options)));
     await settled(nodes);
     await upgradeUnderLoad(nodes, url);
 })));

@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import { copyFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { TestCa } from '../e2e/lib/certificates.mjs';
-import { Gateway, SERVER, temporaryDirectory, tlsPortOf, until } from '../e2e/lib/gateway.mjs';
-import { MockAcme } from '../e2e/lib/mock_acme.mjs';
-import { shown } from '../e2e/lib/tls_client.mjs';
-import { OLD } from './released.mjs';
+import { TestCa } from '../../e2e/lib/certificates.mjs';
+import { Gateway, SERVER, temporaryDirectory, tlsPortOf, until } from '../../e2e/lib/gateway.mjs';
+import { MockAcme } from '../../e2e/lib/mock_acme.mjs';
+import { shown } from '../../e2e/lib/tls_client.mjs';
+import { released } from '../released.mjs';
+
+const OLD = released('f6f50a2');
 
 test('an upgrade keeps the account and the certificates, until the directory changes', async () => {
     const ca = new TestCa();

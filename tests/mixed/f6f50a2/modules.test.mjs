@@ -4,10 +4,11 @@ import assert from 'node:assert/strict';
 import { copyFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { TIMEOUT_MS, settled, withServers } from '../e2e/lib/cluster.mjs';
-import { SERVER, temporaryDirectory, until, withUpstream } from '../e2e/lib/gateway.mjs';
-import { OLD } from './released.mjs';
+import { TIMEOUT_MS, settled, withServers } from '../../e2e/lib/cluster.mjs';
+import { SERVER, temporaryDirectory, until, withUpstream } from '../../e2e/lib/gateway.mjs';
+import { released } from '../released.mjs';
 
+const OLD = released('f6f50a2');
 const old = { command: [OLD] };
 
 // Two requests with the same "?pair" wait for each other, then each reads its body after a timer of its own.

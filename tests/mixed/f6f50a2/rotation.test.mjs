@@ -1,13 +1,14 @@
-// A CA rotation in a cluster that the last release founded.
+// A CA rotation in a cluster that release f6f50a2 founded.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { cli } from '../e2e/lib/cli.mjs';
-import { TIMEOUT_MS, settled, status, withServers } from '../e2e/lib/cluster.mjs';
-import { until } from '../e2e/lib/gateway.mjs';
-import { OLD } from './released.mjs';
+import { cli } from '../../e2e/lib/cli.mjs';
+import { TIMEOUT_MS, settled, status, withServers } from '../../e2e/lib/cluster.mjs';
+import { until } from '../../e2e/lib/gateway.mjs';
+import { released } from '../released.mjs';
 
+const OLD = released('f6f50a2');
 const path = (node, name) => join(node.dir, 'data/cluster', name);
 const hasKey = (node) => existsSync(path(node, 'ca.key'));
 
