@@ -1,0 +1,64 @@
+// What operators do while the clients run: one row for each kind of change, with its weight.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MODULES } from './modules.mjs';
+import { SERVICES, SLOTS } from './slots.mjs';
+
+const VIEWS = ['failures', 'doctor', 'route-status', 'usage', 'traces', 'service-health', '/metrics', 'route-status/default/site'];
+const NAMESPACE_POLICIES = { compress: {}, cors: { origins: ['*'] }, quota: { name: 'namespace' }, headers: { response: { set: { 'x-namespace': '{request.path}' } } } };
+
+const signal = (name) => (r, world) => {
+    world.reconfigure(r);
+    world.gateway.child.kill(name);
+};
+
+export const CHANGES = {
+    route: [30, (r, world) => world.putRoute(r, r.pick(SLOTS))],
+    service: [12, (r, world) => world.putService(r, r.pick(SERVICES))],
+    module: [2, (r, world) => world.putModule(r, r.pick(Object.keys(MODULES)))],
+    namespace: [2, (r, world) => world.putNamespace(r.some(0.5, NAMESPACE_POLICIES))],
+    deleteRoute: [6, async (r, world) => {
+        const slot = r.pick(SLOTS.filter(({ permanent }) => !permanent));
+        await world.delete(`route/${slot.name}`);
+        await sleep(r.below(50));
+        await world.putRoute(r, slot);
+    }],
+    deleteSharedService: [1, async (r, world) => {
+        await world.delete('service/team/shared');
+        await sleep(r.below(1200));
+        await world.putService(r, 'team/shared');
+    }],
+    deleteListener: [1, async (r, world) => {
+        const protocol = r.pick(['http', 'https']);
+        const attached = SLOTS.filter(({ onListeners }) => onListeners);
+        for (const { name } of attached) await world.delete(`route/${name}`);
+        await world.delete(`listener/${protocol}`);
+        await world.putListener(r, protocol);
+        for (const slot of attached) await world.putRoute(r, slot);
+    }],
+    deleteTcp: [2, async (r, world) => {
+        for (const kind of ['route', 'service', 'listener']) await world.delete(`${kind}/tcp`);
+        await world.putTcp(r);
+    }],
+    // The key is in use, and so in the workers' caches, before it is revoked.
+    revokeKey: [2, async (r, world) => {
+        const caller = r.pick(world.callers);
+        const [lasting, credential] = [caller.key, await world.createKey(caller.name)];
+        caller.key = credential.key;
+        await sleep(300);
+        caller.key = lasting;
+        await world.revokeKey(credential);
+    }],
+    canary: [2, async (r, world) => {
+        const stable = r.pick(Object.keys(MODULES));
+        if (world.acknowledged.has('module/canary')) return world.delete('module/canary');
+        return world.putModule(r, 'canary', MODULES[stable], { canaryOf: stable, header: 'x-lang', maxErrors: 100, maxCpu: 0 });
+    }],
+    trace: [4, (r, world) => world.admin('POST', 'traces', { count: 20, seconds: 1, ...r.some(0.5, { status: '5xx' }) })],
+    purge: [2, (r, world) => {
+        const cached = [...world.routes.values()].filter(({ features }) => features.includes('cache'));
+        return cached.length > 0 && world.admin('DELETE', `cache/${r.pick(cached).name}`);
+    }],
+    look: [6, (r, world) => world.admin('GET', r.pick(VIEWS))],
+    reload: [1, signal('SIGHUP')],
+    upgrade: [1, signal('SIGUSR2')],
+};

@@ -1,0 +1,189 @@
+// The feature table: one row for each feature. A new feature adds a row.
+//
+// A route has one target, one guard if its slot is guarded, and any options. A service has any
+// options. The members of a row:
+//
+//   add(resource, r, world)     writes the feature into the route or service
+//   fits(slot, target)          whether it can go there; default: everywhere
+//   excludes                    the features that the manual says it cannot be combined with
+//   request(request, r, world)  adapts the requests to a route that has it
+//   acted(exchange, world)      whether a successful exchange shows its effect; default: any does
+//   check(exchange, world)      an invariant of its own
+//
+// A target says whether the route forwards to a service. A guard has credential(caller, world,
+// request), which returns the headers or the certificate of a caller, and invalid(r, world).
+import { fault } from './ledger.mjs';
+import { FILTERS, HANDLERS } from './modules.mjs';
+import { SERVICES } from './slots.mjs';
+
+export const PROVIDER_KEY = 'key-of-the-provider';
+export const FIXED = { status: 203, text: 'fixed' };
+
+const policy = (name, settings) => (route, r, world) => {
+    route.policies[name] = { ...route.policies[name], ...(typeof settings === 'function' ? settings(r, world) : settings) };
+};
+const fields = (values) => (resource, r, world) => Object.assign(resource, typeof values === 'function' ? values(r, world) : values);
+const service = (r) => r.pick(SERVICES);
+const forwards = (slot, target) => target.forwards === true;
+const hasHeader = (name) => ({ response }) => name in response.headers;
+const upstreamSaw = (text) => ({ response }) => response.headers['x-seen']?.includes(text);
+const sendJson = (request, value) => Object.assign(request, { method: 'POST', json: value });
+const basic = (user, password) => ({ headers: { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` } });
+const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
+
+export const TARGETS = {
+    service: { forwards: true, weight: 6, add: fields((r) => ({ service: service(r) })) },
+    backends: {
+        forwards: true,
+        weight: 3,
+        add: fields((r) => ({
+            backends: [{ service: service(r) }, { service: service(r), policies: { rewrite: { prefix: '/b' }, headers: { response: { set: { 'x-backend': '2' } } } } }],
+        })),
+        acted: hasHeader('x-backend'),
+    },
+    ...Object.fromEntries(Object.keys(HANDLERS).map((name) => [name, { weight: 2, add: (route) => route.modules.push(name) }])),
+    respond: { weight: 1, add: policy('respond', { ...FIXED, afterValidation: true }), acted: ({ response }) => response.status === FIXED.status },
+    redirect: {
+        weight: 1,
+        fits: (slot) => !slot.guarded, // it responds before authentication
+        add: policy('redirect', { to: 'https://moved.test/{*}' }),
+        acted: ({ request, response }) => response.headers.location === `https://moved.test/${request.file}`,
+    },
+    llm: {
+        add: policy('llm', (r) => ({ models: { m: r.shuffle([{ service: 'provider', secret: 'provider-key' }, { service: service(r) }]) } })),
+        request: (request, r) => sendJson(Object.assign(request, { file: 'v1/chat/completions' }), { model: 'm', stream: r.odds(0.8), messages: [] }),
+    },
+    mcpTools: {
+        add: policy('mcp', { tools: ['site', 'admin'] }),
+        request: (request, r) => sendJson(request, { jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: r.pick(['site', 'admin']) } }),
+        acted: ({ response }) => response.body.includes('"result"'),
+    },
+    mcpServer: {
+        add: (route, r) => Object.assign(route, { service: service(r), policies: { ...route.policies, mcp: { tools: ['*'] } } }),
+        // Clients also try the sessions of other callers. The upstream checks the owner.
+        request(request, r, world) {
+            const session = r.odds(0.7) && world.sessions.get(r.pick([...world.sessions.keys()]));
+            if (session) request.headers['mcp-session-id'] = session;
+            sendJson(request, { jsonrpc: '2.0', id: 1, method: session ? 'ping' : 'initialize' });
+        },
+        check({ request, response }, world) {
+            if (response.headers['mcp-session-id']) world.sessions.set(request.caller, response.headers['mcp-session-id']);
+        },
+        acted: hasHeader('mcp-session-id'),
+    },
+};
+
+export const GUARDS = {
+    'auth.key': {
+        add: policy('auth', { credentials: 'callers', key: {} }),
+        credential: (caller) => ({ headers: { 'x-api-key': caller.key } }),
+        invalid: (r, world) => ({ headers: { 'x-api-key': r.pick(world.revokedKeys) } }),
+    },
+    'auth.basic': {
+        // All clients share one address, so the default would lock out the right passwords.
+        add: policy('auth', { credentials: 'callers', basic: {}, failures: 100000 }),
+        credential: (caller) => basic(caller.name, caller.password),
+        invalid: (r, world) => basic(world.callers[0].name, world.callers[1].password),
+    },
+    'auth.jwt': {
+        add: policy('auth', (r, world) => ({ jwt: { issuer: world.provider.url, audience: 'app' } })),
+        credential: (caller) => bearer(caller.token),
+        invalid(r, world) {
+            const [own, other] = world.callers.map(({ token }) => token.split('.'));
+            return bearer(r.pick([[own[0], other[1], own[2]].join('.'), world.provider.token({ exp: 1 }), world.provider.token({ aud: 'other' })]));
+        },
+    },
+    'auth.oidc': {
+        add: policy('auth', (r, world) => ({ oidc: { issuer: world.provider.url, clientId: 'app' } })),
+        credential: (caller, world, request) => ({ headers: { cookie: caller.cookies[request.scheme] } }),
+        invalid: (r, world) => ({ headers: { cookie: world.endedSession } }),
+    },
+    'auth.forward': {
+        add: policy('auth', (r, world) => ({ forward: { url: `${world.upstreams.http}/check`, requestHeaders: ['x-auth-token'], responseHeaders: ['x-checked'] } })),
+        credential: (caller) => ({ headers: { 'x-auth-token': `token-of-${caller.name}` } }),
+        invalid: () => ({ headers: { 'x-auth-token': 'unknown', 'x-checked': 'u0' } }),
+    },
+    mtls: {
+        fits: (slot) => slot.onListeners,
+        needsTls: true,
+        add: policy('access', { clientSubject: 'CN=u[0-9]', clientIntermediates: 0 }),
+        credential: (caller) => ({ certificate: caller.certificate }),
+        invalid: (r, world) => ({ certificate: world.strangerCertificate }),
+    },
+};
+
+export const ROUTE_OPTIONS = {
+    access: { add: policy('access', { allow: ['127.0.0.0/8'] }) },
+    cache: {
+        fits: forwards,
+        add: policy('cache', (r) => ({ ttl: '1s', staleWhileRevalidate: r.pick(['0s', '9s']), staleIfError: '30s' })),
+        acted: ({ response }) => /\bhit\b/.test(response.headers['cache-status']),
+    },
+    compress: { add: policy('compress', { minSize: 1 }), acted: ({ response }) => response.headers['content-encoding'] === 'br' },
+    cors: { add: policy('cors', { origins: ['*'] }), acted: hasHeader('access-control-allow-origin') },
+    headers: {
+        add(route) {
+            const { request, response } = route.policies.headers ?? {};
+            route.policies.headers = { request: { ...request, add: { 'x-added': '{client}' } }, response: { ...response, add: { 'x-path': '{request.path}' } } };
+        },
+        acted: hasHeader('x-path'),
+    },
+    mirror: {
+        fits: (slot, target) => target.forwards || slot.name === 'llm',
+        add: policy('mirror', (r) => ({ targets: [{ service: 'mirror' }, { service: service(r), percent: 50 }] })),
+        acted: ({ request }, world) => world.upstreams.mirrored.has(request.id),
+    },
+    quota: { add: (route) => (route.policies.quota = [{ name: 'calls', limit: 1e9 }, { name: 'units', unit: 'tokens', limit: 1e12 }]) },
+    rewrite: { fits: forwards, add: policy('rewrite', { query: { set: { client: '{client}' } } }), acted: upstreamSaw('client=127.0.0.1') },
+    split: { fits: forwards, add: policy('split', (r) => ({ service: service(r), header: 'x-lang' })) },
+    static: {
+        fits: (slot) => slot.target === undefined,
+        add: policy('static', (r, world) => ({ root: world.files, precompressed: ['gzip'], revalidate: r.pick(['0s', '1s']) })),
+        acted: hasHeader('last-modified'),
+    },
+    validate: { add: policy('validate', { query: { type: 'object' }, body: { type: 'object' }, bodyOptional: true, otherTypes: ['text/*'] }) },
+    rateWindows: { add: fields((r) => ({ rateWindows: ['200/1s'], limitBy: r.pick(['client', 'route']), rateHeaders: 'standard' })), acted: hasHeader('ratelimit') },
+    sharedLimits: { add: fields({ sharedLimits: ['all'] }) },
+    maxConcurrent: { rare: true, add: fields({ maxConcurrent: 4 }) },
+    maxRequestBody: {
+        rare: true,
+        add: fields({ maxRequestBody: 100000 }),
+        check({ request, response }) {
+            const isUpstreams = response.headers['x-id'] === request.id && response.status < 300;
+            if (isUpstreams && request.headers['content-length'] > 100000 && !request.grpc) fault('a body above the limit is forwarded', request);
+        },
+    },
+    retryOn: { fits: forwards, add: fields({ retryOn: [503] }) },
+    routeTimeouts: { rare: true, fits: forwards, add: fields((r) => ({ [r.pick(['attemptTimeout', 'totalTimeout'])]: r.pick(['100ms', '800ms']) })) },
+    preserveHost: { rare: true, fits: forwards, add: fields({ preserveHost: true }) },
+    ...Object.fromEntries(Object.keys(FILTERS).map((name) => [`module ${name}`, {
+        rare: true,
+        // Without a service, the program's fetch() would go back to the gateway.
+        fits: (slot, target) => target.forwards || name !== 'program',
+        excludes: { pipeResponse: ['llm', 'mcpServer', 'module watchEvents'], watchEvents: ['llm', 'mcpServer'] }[name],
+        add: (route) => route.modules.unshift(name),
+    }])),
+};
+
+// A service starts with one URL of plain HTTP/1.1. Rows apply in this order.
+const addUrl = (name) => ({ add: (s, r, world) => s.urls.push(world.upstreams[name]), acted: upstreamSaw(`${name} `) });
+
+export const SERVICE_OPTIONS = {
+    h2c: addUrl('h2c'),
+    unixSocket: addUrl('unix'),
+    tls: addUrl('https'),
+    deadEndpoint: { add: (s, r, world) => s.urls.push(world.upstreams.dead) },
+    http2: { rare: true, add: fields((r, world) => ({ urls: [world.upstreams.https], http2: true })), acted: upstreamSaw('https 2.0') },
+    discover: { rare: true, add: fields((r) => ({ urls: undefined, http2: false, discover: { srv: `_http._tcp.n${r.below(9)}.test` } })) },
+    balance: { add: fields((r) => ({ balance: r.pick(['least_conn', 'hash']) })) },
+    healthCheck: { add: fields({ healthPath: '/health', healthInterval: '300ms' }) },
+    sticky: { rare: true, add: fields({ sticky: { cookie: 'pin' } }), acted: hasHeader('set-cookie') },
+    slowStart: { rare: true, add: fields({ slowStart: '1s' }) },
+    backupUrls: { rare: true, add: fields((r, world) => ({ backupUrls: [`${world.upstreams.http}/backup`] })) },
+    failStatuses: { rare: true, add: fields({ failStatuses: [503] }) },
+    retryDelay: { rare: true, add: fields({ retryTimeout: '20ms' }) },
+    serviceTimeouts: { rare: true, add: fields((r) => ({ [r.pick(['requestTimeout', 'idleTimeout', 'totalTimeout'])]: '600ms' })) },
+    maxResponseBody: { rare: true, add: fields({ maxResponseBody: 100000 }) },
+};
+
+export const FEATURES = { ...TARGETS, ...GUARDS, ...ROUTE_OPTIONS, ...SERVICE_OPTIONS };

@@ -1,0 +1,71 @@
+// What must hold for every exchange, whatever the features of its route.
+//
+// No feature changes a body, so the file NAME always has content(NAME). The header X-Id is
+// "SERIAL.CALLER", with the caller "none" if the request has no valid credential. A guarded route
+// names its caller in X-Who to the upstream, and in X-Guarded to the client.
+import { posix } from 'node:path';
+import { brotliDecompressSync, gunzipSync } from 'node:zlib';
+import { FIXED, PROVIDER_KEY } from './features.mjs';
+import { fault } from './ledger.mjs';
+import { content } from './random.mjs';
+import { slotNamed } from './slots.mjs';
+
+export const RANGE = { header: 'bytes=3-600', start: 3, end: 601 };
+
+const DECODERS = { gzip: gunzipSync, br: brotliDecompressSync };
+const callerIn = (text) => /u\d/.exec(text ?? '')?.[0];
+
+// The caller that an upstream can tell from a request. Its response is for that caller alone.
+export function senderOf({ headers }) {
+    const hasCredential = ['authorization', 'x-api-key', 'x-auth-token'].some((name) => name in headers);
+    return callerIn(headers['x-who']) ?? (hasCredential ? callerIn(headers['x-id']) : undefined);
+}
+
+// The path as nginx and Tomcat read it.
+const lenientPath = (url) => posix.normalize(url.split('?')[0].replace(/%2f/gi, '/').replace(/;[^/]*/g, ''));
+
+export function checkUpstreamRequest(upstream, { url, headers }) {
+    const broken = (invariant) => fault(invariant, { upstream, url, headers });
+    const route = headers['x-dgate-route'];
+    const who = callerIn(headers['x-who']);
+    if (slotNamed(route)?.guarded) {
+        if (!who || headers['x-id']?.endsWith('.none')) broken('a request without a credential reaches the upstream');
+        else if (headers['x-id'] && who !== callerIn(headers['x-id'])) broken('the upstream is told another caller');
+        if ('x_who' in headers) broken('a client supplies a header that the gateway sets');
+    }
+    if (headers['x-user'] === 'module' && 'x_user' in headers) broken('a client supplies a header that a module sets');
+    if (route === 'site' && lenientPath(url).includes('/admin/')) broken('another spelling of a path passes its guard');
+    if (upstream !== 'provider' && JSON.stringify(headers).includes(PROVIDER_KEY)) broken('the provider key reaches another service');
+    const session = headers['mcp-session-id'];
+    if (route === 'mcp' && session && session !== `session-of-${who}`) broken('an MCP session serves another caller');
+}
+
+export function checkUpstreamBody({ method, headers }, body) {
+    const name = headers['x-body'];
+    if (name && method !== 'GET' && !body.equals(content(name))) fault('the upstream gets a wrong body that looks whole', { length: body.length, headers });
+}
+
+// outcome is "whole", "aborted" or "hung". route is the one that was stored when the request began.
+export function checkExchange({ request, route, outcome, response }) {
+    const { status, headers = {}, body } = response;
+    const broken = (invariant) => fault(invariant, { status, length: body.length, start: body.toString('latin1', 0, 60), headers, request, route });
+    if (outcome === 'hung') broken('a request hangs');
+    if (request.grpc || status === undefined) return; // gRPC errors have status 200
+    if (status < 400 && !request.caller && (request.slot.guarded || headers['x-guarded'])) broken('a request without a credential is served');
+    if (status >= 400) return;
+    for (const name of ['x-guarded', 'x-for'])
+        if (headers[name] && callerIn(headers[name]) !== request.caller) broken('a client gets the response of another caller');
+    if (headers['x-id'] && headers['x-id'] !== request.id && !headers['cache-status']) broken('a client gets the response of another request');
+
+    const encoding = headers['content-encoding'];
+    if (outcome !== 'whole' || status >= 300 || status === 204 || request.method === 'HEAD') return;
+    if (status === 206 && encoding) return; // a range of the encoded bytes
+    try {
+        response.body = DECODERS[encoding]?.(body) ?? body;
+    } catch {
+        return broken('a body cannot be decoded');
+    }
+    if (request.json) return;
+    const whole = status === FIXED.status ? Buffer.from(FIXED.text) : content(request.file);
+    if (!response.body.equals(status === 206 ? whole.subarray(RANGE.start, RANGE.end) : whole)) broken('a client gets a wrong body that looks whole');
+}

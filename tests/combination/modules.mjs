@@ -1,0 +1,107 @@
+// The modules of the combination test. None changes a body. next() is the same file on another route.
+import { NUMBERED, SERVICES } from './slots.mjs';
+
+export const prelude = (upstream) => `
+    const UPSTREAM = "${upstream}";
+    const nap = () => new Promise((done) => setTimeout(done, Math.random() * 30));
+    const next = (path) => {
+        const n = /^.r(\\d+)/.exec(path)?.[1];
+        return "/r" + (n === undefined ? 1 : (Number(n) + 3) % ${NUMBERED}) + path.slice(path.lastIndexOf("/"));
+    };`;
+
+// Any number of these run on a route, in any order.
+export const FILTERS = {
+    wait: `export async function requestModifier() { await nap(); }
+        export async function responseModifier() { await nap(); }`,
+    identify: 'export function requestModifier(c) { c.request().headers.set("X-User", "module"); }',
+    readRequest: `export async function requestModifier(c) {
+        const body = c.request().readBody();
+        await nap();
+        if (body.byteLength) c.request().writeBody(body);
+    }`,
+    readResponse: `export async function responseModifier(c) {
+        const body = await c.upstream().readBody();
+        await nap();
+        c.upstream().writeBody(body);
+    }`,
+    pipeRequest: `export function requestModifier(c) {
+        const q = c.request();
+        if (!q.body) return;
+        return new Request(q.url, { method: q.method, headers: [...q.headers.entries()], body: q.body.pipeThrough(new TransformStream()), duplex: "half" });
+    }`,
+    pipeResponse: `export function responseModifier(c) {
+        const u = c.upstream();
+        if (u.body) u.setBody(u.body.pipeThrough(new TransformStream()));
+    }`,
+    watchEvents: `export function responseModifier(c) {
+        let n = 0;
+        c.upstream().watchEvents({ member: "usage", onEvent: () => (n++ % 200 === 3 ? nap() : undefined) });
+    }`,
+    retry: `export async function responseModifier(c) {
+        if (c.upstream().statusCode <= 400 && Math.random() > 0.2) return;
+        c.retry();
+        if (Math.random() < 0.5) await nap();
+    }
+    export async function errorHandler(c) { await nap(); if (Math.random() < 0.6) c.retry(); }`,
+    peekAndRetry: `export async function responseModifier(c) {
+        const u = c.upstream();
+        if (!u.body || Math.random() > 0.3) return;
+        await Promise.race([u.body.getReader().read(), nap()]);
+        if (!c.retry()) throw new Error("planned");
+    }`,
+    chooseService: `export function requestModifier(c) { c.request().service = ${JSON.stringify(SERVICES)}.at(Math.random() * ${SERVICES.length}); }`,
+    chooseUrl: 'export async function fetchUpstream() { await nap(); return UPSTREAM; }',
+    finished: `export async function requestFinished(c) {
+        await nap();
+        c.caller(), c.service(), c.route(), c.request().headers.get("x-id");
+        if (Math.random() < 0.3) await c.fetchRoute(next(c.request().path));
+    }`,
+    abandonSubrequest: `export async function requestModifier(c) {
+        const call = c.fetchRoute(next(c.request().path), { signal: AbortSignal.timeout(60) });
+        await Promise.race([call.then((r) => r.text()).catch(() => {}), nap()]);
+    }`,
+    fallback: `export function errorHandler(c) { return c.fetchRoute(next(c.request().path)); }
+        export function responseModifier(c) { if (c.upstream().statusCode > 400) return c.fetchRoute(next(c.request().path)); }`,
+    reserveQuota: `import { quota } from "dgate/quota";
+        export function requestModifier(c) { if (quota.list().some((q) => q.name === "units")) c.set("q", quota.reserve("units", 5)); }
+        export async function requestFinished(c) { await nap(); c.get("q")?.settle(2); }`,
+    editRequest: `export function requestModifier(c) {
+        const q = c.request();
+        q.path = q.path + "";
+        q.query.set("e", "1");
+        if (q.method === "PUT") q.method = "PATCH";
+        c.response().headers.set("x-edited", "1");
+    }`,
+    useAfterEnd: `const look = (c) => nap().then(() => {
+            const q = c.request(), u = c.upstream();
+            return [c.service(), q.service, q.url, q.headers.set("x-late", "1"), u?.statusText, u?.query(), u?.headers.keys()];
+        }).catch(() => {});
+        export function requestModifier(c) { look(c); }
+        export function responseModifier(c) { look(c); }
+        export function errorHandler(c) { look(c); }`,
+    program: `export default { async fetch(q, env, c) {
+        const call = fetch(q), x = Math.random();
+        if (x < 0.3) return Promise.race([call, nap().then(() => new Response("late", { status: 504 }))]);
+        const r = await call;
+        if (x < 0.5) c.waitUntil(r.clone().text().catch(() => {}));
+        return x < 0.8 ? r : new Response(r.body, r);
+    } };`,
+    throwSometimes: `const fail = () => { if (Math.random() < 0.1) throw new Error("planned"); };
+        export function requestModifier() { fail(); }
+        export function responseModifier() { fail(); }`,
+};
+
+// One of these responds in place of a service.
+export const HANDLERS = {
+    fetchRoute: `export default { fetch(q, env, c) {
+        const url = new URL(q.url);
+        return c.fetchRoute(new Request(url.origin + next(url.pathname), q));
+    } };`,
+    fetch: `export default { async fetch(q, env, c) {
+        const r = await fetch(new Request(UPSTREAM + new URL(q.url).pathname, q));
+        if (Math.random() < 0.3) c.waitUntil(r.clone().arrayBuffer().catch(() => {}));
+        return r;
+    } };`,
+};
+
+export const MODULES = { ...FILTERS, ...HANDLERS };

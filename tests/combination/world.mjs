@@ -1,0 +1,222 @@
+// The gateway with its peers and callers, and the model of what it stores.
+import { appendFileSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { TestCa } from '../e2e/lib/certificates.mjs';
+import { Gateway, freePort, request, temporaryDirectory } from '../e2e/lib/gateway.mjs';
+import { MockProvider, logIn } from '../e2e/lib/mock_provider.mjs';
+import { FEATURES, GUARDS, PROVIDER_KEY, ROUTE_OPTIONS, SERVICE_OPTIONS, TARGETS } from './features.mjs';
+import { count, fault } from './ledger.mjs';
+import { MODULES, prelude } from './modules.mjs';
+import { SIZES, content } from './random.mjs';
+import { SERVICES, SLOTS } from './slots.mjs';
+import { Upstreams } from './upstreams.mjs';
+
+// A PUT keeps these fields if it omits them.
+const CLEARED = { rateWindows: [], sharedLimits: [] };
+const WHO = '{caller}{clientCert.subject}';
+
+const fitting = (table, slot, target) => Object.keys(table).filter((name) => table[name].fits?.(slot, target) ?? true);
+const someOf = (r, names, odds) => names.filter((name) => r.odds(FEATURES[name].rare ? odds / 3 : odds));
+
+export class World {
+    dir = temporaryDirectory();
+    files = join(this.dir, 'www');
+    logFile = join(this.dir, 'log');
+    accessLog = join(this.dir, 'access.log');
+    routes = new Map(); // by name: { resource, features }
+    services = new Map(); // likewise
+    acknowledged = new Map(); // by path in the admin API: the response of its last write
+    sessions = new Map(); // MCP session IDs by caller
+    revokedKeys = [];
+    #writing = new Set();
+
+    get calm() {
+        return this.upstreams.calm;
+    }
+
+    async start(r) {
+        this.ca = new TestCa();
+        this.certificate = this.ca.issue(['127.0.0.1']);
+        this.upstreams = await new Upstreams().start(this.dir, this.certificate);
+        this.provider = await new MockProvider().start();
+        this.provider.metadata = { userinfo_endpoint: undefined };
+        this.ports = {};
+        for (const name of ['plain', 'tls', 'admin', 'http', 'https', 'tcp']) this.ports[name] = await freePort();
+        this.#writeFiles();
+        this.gateway = new Gateway(this.#config(), { dir: this.dir, logFile: this.logFile, startMs: 60000 });
+        await this.gateway.start();
+        await this.#addResources(r);
+        await this.#addCallers(r);
+        for (const slot of SLOTS) await this.putRoute(r, slot, this.chooseFeatures(r, slot, 0));
+        return this;
+    }
+
+    #writeFiles() {
+        mkdirSync(this.files);
+        for (const name of SIZES.flatMap((size) => [`k0_${size}.txt`, `k1_${size}.txt`])) {
+            writeFileSync(join(this.files, name), content(name));
+            writeFileSync(join(this.files, `${name}.gz`), gzipSync(content(name)));
+        }
+    }
+
+    #config() {
+        const { ports, upstreams, certificate } = this;
+        return {
+            admin: { port: ports.admin },
+            proxy: {
+                port: ports.plain,
+                enable_h2c: true,
+                tls: { port: ports.tls, cert_file: certificate.certFile, key_file: certificate.keyFile },
+                listener_ports: [ports.http, ports.https, ports.tcp].map(String),
+                client_transport: { dns_server: upstreams.dns },
+                static_dirs: [`*:${this.files}`],
+                unix_sockets: [`*:${upstreams.socket}`],
+                access_log: 'json',
+                access_log_file: this.accessLog,
+            },
+            // Old workers and idle connections must be gone soon after the load ends.
+            limits: { upstream_keepalive_ms: 1000, drain_timeout_ms: 5000 },
+        };
+    }
+
+    // Writes other settings into the configuration file, for the next reload. Without r, the defaults.
+    reconfigure(r) {
+        const { config, file } = this.gateway;
+        const tight = { upstream_connections: 6, exchange_buffer: 4096, module_body_max: 100000, module_wall_ms: 700, module_wait_until: 2, drain_timeout_ms: 1000 };
+        const varied = r && {
+            tags: [`t${r.below(1e9)}`],
+            ...r.some(0.3, { otlp: { endpoint: this.upstreams.collector }, log_level: 'debug' }),
+            proxy: { ...config.proxy, io_uring: r.odds(0.7) },
+            limits: { ...config.limits, ...r.some(0.15, tight) },
+        };
+        writeFileSync(`${file}.new`, JSON.stringify({ ...config, ...varied }));
+        renameSync(`${file}.new`, file);
+    }
+
+    async #addResources(r) {
+        await this.putNamespace();
+        await this.put('namespace/team', {});
+        await this.put('domain/team/team', { patterns: ['team.test'] });
+        await this.put('collection/callers', { visibility: 'private' });
+        await this.put('secret/provider-key', { data: PROVIDER_KEY });
+        for (const name of ['provider', 'mirror']) await this.put(`service/${name}`, { urls: [this.upstreams[name]], failTimeout: '300ms' });
+        for (const name of SERVICES) await this.putService(r, name, []);
+        for (const name of Object.keys(MODULES)) await this.putModule(r, name);
+        for (const name of ['http', 'https']) await this.putListener(r, name);
+        await this.putTcp(r);
+    }
+
+    async #addCallers(r) {
+        await this.putRoute(r, SLOTS[0], ['service', 'auth.oidc']);
+        const logInAs = async (sub, scheme) => {
+            this.provider.claims = { sub };
+            const proxy = (path, options) => request(`${scheme}://127.0.0.1:${this.portOf(SLOTS[0], scheme)}${path}`, { ...options, ca: this.ca.cert });
+            return (await logIn({ proxy }, `${SLOTS[0].prefix}/page`)).headers.Cookie;
+        };
+        this.callers = [];
+        for (const name of ['u0', 'u1']) {
+            const password = `password of ${name}`;
+            await this.admin('POST', 'credential', { collection: 'callers', user: name, password });
+            this.callers.push({
+                name,
+                password,
+                key: (await this.createKey(name)).key,
+                token: this.provider.token({ sub: name }),
+                cookies: { http: await logInAs(name, 'http'), https: await logInAs(name, 'https') },
+                certificate: this.ca.issue([name]),
+            });
+        }
+        this.strangerCertificate = this.ca.issue(['stranger']);
+        this.endedSession = await logInAs('u0', 'http');
+        await this.gateway.proxy('/_logout', { method: 'POST', headers: { Cookie: this.endedSession } });
+        await this.revokeKey(await this.createKey('u0'));
+    }
+
+    createKey(caller) {
+        return this.admin('POST', 'credential', { collection: 'callers', caller });
+    }
+
+    async revokeKey({ id, key }) {
+        await this.admin('DELETE', `document/default/callers/${id}`);
+        this.revokedKeys = [key, ...this.revokedKeys.slice(0, 3)];
+    }
+
+    portOf(slot, scheme) {
+        return this.ports[slot.onListeners ? scheme : { http: 'plain', https: 'tls' }[scheme]];
+    }
+
+    // Every call is valid, so it must succeed, also during a reload. Returns the response's data.
+    async admin(method, path, body) {
+        const url = path.startsWith('/') ? path : `/api/v1/${path}`;
+        const response = await this.gateway.admin(method, url, body, { timeout: 60000 }).catch((error) => ({ text: error.message }));
+        if (method !== 'GET') {
+            count('changes');
+            appendFileSync(join(this.dir, 'changes'), `${new Date().toISOString()} ${response.status} ${method} ${path} ${JSON.stringify(body)}\n`);
+        }
+        if (!(response.status < 300)) return fault('a valid admin call fails', { method, path, body, status: response.status, text: response.text });
+        return response.headers['content-type']?.includes('json') ? response.json.data ?? true : response.text || true;
+    }
+
+    async put(path, resource) {
+        const stored = await this.admin('PUT', path, resource);
+        if (stored) this.acknowledged.set(path, stored);
+        return stored;
+    }
+
+    async delete(path) {
+        if (await this.admin('DELETE', path)) this.acknowledged.delete(path);
+    }
+
+    // Whether the gateway has served only this version of a route since it was stored.
+    isCurrent(stored) {
+        return this.routes.get(stored.name) === stored && !this.#writing.has(stored.name);
+    }
+
+    // A target, a guard if the slot needs one, and each option with the given odds.
+    chooseFeatures(r, slot, odds = r.pick([0.1, 0.3, 0.5])) {
+        const deck = fitting(TARGETS, slot).flatMap((name) => Array(TARGETS[name].weight ?? 0).fill(name));
+        const target = slot.target ?? (odds === 0 ? 'service' : r.pick(deck));
+        const guard = slot.guarded ? [r.pick(fitting(GUARDS, slot))] : [];
+        const chosen = [target, ...guard, ...r.shuffle(someOf(r, fitting(ROUTE_OPTIONS, slot, TARGETS[target]), odds))];
+        return chosen.filter((name) => !FEATURES[name].excludes?.some((other) => chosen.includes(other)));
+    }
+
+    async putRoute(r, slot, features = this.chooseFeatures(r, slot), fields = {}) {
+        const { name } = slot;
+        const resource = { paths: [`${slot.prefix}/**`], methods: ['*'], stripPath: true, listeners: slot.onListeners ? ['http', 'https'] : [], modules: [], policies: {}, ...CLEARED };
+        if (slot.guarded) resource.policies.headers = { request: { set: { 'x-who': WHO } }, response: { set: { 'x-guarded': WHO } } };
+        for (const feature of features) FEATURES[feature].add(resource, r, this);
+        Object.assign(resource, fields);
+        this.#writing.add(name);
+        if (await this.put(`route/${name}`, resource)) this.routes.set(name, { name, resource, features });
+        this.#writing.delete(name);
+    }
+
+    async putService(r, name, features = someOf(r, Object.keys(SERVICE_OPTIONS), 0.4)) {
+        const resource = { urls: [this.upstreams.http], tlsCa: this.ca.cert, failTimeout: '300ms', sharedWith: name.includes('/') ? ['default'] : [] };
+        for (const feature of features) FEATURES[feature].add(resource, r, this);
+        if (await this.put(`service/${name}`, resource)) this.services.set(name, { resource, features });
+    }
+
+    // The comment makes it a new version.
+    putModule(r, name, source = MODULES[name], fields = {}) {
+        return this.put(`module/${name}`, { moduleType: 'javascript', payloadRaw: `${prelude(this.upstreams.http)}\n${source}\n// ${r.below(1e9)}`, ...fields });
+    }
+
+    putNamespace(policies = {}) {
+        return this.put('namespace/default', { policies, rateLimits: { all: { windows: ['500/1s'] } } });
+    }
+
+    putListener(r, protocol) {
+        const { cert, key } = this.certificate;
+        const tls = protocol === 'https' && { cert, key, clientCa: this.ca.cert, clientCert: 'optional' };
+        return this.put(`listener/${protocol}`, { port: this.ports[protocol], protocol, namespaces: ['default'], ...tls });
+    }
+
+    async putTcp(r) {
+        await this.putListener(r, 'tcp');
+        await this.put('service/tcp', { urls: [this.upstreams.tcp], ...r.some(0.4, { balance: 'least_conn', idleTimeout: '300ms', healthConnect: true }) });
+        await this.put('route/tcp', { listeners: ['tcp'], service: 'tcp', ...r.some(0.4, { maxConcurrent: 3, totalTimeout: '200ms' }) });
+    }
+}
