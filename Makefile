@@ -12,6 +12,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .NOTPARALLEL:
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-collector test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
+.PHONY: sanitized test-sanitized test-sanitized-short test-mixed-older release-check
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
 all: release ## build the release into build/bin
@@ -30,6 +31,10 @@ dev: ## build unit tests and fuzz targets with ASan and UBSan into build/dev
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)"
 
+sanitized:
+	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
+	@cmake --build $(BUILD)/dev -j "$$(nproc)" --target dgate-server dgate-cli dgate-runtime
+
 deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs:
 	@tools/bootstrap $(@:deps-%=%)
 
@@ -47,6 +52,13 @@ test: deps-test ## run unit tests (ASan, UBSan), fuzz targets (corpus and 5 s ea
 e2e: deps-test fast ## run end-to-end tests on the fast build: FILE=tests/e2e/... (default: all)
 	@DGATE_BIN=$(abspath $(BUILD))/fast/bin tools/test-e2e $(FILE)
 
+test-sanitized: deps-test sanitized ## run end-to-end tests on a server with ASan and UBSan: FILE=tests/e2e/... (default: all)
+	@tools/sanitized tools/test-e2e $(FILE)
+
+test-sanitized-short: deps-test sanitized ## the same for the data plane and modules, and a minute of the combination test
+	@tools/sanitized tools/test-e2e $$(grep -v '^#' tests/e2e/sanitized-short.txt)
+	tools/sanitized node tests/combination/run.mjs
+
 GATES := check-format check-layers "check-symbols $(BUILD)" check-headers check-paths check-links.mjs \
 	check-gates check-types check-scripts check-tidy
 lint: export DGATE_WERROR := ON
@@ -62,7 +74,8 @@ fuzz-targets:
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)" --target fuzz_targets
 
-soak: deps-test release ## run long load tests that detect memory and file descriptor leaks
+soak: deps-test release ## run the combination test for 200,000 exchanges, and load tests that detect memory and file descriptor leaks
+	EXCHANGES=200000 CLIENTS=64 node tests/combination/run.mjs
 	node tests/soak/tunnels.mjs
 	node tests/soak/websockets.mjs
 	node tests/soak/bodies.mjs
@@ -75,8 +88,15 @@ test-cluster: deps-test release ## inject faults into a cluster for a minute and
 	FAULT_SECONDS=20 SEED=2 ONLY=operator node tests/cluster/run.mjs
 	tools/test-e2e tests/cluster/runbook.test.mjs tests/cluster/clones.test.mjs
 
-test-mixed: deps-test release ## test upgrades and mixed-version clusters; builds the earlier release from git history
+test-mixed: deps-test release ## test upgrades from the last release, and clusters with it; builds it from git history
+	@tools/released c44c59c >/dev/null
 	tools/test-e2e tests/mixed/*.test.mjs
+
+test-mixed-older: deps-test release ## the same for the release before it
+	@tools/released f6f50a2 >/dev/null
+	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
+
+release-check: test-mixed-older test-sanitized soak soak-cluster interop-collector test-arm64 ## run the slow suites that CI leaves out (hours; needs root and Go)
 
 test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
 	tests/kubernetes/run
