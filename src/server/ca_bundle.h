@@ -2,8 +2,8 @@
 #ifndef SERVER_CA_BUNDLE_H
 #define SERVER_CA_BUNDLE_H
 
-/* Warns if SSL_CERT_FILE, which replaces the system bundle, has no usable CA certificates: HTTPS
- * upstreams that rely on it would all fail. */
+/* Warns if no CA certificate loads from the system's bundle, or from SSL_CERT_FILE, which replaces
+ * it: HTTPS upstreams that rely on it would all fail. */
 void ca_bundle_check(void);
 
 #endif

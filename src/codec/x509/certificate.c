@@ -97,6 +97,20 @@ static enum err_code check_strength(const struct certificate *c, struct err *e)
                    why != NULL ? why : "rejected by OpenSSL");
 }
 
+/* Says why reading a bundle stopped after n certificates, unless it stopped at the end. */
+static enum err_code finish_ca_bundle(BIO *from, size_t n, struct err *e)
+{
+    const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    (void)BIO_free(from);
+    ERR_clear_error();
+    if (n > 0 && at_end)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   n > 0 ? "the CA bundle has a malformed certificate after %zu valid ones"
+                         : "the CA bundle is not PEM (-----BEGIN CERTIFICATE-----)",
+                   n);
+}
+
 enum err_code certificate_read_ca_bundle(struct str text, struct x509_store_st **ret, struct err *e)
 {
     X509_STORE *store = X509_STORE_new();
@@ -109,19 +123,27 @@ enum err_code certificate_read_ca_bundle(struct str text, struct x509_store_st *
         (void)X509_STORE_add_cert(store, next);
         X509_free(next);
     }
-    const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-    (void)BIO_free(from);
-    ERR_clear_error();
-    if (n > 0 && at_end) {
-        certificate_crl_enforce(store, text);
-        *ret = store;
-        return ERR_OK;
+    const enum err_code rc = finish_ca_bundle(from, n, e);
+    if (rc != ERR_OK) {
+        X509_STORE_free(store);
+        return rc;
     }
-    X509_STORE_free(store);
-    return err_set(e, ERR_INVALID,
-                   n > 0 ? "the CA bundle has a malformed certificate after %zu valid ones"
-                         : "the CA bundle is not PEM (-----BEGIN CERTIFICATE-----)",
-                   n);
+    certificate_crl_enforce(store, text);
+    *ret = store;
+    return ERR_OK;
+}
+
+enum err_code certificate_scan_ca_bundle(struct str text, struct err *e)
+{
+    BIO *from = certificate_pem_open(text);
+    unsigned char *der = NULL;
+    long len = 0;
+    size_t n = 0;
+    ERR_clear_error();
+    for (; PEM_bytes_read_bio(&der, &len, NULL, PEM_STRING_X509_TRUSTED, from, NULL, NULL) == 1;
+         n++)
+        OPENSSL_free(der);
+    return finish_ca_bundle(from, n, e);
 }
 
 void certificate_free_ca_bundle(struct x509_store_st *s)

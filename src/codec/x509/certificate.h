@@ -23,6 +23,9 @@ enum err_code certificate_read(struct str chain, struct str key, struct certific
 enum err_code certificate_read_ca_bundle(struct str text, struct x509_store_st **ret, struct err *e)
     __attribute__((warn_unused_result));
 void certificate_free_ca_bundle(struct x509_store_st *s); /* s may be NULL */
+/* Checks the PEM encoding of a bundle without parsing its certificates, which is far slower. */
+enum err_code certificate_scan_ca_bundle(struct str text, struct err *e)
+    __attribute__((warn_unused_result));
 
 /* Generates a self-signed certificate for names, valid for days. *chain and *key are malloc()ed
  * PEM. */

@@ -19,6 +19,7 @@
 #include "http/tls/tls_client_config.h"
 #include "http/tls/tls_identity.h"
 #include "http/tls/tls_sni.h"
+#include "http/tls/tls_system_ca.h"
 #include "http/tls/tls_tickets.h"
 
 /* The shared record buffer holds RECORDS_SIZE bytes and one more record. */
@@ -297,11 +298,11 @@ static void resume_session(struct tls *t, const SSL_SESSION *last)
     SSL_SESSION_free(copy);
 }
 
-/* Loads the system's CA bundle on first use, because that takes about 30 ms. */
+/* Loads the system's CAs on first use, because that is slow. */
 static void load_system_ca(struct tls_context *c)
 {
     if (!c->has_system_ca)
-        (void)SSL_CTX_set_default_verify_paths(c->ssl);
+        tls_system_ca_load(c->ssl);
     c->has_system_ca = true;
 }
 

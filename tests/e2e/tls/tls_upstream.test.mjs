@@ -189,6 +189,10 @@ test('a missing or empty CA file is reported at startup', async () => {
         await withGateway({ workers: 1 }, (gateway) => gateway.logged(`SSL_CERT_FILE: ${file}: ${why}`), { env: { SSL_CERT_FILE: file } });
 });
 
+test("an empty SSL_CERT_FILE means the system's bundle, which loads without a warning", async () => {
+    await withGateway({ workers: 1 }, (gateway) => assert.doesNotMatch(gateway.log, /SSL_CERT_FILE/), { env: { SSL_CERT_FILE: '' } });
+});
+
 test('a service has its own CA and server name', async () => {
     const named = ca.issue(['inner.test']);
     await withSecure({ cert: named.cert, key: named.key }, (req, res) => res.end(req.socket.servername || 'no name'), async (server, port) => {
