@@ -23,3 +23,37 @@ use() {
     put route '{"name":"greet","paths":["/greet"],"methods":["GET"],"modules":["greet"]}'
     expect $proxy/greet hi
 }
+
+# Writes FOLDER/key and FOLDER/cert, a self-signed certificate for localhost.
+make_certificate() { # FOLDER
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
+        -addext subjectAltName=DNS:localhost -keyout "$1/key" -out "$1/cert" 2>/dev/null
+}
+
+# Adds FOLDER/cert to a CA bundle, in this mount namespace only.
+trust() { # FOLDER BUNDLE
+    cat "$2" "$1/cert" >"$1/bundle"
+    chmod 644 "$1/bundle"
+    mount --bind "$1/bundle" "$2"
+}
+
+# Calls an HTTPS server that has FOLDER/cert, as an upstream and with fetch(). Both must get STATUS.
+call_https() { # FOLDER STATUS
+    step "HTTPS through the system's trust store: $2"
+    local server url path status
+    openssl s_server -accept 127.0.0.1:0 -www -cert "$1/cert" -key "$1/key" >"$1/s_server" 2>&1 &
+    server=$!
+    until_true 30 grep -qs '^ACCEPT' "$1/s_server"
+    url=https://localhost:$(sed -n 's/^ACCEPT .*://p' "$1/s_server")
+    put service "{\"name\":\"secure\",\"urls\":[\"$url\"]}"
+    put route '{"name":"secure","paths":["/secure"],"methods":["GET"],"service":"secure"}'
+    put module "{\"name\":\"fetch\",\"payloadRaw\":\"export const requestHandler = () => fetch('$url').catch(() => new Response('', { status: 502 }))\"}"
+    put route '{"name":"fetch","paths":["/fetch"],"methods":["GET"],"modules":["fetch"]}'
+    for path in secure fetch; do
+        status=$(curl -s -o /dev/null -w '%{http_code}' "$proxy/$path" || true)
+        [ "$status" = "$2" ] || { kill "$server"; fail "/$path: status $status, not $2"; }
+    done
+    kill "$server"
+    wait "$server" || true
+    ! grep -q 'no CA certificates load' "$log" || fail "the server warns about the system's CAs"
+}
