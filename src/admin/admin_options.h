@@ -125,6 +125,7 @@ struct admin_options {
     bool has_proxy_tls;
     const struct policy_table *policies; /* for route explanations; borrowed */
     unsigned path_flags;                 /* the proxy's url_path_flags */
+    unsigned ambiguity_options;          /* and its path_ambiguity_option flags */
     /* Returns a new object: the configuration for modules in the workbench. */
     json_t *(*module_config)(void *user);
     /* Returns the listeners that modules may not reach: a new array of "ADDRESS:PORT". */

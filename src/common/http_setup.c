@@ -2,6 +2,7 @@
 
 #include "io/line_writer.h"
 #include "io/resolver.h"
+#include "route/path_ambiguity.h"
 
 enum {
     HALF_CLOSE_PROBE_MS = 100,
@@ -82,6 +83,8 @@ struct proxy_options http_setup_proxy(const struct config *c)
         .x_forwarded_headers = !c->proxy.disable_x_forwarded_headers,
         .merge_slashes = c->proxy.merge_slashes,
         .allow_encoded_backslash = c->proxy.allow_encoded_backslash,
+        .ambiguity_options = (c->proxy.guard_letter_case ? PATH_AMBIGUITY_CASE : 0U) |
+                             (c->proxy.guard_trailing_slash ? PATH_AMBIGUITY_TRAILING_SLASH : 0U),
         .upstream_http2 = c->proxy.upstream_http2,
         .connect_timeout_ms = (uint64_t)c->limits.connect_timeout_ms,
         .request_timeout_ms = (uint64_t)c->limits.request_timeout_ms,

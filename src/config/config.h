@@ -269,6 +269,8 @@ struct config {
         bool disable_x_forwarded_headers;
         bool merge_slashes;
         bool allow_encoded_backslash;
+        bool guard_letter_case;
+        bool guard_trailing_slash;
         char *dns_server;    /* "": those of /etc/resolv.conf */
         bool upstream_http2; /* offer HTTP/2 to all HTTPS upstreams, regardless of the service */
         struct {

@@ -230,6 +230,11 @@ const struct keys_key keys_all[] = {
         .doc = "merge consecutive slashes in the request path"),
     KEY("proxy.allow_encoded_backslash", KEYS_BOOL, proxy.allow_encoded_backslash,
         .doc = "pass %5C in request paths on like %2F, instead of responding 400"),
+    KEY("proxy.guard_letter_case", KEYS_BOOL, proxy.guard_letter_case, .guards = true,
+        .doc = "reject a path that differs only in letter case from one that another route guards; "
+               "for upstreams that ignore case, such as Express and IIS"),
+    KEY("proxy.guard_trailing_slash", KEYS_BOOL, proxy.guard_trailing_slash, .guards = true,
+        .doc = "the same for a path that differs only in a trailing slash"),
     KEY("proxy.static_dirs", KEYS_STRINGS, proxy.static_dirs, .max = PATH_BYTES,
         .check = directories_check_entry,
         .doc = "directories that the static policy may serve, as NAMESPACE:/path; the namespace * "

@@ -46,6 +46,7 @@ struct proxy_options {
     bool x_forwarded_headers; /* send X-Forwarded-* and X-Real-IP */
     bool merge_slashes;
     bool allow_encoded_backslash;
+    unsigned ambiguity_options; /* enum path_ambiguity_option */
     bool upstream_http2; /* offer HTTP/2 to HTTPS upstreams for all requests, not only gRPC */
     uint64_t x_forwarded_for_depth; /* number of trusted proxies, each of which appends an entry */
     /* The next three lists are borrowed. NULL or empty: no such rule. */

@@ -301,6 +301,7 @@ struct proxy_request {
     struct str path;           /* normalized */
     struct str query;
     bool has_query;
+    bool is_plain_path;        /* path_readings_is_plain() */
     uint8_t backend;           /* position in the route's backends, from 1; 0: none */
     uint8_t deciding_policy;   /* id + 1 of the policy that responded or failed it; 0: none */
     uint16_t added_prefix_len; /* bytes of upstream_path that replace stripped_prefix */

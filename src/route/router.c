@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "codec/http/http_head.h"
 #include "route/host_pattern.h"
+#include "route/path_case.h"
 #include "route/path_pattern.h"
 #include "route/path_search.h"
 #include "route/route_choices.h"
@@ -300,4 +301,17 @@ enum router_result router_find(const struct router *r, struct str method, struct
                                struct router_match *ret)
 {
     return router_select(r, &(struct router_request){.method = method, .path = path}, ret);
+}
+
+enum router_result router_each_spelling(const struct router *r, const struct http_head *head,
+                                        struct str path, router_spelling_fn fn, void *user)
+{
+    struct tables tables __attribute__((uninitialized));
+    tables_init(&tables, r, head);
+    for (const struct route_table *t = tables_next(&tables); t != NULL; t = tables_next(&tables)) {
+        const enum router_result result = path_case_each(t, path, fn, user);
+        if (result != ROUTER_NO_PATH)
+            return result;
+    }
+    return ROUTER_NO_PATH;
 }

@@ -84,6 +84,13 @@ enum router_result router_find(const struct router *r, struct str method, struct
                                struct router_match *ret);
 void router_allow(const struct router *r, struct str path, char *out, size_t size);
 
+/* Calls fn with path in the letter case of each pattern that matches it only if case is ignored.
+ * Stops at the first result other than NO_PATH and returns it; or TOO_COMPLEX at the work limit.
+ * head has the host, and may be NULL. */
+typedef enum router_result (*router_spelling_fn)(void *user, struct str path);
+enum router_result router_each_spelling(const struct router *r, const struct http_head *head,
+                                        struct str path, router_spelling_fn fn, void *user);
+
 /* Returns true if the router has no routes. Only tests use it, to find leaked nodes. */
 bool router_empty(const struct router *r);
 

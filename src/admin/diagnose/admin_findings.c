@@ -141,7 +141,7 @@ static bool check_configuration(struct admin_request *rq, const json_t *args, st
     for (size_t i = 0; i < json_array_size(certificates); i++)
         check_fit(json_array_get(certificates, i), f);
     json_decref(certificates);
-    config_checks_run(read, args, o->default_namespace, f);
+    config_checks_run(read, args, o, f);
     store_read_end(read);
     return true;
 }

@@ -4,10 +4,12 @@
 #include <stdlib.h>
 
 #include "admin/admin_lookup.h"
+#include "admin/admin_options.h"
 #include "admin/diagnose/host_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/route_guards.h"
 #include "admin/diagnose/shadow_check.h"
+#include "admin/diagnose/spelling_check.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
@@ -22,6 +24,7 @@ struct job {
     struct findings *findings;
     struct host_checks *hosts;
     struct route_guards guards;
+    unsigned ambiguity_options;
     /* Of the current namespace: */
     json_t *used_services; /* as keys */
     json_t *guarded;       /* the index of a guarded route, by what it guards: see key_of() */
@@ -211,8 +214,11 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     node_gather_each_in(j->read, MODEL_ROUTE, ref->name, on_route, j);
     node_gather_each_in(j->read, MODEL_SERVICE, ref->name, on_service, j);
     check_guards(j);
-    shadow_check_run(j->v, j->n, host_checks_exact_hosts(j->hosts, ns->namespace.name),
-                     j->findings);
+    struct route_samples samples;
+    route_samples_init(&samples, j->v, j->n);
+    shadow_check_run(&samples, host_checks_exact_hosts(j->hosts, ns->namespace.name), j->findings);
+    spelling_check_run(&samples, &ns->namespace, j->ambiguity_options, j->findings);
+    route_samples_finish(&samples);
     for (size_t i = 0; i < j->n; i++)
         model_destroy(j->v[i]);
     vec_finish(j);
@@ -221,12 +227,13 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     model_destroy(ns);
 }
 
-void config_checks_run(struct store_read *read, const json_t *args, bool has_default_namespace,
+void config_checks_run(struct store_read *read, const json_t *args, const struct admin_options *o,
                        struct findings *f)
 {
     struct job j = {.read = read,
                     .findings = f,
-                    .hosts = host_checks_create(read, has_default_namespace),
+                    .hosts = host_checks_create(read, o->default_namespace),
+                    .ambiguity_options = o->ambiguity_options,
                     .guards.read = read};
     host_checks_run(j.hosts, args, f);
     node_gather_each(read, args, MODEL_NAMESPACE, on_namespace, &j);

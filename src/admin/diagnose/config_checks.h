@@ -4,10 +4,11 @@
 
 #include "admin/diagnose/findings.h"
 
+struct admin_options;
 struct store_read;
 
 /* Checks the namespaces that args cover (node_gather.h), one at a time. */
-void config_checks_run(struct store_read *read, const json_t *args, bool has_default_namespace,
+void config_checks_run(struct store_read *read, const json_t *args, const struct admin_options *o,
                        struct findings *f);
 
 #endif

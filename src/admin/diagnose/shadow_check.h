@@ -5,10 +5,9 @@
 #define ADMIN_DIAGNOSE_SHADOW_CHECK_H
 
 #include "admin/diagnose/findings.h"
+#include "admin/diagnose/route_samples.h"
 
-/* routes are all those of one namespace. hosts lists all hosts that reach it; NULL: they are
- * many. */
-void shadow_check_run(struct model_resource *const *routes, size_t n, const json_t *hosts,
-                      struct findings *f);
+/* hosts lists all hosts that reach the namespace; NULL: they are many. */
+void shadow_check_run(struct route_samples *all, const json_t *hosts, struct findings *f);
 
 #endif

@@ -1,8 +1,9 @@
-/* A temporary catalog gets the stored namespaces and domains, and the routes that have the path. It
- * then selects with the code that the workers use. */
+/* A temporary catalog gets the stored namespaces and domains, and the routes that have the path, or
+ * all routes if the path has other readings. It then selects with the code that the workers use. */
 #include "admin/ops/admin_explain.h"
 
 #include "admin/admin_authz.h"
+#include "admin/admin_lookup.h"
 #include "admin/admin_response.h"
 #include "admin/ops/explain_input.h"
 #include "base/now.h"
@@ -15,6 +16,8 @@
 #include "model/model_listener.h"
 #include "model/policies.h"
 #include "policy/policy_type.h"
+#include "route/path_ambiguity.h"
+#include "route/path_readings.h"
 #include "route/route_explain.h"
 #include "store/store.h"
 
@@ -27,6 +30,7 @@ struct job {
     struct catalog *catalog;
     const char *listener; /* of the URL's port and host; NULL: none */
     uint64_t deadline_ns;
+    bool has_readings;                  /* the routes of other paths matter too */
     enum model_kind kind;               /* being loaded */
     VEC_OF(const struct model_route *); /* those with the path; the catalog owns them */
 };
@@ -87,6 +91,8 @@ static bool put_route(void *user, struct str key, struct str value)
     if (is_served && (r->route.paths.n == 0 || route_explain_has_path(&r->route, j->input->path))) {
         vec_push(j, &r->route);
         catalog_put(j->catalog, r);
+    } else if (is_served && j->has_readings) {
+        catalog_put(j->catalog, r);
     } else {
         model_destroy(r);
     }
@@ -105,6 +111,67 @@ static void load(struct job *j, enum model_kind kind, struct str ns, store_each_
                    STR(""), fn, j);
     }
     buf_finish(&prefix);
+}
+
+/* --- ambiguous paths --- */
+
+/* A route and its namespace as they are stored, because the catalog's copies lack policies. */
+struct stored {
+    struct model_resource *route;
+    struct model_resource *ns;
+    struct guard_settings settings;
+};
+
+static struct model_resource *read_resource(const struct job *j, const struct model_ref *ref)
+{
+    struct str value = {0};
+    return admin_lookup_find(j->read, ref, &value) ? admin_lookup_decode(ref->kind, value) : NULL;
+}
+
+static struct stored read_stored(const struct job *j, const struct catalog_route *r)
+{
+    const struct model_ref route = model_ref_of(r->resource);
+    struct stored s = {
+        .route = read_resource(j, &route),
+        .ns = read_resource(j, &(struct model_ref){.kind = MODEL_NAMESPACE, .name = route.ns})};
+    s.settings.route = s.route != NULL ? &s.route->route : r->model;
+    s.settings.ns = s.ns != NULL ? &s.ns->namespace : NULL;
+    return s;
+}
+
+static void stored_finish(struct stored *s)
+{
+    model_destroy(s->route);
+    model_destroy(s->ns);
+}
+
+static bool covers(void *user, void *target, void *other)
+{
+    struct stored a = read_stored(user, target);
+    struct stored b = read_stored(user, other);
+    const bool result = guard_settings_cover(a.settings, b.settings);
+    stored_finish(&a);
+    stored_finish(&b);
+    return result;
+}
+
+/* Returns the result of path_ambiguity_check(), and its route in *ret. */
+static enum router_result find_bypassed(struct job *j, const struct router *router,
+                                        const struct router_request *request,
+                                        const struct router_match *m,
+                                        const struct catalog_route **ret)
+{
+    struct path_ambiguity a = {.router = router,
+                               .request = request,
+                               .target = m->target,
+                               .options = j->rq->admin->options.ambiguity_options,
+                               .covers = covers,
+                               .user = j};
+    struct stored own = read_stored(j, m->target);
+    const enum router_result result = path_ambiguity_check(&a, m, own.settings);
+    stored_finish(&own);
+    *ret = a.bypassed;
+    return result;
 }
 
 /* --- the result --- */
@@ -161,8 +228,27 @@ static json_t *create_result(const struct job *j, const char *result, struct str
                      "others", "omitted", 0);
 }
 
+/* Turns the winner into the first of the others. */
+static void reject_ambiguous(const struct job *j, const struct catalog_route *bypassed, json_t *out)
+{
+    json_t *others = json_object_get(out, "others");
+    json_t *winner = json_object_get(out, "route");
+    const struct model_route *other = bypassed->model;
+    const bool is_named = may_read(j, str_of(other->ns));
+    (void)json_object_del(winner, "params");
+    (void)json_object_set_new(winner, "reason", json_string("ambiguous_path"));
+    (void)json_object_set_new(
+        winner, "detail",
+        json_sprintf("the upstream could read the path as one of %s%s, which has other guards",
+                     is_named ? "route " : "a route in another namespace",
+                     is_named ? other->name : ""));
+    (void)json_array_insert(others, 0, winner);
+    (void)json_object_set_new(out, "route", json_null());
+    (void)json_object_set_new(out, "result", json_string("ambiguous_path"));
+}
+
 /* Returns NULL if the caller may not read the winner. */
-static json_t *explain(const struct job *j, const struct router *router, const char *ns)
+static json_t *explain(struct job *j, const struct router *router, const char *ns)
 {
     static const char *const results[] = {[ROUTER_FOUND] = "matched",
                                           [ROUTER_NO_PATH] = "no_route",
@@ -173,7 +259,11 @@ static json_t *explain(const struct job *j, const struct router *router, const c
     struct router_match m __attribute__((uninitialized));
     if (str_eq(head->method, STR("OPTIONS")))
         catalog_preflight_resolve(j->rq->admin->options.policies, router, &request);
-    const enum router_result result = router_select(router, &request, &m);
+    const struct catalog_route *bypassed = NULL;
+    enum router_result result = router_select(router, &request, &m);
+    if (result == ROUTER_FOUND && j->has_readings &&
+        find_bypassed(j, router, &request, &m, &bypassed) == ROUTER_TOO_COMPLEX)
+        result = ROUTER_TOO_COMPLEX;
     const struct model_route *winner =
         result == ROUTER_FOUND ? ((const struct catalog_route *)m.target)->model : NULL;
     ns = winner != NULL ? winner->ns : ns;
@@ -193,6 +283,8 @@ static json_t *explain(const struct job *j, const struct router *router, const c
         (void)json_object_set_new(out, "allow", json_string(allow));
     }
     add_others(j, x, winner, out);
+    if (bypassed != NULL)
+        reject_ambiguous(j, bypassed, out);
     route_explain_destroy(x);
     return out;
 }
@@ -283,6 +375,8 @@ static void run(struct admin_request *rq, const struct explain_input *input)
     struct job j = {.rq = rq,
                     .read = admin_request_snapshot(rq),
                     .input = input,
+                    .has_readings = rq->admin->options.ambiguity_options != 0 ||
+                                    path_readings_steps(input->path) != 0,
                     .deadline_ns = now_mono_ns() + TIMEOUT_S * (uint64_t)NS_PER_S};
     if (j.read == NULL)
         return;

@@ -78,6 +78,7 @@ static bool add_outcome(struct buf *b, const json_t *data)
         {"no_route", "404: no route matches"},
         {"method_not_allowed", "405: only other methods have a route: "},
         {"no_namespace", "404: no namespace serves this host"},
+        {"ambiguous_path", "400: the path is ambiguous"},
         {"path_match_limit", "500: route matching exceeds its work limit"},
         {"host_match_limit", "503: host matching exceeds its work limit"},
     };
@@ -123,9 +124,9 @@ static void print_routes(const json_t *data)
         add_row(t, winner, "wins");
     for (size_t i = 0; i < json_array_size(others); i++) {
         const json_t *route = json_array_get(others, i);
-        add_row(t, route,
-                str_starts(json_text_member(route, "reason"), STR("outranked")) ? "loses"
-                                                                                : "no match");
+        const struct str reason = json_text_member(route, "reason");
+        const char *verdict = str_starts(reason, STR("outranked")) ? "loses" : "no match";
+        add_row(t, route, str_eq(reason, STR("ambiguous_path")) ? "rejects" : verdict);
     }
     (void)putchar('\n');
     table_print(t, terminal_width());

@@ -11,6 +11,7 @@
 #include "codec/url.h"
 #include "policy/policy.h"
 #include "proxy/downstream/listener_match.h"
+#include "proxy/downstream/proxy_ambiguity.h"
 #include "proxy/downstream/proxy_raw_path.h"
 #include "proxy/forward/proxy_hops.h"
 #include "proxy/observe/proxy_series.h"
@@ -19,6 +20,7 @@
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 #include "route/path_pattern.h"
+#include "route/path_readings.h"
 
 enum { ALLOW_SIZE = 512, SAMPLE_INTERVAL = 16 /* one in this many lookups is timed */ };
 
@@ -29,6 +31,11 @@ enum proxy_action proxy_match_path(struct proxy_request *r)
     struct str raw;
     const unsigned flags = proxy_options_path_flags(&r->proxy->options);
     url_split_target(r->down->request->target, &raw, &r->query, &r->has_query);
+    r->is_plain_path = path_readings_is_plain(raw);
+    if (r->is_plain_path) {
+        r->path = raw;
+        return PROXY_NEXT;
+    }
     switch (url_path_normalize(raw, flags, &r->down->arena, &r->path)) {
     case URL_PATH_OK:
         if (url_path_has_hidden_dot_segment(r->path)) {
@@ -164,6 +171,8 @@ enum proxy_action proxy_match_route(struct proxy_request *r)
     switch (result) {
     case ROUTER_FOUND:
         action = bind_route(r, &request, &m);
+        if (action == PROXY_NEXT && (!r->is_plain_path || r->proxy->options.ambiguity_options != 0))
+            action = proxy_ambiguity_check(r, &request, &m);
         break;
     case ROUTER_NO_PATH:
         action =

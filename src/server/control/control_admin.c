@@ -141,6 +141,7 @@ static void open_admin_api(struct control *c)
         .policies = &policy_table,
         .path_flags = (config->proxy.merge_slashes ? URL_PATH_MERGE_SLASHES : 0U) |
                       (config->proxy.allow_encoded_backslash ? URL_PATH_BACKSLASH : 0U),
+        .ambiguity_options = http_setup_proxy(config).ambiguity_options,
         .module_config = module_config,
         .module_listeners = module_listeners,
         .listener_status = listener_status,

@@ -1,0 +1,161 @@
+#include "admin/diagnose/route_samples.h"
+
+#include "base/mem.h"
+#include "codec/http/http_head.h"
+#include "codec/json/json.h"
+#include "codec/url.h"
+#include "route/path_pattern.h"
+#include "route/route_rule.h"
+
+enum { VARIANTS = ROUTE_SAMPLES_VARIANTS, SAMPLE_MAX = 256 * 1024 };
+
+/* --- routers --- */
+
+static size_t listener_count(const struct model_route *r)
+{
+    return r->listeners.n > 0 ? r->listeners.n : 1;
+}
+
+static struct router *router_of(struct route_samples *c, const struct model_route *r,
+                                size_t listener)
+{
+    const char *name = r->listeners.n > 0 ? r->listeners.v[listener] : "";
+    for (size_t i = 0; i < c->n; i++) {
+        if (strcmp(c->v[i].name, name) == 0)
+            return c->v[i].router;
+    }
+    vec_push(c, ((struct route_samples_listener){name, router_create()}));
+    return c->v[c->n - 1].router;
+}
+
+static void add_route(struct route_samples *c, struct route_samples_route *r)
+{
+    const struct model_route *m = r->model;
+    r->rule = route_rule_create(m);
+    for (size_t i = 0; i < m->paths.n; i++) {
+        struct path_pattern *p = NULL;
+        struct err e = {0};
+        if (path_pattern_create(str_of(m->paths.v[i]), &p, &e) == ERR_OK)
+            vec_push(r, p);
+    }
+    for (size_t l = 0; l < listener_count(m); l++) {
+        struct router *router = router_of(c, m, l);
+        for (size_t i = 0; i < r->n * m->methods.n; i++)
+            (void)!router_add_rule(router, r->v[i % r->n], str_of(m->methods.v[i / r->n]), r->rule,
+                                   r);
+    }
+}
+
+void route_samples_init(struct route_samples *s, struct model_resource *const *routes, size_t n)
+{
+    *s = (struct route_samples){.routes = mem_calloc(n + 1, sizeof(*s->routes)), .route_count = n};
+    for (size_t i = 0; i < n; i++) {
+        s->routes[i].resource = routes[i];
+        s->routes[i].model = &routes[i]->route;
+        add_route(s, &s->routes[i]);
+    }
+}
+
+void route_samples_finish(struct route_samples *s)
+{
+    for (size_t i = 0; i < s->n; i++)
+        router_destroy(s->v[i].router);
+    for (size_t i = 0; i < s->route_count; i++) {
+        struct route_samples_route *r = &s->routes[i];
+        for (size_t k = 0; k < r->n; k++)
+            path_pattern_unref(r->v[k]);
+        vec_finish(r);
+        route_rule_destroy(r->rule);
+    }
+    vec_finish(s);
+    free(s->routes);
+}
+
+/* --- samples --- */
+
+size_t route_samples_count(const struct route_samples_route *r)
+{
+    return listener_count(r->model) * r->model->methods.n * r->n;
+}
+
+struct route_samples_sample route_samples_at(struct route_samples *s,
+                                             const struct route_samples_route *r, size_t index)
+{
+    const struct model_route *m = r->model;
+    const char *method = m->methods.v[index / r->n % m->methods.n];
+    return (struct route_samples_sample){
+        .route = r,
+        .router = router_of(s, m, index / r->n / m->methods.n),
+        .pattern = r->v[index % r->n],
+        .method = str_of(strcmp(method, "*") == 0 ? "ZQ7" : method),
+        .host = str_of(m->match.hosts.n > 0 ? m->match.hosts.v[0] : "zq7.invalid")};
+}
+
+/* Sets *has_regex if the samples cannot stand for all paths of the pattern. */
+static bool write_path(const struct route_samples_sample *s, struct buf *out, bool *has_regex)
+{
+    static const char *const values[VARIANTS] = {"zq7", "Z~_-9", "7", "zq"};
+    static const char *const rests[VARIANTS] = {"", "Z~_-9", "7/zq7", "z/q/7/z/q/7/z/q/7/"};
+    static const char *const subtrees[VARIANTS] = {"", "/Z~_-9", "/", "/z/q/7/z/q/7/z/q/7"};
+    size_t n = 0;
+    const struct path_pattern_part *parts = path_pattern_parts(s->pattern, &n);
+    bool ok = true;
+    for (size_t i = 0; ok && i < n; i++) {
+        const enum path_pattern_kind kind = parts[i].kind;
+        *has_regex = *has_regex || kind == PATH_PATTERN_REGEX;
+        if (kind == PATH_PATTERN_LITERAL)
+            ok = buf_add(out, parts[i].text);
+        else if (kind == PATH_PATTERN_PARAM || kind == PATH_PATTERN_REGEX)
+            ok = buf_add(out, str_of(values[s->variant]));
+        else if (kind != PATH_PATTERN_GROUP)
+            ok = buf_add(out, str_of((kind == PATH_PATTERN_REST ? rests : subtrees)[s->variant]));
+    }
+    return ok;
+}
+
+/* Returns false if the variants cannot stand for all values of the condition. */
+static bool meet(const struct route_rule_condition *c, size_t variant, struct arena *a,
+                 struct buf *target, struct http_headers *headers)
+{
+    struct str value = variant % 2 == 0 ? STR("zq7") : STR("Z~_-9");
+    if (c->test.is_absent)
+        return true;
+    if (c->test.regex.len > 0 || c->test.ignores_case || str_eq_nocase(c->name, STR("Upgrade")) ||
+        (c->test.exact != NULL && route_match_value(&c->test, VARIANTS) != NULL))
+        return false;
+    for (size_t i = 0; c->test.exact != NULL && i <= variant; i++) {
+        const json_t *exact = route_match_value(&c->test, i);
+        value = exact != NULL ? json_text_str(exact) : value;
+    }
+    if (c->source == ROUTE_MATCH_HEADERS)
+        return http_head_add(headers, a, c->name, value);
+    if (c->source == ROUTE_MATCH_QUERY) {
+        return url_encode(target, c->name) && buf_add(target, STR("=")) &&
+               url_encode(target, value) && buf_add(target, STR("&"));
+    }
+    return arena_printf(a, &value, "%.*s=%.*s", STR_ARG(c->name), STR_ARG(value)) &&
+           http_head_add(headers, a, STR("Cookie"), value);
+}
+
+void route_samples_send(const struct route_samples_sample *s, route_samples_fn fn, void *user)
+{
+    const struct route_rule *rule = s->route->rule;
+    struct http_head head = {.method = s->method, .host = s->host, .authority = s->host};
+    struct arena arena;
+    struct buf target;
+    bool has_regex = false;
+    arena_init(&arena, SAMPLE_MAX);
+    buf_init(&target, SAMPLE_MAX);
+    bool ok = write_path(s, &target, &has_regex);
+    const size_t path_len = target.len;
+    ok = ok && buf_add(&target, STR("?"));
+    for (size_t i = 0; ok && rule != NULL && i < rule->n; i++)
+        ok = meet(&rule->v[i], s->variant, &arena, &target, &head.headers);
+    head.target = buf_str(&target);
+    const struct router_request request = {
+        .head = &head, .method = s->method, .path = str_slice(head.target, 0, path_len)};
+    if (ok && path_len > 0)
+        fn(user, s, &request, has_regex);
+    buf_finish(&target);
+    arena_finish(&arena);
+}

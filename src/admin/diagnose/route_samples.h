@@ -1,0 +1,57 @@
+/* Route samples: the routes of one namespace in routers, and sample requests for them. */
+#ifndef ADMIN_DIAGNOSE_ROUTE_SAMPLES_H
+#define ADMIN_DIAGNOSE_ROUTE_SAMPLES_H
+
+#include "base/vec.h"
+#include "model/model.h"
+#include "route/router.h"
+
+enum { ROUTE_SAMPLES_VARIANTS = 4 };
+
+/* The target of a router. */
+struct route_samples_route {
+    const struct model_resource *resource;
+    const struct model_route *model;
+    struct route_rule *rule; /* may be NULL */
+    VEC_OF(struct path_pattern *);
+};
+
+struct route_samples_listener {
+    const char *name; /* "": proxy.port */
+    struct router *router;
+};
+
+struct route_samples {
+    struct route_samples_route *routes;
+    size_t route_count;
+    VEC_OF(struct route_samples_listener);
+};
+
+/* One request for a route. The variants fill its wildcards differently. */
+struct route_samples_sample {
+    const struct route_samples_route *route;
+    const struct router *router;
+    const struct path_pattern *pattern;
+    struct str method;
+    struct str host;
+    size_t variant;
+};
+
+/* Borrows the routes. */
+void route_samples_init(struct route_samples *s, struct model_resource *const *routes, size_t n);
+void route_samples_finish(struct route_samples *s);
+
+/* Returns the number of a route's combinations of listener, path and method. */
+size_t route_samples_count(const struct route_samples_route *r);
+
+/* Returns the first variant of one of them. Its host is the route's first, if it has any. */
+struct route_samples_sample route_samples_at(struct route_samples *s,
+                                             const struct route_samples_route *r, size_t index);
+
+/* Calls fn with the sample's request, unless none can be made. has_regex: the variants cannot stand
+ * for all paths of the pattern. */
+typedef void (*route_samples_fn)(void *user, const struct route_samples_sample *sample,
+                                 const struct router_request *request, bool has_regex);
+void route_samples_send(const struct route_samples_sample *s, route_samples_fn fn, void *user);
+
+#endif

@@ -1,0 +1,122 @@
+/* It changes the spelling of a sample, and asks whether the proxy would reject it with the option. */
+#include "admin/diagnose/spelling_check.h"
+
+#include "base/mem.h"
+#include "model/backends.h"
+#include "route/path_ambiguity.h"
+#include "route/path_readings.h"
+
+enum { SAMPLES_MAX = 200000 };
+
+struct check {
+    const struct model_namespace *ns;
+    unsigned options;
+    struct findings *findings;
+    bool is_reported; /* the current route */
+};
+
+static struct guard_settings settings_of(const struct check *c, const struct route_samples_route *r)
+{
+    return (struct guard_settings){r->model, c->ns};
+}
+
+static bool covers(void *user, void *target, void *other)
+{
+    return guard_settings_cover(settings_of(user, target), settings_of(user, other));
+}
+
+static bool has_service(const struct model_route *r, const char *name)
+{
+    if (name == NULL || name[0] == '\0')
+        return false;
+    for (size_t i = 0; i < backends_count(r); i++) {
+        const char *service = backends_at(r, i).service;
+        if (service != NULL && strcmp(service, name) == 0)
+            return true;
+    }
+    return strcmp(r->service, name) == 0;
+}
+
+/* A route that only responds or redirects may be there to block a path of the other's upstream. */
+static bool shares_upstream(struct guard_settings guarded, const struct model_route *other)
+{
+    if (!guard_settings_forwards(guarded) && guard_settings_section(guarded, "static") == NULL)
+        return backends_has_service(other);
+    for (size_t i = 0; i < backends_count(other); i++) {
+        if (has_service(guarded.route, backends_at(other, i).service))
+            return true;
+    }
+    return has_service(guarded.route, other->service);
+}
+
+/* Changes the case of the first letter outside an escape. Returns an empty string if there is
+ * none. */
+static struct str change_case(struct str path, char *out)
+{
+    memcpy(out, path.p, path.len);
+    for (size_t i = 0; i < path.len; i += out[i] == '%' ? sizeof("%XX") - 1 : 1) {
+        const char lower = str_lower(out[i]);
+        if (lower >= 'a' && lower <= 'z') {
+            out[i] = (char)(lower == out[i] ? lower - 'a' + 'A' : lower);
+            return (struct str){out, path.len};
+        }
+    }
+    return (struct str){0};
+}
+
+static void try_spelling(struct check *c, const struct route_samples_sample *s,
+                         const struct router_request *request, unsigned option)
+{
+    struct router_match m __attribute__((uninitialized));
+    if (c->is_reported || (c->options & option) != 0 || request->path.len == 0 ||
+        router_select(s->router, request, &m) != ROUTER_FOUND)
+        return;
+    const struct route_samples_route *other = m.target;
+    struct path_ambiguity a = {.router = s->router,
+                               .request = request,
+                               .target = m.target,
+                               .options = option,
+                               .covers = covers,
+                               .user = c};
+    if (!shares_upstream(settings_of(c, s->route), other->model) ||
+        path_ambiguity_check(&a, &m, settings_of(c, other)) != ROUTER_FOUND ||
+        a.bypassed != s->route)
+        return;
+    const struct model_ref ref = model_ref_of(s->route->resource);
+    c->is_reported = true;
+    (void)findings_add(c->findings, FINDINGS_GUARD_SPELLING, findings_subject_of(&ref),
+                       "%.*s bypasses its guards through route %s, if the upstream ignores %s",
+                       STR_ARG(request->path), other->model->name,
+                       option == PATH_AMBIGUITY_CASE ? "letter case" : "a trailing slash");
+}
+
+static void on_sample(void *user, const struct route_samples_sample *s,
+                      const struct router_request *request, bool has_regex)
+{
+    struct router_request changed = *request;
+    char *space = mem_alloc(request->path.len + 1);
+    (void)has_regex;
+    changed.path = change_case(request->path, space);
+    try_spelling(user, s, &changed, PATH_AMBIGUITY_CASE);
+    changed.path = path_readings_apply(request->path, PATH_READINGS_TRAILING_SLASH, space);
+    try_spelling(user, s, &changed, PATH_AMBIGUITY_TRAILING_SLASH);
+    free(space);
+}
+
+void spelling_check_run(struct route_samples *all, const struct model_namespace *ns,
+                        unsigned options, struct findings *f)
+{
+    struct check c = {.ns = ns, .options = options, .findings = f};
+    size_t samples = 0;
+    for (size_t i = 0; i < all->route_count; i++) {
+        const struct route_samples_route *r = &all->routes[i];
+        const size_t n = guard_settings_any(settings_of(&c, r)) ? route_samples_count(r) : 0;
+        c.is_reported = false;
+        for (size_t k = 0; k < n && !c.is_reported && samples < SAMPLES_MAX; k++, samples++) {
+            struct route_samples_sample s = route_samples_at(all, r, k);
+            if (strcmp(r->model->methods.v[0], "*") == 0)
+                s.method = STR("GET");
+            route_samples_send(&s, on_sample, &c);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+#include "proxy/downstream/proxy_ambiguity.h"
+
+#include "catalog/catalog.h"
+#include "catalog/catalog_route.h"
+#include "model/guard_settings.h"
+#include "proxy/proxy_error.h"
+#include "proxy/proxy_listener.h"
+#include "route/path_ambiguity.h"
+
+/* A replaced version of a route may have outlived its namespace. */
+static struct guard_settings settings_of(const struct catalog_route *route)
+{
+    return (struct guard_settings){route->model,
+                                   catalog_route_is_current(route) ? route->ns : NULL};
+}
+
+static bool covers(void *user, void *target, void *other)
+{
+    (void)user;
+    return guard_settings_cover(settings_of(target), settings_of(other));
+}
+
+static struct path_ambiguity ambiguity_of(const struct proxy_request *r,
+                                          const struct router *router,
+                                          const struct router_request *request)
+{
+    return (struct path_ambiguity){.router = router,
+                                   .request = request,
+                                   .target = r->route,
+                                   .options = r->proxy->options.ambiguity_options,
+                                   .covers = covers};
+}
+
+enum proxy_action proxy_ambiguity_check(struct proxy_request *r,
+                                        const struct router_request *request,
+                                        const struct router_match *m)
+{
+    struct path_ambiguity a = ambiguity_of(r, r->ns->router, request);
+    struct str detail = {0};
+    const enum router_result result = path_ambiguity_check(&a, m, settings_of(r->route));
+    if (result == ROUTER_NO_PATH)
+        return PROXY_NEXT;
+    if (result == ROUTER_TOO_COMPLEX) {
+        return proxy_error_reject(r, PROXY_CODE_PATH_MATCH_LIMIT,
+                                  "path matching exceeded its work limit", detail);
+    }
+    const struct model_route *other = ((const struct catalog_route *)a.bypassed)->model;
+    const bool is_own = strcmp(other->ns, r->route->model->ns) == 0;
+    if (!arena_printf(&r->down->arena, &detail,
+                      "the upstream could read the path as one of %s%s, which has other guards",
+                      is_own ? "route " : "a route in another namespace",
+                      is_own ? other->name : ""))
+        return proxy_error_out_of_memory(r);
+    return proxy_error_reject(
+        r, PROXY_CODE_AMBIGUOUS_PATH,
+        "ambiguous path: the upstream could read it as a path with other guards", detail);
+}
+
+bool proxy_ambiguity_is_guarded(const struct proxy_request *r, struct str path)
+{
+    const struct http_head *head = r->down->request;
+    const struct catalog_namespace *ns = proxy_listener_namespace(r);
+    const struct router_request request = {.head = head, .method = head->method, .path = r->path};
+    if (ns == NULL)
+        return true;
+    struct path_ambiguity a = ambiguity_of(r, ns->router, &request);
+    return path_ambiguity_check_at(&a, path) != ROUTER_NO_PATH;
+}

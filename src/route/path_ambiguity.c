@@ -1,0 +1,133 @@
+#include "route/path_ambiguity.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "route/path_pattern.h"
+#include "route/path_readings.h"
+
+struct search {
+    struct path_ambiguity *a;
+    const struct path_pattern *pattern; /* of the request's match; may be NULL */
+    bool forwards;                      /* the route has an upstream or a module */
+    unsigned steps;                     /* of the current reading */
+};
+
+static bool matches(struct path_pattern *p, struct str path)
+{
+    struct router *router = router_create();
+    struct router_match m __attribute__((uninitialized));
+    const bool found = router_add(router, p, STR("*"), p) &&
+                       router_find(router, STR("GET"), path, &m) == ROUTER_FOUND;
+    router_destroy(router);
+    return found;
+}
+
+/* "/secret;.css" matches "/{name}.css" only by bytes that the upstream discards. */
+static bool only_drops_parameters(unsigned steps)
+{
+    return steps == PATH_READINGS_PARAMETERS ||
+           steps == (PATH_READINGS_DELIMITERS | PATH_READINGS_DECODED_PARAMETERS);
+}
+
+/* Returns true if other continues the request's pattern with a slash. An added slash must not close
+ * the route of a collection because its members are guarded. */
+static bool is_below(const struct search *s, const struct path_pattern *other)
+{
+    const struct str own = path_pattern_canonical(s->pattern);
+    const struct str text = path_pattern_canonical(other);
+    return str_starts(text, own) && str_starts(str_skip(text, own.len), STR("/"));
+}
+
+/* Returns true if the request's route is a deliberate exception to the route with that pattern: both
+ * match the request's path, and the router prefers the former. */
+static bool is_exception_to(const struct search *s, struct path_pattern *other)
+{
+    if (s->steps == PATH_READINGS_TRAILING_SLASH && is_below(s, other))
+        return true;
+    return !only_drops_parameters(s->steps) && matches(other, s->a->request->path);
+}
+
+static enum router_result try_path(void *user, struct str path)
+{
+    const struct search *s = user;
+    struct path_ambiguity *a = s->a;
+    struct router_request request = *a->request;
+    struct router_match m __attribute__((uninitialized));
+    request.path = path;
+    const enum router_result result = router_select(a->router, &request, &m);
+    if (result == ROUTER_TOO_COMPLEX)
+        return result;
+    if (result != ROUTER_FOUND || m.target == a->target ||
+        a->covers(a->user, a->target, m.target) || is_exception_to(s, m.pattern))
+        return ROUTER_NO_PATH;
+    a->bypassed = m.target;
+    return ROUTER_FOUND;
+}
+
+static enum router_result try_spellings(struct search *s, struct str path)
+{
+    const struct path_ambiguity *a = s->a;
+    const enum router_result result =
+        str_eq(path, a->request->path) ? ROUTER_NO_PATH : try_path(s, path);
+    if (result != ROUTER_NO_PATH || (a->options & PATH_AMBIGUITY_CASE) == 0)
+        return result;
+    return router_each_spelling(a->router, a->request->head, path, try_path, s);
+}
+
+/* Tries each subset of the steps. space has path.len + 1 bytes. */
+static enum router_result try_readings(struct search *s, struct str path, char *space)
+{
+    unsigned all = s->forwards ? path_readings_steps(path) : 0;
+    enum router_result result = ROUTER_NO_PATH;
+    if (s->forwards && (s->a->options & PATH_AMBIGUITY_TRAILING_SLASH) != 0)
+        all |= PATH_READINGS_TRAILING_SLASH;
+    s->steps = 0;
+    do {
+        const struct str reading = path_readings_apply(path, s->steps, space);
+        if (reading.len > 0)
+            result = try_spellings(s, reading);
+        s->steps = (s->steps - all) & all;
+    } while (s->steps != 0 && result == ROUTER_NO_PATH);
+    return result;
+}
+
+/* Regular expressions have no spelling to adopt, but are usually in lower case. Writes the path with
+ * its parameters in lower case, except for escapes. */
+static struct str lower_parameters(struct str path, const struct router_match *m, char *out)
+{
+    memcpy(out, path.p, path.len);
+    for (uint32_t i = 0; i < m->param_count; i++) {
+        const struct str value = m->params[i].value;
+        const size_t from = value.len > 0 ? (size_t)(value.p - path.p) : 0;
+        for (size_t at = from; at < from + value.len; at++) {
+            if (out[at - (at > 0)] != '%' && (at < 2 || out[at - 2] != '%'))
+                out[at] = str_lower(out[at]);
+        }
+    }
+    return (struct str){out, path.len};
+}
+
+/* The static policy rejects the other readings itself, but a file system may ignore case. */
+enum router_result path_ambiguity_check(struct path_ambiguity *a, const struct router_match *m,
+                                        struct guard_settings own)
+{
+    const struct str path = a->request->path;
+    struct search s = {.a = a, .pattern = m->pattern, .forwards = guard_settings_forwards(own)};
+    if (!s.forwards && guard_settings_section(own, "static") == NULL)
+        return ROUTER_NO_PATH;
+    char *space = mem_resize(NULL, 2, path.len + 1);
+    enum router_result result = try_readings(&s, path, space);
+    if (result == ROUTER_NO_PATH && (a->options & PATH_AMBIGUITY_CASE) != 0) {
+        const struct str lower = lower_parameters(path, m, space + path.len + 1);
+        if (!str_eq(lower, path))
+            result = try_readings(&s, lower, space);
+    }
+    free(space);
+    return result;
+}
+
+enum router_result path_ambiguity_check_at(struct path_ambiguity *a, struct str path)
+{
+    return try_spellings(&(struct search){.a = a}, path);
+}

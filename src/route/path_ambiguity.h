@@ -1,0 +1,32 @@
+/* Path ambiguity: finds the route whose guards a request would bypass, if what it gets is at another
+ * path than the one that was routed (docs/internals/decisions/0082-ambiguous-paths.md). */
+#ifndef ROUTE_PATH_AMBIGUITY_H
+#define ROUTE_PATH_AMBIGUITY_H
+
+#include "model/guard_settings.h"
+#include "route/router.h"
+
+/* Bit flags: the readings that the configuration adds. */
+enum path_ambiguity_option { PATH_AMBIGUITY_CASE = 1, PATH_AMBIGUITY_TRAILING_SLASH = 2 };
+
+struct path_ambiguity {
+    const struct router *router;
+    const struct router_request *request;
+    void *target; /* the request's route */
+    unsigned options;
+    /* Returns true if the first route has every guard of the second. */
+    bool (*covers)(void *user, void *target, void *other);
+    void *user;
+
+    void *bypassed; /* the result, with ROUTER_FOUND */
+};
+
+/* Tries each reading of the request's path (route/path_readings.h). m is the request's match,
+ * and own has the settings of its route. Returns FOUND, NO_PATH if no guard is bypassed, or TOO_COMPLEX. */
+enum router_result path_ambiguity_check(struct path_ambiguity *a, const struct router_match *m,
+                                        struct guard_settings own);
+
+/* The same for one normalized path, which the request gets in place of its own. */
+enum router_result path_ambiguity_check_at(struct path_ambiguity *a, struct str path);
+
+#endif
