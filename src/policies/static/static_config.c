@@ -96,3 +96,13 @@ struct static_file_encodings static_config_negotiate(const struct static_config 
     }
     return accepted;
 }
+
+size_t static_config_suffix_length(struct str name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(known_encodings); i++) {
+        const struct str suffix = str_of(known_encodings[i].suffix);
+        if (str_ends_nocase(name, suffix))
+            return suffix.len;
+    }
+    return 0;
+}

@@ -40,4 +40,8 @@ void static_config_bind(struct static_config *c, const struct config *server,
 struct static_file_encodings static_config_negotiate(const struct static_config *c,
                                                      const struct http_headers *request);
 
+/* Returns the length of the suffix, such as ".gz", if name is that of a precompressed variant; else
+ * 0. */
+size_t static_config_suffix_length(struct str name);
+
 #endif

@@ -87,11 +87,15 @@ static int walk(const struct static_file_site *site, const struct node *base, st
 }
 
 /* Kubernetes mounts a volume as symlinks into a directory whose name starts with "..". */
+static struct str without_volume_directory(struct str path)
+{
+    const size_t slash = str_index(path, '/', 0);
+    return str_starts(path, STR("..")) ? str_skip(path, slash + (slash < path.len)) : path;
+}
+
 static bool is_hidden_target(struct str path)
 {
-    if (str_starts(path, STR("..")))
-        path = str_skip(path, str_index(path, '/', 0));
-    return directories_is_hidden(path);
+    return directories_is_hidden(without_volume_directory(path));
 }
 
 /* Opens a path in base, following symlinks that stay in it. */
@@ -150,7 +154,17 @@ struct search {
     char name[PATH_MAX]; /* of found, as requested, with the index file */
     const char *index;
     const struct static_file_encoding *encoding;
+    char *variant_link_target; /* until load() takes it */
 };
+
+/* Returns a copy of the name that n has below the root, or NULL if that is the given one. */
+static char *link_target(const struct search *s, const struct node *n, const char *name)
+{
+    struct str rest = {0};
+    (void)directories_contains(str_of(s->root.path), str_of(n->path), &rest);
+    rest = without_volume_directory(rest);
+    return rest.len == 0 || str_eq(rest, str_of(name)) ? NULL : mem_dup(rest.p, rest.len);
+}
 
 static bool is_missing(int error)
 {
@@ -202,6 +216,7 @@ static void prefer_variant(struct search *s, const struct static_file_encodings 
         s->found.fd = variant.fd;
         s->found.st = variant.st;
         s->encoding = encodings->v[i];
+        s->variant_link_target = link_target(s, &variant, name);
         return;
     }
 }
@@ -270,6 +285,8 @@ static int load(const struct search *s, struct static_file **ret)
     f->size = (uint64_t)st->st_size;
     f->index = s->index;
     f->encoding = s->encoding;
+    f->link_target = link_target(s, &s->found, s->name);
+    f->variant_link_target = s->variant_link_target;
     if (is_small) {
         const ssize_t got = read_at_most(f->fd, 0, f->data, (size_t)f->size);
         if (got < 0) {
@@ -319,5 +336,7 @@ void static_file_unref(struct static_file *f)
         return;
     if (f->fd >= 0)
         (void)close(f->fd);
+    free(f->link_target);
+    free(f->variant_link_target);
     free(f);
 }

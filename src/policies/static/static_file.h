@@ -40,7 +40,10 @@ struct static_file {
     int64_t modified_s; /* Unix time */
     const char *index;  /* the name in site.index if a directory was requested; else NULL */
     const struct static_file_encoding *encoding; /* NULL: the file itself */
-    struct str type;                             /* left for the caller to set */
+    /* Owned. Where symlinks lead the file and its variant, relative to the root; NULL: none do. */
+    char *link_target;
+    char *variant_link_target;
+    struct str type; /* left for the caller to set */
     char etag[80];
     char last_modified[32]; /* "": the file system has no meaningful time */
     char data[];

@@ -8,6 +8,7 @@
 #include "catalog/catalog.h"
 #include "policies/policy_table.h"
 #include "policies/static/static_flight.h"
+#include "policies/static/static_guard.h"
 #include "policies/static/static_path.h"
 #include "policies/static/static_response.h"
 #include "policies/static/static_types.h"
@@ -21,11 +22,13 @@ struct static_request {
     struct static_file *cached;      /* a reference; NULL: the job has the file */
     struct str name;                 /* that is being looked for */
     struct str key;                  /* of name, in the cache */
+    struct str rewritten;            /* the path, if a policy or module changed it */
     struct static_file_encodings encodings;
     struct static_flight flight;
     uint64_t asked_ms; /* when the search for name began */
     bool is_follower;  /* waits, or has just waited, for another request's lookup */
     bool is_renamed;   /* a policy or module changed the last segment of the path */
+    bool starts_over;  /* the file was rejected, and the search needs another round */
     bool is_download;  /* counted in the worker's downloads */
 };
 
@@ -68,6 +71,14 @@ static enum proxy_action fail(struct proxy_request *r, const struct static_confi
     return proxy_error_reject(r, PROXY_CODE_FILES_UNAVAILABLE, "files are unavailable", detail);
 }
 
+static enum proxy_action give_up(struct proxy_request *r)
+{
+    proxy_request_count(r, PROXY_COUNTER_STATIC_NOT_FOUND);
+    if (has_other_handler(r))
+        return PROXY_NEXT;
+    return proxy_error_reject(r, PROXY_CODE_FILE_NOT_FOUND, "file not found", no_detail);
+}
+
 /* --- a file was found --- */
 
 /* Returns true if the path leads to the request's route. */
@@ -91,20 +102,73 @@ static enum proxy_action check_url(struct proxy_request *r, const struct static_
     if (!static_path_plain_form(r->path, &r->down->arena, &plain))
         return proxy_error_out_of_memory(r);
     if (plain.len != r->path.len && !has_same_route(r, plain))
-        return static_response_redirect(r, plain, "");
+        return static_response_redirect(r, 301, plain, "");
     if (s->response.file->index != NULL && !s->is_renamed && !str_ends(r->path, STR("/")))
-        return static_response_redirect(r, r->path, "/");
+        return static_response_redirect(r, 301, r->path, "/");
     return PROXY_NEXT;
+}
+
+static void release_file(struct proxy_request *r, struct static_request *s)
+{
+    static_worker_of(r->proxy)->downloads -= s->is_download;
+    static_file_unref(s->cached);
+    static_job_release(s->response.job);
+    s->is_download = false;
+    s->cached = NULL;
+    s->response.job = NULL;
+    s->response.file = NULL;
+}
+
+/* Searches again without the encoding of the file. */
+static enum proxy_action skip_variant(struct proxy_request *r, struct static_request *s)
+{
+    const struct static_file_encodings tried = s->encodings;
+    size_t n = 0;
+    s->encodings = (struct static_file_encodings){0};
+    for (size_t i = 0; i < ARRAY_LEN(tried.v); i++) {
+        if (tried.v[i] != s->response.file->encoding)
+            s->encodings.v[n++] = tried.v[i];
+    }
+    release_file(r, s);
+    s->is_follower = false;
+    s->starts_over = true;
+    return PROXY_NEXT;
+}
+
+/* Only the route that guards a file serves it. A client that is redirected there meets its guards. */
+static enum proxy_action send_unless_guarded(struct proxy_request *r, struct static_request *s)
+{
+    const struct static_guard_query query = {.rewritten = s->rewritten,
+                                             .name = s->name,
+                                             .is_fallback = s->response.is_fallback,
+                                             .file = s->response.file};
+    struct str url;
+    switch (static_guard_check(r, &query, &url)) {
+    case STATIC_GUARD_OPEN:
+        break;
+    case STATIC_GUARD_SUBSTITUTE:
+        if (!query.is_fallback || s->response.config->fallback_status == 200)
+            return static_response_redirect(r, 302, url, "");
+        release_file(r, s);
+        return give_up(r);
+    case STATIC_GUARD_VARIANT:
+        return skip_variant(r, s);
+    case STATIC_GUARD_ALIAS:
+        return proxy_error_reject(r, PROXY_CODE_FILE_FORBIDDEN,
+                                  "file is guarded under another name", no_detail);
+    case STATIC_GUARD_NO_MEMORY:
+        return proxy_error_out_of_memory(r);
+    }
+    const enum proxy_action action = static_response_begin(r, &s->response);
+    return action == PROXY_NEXT ? static_response_send(r, &s->response) : action;
 }
 
 static enum proxy_action serve(struct proxy_request *r, struct static_request *s,
                                const struct static_file *f)
 {
     s->response.file = f;
-    enum proxy_action action = check_url(r, s);
-    if (action == PROXY_NEXT)
-        action = static_response_begin(r, &s->response);
-    return action == PROXY_NEXT ? static_response_send(r, &s->response) : action;
+    const enum proxy_action action = check_url(r, s);
+    return action == PROXY_NEXT ? send_unless_guarded(r, s) : action;
 }
 
 /* --- the search --- */
@@ -160,14 +224,6 @@ static enum proxy_action look_up(struct proxy_request *r, struct static_request 
         return proxy_error_out_of_memory(r);
     s->asked_ms = loop_now_ms(r->proxy->loop);
     return fetch(r, s);
-}
-
-static enum proxy_action give_up(struct proxy_request *r)
-{
-    proxy_request_count(r, PROXY_COUNTER_STATIC_NOT_FOUND);
-    if (has_other_handler(r))
-        return PROXY_NEXT;
-    return proxy_error_reject(r, PROXY_CODE_FILE_NOT_FOUND, "file not found", no_detail);
 }
 
 /* A missing script or image must not get the page of a single-page application with status 200. A
@@ -291,6 +347,8 @@ static enum proxy_action search(struct proxy_request *r, struct static_request *
         return action;
     const bool is_rewritten =
         (r->script != NULL && r->script->path_written) || !str_eq(path, r->upstream_path);
+    if (is_rewritten)
+        s->rewritten = path;
     s->is_renamed = is_rewritten && !str_eq(last_segment(path), last_segment(r->path));
     /* Ranges refer to the file itself. */
     if (c->encodings.v[0] != NULL && http_head_find_name(headers, STR("Range")) == NULL)
@@ -339,9 +397,15 @@ static enum proxy_action on_content(struct proxy_request *r, const void *config)
 {
     struct static_request *s = proxy_policy_state(r, POLICY_ID_STATIC);
     (void)config;
-    if (s == NULL)
-        return begin(r);
-    return s->response.file == NULL ? await_lookup(r, s) : static_response_send(r, &s->response);
+    if (s != NULL && s->response.file != NULL)
+        return static_response_send(r, &s->response);
+    enum proxy_action action = s == NULL ? begin(r) : await_lookup(r, s);
+    s = proxy_policy_state(r, POLICY_ID_STATIC);
+    while (s != NULL && s->starts_over) {
+        s->starts_over = false;
+        action = look_up(r, s);
+    }
+    return action;
 }
 
 /* A 416 tells the size of the file (RFC 9110 section 15.5.17). */

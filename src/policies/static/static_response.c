@@ -179,8 +179,8 @@ enum proxy_action static_response_begin(struct proxy_request *r, struct static_r
     return send_head(r, s, ranges.n > 0 ? 206 : 200, &ranges);
 }
 
-enum proxy_action static_response_redirect(struct proxy_request *r, struct str path,
-                                           const char *suffix)
+enum proxy_action static_response_redirect(struct proxy_request *r, uint16_t status,
+                                           struct str path, const char *suffix)
 {
     struct arena *a = &r->down->arena;
     const struct str target = r->down->request->target;
@@ -194,7 +194,7 @@ enum proxy_action static_response_redirect(struct proxy_request *r, struct str p
                       (int)query.len, query.p) ||
         !http_head_add(&own, a, STR("Location"), location) || !complete_headers(r, &own, &headers))
         return proxy_error_out_of_memory(r);
-    return proxy_response_send_local(r, 301, &headers, (struct str){0}, (struct str){0});
+    return proxy_response_send_local(r, status, &headers, (struct str){0}, (struct str){0});
 }
 
 /* --- the body --- */

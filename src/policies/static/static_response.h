@@ -35,8 +35,8 @@ enum proxy_action static_response_send(struct proxy_request *r, struct static_re
 /* Sets the request's timer for one disk access. */
 void static_response_await_disk(struct proxy_request *r);
 
-/* Sends a permanent redirect to path, followed by suffix and the request's query. */
-enum proxy_action static_response_redirect(struct proxy_request *r, struct str path,
-                                           const char *suffix);
+/* Sends a redirect to path, followed by suffix and the request's query. */
+enum proxy_action static_response_redirect(struct proxy_request *r, uint16_t status,
+                                           struct str path, const char *suffix);
 
 #endif

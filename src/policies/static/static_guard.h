@@ -1,0 +1,26 @@
+/* Static guard: finds out whether another route guards the file that a request is about to get. */
+#ifndef POLICIES_STATIC_STATIC_GUARD_H
+#define POLICIES_STATIC_STATIC_GUARD_H
+
+#include "policies/static/static_file.h"
+#include "proxy/proxy_request.h"
+
+struct static_guard_query {
+    struct str rewritten; /* the path that was looked up; empty: that of the request */
+    struct str name;      /* that was found, relative to the root */
+    bool is_fallback;
+    const struct static_file *file;
+};
+
+enum static_guard_result {
+    STATIC_GUARD_OPEN,
+    STATIC_GUARD_SUBSTITUTE, /* the index or the fallback is guarded; *url is its own path */
+    STATIC_GUARD_VARIANT,    /* only the precompressed variant is */
+    STATIC_GUARD_ALIAS,      /* the file is a symlink to a guarded one, or a variant of one */
+    STATIC_GUARD_NO_MEMORY,
+};
+
+enum static_guard_result static_guard_check(struct proxy_request *r,
+                                            const struct static_guard_query *q, struct str *url);
+
+#endif
