@@ -10,8 +10,10 @@ import { describe, GatewayError, typeOf } from "./errors";
 import { host, Level, Outcome } from "./host";
 import type { Program } from "./program";
 import { requireResponse } from "./program_handlers";
+import { snapshotRequest } from "./request_end";
 import { runScheduled } from "./scheduled";
 import { ScriptContext } from "./script_context";
+import { Upstream } from "./upstream";
 import { runEvent } from "./watch_events";
 import { isRequest } from "./web/request";
 import { isFalseResponse, isResponse } from "./web/response";
@@ -66,13 +68,22 @@ function scriptHandler(called: Called, f: AnyFunction, kind: Kind): Handler {
     return (ctx, error) => Context.collectUpstream(ctx)?.then(() => call(ctx, error)) ?? call(ctx, error);
 }
 
+// A read that f has begun and not awaited holds the stream of an earlier module, so the chain waits for it.
+function finishingReads(f: Handler): Handler {
+    return (ctx, error) => {
+        const upstream = ctx.upstream() as Upstream;
+        if (!Upstream.hasStream(upstream)) return f(ctx, error);
+        return followed(f(ctx, error), (value) => (isResponse(value) ? value : (Upstream.collecting(upstream)?.then(() => value) ?? value)));
+    };
+}
+
 function handlerOf(called: Called, name: string, kind: Kind): Handler | undefined {
     const f = called.functions.get(name);
     if (f === undefined) return undefined;
     // Called as a function, so that its "this" is undefined.
     const plain: Handler = (ctx, error) => f(ctx, error);
     const handler = called.isScript ? scriptHandler(called, f, kind) : plain;
-    return kind === Kind.ResponseModifier ? endingWithoutBody(handler) : handler;
+    return kind === Kind.ResponseModifier ? finishingReads(endingWithoutBody(handler)) : handler;
 }
 
 // The called modules' functions of each kind, in the order of the calls.
@@ -108,6 +119,17 @@ export function sweepContexts(isAlive: (handle: number) => boolean): void {
         if (ctx !== undefined && !isAlive(Context.handleOf(ctx))) contexts[i] = undefined;
     }
     while (contexts.length > 0 && contexts[contexts.length - 1] === undefined) contexts.pop();
+}
+
+// Leaves one function of a chain for the next, which gets what that one has produced.
+function handOver(kind: Kind, ctx: Context, next: Link): void {
+    if (kind === Kind.RequestModifier) {
+        const waiting = currentRequest().passages?.at(-1); // a program: its Request must not show later changes
+        if (waiting !== undefined) snapshotRequest(waiting.request);
+    }
+    host.enter(Context.handleOf(ctx), next.module);
+    Context.handOverRequest(ctx);
+    if (kind === Kind.ResponseModifier) Context.handOverResponse(ctx);
 }
 
 // Without class fields, for the same reason as RequestState.
@@ -199,7 +221,7 @@ class Call {
             }
             while (!isOver(this.kind, this.ctx) && this.next < this.chain.length) {
                 const link = this.chain[this.next++] as Link;
-                host.enter(this.handle, link.module);
+                handOver(this.kind, this.ctx, link);
                 const { call } = link; // this is not for modules
                 value = call(this.ctx, this.error);
                 const more = isThenable(value) ? value : value === undefined ? undefined : apply(this.kind, this.ctx, value);
@@ -293,9 +315,10 @@ export function run(
         Context.discardResponse(ctx); // what a function made before it failed
     }
     try {
+        Context.handOverRequest(ctx);
         let value: unknown;
         for (let i = 0; i < chain.length; ) {
-            if (i > 0) host.enter(handle, (chain[i] as Link).module);
+            if (i > 0) handOver(kind, ctx, chain[i] as Link);
             const { call: callLink } = chain[i++] as Link; // this is not for modules
             value = callLink(ctx, error);
             const more = isThenable(value) ? value : value === undefined ? undefined : apply(kind, ctx, value);

@@ -4,8 +4,9 @@ import { requireAlive, requireOwner } from "./current";
 import { GatewayError } from "./errors";
 import { fetchRoute } from "./fetch_route";
 import { fetchUrl } from "./fetch_url";
-import { combinedEntries, Fields } from "./fields";
+import { combinedEntries, Fields, Headers } from "./fields";
 import { forward, originOf } from "./forward";
+import { dropOverriddenSpellings } from "./header_spellings";
 import { host, Num, Resource, Side, Text } from "./host";
 import { postAnswer } from "./outbox";
 import type { Query } from "./query";
@@ -86,6 +87,18 @@ export class Context {
         ctx.#answered = ctx.#isRetrying = false;
     }
 
+    // Before each handler: see src/script/script_handover.h.
+    static handOverRequest(ctx: Context): void {
+        if (ctx.#request !== undefined) Request.handOver(ctx.#request);
+    }
+
+    // Between two responseModifiers.
+    static handOverResponse(ctx: Context): void {
+        const isReplaced = ctx.#response?.headersSent === true;
+        if (isReplaced) Response.reopen(ctx.#response as Response);
+        ctx.#upstream = Upstream.handOver(ctx.#upstream as Upstream, isReplaced);
+    }
+
     // The callback of watchEvents(). Its calls follow the responseModifiers.
     static onEventOf(ctx: Context): OnEvent {
         return Upstream.onEventOf(ctx.#upstream as Upstream) as OnEvent;
@@ -142,7 +155,9 @@ export class Context {
         const own = originOf(fetchUrl(host.text(handle, Text.Url)));
         if (originOf(request.url) !== own)
             throw new GatewayError(`the returned Request is for ${originOf(request.url)}, not for ${own}: fetchUpstream chooses upstreams`);
-        const { url, method, headers } = request;
+        const { url, method } = request;
+        const headers = new Headers(request.headers);
+        dropOverriddenSpellings(headers, handle);
         return forward(handle, { url, method, headers, body: takeContent(request) });
     }
 

@@ -185,6 +185,19 @@ export let combinedEntries: (headers: Headers) => readonly Entry[];
 // A header that the runtime makes, unless there is one of that name (in lower case); for the runtime only.
 export let addMissing: (headers: Headers, name: string, value: string) => void;
 
+// What a module has done to headers, or to those that they are a copy of.
+export interface HeaderEdits {
+    readonly written: readonly string[]; // the names given to set() and delete()
+    readonly isRebuilt: boolean; // the entries come from pairs or an object, which may have been edited
+}
+
+export let editsOf: (headers: Headers) => HeaderEdits;
+
+// Removes a header without counting that as an edit; for the runtime only.
+export let dropHeader: (headers: Headers, name: string) => void;
+
+const NO_NAMES: readonly string[] = [];
+
 export type HeadersInit = Headers | Fields | Iterable<readonly [string, string]> | Record<string, unknown>;
 
 const { propertyIsEnumerable: isEnumerable } = Object.prototype;
@@ -199,15 +212,23 @@ export class Headers {
     // message, not to one that is made from it.
     #unlisted: Map<string, string> | undefined;
     #text: string | undefined; // of host.fieldText(), until more than get() or has() is needed
+    #written: string[] | undefined;
+    #isReceived = false; // or a copy of received headers
 
     constructor(init?: HeadersInit) {
         if (init === undefined) return;
         if (init === null || (typeof init !== "object" && typeof init !== "function"))
             throw new TypeError("Headers() takes [name, value] pairs or an object");
         const iterator = (init as Partial<Iterable<unknown>>)[Symbol.iterator];
-        if (iterator === ownIterator && #entries in init) this.#entries = init.#combined().slice();
+        if (iterator === ownIterator && #entries in init) this.#copy(init, init.#combined());
         else if (typeof iterator === "function") for (const pair of init as Iterable<unknown>) this.#fill(...pairOf(pair));
         else this.#fillFrom(init as Record<PropertyKey, unknown>);
+    }
+
+    #copy(from: Headers, entries: readonly Entry[]): void {
+        this.#entries = entries.slice();
+        this.#written = from.#written?.slice();
+        this.#isReceived = from.#isReceived;
     }
 
     #fillFrom(record: Record<PropertyKey, unknown>): void {
@@ -230,9 +251,12 @@ export class Headers {
         receivedHeaders = (text) => {
             const headers = new Headers();
             headers.#text = text;
+            headers.#isReceived = true;
             return headers;
         };
         combinedEntries = (headers) => headers.#combined();
+        editsOf = (headers) => ({ written: headers.#written ?? NO_NAMES, isRebuilt: !headers.#isReceived });
+        dropHeader = (headers, name) => headers.#remove(name);
     }
 
     // Returns the entries, after parsing the text of received headers.
@@ -278,6 +302,12 @@ export class Headers {
         this.#sorted = undefined;
     }
 
+    #overwrite(key: string): void {
+        if (this.#written === undefined) this.#written = [key];
+        else if (!this.#written.includes(key)) this.#written.push(key);
+        this.#remove(key);
+    }
+
     add(name: string, value: unknown): void {
         this.append(name, value);
     }
@@ -285,7 +315,7 @@ export class Headers {
     set(name: string, value: unknown): void {
         requireArguments(arguments.length, 2, "set");
         const entry: [string, string] = [headerName(name), headerValue(value)];
-        this.#remove(entry[0]);
+        this.#overwrite(entry[0]);
         this.#add(entry);
     }
 
@@ -310,7 +340,7 @@ export class Headers {
 
     delete(name: string): void {
         requireArguments(arguments.length, 1, "delete");
-        this.#remove(headerName(name));
+        this.#overwrite(headerName(name));
     }
 
     del(name: string): void {
@@ -327,7 +357,9 @@ export class Headers {
     }
 
     clone(): Headers {
-        return new Headers(this.#all());
+        const copy = new Headers();
+        copy.#copy(this, this.#all());
+        return copy;
     }
 
     entries(): IterableIterator<[string, string]> {

@@ -2,7 +2,7 @@
 // as received.
 
 import { fetchUrl } from "./fetch_url";
-import { Fields, type Headers } from "./fields";
+import { editsOf, Fields, type Headers } from "./fields";
 import { host, Num, Side, Text, type Bytes } from "./host";
 import { readAll, sourceOf, type Content } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
@@ -19,6 +19,8 @@ export interface Forwarded {
 // Headers that the gateway sets. They stay even if the new headers omit them.
 const GATEWAY_HEADERS = /^x-(forwarded-|real-ip$|request-id$)/;
 
+const NAME_MAX = 256; // src/script/host/host_headers.c
+
 export function originOf(url: string): string {
     return `${partOf(url, "protocol")}//${partOf(url, "host")}`;
 }
@@ -34,8 +36,10 @@ function combinedHeaders(fields: Fields): Map<string, string> {
 
 function forwardHeaders(handle: number, headers: Headers): void {
     const fields = new Fields(handle, Side.Request);
-    const current = combinedHeaders(fields);
-    for (const name of current.keys()) if (!headers.has(name) && !GATEWAY_HEADERS.test(name)) fields.del(name);
+    // A name that was set to the value it had, or deleted while absent, may still come as a trailer.
+    for (const name of editsOf(headers).written) if (name.length < NAME_MAX) host.fieldClaim(handle, Side.Request, name);
+    for (const name of fields.keys()) if (!headers.has(name) && !GATEWAY_HEADERS.test(name)) fields.del(name);
+    const current = combinedHeaders(fields); // without the other spellings of those names
     headers.forEach((value, name) => {
         if (current.get(name) !== value) fields.set(name, value);
     });
@@ -61,7 +65,7 @@ export function forward(handle: number, to: Forwarded): Promise<void> | undefine
     const current = fetchUrl(host.text(handle, Text.Url));
     if (to.method !== host.text(handle, Text.Method)) host.setText(handle, Text.Method, to.method);
     const path = partOf(to.url, "pathname");
-    if (path !== partOf(current, "pathname")) host.setText(handle, Text.RawPath, servicePath(path, strippedPrefix(handle)));
+    if (path !== partOf(current, "pathname")) host.setText(handle, Text.UrlPath, path);
     const search = partOf(to.url, "search");
     if (search !== partOf(current, "search")) host.setText(handle, Text.Query, search.slice(1));
     forwardHeaders(handle, to.headers);

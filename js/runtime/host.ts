@@ -23,6 +23,7 @@ export const enum Text {
     Url,
     Caller,
     Certificate,
+    UrlPath, // write only: like RawPath, but stripPath applies to it
 }
 
 export const enum Num {
@@ -35,6 +36,7 @@ export const enum Num {
     UpstreamWhole,
     UpstreamBare,
     StrippedLength, // of the path, what the service is not asked with
+    RequestWhole,
 }
 
 export const enum Side {
@@ -184,7 +186,7 @@ export interface Host {
     log(level: Level, module: string, text: string, place: string, values: string): void;
 
     text(handle: number, what: Text): string;
-    // Of the request: Method, RawPath or Query (percent-encoded); throws what is wrong with the value.
+    // Of the request: Method, RawPath, UrlPath or Query (percent-encoded); throws what is wrong with the value.
     setText(handle: number, what: Text, value: string): void;
     number(handle: number, what: Num): number;
     setStatus(handle: number, side: Side, status: number): void;
@@ -196,6 +198,8 @@ export interface Host {
     fieldSet(handle: number, side: Side, name: string, value: string): void;
     fieldAdd(handle: number, side: Side, name: string, value: string): void;
     fieldDelete(handle: number, side: Side, name: string): void;
+    fieldClaim(handle: number, side: Side, name: string): void; // as fieldSet() with the value that it has
+    fieldsOfClient(handle: number): string[] | undefined; // as received; undefined: the request has ended
     fieldList(handle: number, side: Side): string[];
     fieldNames(handle: number, side: Side): string; // one per line
     fieldText(handle: number, side: Side): string; // see src/script/host/host_headers.c
@@ -204,6 +208,8 @@ export interface Host {
     bodyBytes(handle: number, side: Side): ArrayBuffer | undefined;
     bodyText(handle: number, side: Side): string | undefined;
     bodyWrite(handle: number, side: Side, data: Bytes): void;
+    bodySetStream(handle: number): void; // a stream replaces the upstream's body
+    bodyCollected(handle: number, data: Bytes): void; // all data of that stream
     send(handle: number, status: number, data: Bytes | undefined): void;
 
     // Lists of names are JSON. Both return the reason if the request body is not acceptable.
@@ -265,10 +271,10 @@ export interface Host {
     // The number of a stream, or undefined when the body is there as a whole.
     bodyStream(handle: number, side: Side): number | undefined;
     // For the coding of the upstream's body; undefined when it has none that is known.
-    decoder(handle: number): object | undefined;
+    decoder(handle: number, ofStream?: boolean): object | undefined;
     decoderFor(isGzip: boolean): object; // else for deflate, with or without the zlib header
     // What comes next, or undefined when the next piece is needed; the piece is undefined while more may come of the last.
-    decodeNext(decoder: object, piece: ArrayBuffer | undefined): ArrayBuffer | undefined;
+    decodeNext(decoder: object, piece: ArrayBuffer | Uint8Array | undefined): ArrayBuffer | undefined;
     decodeEnd(decoder: object): void; // throws when the body may not end here
     // The response's body comes from here: the ticket is settled with the room that the client has, again and again.
     streamOut(handle: number, ticket: number): void;

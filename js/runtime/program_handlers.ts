@@ -18,6 +18,7 @@ import { host, Level, Text } from "./host";
 import { ServiceCall } from "./service_call";
 import { requestOf } from "./received";
 import { snapshotRequest } from "./request_end";
+import type { Upstream } from "./upstream";
 import { hasBody } from "./web/body";
 import { ReceivedBody } from "./web/received_body";
 import { isRequest, type Request } from "./web/request";
@@ -128,12 +129,12 @@ function withService(module: string, fetch: AnyFunction, options: object | undef
     };
 
     const responseModifier: Handler = (context) => {
-        const received = serviceCalls.get(context)?.onResponse();
+        const received = serviceCalls.get(context)?.onResponse(context.upstream() as Upstream);
         if (received === undefined) return undefined;
         return andThen(received.next, (value) => {
             if (isUnmodified(received.response, value)) return undefined;
             const response = requireResponse(value);
-            if (!isHead(context)) return response;
+            if (!isHead(context) || Context.bareUpstream(context) === undefined) return response;
             const hasOwnBody = hasBody(response);
             Context.replaceUpstream(context, response, true);
             if (hasOwnBody) context.upstream()?.writeBody(""); // HEAD has no body, and the upstream's length no longer applies

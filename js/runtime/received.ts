@@ -9,6 +9,7 @@ import { ClientSignal } from "./request_end";
 import { ReceivedBody } from "./web/received_body";
 import { receivedRequest, type Request } from "./web/request";
 import { receivedResponse, type Response } from "./web/response";
+import type { Stream } from "./web/streams";
 
 function headersOf(handle: number, side: Side): Headers {
     return receivedHeaders(host.fieldText(handle, side));
@@ -30,14 +31,14 @@ export function requestOf(handle: number): Request {
     });
 }
 
-export function responseOf(handle: number, url: string): Response {
+export function responseOf(handle: number, url: string, content: ReceivedBody | Stream | null): Response {
     const status = host.number(handle, Num.UpstreamStatus);
     return receivedResponse(
         status,
         host.text(handle, Text.UpstreamReason),
         url,
         () => headersOf(handle, Side.Upstream),
-        host.number(handle, Num.UpstreamBare) !== 0 ? null : new ReceivedBody(handle, Side.Upstream),
+        content,
         handle,
     );
 }

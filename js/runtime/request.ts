@@ -89,6 +89,12 @@ export class Request {
         return isNew;
     }
 
+    // The next handler gets the query and the body as they are now. A stream from the client goes on where it is.
+    static handOver(r: Request): void {
+        r.#query = undefined;
+        if (r.#body !== undefined && host.number(r.#handle, Num.RequestWhole) !== 0) r.#body = undefined;
+    }
+
     get defaultTimeout(): number {
         return host.defaultTimeout(this.#handle);
     }

@@ -50,6 +50,12 @@ export class Response {
         this.#handle = handle;
     }
 
+    // What was sent has become the upstream's response, so the next responseModifier may send its own.
+    static reopen(r: Response): void {
+        r.#status = 200;
+        r.#sent = false;
+    }
+
     get headers(): Fields {
         return (this.#headers ??= new Fields(this.#handle, Side.Response));
     }

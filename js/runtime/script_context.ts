@@ -52,7 +52,7 @@ export class ScriptRequest {
     }
 
     set headers(given: unknown) {
-        replaceHeaders(this.headers, given);
+        replaceHeaders(this.headers, given, this.#handle);
     }
 
     get body(): string {
@@ -134,7 +134,7 @@ export class ScriptContext {
         c.#module = module;
         c.#handled ||= isHandling;
         const upstream = isRevising ? c.#base.upstream() : null;
-        if ((upstream === null) === (c.#upstream === undefined)) return;
+        if (upstream === null && c.#upstream === undefined) return;
         c.#upstream = upstream === null ? undefined : new UpstreamAnswer(upstream);
         c.#response = undefined;
     }

@@ -2,6 +2,7 @@
 // lower case, the values of a repeated field joined.
 
 import type { Fields } from "./fields";
+import { overriddenSpellings } from "./header_spellings";
 
 // Of a request: read from the message, and not among its fields (src/script/host/host_headers.c).
 const MESSAGE_FIELDS = ["host", "content-length"];
@@ -61,12 +62,14 @@ export function headerObject(fields: Fields, isRequest = false): HeaderObject {
     return new Proxy<HeaderObject>({}, new Traps(fields, isRequest));
 }
 
-// Makes the fields those of an object; what it leaves as it was stays as it came, repeated fields too.
-export function replaceHeaders(current: HeaderObject, given: unknown): void {
+// Makes the fields those of an object; what it leaves as it was stays as it came, repeated fields too. request is the
+// handle of the request whose headers they are; 0: they are a response's.
+export function replaceHeaders(current: HeaderObject, given: unknown, request = 0): void {
     if (typeof given !== "object" || given === null) throw new TypeError("headers must be an object of strings");
     const wanted = new Map<string, string>();
     for (const [name, value] of Object.entries(given as Record<string, unknown>))
         if (value !== null && value !== undefined) wanted.set(name.toLowerCase(), String(value));
+    if (request !== 0) for (const name of overriddenSpellings(request, [...wanted], { written: [], isRebuilt: true })) wanted.delete(name);
     for (const name of Object.keys(current)) if (!wanted.has(name)) delete current[name];
     for (const [name, value] of wanted) if (current[name] !== value) current[name] = value;
 }

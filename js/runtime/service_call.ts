@@ -9,6 +9,7 @@ import { forward, originOf, servicePath, strippedPrefix } from "./forward";
 import { host, Resource } from "./host";
 import { responseOf } from "./received";
 import { ClientSignal, endedError, keepUntilSettled, snapshotRequest } from "./request_end";
+import { Upstream } from "./upstream";
 import { hasReadHeaders, type Request } from "./web/request";
 import type { Response } from "./web/response";
 import { partOf } from "./web/url_parts";
@@ -70,11 +71,11 @@ export class ServiceCall {
     }
 
     // Resolves the program's fetch with the service's response.
-    onResponse(): { response: Response; next: unknown } | undefined {
+    onResponse(upstream: Upstream): { response: Response; next: unknown } | undefined {
         const waiting = this.#waiting;
         if (waiting === undefined) return undefined;
         this.#waiting = undefined;
-        const response = responseOf(this.#handle, this.request.url);
+        const response = responseOf(this.#handle, this.request.url, Upstream.contentOf(upstream));
         waiting.resolve(response);
         return { response, next: this.#next() };
     }

@@ -10,11 +10,12 @@ import { host, Num, Side, Text } from "./host";
 import { lazy, snapshot } from "./lazy";
 import { Query } from "./query";
 import { encodeLocation, requireStatus } from "./response";
-import { UpstreamBody } from "./upstream_body";
+import { decodedStream, UpstreamBody } from "./upstream_body";
 import { watchEvents, type OnEvent } from "./watch_events";
 import { hasBody, isUntouched, nativeSource, readAll, type Body } from "./web/body";
 import { NativeStream } from "./web/native_stream";
 import { pump, type Source } from "./web/pump";
+import { ReceivedBody } from "./web/received_body";
 import { isDisturbed, isStream, type Stream } from "./web/streams";
 
 // Rejects instead of throwing.
@@ -38,7 +39,9 @@ export class Upstream {
     #trailer: Fields | undefined;
     #body: UpstreamBody | undefined; // once somebody asked for it
     #out: Stream | NativeStream | undefined; // what a module set in its place
+    #decoded: Stream | undefined; // that without its content coding, once somebody asked for it
     #collected: Promise<void> | undefined; // all of that, once somebody asked for it
+    #received: ReceivedBody | undefined; // the body as the running program got it
     #missed = false; // somebody waits for a body that there cannot be
     #onMissed: (() => void) | undefined;
     #onEvent: OnEvent | undefined;
@@ -98,6 +101,28 @@ export class Upstream {
         return new Promise(() => {});
     }
 
+    // Returns the next function's object. isReplaced: the last one has sent a response in the place of this one.
+    static handOver(u: Upstream, isReplaced: boolean): Upstream {
+        if (isReplaced) u.#forgetBody();
+        if (u.#body?.isLeft(u.#body.stream) === true) u.#body = undefined;
+        u.#decoded = u.#received = u.#onMissed = undefined;
+        u.#missed = false;
+        if (u.#out !== undefined || host.number(u.#handle, Num.UpstreamBare) === 0) return u;
+        const next = new Upstream(u.#handle); // a late read by the last function must not end the next
+        next.#onEvent = u.#onEvent;
+        return next;
+    }
+
+    #forgetBody(): void {
+        this.#body = this.#out = this.#decoded = this.#collected = this.#received = undefined;
+    }
+
+    // The body of the Response that a program gets.
+    static contentOf(u: Upstream): ReceivedBody | Stream | null {
+        if (u.#out !== undefined) return u.body;
+        return host.number(u.#handle, Num.UpstreamBare) !== 0 ? null : (u.#received = new ReceivedBody(u.#handle, Side.Upstream));
+    }
+
     // Calls back when a function waits for a body that there cannot be, or does already.
     static whenMissed(u: Upstream, callback: () => void): void {
         u.#onMissed = () => {
@@ -124,37 +149,61 @@ export class Upstream {
     // Makes a stream that a module set the body that is there as a whole. undefined: there is no such stream.
     static collect(u: Upstream): Promise<void> | undefined {
         if (u.#out === undefined) return undefined;
-        return (u.#collected ??= u.#collect(u.body as Stream));
+        return (u.#collected ??= u.#collect(u.#outStream()));
+    }
+
+    static hasStream(u: Upstream): boolean {
+        return u.#out !== undefined;
+    }
+
+    // undefined: nobody has begun to collect that stream, or it is done.
+    static collecting(u: Upstream): Promise<void> | undefined {
+        return u.#collected;
     }
 
     async #collect(out: Stream): Promise<void> {
         const saved = currentContext();
         const bytes = resume(await readAll(out.getReader() as Source), saved);
-        if (this.#out === out) this.writeBody(bytes);
+        if (this.#out !== out) return;
+        host.bodyCollected(this.#handle, bytes);
+        this.#forgetBody();
+    }
+
+    #outStream(): Stream {
+        if (this.#out instanceof NativeStream) this.#out = this.#out.toStream();
+        return this.#out as Stream;
     }
 
     // The body piece by piece; what is read of it is not sent.
     get body(): Stream | null {
-        if (this.#out instanceof NativeStream) this.#out = this.#out.toStream();
-        return this.#out ?? (this.#body ??= new UpstreamBody(this.#handle)).stream;
+        if (this.#out !== undefined) return (this.#decoded ??= decodedStream(this.#handle, this.#outStream()));
+        return (this.#body ??= new UpstreamBody(this.#handle)).stream;
     }
 
     setBody(data: unknown): this {
         if (!isStream(data) && !(data instanceof NativeStream)) return this.writeBody(data);
         if (isStream(data) && data.locked) throw new TypeError("the stream is locked");
-        const isOwn = this.#body?.isLeft(data) === true && !isDisturbed(data as Stream);
-        if (!isOwn) this.#body?.claim(); // the new one may be made of it
-        this.#out = isOwn ? undefined : data;
-        this.#collected = undefined;
+        if (this.#isCurrent(data) && !isDisturbed(data as Stream)) return this;
+        this.#body?.claim(); // the new one may be made of it
+        this.#received?.keepFor(data);
+        host.bodySetStream(this.#handle);
+        this.#forgetBody();
+        this.#out = data;
         return this;
+    }
+
+    // Whether that is what the member "body" has given, so that setting it changes nothing.
+    #isCurrent(stream: unknown): boolean {
+        return this.#out !== undefined ? stream === this.#decoded : this.#body?.isLeft(stream) === true;
     }
 
     // Whether a Response has the body as it came, and says so.
     static isPassedBy(u: Upstream, response: Body): boolean {
-        if (u.#body === undefined || u.#out !== undefined) return false;
-        if (u.#body.stream === null) return !hasBody(response) && host.number(u.#handle, Num.UpstreamBare) !== 0;
+        const stream = u.#decoded ?? u.#body?.stream;
+        if (stream === undefined) return false;
+        if (stream === null) return !hasBody(response) && host.number(u.#handle, Num.UpstreamBare) !== 0;
         const coding = response.headers.get("content-encoding") ?? "";
-        return u.#body.isLeft(u.#body.stream) && isUntouched(response, u.#body.stream) && coding === u.headers.get("content-encoding");
+        return u.#isCurrent(stream) && isUntouched(response, stream) && coding === u.headers.get("content-encoding");
     }
 
     static send(u: Upstream): void {
@@ -172,7 +221,7 @@ export class Upstream {
 
     writeBody(data: unknown): this {
         host.bodyWrite(this.#handle, Side.Upstream, requireBytes(data));
-        this.#body = this.#out = this.#collected = undefined;
+        this.#forgetBody();
         return this;
     }
 

@@ -2,10 +2,31 @@
 // as it came.
 
 import { host, Num, Side } from "./host";
+import { once } from "./once";
 import { wholeBody } from "./web/body";
 import { BodyDecoder } from "./web/body_decoder";
 import { NativeStream } from "./web/native_stream";
+import type { Source } from "./web/pump";
 import { byteStream, type Stream } from "./web/streams";
+
+// Returns the stream that an earlier module set without its content coding; itself if it has none. It stays unlocked until
+// the first read.
+export function decodedStream(handle: number, coded: Stream): Stream {
+    const decoder = host.decoder(handle, true);
+    if (decoder === undefined) return coded;
+    const source = once(() => coded.getReader() as Source);
+    const decoding = new BodyDecoder(decoder, () => source().read().then(chunkOf));
+    return byteStream(
+        () => decoding.next(),
+        () => void source().cancel(undefined),
+    );
+}
+
+function chunkOf({ done, value }: { done: boolean; value?: unknown }): Uint8Array | undefined {
+    if (done) return undefined;
+    if (!(value instanceof Uint8Array)) throw new TypeError("a chunk of the body is not a Uint8Array");
+    return value;
+}
 
 export class UpstreamBody {
     readonly stream: Stream | null; // null: there is none

@@ -207,9 +207,13 @@ struct script_body {
     bool streamed; /* a module reads or has read it as a stream, and so consumes it */
     bool was_read; /* a module has read it, buffered or streamed */
     bool bodiless; /* the message cannot have a body: a function that reads it ends there */
-    uint16_t
-        headers_set;   /* representation headers that a module set (bits of host/body_headers.c) */
-    struct str coding; /* Content-Encoding as received; "": none */
+    /* A module set a stream in place of bytes. JavaScript holds that stream. */
+    bool has_stream;
+    /* representation headers that the running module wrote (bits of host/body_headers.c) */
+    uint16_t headers_set;
+    /* Content-Encoding of bytes and of that stream, as the running module got them; "": none */
+    struct str coding;
+    struct str stream_coding;
     struct str bytes;
     /* Storage of bytes that a module wrote. The next write releases it. The creator of the exchange
      * finishes it, or moves it out first. */
@@ -257,6 +261,9 @@ struct script_stream_ops {
     bool (*retry)(void *user);
     /* Removes the client's credentials from the exchange. Returns false at the arena's limit. */
     bool (*remove_credentials)(void *user);
+    /* A module sets or deletes that request header: removes the client's other spellings and
+     * trailers of it. Returns false at the arena's limit. May be NULL. */
+    bool (*claim_header)(void *user, struct str name);
 };
 
 /* The arguments of upstream().watchEvents(). The lists are JSON arrays of member names. */
@@ -281,7 +288,7 @@ struct script_exchange {
 
     struct str method;  /* modules may change it */
     struct str path;    /* normalized */
-    bool path_written;  /* a module set the path, which is forwarded as it is */
+    bool path_written;  /* a module set the path, which is forwarded from stripped on */
     size_t stripped;    /* length of the path prefix that is not forwarded */
     bool merge_slashes; /* normalization of a path that a module sets */
     bool allow_encoded_backslash;
@@ -293,9 +300,11 @@ struct script_exchange {
     struct str proto;       /* "HTTP/1.1" */
     struct str remote_address;
     struct str caller; /* {"id", "by", "name", "groups", "claims"} as JSON; "": anonymous */
-    struct script_quotas *quotas;        /* for dgate/quota; NULL: none */
-    int64_t content_length;              /* of the request as received; -1: unknown */
-    struct http_headers request_headers; /* changes are forwarded */
+    struct script_quotas *quotas;              /* for dgate/quota; NULL: none */
+    int64_t content_length;                    /* of the request as received; -1: unknown */
+    struct http_headers request_headers;       /* changes are forwarded */
+    const struct http_headers *client_headers; /* as received; NULL: none, or no longer known */
+    struct http_headers claimed_headers;       /* names that the client's trailers must not have */
     bool headers_written; /* a module set or added a forwarded header, in either direction */
     struct script_body request_body;
     const struct script_param *params;

@@ -15,6 +15,7 @@
 #include "script/jsc/jsvalue.h"
 #include "script/jsc/mmap.h"
 #include "script/script_finish.h"
+#include "script/script_handover.h"
 #include "script/script_job.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
@@ -358,6 +359,7 @@ void script_run_enter(struct script_run *r, struct str error_text)
     r->has_entered = true;
     if (f == SCRIPT_ERROR_HANDLER)
         discard_response(r);
+    script_handover_request(r->x);
     if (r->program->has_fetch_handler)
         outbox_set_summary(vm->outbox, r->handle, r->x);
     JSContextRef ctx = script_run_context(r);

@@ -6,6 +6,7 @@ import { addWaiting, currentContext, currentRequest, removeWaiting, requireCurre
 import { fetchHook } from "../fetch_hook";
 import { fetchUrl, isLocalUrl } from "../fetch_url";
 import { addMissing, Headers, type HeadersInit } from "../fields";
+import { dropOverriddenSpellings } from "../header_spellings";
 import { host, Redirect, type Bytes } from "../host";
 import { once } from "../once";
 import { ClientSignal, isLate, lateResult } from "../request_end";
@@ -76,6 +77,7 @@ export function describeCall(input: unknown, options: FetchOptions): Call {
     const mode = options.redirect ?? options.redirects ?? from?.redirect ?? "follow";
     const redirect = REDIRECTS[requireRedirect(mode)] as Redirect;
     const headers = new Headers(options.headers ?? from?.headers);
+    dropOverriddenSpellings(headers, owner);
     const signal = signalOf(from, options);
     const body = bodyOf(options.body, headers) ?? (from === undefined ? null : takeContent(from));
     if (body !== null && (method === "GET" || method === "HEAD"))

@@ -9,7 +9,7 @@ export class BodyDecoder {
 
     constructor(
         private readonly decoder: object,
-        private readonly read: () => Promise<ArrayBuffer | undefined>,
+        private readonly read: () => Promise<ArrayBuffer | Uint8Array | undefined>,
     ) {}
 
     // Returns the next decoded chunk, or undefined at the end.

@@ -10,6 +10,7 @@ const streamsOf = new WeakMap<Stream, ReceivedBody>();
 
 export class ReceivedBody extends NativeStream {
     #opened = false;
+    #hasStream = false;
     #decoder: BodyDecoder | undefined;
     #buffered: ArrayBuffer | undefined; // a fully buffered body, until it is read
 
@@ -40,6 +41,11 @@ export class ReceivedBody extends NativeStream {
         if (decoder !== undefined && id !== undefined) this.#decoder = new BodyDecoder(decoder, () => super.read());
     }
 
+    // Opens it now if next, the body that replaces it, may read it later, when the host no longer gives it.
+    keepFor(next: unknown): void {
+        if (!this.#opened && (this.#hasStream || next === this)) this.open();
+    }
+
     override async read(): Promise<ArrayBuffer | undefined> {
         requireOwner(this.handle, "the body");
         if (!this.#opened) this.open();
@@ -65,6 +71,7 @@ export class ReceivedBody extends NativeStream {
 
     override toStream(): Stream {
         const stream = super.toStream();
+        this.#hasStream = true;
         streamsOf.set(stream, this);
         return stream;
     }

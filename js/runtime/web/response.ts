@@ -71,7 +71,7 @@ function make(body: unknown, init: ResponseInit | null | undefined, type?: "appl
     const headers = new Headers(init.headers);
     const extracted = extract(body);
     if (extracted.content !== null && hasNoBody(status)) {
-        if (!isReceived(init)) throw new TypeError(`a response with status ${status} cannot have a body`);
+        if (upstream === undefined && !isReceived(init)) throw new TypeError(`a response with status ${status} cannot have a body`);
         return { status, statusText, headers, content: null, origin: OWN }; // made of a body that there was none of
     }
     const own = type ?? extracted.type;
@@ -105,7 +105,7 @@ export let hasReadHeaders: (response: Response) => boolean;
 export let headerLines: (response: Response) => string | undefined;
 
 // What an upstream answered, for who asked it with fetch().
-export function receivedResponse(status: number, statusText: string, url: string, headers: () => Headers, content: Content, owner = 0): Response {
+export function receivedResponse(status: number, statusText: string, url: string, headers: () => Headers, content: Content | Stream, owner = 0): Response {
     const origin = { url, redirected: false, type: "basic", owner };
     return construct({ status, statusText, headers, content: hasNoBody(status) ? null : content, origin });
 }

@@ -7,6 +7,7 @@
 #include "codec/content_coding.h"
 #include "codec/http/forwarded.h"
 #include "model/model.h"
+#include "policy/header_names.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/proxy_error.h"
@@ -182,6 +183,8 @@ const struct http_headers *proxy_headers_trailers(struct proxy_request *r,
         if (!is_policy_owned && is_forwarded(&received->v[i], false))
             kept->v[kept->n++] = received->v[i];
     }
+    for (uint32_t i = 0; r->script != NULL && i < r->script->claimed_headers.n; i++)
+        header_names_remove(kept, r->script->claimed_headers.v[i].name);
     return kept->n > 0 ? kept : NULL;
 }
 

@@ -15,6 +15,7 @@
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_credential.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_headers.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_modules.h"
@@ -137,6 +138,7 @@ const struct script_stream_ops module_stream_flow = {
     .choose_service = module_retry_choose_service,
     .retry = module_retry_request,
     .remove_credentials = module_credential_remove,
+    .claim_header = module_headers_claim,
 };
 
 void module_stream_request_data(struct proxy_request *r, struct str data)

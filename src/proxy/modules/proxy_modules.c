@@ -120,6 +120,7 @@ static bool fill_exchange(struct proxy_request *r)
         x->caller = policy_caller_to_json(r->caller, &r->down->arena);
     x->content_length = head->content_length;
     x->request_headers = r->headers;
+    x->client_headers = &head->headers;
     x->route = r->route->model;
     proxy_modules_show_service(r);
     x->stream_ops = r->proxy->flow;
@@ -166,9 +167,11 @@ static bool apply_changes(struct proxy_request *r)
     if (!proxy_headers_sanitize(&x->response_headers))
         return false;
     r->headers = x->request_headers;
+    if (r->upload.trailers != NULL && x->claimed_headers.n > 0)
+        r->upload.trailers = proxy_headers_trailers(r, r->upload.trailers);
     r->method = x->method;
     if (x->path_written)
-        r->upstream_path = x->path;
+        r->upstream_path = x->path.len > x->stripped ? str_skip(x->path, x->stripped) : STR("/");
     if (x->query_written) {
         r->query = x->query;
         r->has_query = x->query.len > 0;

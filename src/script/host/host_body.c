@@ -53,13 +53,13 @@ static JSValueRef read(JSContextRef ctx, size_t argc, const JSValueRef argv[], b
         return JSValueMakeUndefined(ctx);
     const bool is_request = (int)host_number(ctx, argc, argv, 1) == HOST_MESSAGE_REQUEST;
     struct script_body *b = is_request ? &r->x->request_body : &r->x->upstream_body;
-    if (!b->buffered && !b->replaced)
+    if (!b->buffered && !b->replaced && !b->bodiless)
         return jsvalue_throw(ctx, exception, "the %s body is not available here",
                              is_request ? "request" : "response");
     b->was_read = true;
-    if (b->bodiless && !b->replaced)
+    if (b->bodiless)
         return JSValueMakeUndefined(ctx);
-    if (!b->replaced && b->coding.len > 0 && (as_text || !is_request))
+    if (b->coding.len > 0 && (as_text || !is_request))
         return decoded_body_value(ctx, r, b, as_text, exception);
     return body_value(ctx, b->bytes, as_text, exception);
 }
@@ -91,18 +91,64 @@ static bool add(JSContextRef ctx, struct script_run *r, struct buf *body, JSValu
     return false;
 }
 
-void host_body_replace(struct script_body *b, struct http_headers *headers, struct buf *next)
+static void take_bytes(struct script_body *b, struct buf *next)
 {
-    if (b->buffered && !b->replaced && !b->bodiless && str_eq(buf_str(next), b->bytes)) {
-        buf_finish(next);
-        return;
-    }
     buf_finish(&b->written);
     b->written = *next;
     b->bytes = buf_str(next);
     buf_init(next, 0);
     b->replaced = true;
+    b->has_stream = false;
+}
+
+void host_body_replace(struct script_body *b, struct http_headers *headers, struct buf *next)
+{
+    const bool has_bytes = (b->buffered || b->replaced) && !b->bodiless && !b->has_stream;
+    if (has_bytes && str_eq(buf_str(next), b->bytes)) {
+        buf_finish(next);
+        return;
+    }
+    take_bytes(b, next);
+    b->bodiless = false;
+    b->coding = (struct str){0};
     body_headers_drop(b, b->bytes, headers);
+}
+
+/* bodySetStream(handle): a module has replaced the upstream's body with a stream */
+static JSValueRef set_stream(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                             const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *r = host_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    struct script_body *b = &r->x->upstream_body;
+    b->has_stream = true;
+    b->stream_coding = (struct str){0};
+    body_headers_drop(b, (struct str){0}, &r->x->upstream_headers);
+    return JSValueMakeUndefined(ctx);
+}
+
+/* bodyCollected(handle, data): all data of that stream. It is the same body, so its headers stay. */
+static JSValueRef collected(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                            const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct script_run *r = host_run(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    struct script_body *b = &r->x->upstream_body;
+    struct buf next;
+    buf_init(&next, r->module->limits.body_max);
+    if (add(ctx, r, &next, host_argument(ctx, argc, argv, 1), exception)) {
+        take_bytes(b, &next);
+        b->bodiless = b->bodiless && b->bytes.len == 0;
+        b->coding = b->stream_coding;
+    }
+    buf_finish(&next);
+    return JSValueMakeUndefined(ctx);
 }
 
 /* bodyWrite(handle, side, data) */
@@ -199,5 +245,11 @@ static JSValueRef send(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
 }
 
 const struct host_function host_body_functions[] = {
-    {"bodyBytes", bytes}, {"bodyText", text}, {"bodyWrite", write}, {"send", send}, {NULL, NULL},
+    {"bodyBytes", bytes},
+    {"bodyText", text},
+    {"bodyWrite", write},
+    {"bodySetStream", set_stream},
+    {"bodyCollected", collected},
+    {"send", send},
+    {NULL, NULL},
 };

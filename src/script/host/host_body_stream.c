@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "script/host/body_headers.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_message.h"
 #include "script/host/host_stream.h"
@@ -186,8 +185,6 @@ static JSValueRef stream_out(JSContextRef ctx, JSObjectRef function, JSObjectRef
     r->body_stream.finished = false;
     r->body_stream.left = 0;
     r->x->streams_body = true;
-    if (r->x->has_upstream && !r->x->response_sent)
-        body_headers_drop(&r->x->upstream_body, (struct str){0}, &r->x->upstream_headers);
     return JSValueMakeUndefined(ctx);
 }
 

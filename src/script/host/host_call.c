@@ -4,6 +4,7 @@
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
 #include "script/jsc/jsvalue.h"
+#include "script/script_handover.h"
 #include "script/script_program.h"
 #include "script/script_wait_until.h"
 #include "script/vm_entry.h"
@@ -180,6 +181,9 @@ static JSValueRef enter(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     if (r == NULL || !(index >= 0 && index < (double)r->program->module_count))
         return JSValueMakeUndefined(ctx);
     script_timing_next(r);
+    script_handover_request(r->x);
+    if (r->calling && r->function == SCRIPT_RESPONSE_MODIFIER)
+        script_handover_response(r->x);
     if (r->calling && !r->ended && r->function < SCRIPT_FUNCTION_COUNT &&
         r->x->module_done != NULL && r->module != &r->program->modules[(size_t)index]) {
         r->x->module_done(r->x->stream_user, script_module_name(r->module));

@@ -61,15 +61,19 @@ static JSValueRef decoder_for(JSContextRef ctx, JSObjectRef function, JSObjectRe
     return make_decoder(ctx, content_coding_create(is_gzip ? STR("gzip") : STR("deflate")));
 }
 
-/* decoder(handle): a decoder for the upstream body; undefined if it has no supported content
- * coding */
+/* decoder(handle, ofStream): a decoder for the upstream body, or for the stream that an earlier
+ * module set; undefined if it has no supported content coding */
 static JSValueRef decoder(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                           const JSValueRef argv[], JSValueRef *exception)
 {
     (void)function;
     (void)this;
     const struct script_run *r = host_run(ctx, argc, argv, exception);
-    return make_decoder(ctx, r != NULL ? content_coding_create(r->x->upstream_body.coding) : NULL);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    const struct script_body *b = &r->x->upstream_body;
+    const bool of_stream = host_flag(ctx, argc, argv, 1);
+    return make_decoder(ctx, content_coding_create(of_stream ? b->stream_coding : b->coding));
 }
 
 static struct decoder *decoder_of(JSContextRef ctx, size_t argc, const JSValueRef argv[])

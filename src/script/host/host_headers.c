@@ -13,6 +13,7 @@
 #include "script/host/host_message.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_vm.h"
+#include "script/vm_entry.h"
 
 enum { NAME_MAX_BYTES = 256, VALUE_MAX_BYTES = 64 * 1024, LENGTH_TEXT = 24 };
 enum { ALL_MAX_BYTES = 512 * 1024 * 1024 }; /* above the largest limits.module_request_memory */
@@ -68,6 +69,13 @@ static struct http_headers *headers_for_write(struct script_exchange *x, int sid
     return headers_of(x, side);
 }
 
+/* Records that a module sets or deletes a header. Returns false at the arena's limit. */
+static bool claim(const struct script_exchange *x, int side, struct str name)
+{
+    return side != HOST_MESSAGE_REQUEST || x->stream_ops == NULL ||
+           x->stream_ops->claim_header == NULL || x->stream_ops->claim_header(x->stream_user, name);
+}
+
 static bool is_reserved(enum http_header_id id)
 {
     static const enum http_header_id reserved[] = {
@@ -86,7 +94,7 @@ static int64_t length_of(const struct script_exchange *x, int side)
 {
     if (side == HOST_MESSAGE_REQUEST)
         return x->request_body.replaced ? (int64_t)x->request_body.bytes.len : x->content_length;
-    if (side == HOST_MESSAGE_UPSTREAM)
+    if (side == HOST_MESSAGE_UPSTREAM && !x->upstream_body.has_stream)
         return x->upstream_body.replaced ? (int64_t)x->upstream_body.bytes.len : x->upstream_length;
     return -1;
 }
@@ -147,6 +155,17 @@ static JSValueRef values(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     return list;
 }
 
+static JSValueRef make_list(JSContextRef ctx, const struct http_headers *headers)
+{
+    JSObjectRef list = JSObjectMakeArray(ctx, 0, NULL, NULL);
+    for (uint32_t i = 0; i < headers->n; i++) {
+        JSObjectSetPropertyAtIndex(ctx, list, 2 * i, jsvalue_text(ctx, headers->v[i].name), NULL);
+        JSObjectSetPropertyAtIndex(ctx, list, 2 * i + 1, jsvalue_latin1(ctx, headers->v[i].value),
+                                   NULL);
+    }
+    return list;
+}
+
 /* fieldList(handle, side): [name, value, ...] */
 static JSValueRef list_all(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                            const JSValueRef argv[], JSValueRef *exception)
@@ -156,14 +175,7 @@ static JSValueRef list_all(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     struct script_run *r = host_run(ctx, argc, argv, exception);
     if (r == NULL)
         return JSValueMakeUndefined(ctx);
-    const struct http_headers *headers = headers_of(r->x, (int)host_number(ctx, argc, argv, 1));
-    JSObjectRef list = JSObjectMakeArray(ctx, 0, NULL, NULL);
-    for (uint32_t i = 0; i < headers->n; i++) {
-        JSObjectSetPropertyAtIndex(ctx, list, 2 * i, jsvalue_text(ctx, headers->v[i].name), NULL);
-        JSObjectSetPropertyAtIndex(ctx, list, 2 * i + 1, jsvalue_latin1(ctx, headers->v[i].value),
-                                   NULL);
-    }
-    return list;
+    return make_list(ctx, headers_of(r->x, (int)host_number(ctx, argc, argv, 1)));
 }
 
 /* fieldNames(handle, side): the names, one per line. One string costs less than an array. */
@@ -257,6 +269,7 @@ bool host_headers_set(struct script_exchange *x, int side, struct str name, stru
         is_reserved(http_head_header_id(name)))
         return true;
     return arena_copy(x->arena, name, &name_copy) && arena_copy(x->arena, value, &value_copy) &&
+           claim(x, side, name) &&
            http_head_set(headers_for_write(x, side, name), x->arena, name_copy, value_copy);
 }
 
@@ -295,7 +308,8 @@ static JSValueRef put(JSContextRef ctx, size_t argc, const JSValueRef argv[], JS
                take_value(&q, host_argument(ctx, argc, argv, 3), &value, exception)) {
         struct http_headers *headers = headers_for_write(q.run->x, (int)q.side, q.name);
         fits = arena_copy(arena, q.name, &name) &&
-               (replace ? http_head_set(headers, arena, name, value)
+               (replace ? claim(q.run->x, (int)q.side, name) &&
+                              http_head_set(headers, arena, name, value)
                         : http_head_add(headers, arena, name, value));
     }
     if (!fits)
@@ -329,11 +343,47 @@ static JSValueRef delete (JSContextRef ctx, JSObjectRef function, JSObjectRef th
     if (!read_args(&q, ctx, argc, argv, exception))
         return JSValueMakeUndefined(ctx);
     (void)http_head_remove(q.headers, q.name);
+    if (!claim(q.run->x, (int)q.side, q.name))
+        return jsvalue_throw(ctx, exception, HOST_HEADERS_TOO_LARGE);
     return JSValueMakeUndefined(ctx);
 }
 
+/* fieldClaim(handle, side, name): a module has set the header to the value that it has */
+static JSValueRef claim_unchanged(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                  size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct header_args q;
+    if (read_args(&q, ctx, argc, argv, exception) && !claim(q.run->x, (int)q.side, q.name))
+        return jsvalue_throw(ctx, exception, HOST_HEADERS_TOO_LARGE);
+    return JSValueMakeUndefined(ctx);
+}
+
+/* fieldsOfClient(handle): [name, value, ...] as received; undefined once the request has ended */
+static JSValueRef list_received(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    const struct script_run *r = script_vm_find(vm_entry_vm(), host_number(ctx, argc, argv, 0));
+    if (r == NULL || r->x == NULL || r->function == SCRIPT_REQUEST_FINISHED)
+        return JSValueMakeUndefined(ctx);
+    const struct http_headers *received = r->x->client_headers;
+    return make_list(ctx, received != NULL ? received : &(struct http_headers){0});
+}
+
 const struct host_function host_headers_functions[] = {
-    {"fieldGet", get},       {"fieldValues", values},    {"fieldList", list_all},
-    {"fieldText", as_text},  {"fieldSet", set},          {"fieldAdd", add},
-    {"fieldDelete", delete}, {"fieldNames", list_names}, {NULL, NULL},
+    {"fieldGet", get},
+    {"fieldValues", values},
+    {"fieldList", list_all},
+    {"fieldText", as_text},
+    {"fieldSet", set},
+    {"fieldAdd", add},
+    {"fieldDelete", delete},
+    {"fieldNames", list_names},
+    {"fieldClaim", claim_unchanged},
+    {"fieldsOfClient", list_received},
+    {NULL, NULL},
 };

@@ -43,7 +43,7 @@ static const char *decode_body(struct json_call *c)
     c->body = b->bytes;
     if (has_other_charset(&c->run->x->request_headers))
         return "the body must be UTF-8";
-    if (b->replaced || b->coding.len == 0 || str_eq_nocase(b->coding, STR("identity")))
+    if (b->coding.len == 0 || str_eq_nocase(b->coding, STR("identity")))
         return NULL;
     const enum content_coding_result result =
         content_coding_decode(b->coding, b->bytes, &c->decoded);

@@ -61,6 +61,7 @@ static struct str text_of(const struct script_exchange *x, enum host_message_tex
         return x->upstream_query;
     case HOST_MESSAGE_URL: /* built from several parts, like the next one */
     case HOST_MESSAGE_CERTIFICATE:
+    case HOST_MESSAGE_URL_PATH:
     default:
         return (struct str){NULL, 0};
     }
@@ -124,7 +125,13 @@ static const char *write_method(struct script_exchange *x, struct str method)
     return NULL;
 }
 
-static const char *write_path(struct script_exchange *x, struct str path)
+static bool has_stripped_prefix(const struct script_exchange *x, struct str path)
+{
+    return str_starts(path, str_slice(x->path, 0, x->stripped)) &&
+           (path.len == x->stripped || path.p[x->stripped] == '/');
+}
+
+static const char *write_path(struct script_exchange *x, struct str path, bool may_strip)
 {
     struct str normal = {NULL, 0};
     if (str_index(path, '?', 0) < path.len || str_index(path, '#', 0) < path.len)
@@ -137,6 +144,8 @@ static const char *write_path(struct script_exchange *x, struct str path)
     if (error != URL_PATH_OK)
         return "is not a path: it must start with \"/\" and contain no control characters, \"\\\" "
                "or invalid percent-encoding";
+    if (!may_strip || !has_stripped_prefix(x, normal))
+        x->stripped = 0;
     x->path = normal;
     x->path_written = true;
     return NULL;
@@ -176,7 +185,10 @@ static JSValueRef set_text(JSContextRef ctx, JSObjectRef function, JSObjectRef t
         problem = write_method(r->x, value);
         break;
     case HOST_MESSAGE_RAW_PATH:
-        problem = write_path(r->x, value);
+        problem = write_path(r->x, value, false);
+        break;
+    case HOST_MESSAGE_URL_PATH:
+        problem = write_path(r->x, value, true);
         break;
     default:
         problem = write_query(r->x, value);
@@ -201,16 +213,20 @@ static double number_of(const struct script_exchange *x, int what)
     case HOST_MESSAGE_UPSTREAM_STATUS:
         return x->upstream_status;
     case HOST_MESSAGE_UPSTREAM_LENGTH:
+        if (x->upstream_body.has_stream)
+            return -1;
         return x->upstream_body.replaced ? (double)x->upstream_body.bytes.len
                                          : (double)x->upstream_length;
     case HOST_MESSAGE_STRIPPED_LENGTH:
-        return x->path_written ? 0 : (double)x->stripped;
+        return (double)x->stripped;
+    case HOST_MESSAGE_REQUEST_WHOLE:
+        return x->request_body.buffered || x->request_body.replaced ? 1 : 0;
     case HOST_MESSAGE_HAS_UPSTREAM:
         return x->has_upstream ? 1 : 0;
     case HOST_MESSAGE_UPSTREAM_WHOLE:
         return x->upstream_body.buffered || x->upstream_body.replaced ? 1 : 0;
     case HOST_MESSAGE_UPSTREAM_BARE:
-        return x->upstream_body.bodiless && !x->upstream_body.replaced ? 1 : 0;
+        return x->upstream_body.bodiless ? 1 : 0;
     default:
         return 0;
     }

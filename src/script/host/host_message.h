@@ -21,6 +21,7 @@ enum host_message_text {
     HOST_MESSAGE_URL,
     HOST_MESSAGE_CALLER,
     HOST_MESSAGE_CERTIFICATE,
+    HOST_MESSAGE_URL_PATH, /* write only: like the raw path, but stripPath applies to it */
 };
 
 enum host_message_number {
@@ -33,6 +34,7 @@ enum host_message_number {
     HOST_MESSAGE_UPSTREAM_WHOLE, /* true if the body is buffered */
     HOST_MESSAGE_UPSTREAM_BARE,  /* true if the response cannot have a body */
     HOST_MESSAGE_STRIPPED_LENGTH,
+    HOST_MESSAGE_REQUEST_WHOLE, /* true if the body is buffered */
 };
 
 enum host_message_side {
