@@ -108,6 +108,22 @@ static struct str lower_parameters(struct str path, const struct router_match *m
     return (struct str){out, path.len};
 }
 
+/* stripPath or a rewrite can make the wildcard's value the start of the upstream's path. Writes the
+ * path without the authority that a URL parser then finds, or returns an empty string. */
+static struct str drop_inner_authority(struct str path, const struct router_match *m, char *out)
+{
+    if (m->param_count == 0 || !str_eq(m->params[m->param_count - 1].name, STR("*")))
+        return (struct str){0};
+    const struct str rest =
+        path_pattern_strip(m->pattern, path, m->params[m->param_count - 1].value);
+    const size_t prefix = path.len - rest.len;
+    if (prefix == 0 || !str_starts(rest, STR("//")))
+        return (struct str){0};
+    memcpy(out, path.p, prefix);
+    return (struct str){
+        out, prefix + path_readings_apply(rest, PATH_READINGS_AUTHORITY, out + prefix).len};
+}
+
 /* The static policy rejects the other readings itself, but a file system may ignore case. */
 enum router_result path_ambiguity_check(struct path_ambiguity *a, const struct router_match *m,
                                         struct guard_settings own)
@@ -122,6 +138,12 @@ enum router_result path_ambiguity_check(struct path_ambiguity *a, const struct r
         const struct str lower = lower_parameters(path, m, space + path.len + 1);
         if (!str_eq(lower, path))
             result = try_readings(&s, lower, space);
+    }
+    if (result == ROUTER_NO_PATH && s.forwards &&
+        (own.route->strip_path || guard_settings_section(own, "rewrite") != NULL)) {
+        const struct str shorter = drop_inner_authority(path, m, space + path.len + 1);
+        if (shorter.len > 0)
+            result = try_readings(&s, shorter, space);
     }
     free(space);
     return result;

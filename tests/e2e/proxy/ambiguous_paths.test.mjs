@@ -58,6 +58,13 @@ test('an open route in a guarded one keeps its encoded slashes, but a parameter 
     all: ['/**', closed], pkg: ['/pkg/{name}'], styles: ['~.*\\.css'],
 }, (gateway) => assertPaths(gateway, { rejected: ['/secret;.css', '/secret%3B.css'], passed: ['/pkg/@scope%2Fname', '/pkg/a;v=1', '/a//b.css', '/a;v=1/b.css'] })));
 
+test('the readings are those of the path that stripPath leaves', () => withRoutes({}, {
+    api: ['/api/**', { stripPath: true }], admin: ['/api/admin/**', closed],
+}, async (gateway) => {
+    await assertPaths(gateway, { rejected: ['/api//admin/x', '/api//host/admin/x', '/api//host/admin%2Fx'] });
+    for (const rest of ['//', '//host/x', '/a//host/admin']) assert.equal((await gateway.proxy(`/api${rest}`)).text, rest);
+}));
+
 test('only a guard that the route of the request lacks counts', () => withRoutes({}, { site: ['/**'] }, async (gateway, route) => {
     await gateway.module('check', 'export function requestModifier() {}');
     await gateway.put('collection', { name: 'callers', visibility: 'private' });
