@@ -124,7 +124,8 @@ struct policy_type {
     /* Returns true if the policy controls this request header. Clients may not send it as a
      * trailer. */
     bool (*owns_header)(const void *config, struct str name);
-    /* Classifies a header or query parameter, for ctx.fetchRoute(). Cookies need no mention. */
+    /* Classifies a header or query parameter, for traces and mirrors; with POLICY_AUTHENTICATE also
+     * for ctx.fetchRoute(). Cookies need no mention. */
     enum policy_credential (*credential)(const void *config, struct str name, bool is_query);
     /* Adds the attributes of r->caller, other than its id, to a per-caller cache key. */
     bool (*caller_key)(const struct proxy_request *r, const void *config, policy_key_fn add,

@@ -83,5 +83,10 @@ bool safe_headers_has(struct str name)
 
 bool safe_headers_is_credential(struct str name)
 {
-    return is_in(credentials, ARRAY_LEN(credentials), name);
+    char dashed[32];
+    if (name.len > sizeof(dashed))
+        return false;
+    for (size_t i = 0; i < name.len; i++)
+        dashed[i] = (char)(name.p[i] == '_' ? '-' : name.p[i]);
+    return is_in(credentials, ARRAY_LEN(credentials), (struct str){dashed, name.len});
 }

@@ -1,7 +1,9 @@
 #include "policies/cache/cache_key.h"
 
+#include "auth/credential.h"
 #include "base/hash_owner.h"
 #include "catalog/catalog_route.h"
+#include "codec/http/credential_name.h"
 #include "codec/url.h"
 #include "model/service_upstream.h"
 #include "node/node_http_cache.h"
@@ -13,6 +15,8 @@
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_mtls.h"
+#include "proxy/modules/added_credentials.h"
+#include "proxy/modules/module_subrequest.h"
 #include "proxy/proxy_policy.h"
 #include "proxy/proxy_request.h"
 
@@ -20,6 +24,7 @@ enum { KEY_MAX = 8192 };
 
 /* Tags that start the repeatable parts. */
 static const struct str caller_part = {"caller", 6};
+static const struct str credential_part = {"credential", 10};
 static const struct str set_part = {"set", 3};
 static const struct str removed_part = {"removed", 7};
 
@@ -40,23 +45,21 @@ static bool put_number(struct cache_key *key, uint32_t n)
     return put(key, (struct str){(const char *)&n, sizeof(n)});
 }
 
-/* Adds each value of the header as a part, then their count. */
-static bool put_values(struct cache_key *key, const struct http_headers *fields, struct str name)
+/* Adds a value, or the SHA-256 of one that may have a credential of the gateway. The hash starts
+ * with a NUL, which no header or query has. */
+static bool put_value(struct cache_key *key, struct str value, bool is_secret)
 {
-    uint32_t count = 0;
-    bool fits = true;
-    for (uint32_t i = 0; i < fields->n; i++) {
-        if (!str_eq_nocase(fields->v[i].name, name))
-            continue;
-        fits = fits && put(key, fields->v[i].value);
-        count++;
-    }
-    return fits && put_number(key, count);
+    if (!is_secret)
+        return put(key, value);
+    char hash[1 + CREDENTIAL_ID_SIZE] = {0};
+    return put(key, (struct str){hash, 1 + credential_id(value, hash + 1).len});
 }
 
-/* The same for list items, ignoring whitespace and how the list is split over header lines. */
-static bool put_items(struct cache_key *key, const struct http_headers *fields, struct str name)
+/* Adds each list item of an upstream request header as a part, then their count. It ignores
+ * whitespace and how the list is split over header lines. */
+static bool put_items(const struct proxy_request *r, struct cache_key *key, struct str name)
 {
+    const struct http_headers *fields = &r->headers;
     uint32_t count = 0;
     bool fits = true;
     for (uint32_t i = 0; i < fields->n; i++) {
@@ -64,8 +67,9 @@ static bool put_items(struct cache_key *key, const struct http_headers *fields, 
         struct str item;
         if (!str_eq_nocase(fields->v[i].name, name))
             continue;
+        const bool is_secret = added_credentials_has_header(r, name, rest);
         for (; fits && str_next_item(&rest, &item); count++)
-            fits = put(key, item);
+            fits = put_value(key, item, is_secret);
     }
     return fits && put_number(key, count);
 }
@@ -104,6 +108,12 @@ static uint32_t generation_of_url(const struct proxy_request *r)
                                       key_of_url(r, r->path, query));
 }
 
+static bool put_query(const struct proxy_request *r, struct cache_key *key)
+{
+    const bool is_sent = str_ends(module_subrequest_client_head(r)->target, r->query);
+    return put_number(key, r->has_query) && put_value(key, r->query, !is_sent);
+}
+
 static bool put_url(const struct proxy_request *r, struct cache_key *key)
 {
     struct node_segment *node = r->proxy->options.node;
@@ -118,7 +128,7 @@ static bool put_url(const struct proxy_request *r, struct cache_key *key)
                 put(key, client_ip_secure(r) ? STR("https") : STR("http")) &&
                 put(key, r->down->request->authority) && put(key, client_ip_host(r)) &&
                 put(key, r->upstream_host) && put(key, r->path) && put(key, r->upstream_path) &&
-                put_number(key, r->has_query) && put(key, r->query);
+                put_query(r, key);
     /* The upstream gets a listener's port in X-Forwarded-Port. */
     fits = fits && put_number(key, r->down->listener_port);
     /* Services with the same URLs may differ in their client certificate or server name. */
@@ -148,15 +158,40 @@ static bool put_part(void *key, struct str part)
     return put(key, part);
 }
 
-static bool put_header(struct cache_key *key, struct str tag, const struct http_header *f)
+static bool put_lowercase(struct cache_key *key, struct str part)
 {
-    return put(key, tag) && put(key, f->name) && put(key, f->value);
+    if (!put(key, part))
+        return false;
+    for (size_t i = key->len - part.len; i < key->len; i++)
+        key->bytes[i] = str_lower(key->bytes[i]);
+    return true;
+}
+
+static bool put_header(const struct proxy_request *r, struct cache_key *key, struct str tag,
+                       const struct http_header *f)
+{
+    const bool is_secret = added_credentials_has_header(r, f->name, f->value);
+    return put(key, tag) && put_lowercase(key, f->name) && put_value(key, f->value, is_secret);
+}
+
+/* Adds the request's credential headers with their names, because an upstream may read X_Api_Key
+ * as X-Api-Key, or ignore it. */
+static bool put_credentials(const struct proxy_request *r, const struct cache_rules *rules,
+                            struct cache_key *key)
+{
+    const struct http_headers *sent = &r->down->request->headers;
+    bool fits = true;
+    for (uint32_t i = 0; fits && i < sent->n; i++) {
+        const struct http_header *f = &sent->v[i];
+        if (credential_name_matches(f->name) || cache_rules_names_credential(rules, f->name))
+            fits = put_header(r, key, credential_part, f);
+    }
+    return fits;
 }
 
 /* Authenticated and anonymous requests never share responses, even without perCaller. */
 static bool put_caller(const struct proxy_request *r, struct cache_key *key)
 {
-    const struct http_headers *sent = &r->down->request->headers;
     const struct policy_caller *caller = r->caller;
     if (!put(key, caller_part) || !put_number(key, caller != NULL))
         return false;
@@ -165,8 +200,7 @@ static bool put_caller(const struct proxy_request *r, struct cache_key *key)
         return true;
     return put(key, caller != NULL ? caller->id : (struct str){0}) &&
            (caller == NULL || proxy_policy_caller_key(r, put_part, key)) &&
-           put_values(key, sent, STR("Authorization")) && put_values(key, sent, STR("Cookie")) &&
-           put(key, proxy_mtls_certificate(r));
+           put(key, proxy_mtls_certificate(r)) && put_credentials(r, rules, key);
 }
 
 /* --- header changes --- */
@@ -188,7 +222,7 @@ static bool put_removed(const struct proxy_request *r, struct cache_key *key,
     if (proxy_policy_owns(r, POLICY_REQUEST_HEADERS, f->name))
         return true; /* always removed */
     if (has_header(&r->down->request->headers, f))
-        return put_header(key, removed_part, f);
+        return put_header(r, key, removed_part, f);
     return put(key, removed_part) && put(key, f->name);
 }
 
@@ -214,7 +248,7 @@ static bool put_changes(struct proxy_request *r, struct cache_key *key)
         return false;
     for (uint32_t i = 0; fits && i < r->headers.n; i++) {
         if (!has_header(&before, &r->headers.v[i]))
-            fits = put_header(key, set_part, &r->headers.v[i]);
+            fits = put_header(r, key, set_part, &r->headers.v[i]);
     }
     for (uint32_t i = 0; fits && i < before.n; i++) {
         if (!has_header(&r->headers, &before.v[i]))
@@ -228,7 +262,7 @@ static bool put_configured_vary(const struct proxy_request *r, struct cache_key 
     const struct cache_rules *cache = proxy_policy_config(r, POLICY_ID_CACHE);
     bool fits = true;
     for (size_t i = 0; fits && i < cache->vary_count; i++)
-        fits = put_items(key, &r->headers, cache->vary[i]);
+        fits = put_items(r, key, cache->vary[i]);
     return fits;
 }
 
@@ -253,7 +287,7 @@ bool cache_key_vary(const struct proxy_request *r, struct str names, struct cach
     bool fits = true;
     key->len = key->primary_len;
     while (fits && str_next_item(&names, &name))
-        fits = put(key, name) && put_items(key, &r->headers, name);
+        fits = put(key, name) && put_items(r, key, name);
     return fits;
 }
 

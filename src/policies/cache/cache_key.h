@@ -1,5 +1,6 @@
 /* Cache key: every request property that a response can depend on. Each part is length-prefixed, so
- * different requests never have the same key. */
+ * different requests never have the same key. It has only the hash of a credential that the gateway
+ * added. */
 #ifndef POLICIES_CACHE_CACHE_KEY_H
 #define POLICIES_CACHE_CACHE_KEY_H
 

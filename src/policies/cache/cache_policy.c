@@ -342,6 +342,12 @@ static void destroy(void *config)
     cache_rules_destroy(config);
 }
 
+static enum policy_credential credential_at(const void *config, struct str name, bool is_query)
+{
+    return !is_query && cache_rules_names_credential(config, name) ? POLICY_CREDENTIAL_WHOLE
+                                                                   : POLICY_CREDENTIAL_NONE;
+}
+
 static void *worker_create(void)
 {
     struct cache_worker *w = mem_alloc(sizeof(*w));
@@ -368,5 +374,6 @@ const struct policy_type cache_policy = {
     .phases[POLICY_BEFORE_UPSTREAM] = look_up,
     .phases[POLICY_UPSTREAM_RESPONSE] = on_response,
     .upstream_error = serve_stale,
+    .credential = credential_at,
     .log = log_result,
 };

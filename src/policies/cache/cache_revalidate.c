@@ -8,6 +8,7 @@
 #include "node/node_series.h"
 #include "policies/cache/cache_state.h"
 #include "policy/policy.h"
+#include "proxy/modules/added_credentials.h"
 #include "proxy/pipeline/proxy_events.h"
 
 /* A downstream exchange without a client. */
@@ -148,6 +149,25 @@ static void share_route(const struct proxy_request *from, struct proxy_request *
         node_series_enter(from->proxy->series, worker, to->series.service);
 }
 
+/* Copies the received request. A revalidation does not know the client of a subrequest, so the
+ * credentials that the calling module added must not look like the client's. */
+static bool copy_received(const struct proxy_request *r, struct arena *a, struct http_head *head)
+{
+    if (!http_head_copy(a, r->down->request, head))
+        return false;
+    if (r->subrequest == NULL)
+        return true;
+    const size_t path_len = str_index(head->target, '?', 0);
+    struct str query =
+        str_skip(head->target, path_len < head->target.len ? path_len + 1 : path_len);
+    const size_t query_len = query.len;
+    if (!added_credentials_remove(r, a, &head->headers, &query))
+        return false;
+    if (query.len != query_len)
+        head->target.len = path_len;
+    return true;
+}
+
 void cache_revalidate_start(struct proxy_request *r)
 {
     struct proxy *p = r->proxy;
@@ -165,7 +185,7 @@ void cache_revalidate_start(struct proxy_request *r)
     f->x.request = &f->request;
     struct proxy_request *background = NULL;
     proxy_request_count(r, PROXY_COUNTER_REQUESTS);
-    if (http_head_copy(&f->x.arena, r->down->request, &f->request)) {
+    if (copy_received(r, &f->x.arena, &f->request)) {
         f->request.method = STR("GET");
         /* The response is discarded, so do not compress it. */
         (void)http_head_remove_id(&f->request.headers, HTTP_HEADER_ACCEPT_ENCODING);

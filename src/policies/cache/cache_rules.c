@@ -10,25 +10,31 @@
 #include "codec/json/json.h"
 #include "model/model.h"
 #include "model/policies_fields.h"
+#include "policy/header_names.h"
 
 static int64_t seconds_of(const json_t *section, const char *path)
 {
     return policies_fields_duration_ns(section, path) / NS_PER_S;
 }
 
+static struct str *names_of(const json_t *list, size_t *count)
+{
+    *count = json_array_size(list);
+    struct str *names = *count > 0 ? mem_calloc(*count, sizeof(*names)) : NULL;
+    for (size_t i = 0; i < *count; i++)
+        names[i] = json_text_str(json_array_get(list, i));
+    return names;
+}
+
 struct cache_rules *cache_rules_create(const json_t *section)
 {
     struct cache_rules *c = mem_alloc(sizeof(*c));
-    const json_t *vary = json_object_get(section, "vary");
     c->ttl = seconds_of(section, "cache.ttl");
     c->revalidate = seconds_of(section, "cache.staleWhileRevalidate");
     c->error = seconds_of(section, "cache.staleIfError");
     c->per_caller = policies_fields_bool(section, "cache.perCaller");
-    c->vary_count = json_array_size(vary);
-    if (c->vary_count > 0)
-        c->vary = mem_calloc(c->vary_count, sizeof(*c->vary));
-    for (size_t i = 0; i < c->vary_count; i++)
-        c->vary[i] = json_text_str(json_array_get(vary, i));
+    c->vary = names_of(json_object_get(section, "vary"), &c->vary_count);
+    c->credentials = names_of(json_object_get(section, "credentialHeaders"), &c->credential_count);
     return c;
 }
 
@@ -37,7 +43,17 @@ void cache_rules_destroy(struct cache_rules *c)
     if (c == NULL)
         return;
     free(c->vary);
+    free(c->credentials);
     free(c);
+}
+
+bool cache_rules_names_credential(const struct cache_rules *c, struct str name)
+{
+    for (size_t i = 0; i < c->credential_count; i++) {
+        if (header_names_equivalent(c->credentials[i], name))
+            return true;
+    }
+    return false;
 }
 
 /* Returns true for known status codes. With must-understand, others are not stored. */

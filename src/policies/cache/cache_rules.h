@@ -15,11 +15,16 @@ struct cache_rules {
     bool per_caller;
     struct str *vary; /* header names; they point into the section */
     size_t vary_count;
+    struct str *credentials; /* the same */
+    size_t credential_count;
 };
 
 /* section must be valid and outlive the rules. */
 struct cache_rules *cache_rules_create(const json_t *section);
 void cache_rules_destroy(struct cache_rules *c);
+
+/* Returns true if credentialHeaders has the header, in any spelling. */
+bool cache_rules_names_credential(const struct cache_rules *c, struct str name);
 
 struct cache_rules_response {
     uint16_t status;

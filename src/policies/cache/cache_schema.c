@@ -2,6 +2,7 @@
 #include "base/container.h"
 #include "base/time_units.h"
 #include "model/policies_checks.h"
+#include "model/policies_rules.h"
 #include "policies/policy_schemas.h"
 
 static const struct policies_field fields[] = {
@@ -33,9 +34,26 @@ static const struct policies_field fields[] = {
      .type = POLICIES_BOOL,
      .default_value = "true",
      .doc = "cache separately for each credential, cookie and client certificate"},
+    {.path = "cache.credentialHeaders",
+     .type = POLICIES_STRINGS,
+     .max = POLICIES_NAME_MAX,
+     .check = policies_checks_header_name,
+     .default_text = "none",
+     .since = 9,
+     .doc = "request headers that identify a caller, in addition to the usual ones such as "
+            "Authorization and X-Api-Key"},
 };
+
+static void check_cache(struct policies_rules *r, const json_t *cache)
+{
+    if (json_object_get(cache, "credentialHeaders") != NULL &&
+        json_is_false(json_object_get(cache, "perCaller")))
+        policies_rules_reject(r, "cache.credentialHeaders",
+                              "has no effect with perCaller: false; use vary");
+}
 
 const struct policy_schema cache_schema = {
     .fields = fields,
     .field_count = ARRAY_LEN(fields),
+    .check = check_cache,
 };

@@ -17,6 +17,7 @@
 #include "policy/policy.h"
 #include "proxy/forward/proxy_balancer.h"
 #include "proxy/forward/proxy_origin.h"
+#include "proxy/modules/added_credentials.h"
 #include "proxy/proxy_policy.h"
 #include "upstream/upstream_transport.h"
 #include "upstream/upstream_url.h"
@@ -162,16 +163,22 @@ static struct str body_of(const struct proxy_upload *u)
     return u->replaced ? u->replacement : buf_str(&u->buffer);
 }
 
-/* Builds the copy: the upstream request, with the mirror service's URL and name. */
+/* Builds the copy: the upstream request, with the mirror service's URL and name, and without the
+ * credentials that the gateway added for the upstream. */
 static bool build_head(const struct proxy_request *r, const struct catalog_service *s,
                        const struct upstream_url *url, struct arena *a, struct http_head *head)
 {
     const struct http_head *received = r->down->request;
-    const struct upstream_query query = {r->query, r->has_query && !s->model->disable_query_params};
+    struct str query = r->query;
     const struct str body = body_of(&r->upload);
     const struct http_head original = {.method = r->method, .headers = r->headers};
     if (!http_head_copy(a, &original, head) ||
-        !upstream_url_target(a, url, r->upstream_path, query, &head->target))
+        !added_credentials_remove(r, a, &head->headers, &query))
+        return false;
+    const bool is_emptied = query.len == 0 && r->query.len > 0;
+    const bool has_query = r->has_query && !is_emptied && !s->model->disable_query_params;
+    if (!upstream_url_target(a, url, r->upstream_path, (struct upstream_query){query, has_query},
+                             &head->target))
         return false;
     head->scheme = url->secure ? STR("https") : STR("http");
     head->authority = r->route->model->preserve_host && received->authority.len > 0

@@ -190,6 +190,14 @@ static bool owns_header(const void *config, struct str name)
     return !is_authorization(name) && header_names_equivalent(l->access_token_header, name);
 }
 
+static enum policy_credential credential_at(const void *config, struct str name, bool is_query)
+{
+    const struct oidc_config *l = config;
+    return !is_query && header_names_equivalent(l->access_token_header, name)
+               ? POLICY_CREDENTIAL_WHOLE
+               : POLICY_CREDENTIAL_NONE;
+}
+
 static bool uses(const void *config, enum policy_hook hook)
 {
     const struct oidc_config *l = config;
@@ -208,6 +216,7 @@ const struct policy_type oidc_policy = {
     .phases[POLICY_AUTH_HEADERS] = set_access_token,
     .response_headers = oidc_flow_response_headers,
     .owns_header = owns_header,
+    .credential = credential_at,
     .reserved_paths = oidc_config_paths,
     .before_route = oidc_endpoint_serve,
     .strip_headers = strip_cookies,

@@ -9,8 +9,10 @@
 #include "catalog/catalog_route.h"
 #include "codec/http/safe_headers.h"
 #include "codec/json/json.h"
+#include "codec/url.h"
 #include "proxy/diagnose/request_failure.h"
 #include "proxy/diagnose/trace_recording.h"
+#include "proxy/modules/added_credentials.h"
 
 enum { TEXT_MAX = 512, PARAMETERS_MAX = 32, PARAMETER_NAME_MAX = 64 };
 
@@ -72,23 +74,27 @@ static struct str without_query(const struct writer *w, struct str value)
     return marked;
 }
 
-static json_t *header_of(const struct writer *w, struct str name, const struct str *value)
+static json_t *header_of(const struct writer *w, struct str name, const struct str *value,
+                         bool is_response)
 {
     json_t *o = json_pack("{s:o}", "name", json_text_string(name));
     if (value != NULL &&
         (safe_headers_has(name) || is_listed(w->session->show_headers, name, true)) &&
-        !safe_headers_is_credential(name) && !is_policy_credential(w->r, name, false)) {
+        !safe_headers_is_credential(name) && !is_policy_credential(w->r, name, false) &&
+        (is_response || !added_credentials_has_header(w->r, name, *value))) {
         (void)json_object_set_new(o, "value", json_string(""));
         set_text(w, o, "value", without_query(w, *value));
     }
     return o;
 }
 
-static json_t *headers_of(const struct writer *w, const struct trace_headers *headers)
+static json_t *headers_of(const struct writer *w, const struct trace_headers *headers,
+                          bool is_response)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < headers->n; i++)
-        (void)json_array_append_new(list, header_of(w, headers->v[i].name, &headers->v[i].value));
+        (void)json_array_append_new(
+            list, header_of(w, headers->v[i].name, &headers->v[i].value, is_response));
     return list;
 }
 
@@ -100,7 +106,8 @@ static json_t *parameter_of(const struct writer *w, struct str pair)
     const struct str name = str_slice(pair, 0, equals);
     const bool is_shown =
         is_listed(w->session->show_query, name, false) && str_index(name, '%', 0) == name.len &&
-        str_index(name, '+', 0) == name.len && !is_policy_credential(w->r, name, true);
+        str_index(name, '+', 0) == name.len && !is_policy_credential(w->r, name, true) &&
+        !added_credentials_has_parameter(w->r, &(struct url_param){.text = pair, .name = name});
     json_t *o = json_pack("{s:s}", "name", "***");
     if (is_shown || (equals + 1 < pair.len && !str_eq(str_skip(pair, equals), STR("=="))))
         set_text(w, o, "name", utf8_cut(name, PARAMETER_NAME_MAX));
@@ -134,7 +141,8 @@ static json_t *changes_of(const struct writer *w, const struct trace_headers_cha
         json_t *o = json_pack("{s:s, s:s}", "of", c->is_response ? "response" : "request", "change",
                               c->change);
         const bool is_removed = strcmp(c->change, "removed") == 0;
-        (void)json_object_update_new(o, header_of(w, c->name, is_removed ? NULL : &c->value));
+        (void)json_object_update_new(
+            o, header_of(w, c->name, is_removed ? NULL : &c->value, c->is_response));
         (void)json_array_append_new(list, o);
     }
     return list;
@@ -195,8 +203,8 @@ static json_t *trace_of(const struct writer *w, const struct node_failures_entry
     for (uint32_t i = 0; i < t->step_count; i++)
         (void)json_array_append_new(steps, step_of(w, t->steps[i]));
     (void)json_object_set_new(o, "query", query_of(w));
-    (void)json_object_set_new(o, "requestHeaders", headers_of(w, &received));
-    (void)json_object_set_new(o, "responseHeaders", headers_of(w, &t->response));
+    (void)json_object_set_new(o, "requestHeaders", headers_of(w, &received, false));
+    (void)json_object_set_new(o, "responseHeaders", headers_of(w, &t->response, true));
     (void)json_object_set_new(o, "steps", steps);
     if (t->is_truncated)
         (void)json_object_set_new(o, "truncated", json_true());

@@ -288,6 +288,11 @@ enum proxy_action module_subrequest_hide(struct proxy_request *r)
                : proxy_error_out_of_memory(r);
 }
 
+const struct http_head *module_subrequest_client_head(const struct proxy_request *r)
+{
+    return r->subrequest != NULL ? &root_of(r->subrequest->parent)->head : r->down->request;
+}
+
 void module_subrequest_stop_all(struct proxy *p)
 {
     for (;;) { /* closing runs modules, which may create more of both */

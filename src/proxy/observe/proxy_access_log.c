@@ -4,6 +4,8 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "catalog/catalog_route.h"
+#include "codec/http/credential_name.h"
+#include "codec/url.h"
 #include "io/line_writer.h"
 #include "model/model.h"
 #include "policy/policy.h"
@@ -55,9 +57,34 @@ static struct str mask_keys(const struct proxy_request *r, struct str url)
     return credential_mask(url, memory);
 }
 
+/* The target of a subrequest is from a module, which may have put a secret into the query. */
+static struct str mask_parameters(struct str target, struct arena *a)
+{
+    struct str path;
+    struct str query;
+    struct url_param param;
+    struct buf masked;
+    bool has_query = false;
+    url_split_target(target, &path, &query, &has_query);
+    if (query.len == 0)
+        return target;
+    buf_init(&masked, 2 * target.len);
+    bool ok = buf_add(&masked, path);
+    while (ok && url_next_param(&query, &param)) {
+        const bool is_secret = param.value.len > 0 && credential_name_matches(param.name);
+        ok = buf_add(&masked, masked.len == path.len ? STR("?") : STR("&")) &&
+             (is_secret ? buf_add(&masked, param.name) && buf_add(&masked, STR("=***"))
+                        : buf_add(&masked, param.text));
+    }
+    ok = ok && arena_copy(a, buf_str(&masked), &target);
+    buf_finish(&masked);
+    return ok ? target : path;
+}
+
 struct str proxy_access_log_target(const struct proxy_request *r)
 {
-    return mask_keys(r, r->down->request->target);
+    const struct str target = r->down->request->target;
+    return mask_keys(r, r->subrequest != NULL ? mask_parameters(target, &r->down->arena) : target);
 }
 
 void proxy_access_log_end(const struct proxy_request *r)

@@ -861,6 +861,14 @@ spec:
                   perCaller:
                     description: cache separately for each credential, cookie and client certificate
                     type: boolean
+                  credentialHeaders:
+                    description: 'request headers that identify a caller, in addition to the usual ones such as Authorization and X-Api-Key (default: none)'
+                    type: array
+                    minItems: 1
+                    maxItems: 256
+                    items:
+                      type: string
+                      maxLength: 100
               mirror:
                 description: 'traffic mirroring: copy requests to other services and discard their responses'
                 type: object

@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include "node/node_http_cache.h"
 #include "node/node_segment.h"
 #include "proxy/fixture.h"
 
@@ -135,10 +136,38 @@ static void test_key_parts_are_unambiguous(void **state)
     finish(&c);
 }
 
+static bool is_in_memory(const struct cached *c, const char *text)
+{
+    const struct node_cache *memory = &node_segment_http_cache(c->node)->cache;
+    return str_contains((struct str){memory->memory, (size_t)memory->shards * memory->ring},
+                        str_of(text));
+}
+
+/* An added credential separates entries, but is not stored in their keys. */
+static void test_added_credentials_are_hashed(void **state)
+{
+    (void)state;
+    struct cached c;
+    setup(&c, "{'cache':{'vary':['X-Api-Key']},'headers':{'request':{'set':"
+              "{'X-Api-Key':'hunter-{client}','X-Tenant':'plain-value'}}}}");
+    static const char *const peers[] = {"192.0.2.1", "192.0.2.2", "192.0.2.1"};
+    for (size_t i = 0; i < ARRAY_LEN(peers); i++) {
+        struct exchange *x = fixture_send(&c.f, &(struct client_request){.peer = peers[i]});
+        if (i < 2)
+            reply(fixture_upstream(&c.f), "Cache-Control: max-age=60", peers[i]);
+        (void)exchange_mem_run(x);
+        assert_body(x, peers[i]);
+    }
+    assert_true(is_in_memory(&c, "plain-value"));
+    assert_false(is_in_memory(&c, "hunter"));
+    finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_second_request_is_a_hit),
+        cmocka_unit_test(test_added_credentials_are_hashed),
         cmocka_unit_test(test_waiter_takes_over_an_abandoned_lock),
         cmocka_unit_test(test_background_revalidation),
         cmocka_unit_test(test_key_parts_are_unambiguous),

@@ -1,0 +1,49 @@
+#include "codec/http/credential_name.h"
+
+#include "base/container.h"
+
+#define WORD(text)                                                                                 \
+    {                                                                                              \
+        text, sizeof(text) - 1                                                                     \
+    }
+
+/* docs/reference/policies/cache.md repeats both lists. */
+static const struct str endings[] = {
+    WORD("assertion"), WORD("auth"),       WORD("authentication"), WORD("authorization"),
+    WORD("cookie"),    WORD("credential"), WORD("credentials"),    WORD("jwt"),
+    WORD("key"),       WORD("password"),   WORD("secret"),         WORD("session"),
+    WORD("sessionid"), WORD("signature"),  WORD("token"),
+};
+static const struct str exceptions[] = {WORD("idempotencykey")};
+
+static bool is_alphanumeric(char lower)
+{
+    return (lower >= 'a' && lower <= 'z') || (lower >= '0' && lower <= '9');
+}
+
+static bool ends_with(struct str name, struct str word)
+{
+    while (name.len > 0 && word.len > 0) {
+        const char c = str_lower(name.p[--name.len]);
+        if (c == word.p[word.len - 1])
+            word.len--;
+        else if (is_alphanumeric(c))
+            return false;
+    }
+    return word.len == 0;
+}
+
+static bool ends_with_any(struct str name, const struct str *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (ends_with(name, words[i]))
+            return true;
+    }
+    return false;
+}
+
+bool credential_name_matches(struct str name)
+{
+    return ends_with_any(name, endings, ARRAY_LEN(endings)) &&
+           !ends_with_any(name, exceptions, ARRAY_LEN(exceptions));
+}
