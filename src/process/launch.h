@@ -52,10 +52,16 @@ struct launch_child {
     uint32_t slot;  /* workers only: selects the per-process state */
 };
 
+struct store;
+struct store_files;
+
 struct launch {
     struct config *config;
     uint32_t workers;
     char *store_dir;
+    /* Each process sets these two itself. */
+    const struct store_files *store_files; /* NULL: the store is opened by its name */
+    struct store *store; /* a worker opens it before it enters the sandbox; the replica closes it */
     char token[LAUNCH_TOKEN_SIZE];    /* authenticates workers to the control process */
     char address[LAUNCH_ADDRESS_MAX]; /* of the control socket; abstract, starts with NUL */
     size_t address_len;

@@ -12,6 +12,7 @@
 #include "base/container.h"
 #include "io/ipc.h"
 #include "io/listener.h"
+#include "store/store_files.h"
 
 void sockets_init(struct sockets *s)
 {
@@ -202,10 +203,20 @@ enum {
     CONTROL_HEALTH = CONTROL_ADMIN_MORE + SOCKETS_HEALTH - SOCKETS_ADMIN_MORE,
     CONTROL_ADMIN_TLS = CONTROL_HEALTH + CONFIG_HOSTS_MAX,
     CONTROL_CHANNEL = CONTROL_ADMIN_TLS + CONFIG_HOSTS_MAX,
+    CONTROL_STORE,
 };
 
-/* A worker has its port channel under a number that only the control process uses otherwise. */
-enum { WORKER_CHANNEL = LAUNCH_FD_CONTROL };
+/* A worker has these under numbers that only the control process uses otherwise. */
+enum { WORKER_CHANNEL = LAUNCH_FD_CONTROL, WORKER_STORE = LAUNCH_FD_ADMIN };
+
+static_assert(WORKER_STORE + STORE_FILES_COUNT == LAUNCH_FD_NODE &&
+                  SOCKETS_STORE + STORE_FILES_COUNT <= SOCKETS_MAX,
+              "the store's descriptors must fit");
+
+int sockets_of_store(enum launch_role role)
+{
+    return role == LAUNCH_WORKER ? WORKER_STORE : CONTROL_STORE;
+}
 
 int sockets_of_channel(enum launch_role role)
 {
@@ -231,12 +242,12 @@ size_t sockets_for(const struct sockets *s, enum launch_role role, int *fds)
         memcpy(fds + CONTROL_ADMIN_TLS, s->fds + SOCKETS_ADMIN_TLS,
                CONFIG_HOSTS_MAX * sizeof(fds[0]));
         fds[CONTROL_CHANNEL] = s->fds[SOCKETS_CONTROL_CHANNEL + 1];
-        return CONTROL_CHANNEL + 1;
+        memcpy(fds + CONTROL_STORE, s->fds + SOCKETS_STORE, STORE_FILES_COUNT * sizeof(fds[0]));
+        return CONTROL_STORE + STORE_FILES_COUNT;
     }
     fds[WORKER_CHANNEL] = s->fds[SOCKETS_WORKER_CHANNEL + 1];
     fds[LAUNCH_FD_LOCK] = -1;
-    fds[LAUNCH_FD_ADMIN] = -1;
-    fds[LAUNCH_FD_TEST] = -1;
+    memcpy(fds + WORKER_STORE, s->fds + SOCKETS_STORE, STORE_FILES_COUNT * sizeof(fds[0]));
     more += copy_fds(more, s->fds + LAUNCH_FD_PROXY, SOCKETS_ADMIN_MORE - LAUNCH_FD_PROXY);
     more += copy_fds(more, s->fds + SOCKETS_TLS, SOCKETS_ADMIN_TLS - SOCKETS_TLS);
     return (size_t)(more - fds);
@@ -299,7 +310,7 @@ char *sockets_format(const char *prefix, const struct model_strings *hosts, int6
 
 void sockets_stop_listening(struct sockets *s)
 {
-    for (size_t i = LAUNCH_FD_ADMIN; i < ARRAY_LEN(s->fds); i++) {
+    for (size_t i = LAUNCH_FD_ADMIN; i < SOCKETS_STORE; i++) {
         if (i == LAUNCH_FD_NODE || i == SOCKETS_READY)
             continue;
         if (s->fds[i] >= 0)

@@ -22,7 +22,8 @@ enum {
     SOCKETS_CONTROL_CHANNEL = SOCKETS_ADMIN_TLS + CONFIG_HOSTS_MAX,
     SOCKETS_WORKER_CHANNEL = SOCKETS_CONTROL_CHANNEL + 2,
     SOCKETS_PORTS = SOCKETS_WORKER_CHANNEL + 2, /* of listeners: CONFIG_HOSTS_MAX for each port */
-    SOCKETS_MAX = SOCKETS_PORTS + SOCKETS_PORTS_MAX * CONFIG_HOSTS_MAX,
+    SOCKETS_STORE = SOCKETS_PORTS + SOCKETS_PORTS_MAX * CONFIG_HOSTS_MAX, /* store/store_files.h */
+    SOCKETS_MAX = SOCKETS_STORE + 2,
 };
 
 struct sockets {
@@ -52,6 +53,9 @@ size_t sockets_of_health(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
 
 /* In a child: returns its end of the port channel. */
 int sockets_of_channel(enum launch_role role);
+
+/* In a child: returns the first of the store's two descriptors. */
+int sockets_of_store(enum launch_role role);
 
 /* Binds a listener's port on every address of proxy.host, or on none. Fills fds from the start. */
 enum err_code sockets_bind_port(const struct config *c, uint16_t port, int fds[CONFIG_HOSTS_MAX],

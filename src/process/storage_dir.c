@@ -2,9 +2,11 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -24,16 +26,31 @@ static const char *temporary_root(void)
     return named != NULL && named[0] != '\0' ? named : "/tmp";
 }
 
+/* Follows no link: anyone can put one where a temporary directory was. */
 static void remove_flat_directory(const char *path)
 {
-    DIR *d = opendir(path);
-    if (d == NULL)
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+    if (d == NULL) {
+        if (fd >= 0)
+            (void)close(fd);
         return;
+    }
     struct dirent *entry = NULL;
     while ((entry = readdir(d)) != NULL) /* NOLINT(concurrency-mt-unsafe): one thread, own stream */
         (void)unlinkat(dirfd(d), entry->d_name, 0);
     (void)closedir(d);
     (void)rmdir(path);
+}
+
+/* A server writes its PID into the lock file once it has the lock. Until then it is starting. */
+static bool was_locked(const char *dir)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    (void)snprintf(path, sizeof(path), "%s/lock", dir);
+    return lstat(dir, &st) == 0 && S_ISDIR(st.st_mode) && lstat(path, &st) == 0 &&
+           S_ISREG(st.st_mode) && st.st_size > 0;
 }
 
 /* Removes temporary directories left by killed servers: their lock is free. */
@@ -50,7 +67,8 @@ static void remove_stale_directories(const char *root)
         char path[512];
         int n = snprintf(path, sizeof(path), "%s/%s", root, entry->d_name);
         int fd = -1;
-        if (n < 0 || (size_t)n >= sizeof(path) || store_lock(path, &fd, NULL) != ERR_OK)
+        if (n < 0 || (size_t)n >= sizeof(path) || !was_locked(path) ||
+            store_lock(path, &fd, NULL) != ERR_OK)
             continue;
         remove_flat_directory(path);
         (void)close(fd);
@@ -119,12 +137,14 @@ enum err_code storage_dir_acquire(const struct config *c, struct storage_dir *re
     return ERR_OK;
 }
 
-/* An inaccessible data file counts as existing. */
+/* An inaccessible data file counts as existing, and an empty one does not. */
 static bool has_data(const char *dir)
 {
     char data[PATH_MAX];
+    struct stat st;
     const int len = snprintf(data, sizeof(data), "%s/data.mdb", dir);
-    return len > 0 && (size_t)len < sizeof(data) && (access(data, F_OK) == 0 || errno != ENOENT);
+    return len > 0 && (size_t)len < sizeof(data) &&
+           (stat(data, &st) == 0 ? st.st_size > 0 : errno != ENOENT);
 }
 
 bool storage_dir_has_store(const struct config *c)

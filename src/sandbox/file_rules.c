@@ -101,14 +101,6 @@ static void allow(const struct ruleset *r, const char *path, uint64_t access)
     (void)close(fd);
 }
 
-static void allow_in(const struct ruleset *r, const char *dir, const char *name, uint64_t access)
-{
-    char path[PATH_MAX];
-    const int len = snprintf(path, sizeof(path), "%s/%s", dir, name);
-    if (len > 0 && (size_t)len < sizeof(path))
-        allow(r, path, access);
-}
-
 /* Never allows the root directory. */
 static void allow_parent(const struct ruleset *r, const char *path, uint64_t access)
 {
@@ -165,11 +157,6 @@ static void allow_profile(const struct ruleset *r, const struct sandbox_profile 
 {
     if (p->network)
         allow_network(r);
-    /* The rest of the directory stays closed: it has the cluster's keys and etcd's data. */
-    if (p->store_dir != NULL) {
-        allow_in(r, p->store_dir, "data.mdb", READ);
-        allow_in(r, p->store_dir, "lock.mdb", READ | WRITE | FS_TRUNCATE);
-    }
     allow(r, p->read_dir, READ);
     allow_replaceable(r, p->log_file, WRITE | CREATE);
 }

@@ -13,7 +13,6 @@
  * fits the compiler. */
 struct sandbox_profile {
     bool network;          /* outgoing connections, with the files for DNS and TLS */
-    const char *store_dir; /* an existing store to read; may be NULL */
     const char *read_dir;  /* may be NULL */
     const char *log_file;  /* may be NULL or "" */
     bool static_dirs;      /* reads the directories of proxy.static_dirs */

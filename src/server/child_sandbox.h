@@ -5,7 +5,7 @@
 #include "process/launch.h"
 
 /* Confines a worker or a compiler; no effect on other roles. Call it before the first thread
- * starts. A worker first waits until the store exists. Logs why it returns false. */
+ * starts. Logs why it returns false. */
 bool child_sandbox_enter(const struct launch *l, enum launch_role role)
     __attribute__((warn_unused_result));
 

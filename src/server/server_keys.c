@@ -6,6 +6,7 @@
 #include "base/private_file.h"
 #include "change/change_secrets.h"
 #include "config/file_text.h"
+#include "process/launch_store.h"
 #include "store/store_encryption.h"
 
 enum { FILE_MAX = 256 * 1024 };
@@ -61,12 +62,11 @@ enum err_code server_keys_attach(const struct config *c, struct store *s, struct
                    keys.v[0].id.text, keys.n > 1 ? " and others" : "");
 }
 
-enum err_code server_keys_check(const struct config *c, const char *path, struct err *e)
+enum err_code server_keys_check(const struct config *c, const struct launch *l, struct err *e)
 {
     struct store *s = NULL;
     struct err why = {0};
-    const size_t map = (size_t)c->limits.store_map_mb * 1024 * 1024;
-    if (path == NULL || store_open(path, STORE_READ_ONLY, map, &s, &why) != ERR_OK)
+    if (l->store_dir == NULL || launch_store_open(l, STORE_READ_ONLY, &s, &why) != ERR_OK)
         return ERR_OK;
     const enum err_code code = server_keys_attach(c, s, &why);
     store_close(s);

@@ -5,6 +5,7 @@
 #include "config/config.h"
 #include "encryption/keyring.h"
 
+struct launch;
 struct store;
 
 /* Returns the configured keys; possibly none. */
@@ -20,9 +21,9 @@ uint32_t server_keys_fingerprint(const struct config *c);
 enum err_code server_keys_attach(const struct config *c, struct store *s, struct err *e)
     __attribute__((warn_unused_result));
 
-/* The same check for the store at path, which may be NULL and is not changed. Other errors are left
+/* The same check for the store of l, which is not changed. Other errors are left
  * to the control process. */
-enum err_code server_keys_check(const struct config *c, const char *path, struct err *e)
+enum err_code server_keys_check(const struct config *c, const struct launch *l, struct err *e)
     __attribute__((warn_unused_result));
 
 /* Writes a private key file, encrypted with the wanted key and bound to the file's name. */

@@ -31,11 +31,13 @@
 #include "base/vec.h"
 #include "encryption/keyring.h"
 #include "store/store_dir.h"
+#include "store/store_files.h"
 #include "store/store_payload.h"
 #include "store/store_view.h"
 
 enum {
     BEGIN_ATTEMPTS = 3,
+    OPEN_ATTEMPTS = 10,
     FULL_DISK_BYTES = 1024 * 1024,
     LARGE_WRITE_KEYS = 20 * 1000, /* see release_page_buffers() */
 };
@@ -56,8 +58,9 @@ struct files {
 };
 
 struct store {
-    char *path; /* the path that LMDB opens */
-    char *dir;  /* the real directory; differs from path for a view */
+    char *path;                     /* the path that LMDB opens */
+    char *dir;                      /* the real directory; differs from path for a view */
+    const struct store_files *held; /* NULL: opened by name */
     enum store_mode mode;
     size_t map_bytes;
     pthread_mutex_t mutex; /* protects the members below */
@@ -194,10 +197,13 @@ static enum err_code reserve_lock_file(const struct store *s, struct err *e)
     return rc == 0 ? ERR_OK : fail(s, rc, "cannot reserve the lock file", e);
 }
 
-/* Opens the environment and its first transaction. *env may be set even on failure. */
-static int open_lmdb(const struct store *s, MDB_env **env, MDB_txn **txn)
+static unsigned flags_of(const struct store *s)
 {
-    const unsigned mode = s->mode == STORE_READ_WRITE ? 0U : MDB_RDONLY;
+    return s->mode == STORE_READ_WRITE ? 0U : MDB_RDONLY;
+}
+
+static int open_path(const struct store *s, const char *path, MDB_env **env)
+{
     int rc = mdb_env_create(env);
     if (rc == 0)
         rc = mdb_env_set_mapsize(*env, s->map_bytes);
@@ -206,7 +212,38 @@ static int open_lmdb(const struct store *s, MDB_env **env, MDB_txn **txn)
     if (rc == 0)
         rc = mdb_env_set_maxreaders(*env, STORE_READERS_MAX);
     if (rc == 0)
-        rc = mdb_env_open(*env, s->path, MDB_NOTLS | mode, 0600);
+        rc = mdb_env_open(*env, path, MDB_NOTLS | flags_of(s), 0600);
+    return rc;
+}
+
+/* LMDB opens files by name and creates missing ones. A name that was removed never leads to the
+ * held file again, so a check after opening shows that LMDB has the right files. */
+static int open_held(const struct store *s, MDB_env **env)
+{
+    for (int attempt = 0; attempt < OPEN_ATTEMPTS; attempt++) {
+        const bool is_named = store_files_are_at(s->held, s->path);
+        char *links = is_named ? NULL : store_files_link(s->held);
+        if (!is_named && links == NULL)
+            continue;
+        const char *path = is_named ? s->path : links;
+        const int rc = open_path(s, path, env);
+        const bool is_held = store_files_are_at(s->held, path);
+        if (links != NULL)
+            store_view_remove(links);
+        free(links);
+        if (is_held)
+            return rc;
+        mdb_env_close(*env);
+        *env = NULL;
+    }
+    return ESTALE;
+}
+
+/* Opens the environment and its first transaction. *env may be set even on failure. */
+static int open_lmdb(const struct store *s, MDB_env **env, MDB_txn **txn)
+{
+    const unsigned mode = flags_of(s);
+    int rc = s->held != NULL ? open_held(s, env) : open_path(s, s->path, env);
     if (rc == 0)
         rc = mdb_txn_begin(*env, NULL, mode, txn);
     if (rc == MDB_MAP_RESIZED) { /* another process uses a larger map: adopt its size */
@@ -230,13 +267,30 @@ static struct files files_of(const struct store *s)
     return (struct files){inode_of(s, "data.mdb"), inode_of(s, "lock.mdb")};
 }
 
+static bool is_durable(const struct store *s)
+{
+    return s->held == NULL || s->held->dir != NULL;
+}
+
+/* Returns true if the storage directory no longer has the held data file. */
+static bool is_data_detached(const struct store *s)
+{
+    return s->held != NULL && is_durable(s) &&
+           !store_files_is_at(s->held->fds[STORE_FILES_DATA], s->dir, "data.mdb");
+}
+
 /* Opens s->env. Leaves it unchanged on failure. */
 static enum err_code open_env(struct store *s, struct err *e)
 {
     const bool write = s->mode == STORE_READ_WRITE;
     MDB_env *env = NULL;
     MDB_txn *txn = NULL;
-    enum err_code code = write ? reserve_lock_file(s, e) : ERR_OK;
+    if (write && is_data_detached(s))
+        return err_set(e, ERR_IO,
+                       "store %s: data.mdb was removed or replaced while the server ran; put it "
+                       "back, or restart the server",
+                       s->dir);
+    enum err_code code = write && s->held == NULL ? reserve_lock_file(s, e) : ERR_OK;
     if (code != ERR_OK)
         return code;
     int rc = open_lmdb(s, &env, &txn);
@@ -256,7 +310,7 @@ static enum err_code open_env(struct store *s, struct err *e)
     } else {
         mdb_txn_abort(txn);
     }
-    if (code == ERR_OK && write)
+    if (code == ERR_OK && write && is_durable(s))
         code = store_dir_sync(s->dir, e);
     if (code != ERR_OK) {
         mdb_env_close(env);
@@ -278,11 +332,29 @@ static void release(struct store *s)
     free(s);
 }
 
+/* Completes s, which has its paths and mode. Frees it on failure. */
+static enum err_code open_store(struct store *s, size_t map_bytes, bool has_own_readers,
+                                struct store **ret, struct err *e)
+{
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    s->map_bytes = map_bytes / page * page;
+    s->external_fd = -1;
+    const enum err_code code = open_env(s, e);
+    if (code != ERR_OK) {
+        release(s);
+        return code;
+    }
+    if (has_own_readers && s->mode == STORE_READ_WRITE)
+        s->external_fd = store_view_open_external_lock(s->dir);
+    (void)pthread_mutex_init(&s->mutex, NULL);
+    *ret = s;
+    return ERR_OK;
+}
+
 enum err_code store_open(const char *dir, enum store_mode mode, size_t map_bytes,
                          struct store **ret, struct err *e)
 {
-    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
-    enum err_code code = mode == STORE_READ_WRITE ? store_dir_create(dir, e) : ERR_OK;
+    const enum err_code code = mode == STORE_READ_WRITE ? store_dir_create(dir, e) : ERR_OK;
     if (code != ERR_OK)
         return code;
     struct store *s = mem_alloc(sizeof(*s));
@@ -290,18 +362,20 @@ enum err_code store_open(const char *dir, enum store_mode mode, size_t map_bytes
     s->path = mem_strdup(dir);
     s->dir = target != NULL ? target : mem_strdup(dir);
     s->mode = mode;
-    s->map_bytes = map_bytes / page * page;
-    s->external_fd = -1;
-    code = open_env(s, e);
-    if (code != ERR_OK) {
-        release(s);
-        return code;
-    }
-    if (target != NULL && mode == STORE_READ_WRITE)
-        s->external_fd = store_view_open_external_lock(s->dir);
-    (void)pthread_mutex_init(&s->mutex, NULL);
-    *ret = s;
-    return ERR_OK;
+    return open_store(s, map_bytes, target != NULL, ret, e);
+}
+
+enum err_code store_files_open(const struct store_files *f, enum store_mode mode, size_t map_bytes,
+                               struct store **ret, struct err *e)
+{
+    struct store *s = mem_alloc(sizeof(*s));
+    s->held = f;
+    s->path = mem_strdup(f->path);
+    s->dir = mem_strdup(f->dir != NULL ? f->dir : f->path);
+    s->mode = mode;
+    const bool has_own_readers =
+        f->dir != NULL && !store_files_is_at(f->fds[STORE_FILES_READERS], f->dir, "lock.mdb");
+    return open_store(s, map_bytes, has_own_readers, ret, e);
 }
 
 void store_close(struct store *s)
@@ -428,15 +502,22 @@ static enum err_code enter(struct store *s, struct err *e)
     return code;
 }
 
+static bool can_reopen(const struct store *s)
+{
+    if (s->held != NULL)
+        return !is_data_detached(s);
+    const struct files now = files_of(s);
+    return now.data != 0 && now.lock != 0 && now.data == s->files.data && now.lock == s->files.lock;
+}
+
 /* LMDB keeps the buffer of every page that a transaction has changed until the environment is
  * closed. So the store reopens it after a large write, unless its files were removed or replaced.
  * No transaction may be open. */
 static void release_page_buffers(struct store *s)
 {
     struct err e = {0};
-    const struct files now = files_of(s);
     s->holds_page_buffers = false;
-    if (now.data == 0 || now.lock == 0 || now.data != s->files.data || now.lock != s->files.lock)
+    if (!can_reopen(s))
         return;
     mdb_env_close(s->env);
     s->env = NULL;

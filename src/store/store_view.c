@@ -62,15 +62,17 @@ static bool create_reader_table(const char *view)
 void store_view_remove(const char *view)
 {
     static const char *const names[] = {"data.mdb", "lock", "lock.mdb"};
-    char path[PATH_MAX];
+    const int fd = open(view, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-        if (join(path, view, names[i]))
-            (void)unlink(path);
+        (void)unlinkat(fd, names[i], 0);
+    (void)close(fd);
     (void)rmdir(view);
 }
 
-/* A server in another container may share the tmpfs, with a store that we cannot see. LMDB's lock
- * on lock.mdb reveals it. */
+/* Returns true if a process has LMDB's lock on the view's reader table. That also reveals a server
+ * in another container, which shares the tmpfs but has a store that we cannot see. */
 static bool is_in_use(const char *view)
 {
     char path[PATH_MAX];
@@ -124,8 +126,11 @@ char *store_view_create(const char *dir, int lock_fd, const char *const *roots)
     char *real = realpath(dir, NULL);
     char *previous = store_lock_read_view_path(dir);
     char *view = NULL;
-    if (previous != NULL)
+    /* The lock file of a copied directory names the view of the original. */
+    char *target = previous != NULL ? store_view_target(previous) : NULL;
+    if (target != NULL && real != NULL && strcmp(target, real) == 0)
         store_view_remove(previous);
+    free(target);
     for (; view == NULL && *roots != NULL && real != NULL; roots++) {
         remove_stale_views(*roots);
         view = create_under(*roots, real);
@@ -162,7 +167,7 @@ char *store_view_find(const char *dir)
     struct stat ours;
     struct stat viewed;
     if (view != NULL && stat_data(dir, &ours) && stat_data(view, &viewed) &&
-        ours.st_dev == viewed.st_dev && ours.st_ino == viewed.st_ino)
+        ours.st_dev == viewed.st_dev && ours.st_ino == viewed.st_ino && is_in_use(view))
         return view;
     free(view);
     return mem_strdup(dir);

@@ -16,6 +16,7 @@
 #include "config/config.h"
 #include "etcd/managed/etcd_process.h"
 #include "process/launch.h"
+#include "process/launch_store.h"
 #include "process/version.h"
 #include "script/compiler/compiler.h"
 #include "server/ca_bundle.h"
@@ -46,6 +47,7 @@ static int run_child(const char *text)
     struct launch_child identity = {0};
     pid_t parent = 0;
     struct launch l = {0};
+    struct store_files files;
     struct err e = {0};
     if (!launch_parse_role(text, &identity, &parent) ||
         launch_read(LAUNCH_FD_SETTINGS, &l, &e) != ERR_OK) {
@@ -59,7 +61,9 @@ static int run_child(const char *text)
         (void)snprintf(name, sizeof(name), "%s",
                        identity.role == LAUNCH_CONTROL ? "control" : "compiler");
     launch_init_child(&l, parent, name);
-    if (!child_sandbox_enter(&l, identity.role)) {
+    if (!launch_store_inherit(&l, identity.role, &files) ||
+        !child_sandbox_enter(&l, identity.role)) {
+        store_close(l.store);
         launch_finish(&l);
         return EXIT_FAILURE;
     }

@@ -34,6 +34,7 @@
 #include "journal/journal.h"
 #include "kube/control/kube_controller.h"
 #include "node/node_segment.h"
+#include "process/launch_store.h"
 #include "process/worker_links.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster_ops/cluster_admin.h"
@@ -403,9 +404,7 @@ static enum err_code open_local(struct control *c, struct err *e)
 
 static bool open_state(struct control *c, struct err *e)
 {
-    const struct config_limits *limits = &c->launch->config->limits;
-    const size_t map = (size_t)limits->store_map_mb * 1024 * 1024;
-    if (store_open(c->launch->store_dir, STORE_READ_WRITE, map, &c->store, e) != ERR_OK ||
+    if (launch_store_open(c->launch, STORE_READ_WRITE, &c->store, e) != ERR_OK ||
         control_keys_open(c, e) != ERR_OK)
         return false;
     return (c->cluster != NULL ? open_replicated(c, e) : open_local(c, e)) == ERR_OK;
@@ -420,9 +419,8 @@ static void on_waiting(void *user, struct cluster *cluster)
 
 static enum err_code read_membership(const struct control *c, bool *was_member, struct err *e)
 {
-    const size_t map = (size_t)c->launch->config->limits.store_map_mb * 1024 * 1024;
     struct store *store = NULL;
-    enum err_code code = store_open(c->launch->store_dir, STORE_READ_WRITE, map, &store, e);
+    enum err_code code = launch_store_open(c->launch, STORE_READ_WRITE, &store, e);
     if (code == ERR_OK)
         code = replicated_engine_has_followed(store, was_member, e);
     store_close(store);

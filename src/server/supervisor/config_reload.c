@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "config/reloadable.h"
+#include "process/launch_store.h"
 #include "server/server_keys.h"
 #include "server/supervisor/config_file.h"
 #include "server/supervisor/self_signed.h"
@@ -77,8 +78,11 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
         log_error("config", "%s", e.msg);
         return CONFIG_RELOAD_INVALID;
     }
-    if (server_keys_check(merged, l->store_dir, &e) != ERR_OK ||
-        self_signed_fill(merged, l->store_dir, &e) != ERR_OK) {
+    const bool lost_dir = merged->storage == CONFIG_STORAGE_MEMORY && !launch_store_is_named(l);
+    if (lost_dir)
+        self_signed_keep(merged, l->config);
+    if (server_keys_check(merged, l, &e) != ERR_OK ||
+        self_signed_fill(merged, lost_dir ? NULL : l->store_dir, &e) != ERR_OK) {
         log_error("config", "%s", e.msg);
         config_destroy(merged);
         return CONFIG_RELOAD_INVALID;

@@ -2,12 +2,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/container.h"
@@ -15,6 +13,7 @@
 #include "base/mem.h"
 #include "codec/json/json.h"
 #include "io/shm.h"
+#include "store/store_files.h"
 #include "store/store_lock.h"
 
 enum { TEXT_MAX = 1024 * 1024 };
@@ -110,17 +109,6 @@ enum err_code handover_read(int fd, struct handover *ret, struct err *e)
     return rc;
 }
 
-static bool is_lock(int fd, const char *dir)
-{
-    char path[PATH_MAX];
-    struct stat actual;
-    struct stat expected;
-    const int n = snprintf(path, sizeof(path), "%s/lock", dir);
-    return n > 0 && (size_t)n < sizeof(path) && fstat(fd, &actual) == 0 &&
-           stat(path, &expected) == 0 && actual.st_dev == expected.st_dev &&
-           actual.st_ino == expected.st_ino;
-}
-
 /* Duplicates a child's storage lock descriptor. Returns -1 if the child does not hold the lock. */
 static int duplicate_lock(const struct handover_process *p, const char *dir)
 {
@@ -128,22 +116,21 @@ static int duplicate_lock(const struct handover_process *p, const char *dir)
     const int fd = process >= 0 ? pidfd_getfd(process, LAUNCH_FD_LOCK, 0) : -1;
     if (process >= 0)
         (void)close(process);
-    if (fd < 0 || is_lock(fd, dir))
+    if (fd < 0 || store_files_is_at(fd, dir, "lock"))
         return fd;
     (void)close(fd);
     return -1;
 }
 
-void handover_recover_lock(struct handover *h)
+void handover_recover_lock(struct handover *h, const char *dir)
 {
-    const char *dir = h->storage.path;
     struct err e = {0};
     int fd = -1;
-    if (is_lock(h->storage.lock_fd, dir))
+    if (store_files_is_at(h->storage.lock_fd, dir, "lock"))
         return;
     for (size_t i = 0; fd < 0 && i < h->n; i++)
         fd = duplicate_lock(&h->v[i], dir);
-    if (fd < 0 && store_lock(dir, &fd, &e) != ERR_OK)
+    if (fd < 0 && access(dir, F_OK) == 0 && store_lock(dir, &fd, &e) != ERR_OK)
         log_error("server", "lost the storage lock: %s", e.msg);
     h->storage.lock_fd = fd;
     h->sockets.fds[LAUNCH_FD_LOCK] = fd;

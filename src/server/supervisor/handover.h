@@ -34,10 +34,10 @@ enum err_code handover_write(const struct handover *h, int *fd, struct err *e)
 enum err_code handover_read(int fd, struct handover *ret, struct err *e)
     __attribute__((warn_unused_result));
 
-/* Recovers the storage lock. An earlier version may have lost it, and its descriptor number may now
- * refer to another file. Duplicates the control process's copy, or locks again. On failure h has no
+/* Recovers the lock on dir. An earlier version may have lost it, and its descriptor number may now
+ * refer to another file. Duplicates the control process's copy, or locks again. On failure, or if dir is gone, h has no
  * lock. */
-void handover_recover_lock(struct handover *h);
+void handover_recover_lock(struct handover *h, const char *dir);
 
 /* Frees h's memory; descriptors stay open. */
 void handover_finish(struct handover *h);

@@ -238,8 +238,7 @@ static void begin_upgrade(struct reconfigure *r)
     }
     log_info("server", "checking %s (SIGUSR2)", r->program);
     r->check = upgrade_check_start(r->shared->loop, r->program, r->flag, on_checked, r);
-    upgrade_check_store(r->check, r->launch->store_dir,
-                        (size_t)r->launch->config->limits.store_map_mb * 1024 * 1024);
+    upgrade_check_store(r->check, r->launch);
 }
 
 static void begin(struct reconfigure *r, enum reconfigure_kind kind)

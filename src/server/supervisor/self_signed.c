@@ -121,22 +121,40 @@ static enum err_code generate(const struct config *c, struct config_tls *t, cons
     config_set_certificate(t, cert, key);
     struct err saved = {0};
     char path[PATH_MAX];
-    if ((key_path(dir, path) && server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
-        write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK)
+    if (dir != NULL &&
+        ((key_path(dir, path) && server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
+         write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK))
         log_warn("server", "cannot save the generated certificate: %s", saved.msg);
     free(cert);
     free(key);
     return ERR_OK;
 }
 
+static bool needs_certificate(const struct config_tls *t)
+{
+    return t->enabled && t->auto_generate && t->cert[0] == '\0';
+}
+
+static void keep(struct config_tls *t, const struct config_tls *running)
+{
+    if (needs_certificate(t) && running->auto_generate && running->cert_file[0] == '\0')
+        config_set_certificate(t, running->cert, running->key);
+}
+
+void self_signed_keep(struct config *c, const struct config *running)
+{
+    keep(&c->proxy.tls, &running->proxy.tls);
+    keep(&c->admin.tls, &running->admin.tls);
+}
+
 static enum err_code fill(const struct config *c, struct config_tls *t, const char *dir,
                           struct err *e)
 {
     struct names names;
-    if (!t->enabled || !t->auto_generate || t->cert[0] != '\0')
+    if (!needs_certificate(t))
         return ERR_OK;
     collect_names(c, &names);
-    return load_saved(c, t, dir, &names) ? ERR_OK : generate(c, t, dir, &names, e);
+    return dir != NULL && load_saved(c, t, dir, &names) ? ERR_OK : generate(c, t, dir, &names, e);
 }
 
 enum err_code self_signed_fill(struct config *c, const char *temporary, struct err *e)

@@ -10,4 +10,8 @@
 enum err_code self_signed_fill(struct config *c, const char *temporary, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Copies the generated certificates of the running configuration. For a memory store whose
+ * directory is gone; self_signed_fill() then gets NULL for it, and saves nothing. */
+void self_signed_keep(struct config *c, const struct config *running);
+
 #endif

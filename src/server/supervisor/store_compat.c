@@ -1,6 +1,7 @@
 #include "server/supervisor/store_compat.h"
 
 #include "model/model.h"
+#include "process/launch_store.h"
 #include "store/store.h"
 #include "store/store_encryption.h"
 
@@ -27,12 +28,11 @@ static bool add_if_unsupported(void *user, struct str key, struct str value)
     return buf_addf(&n->names, "%s%s", n->count > 1 ? ", " : "", label);
 }
 
-enum err_code store_compat_check(const char *path, size_t map_bytes, uint64_t readable,
-                                 struct err *e)
+enum err_code store_compat_check(const struct launch *l, uint64_t readable, struct err *e)
 {
     struct store *s = NULL;
     struct store_read *r = NULL;
-    enum err_code rc = store_open(path, STORE_READ_ONLY, map_bytes, &s, e);
+    enum err_code rc = launch_store_open(l, STORE_READ_ONLY, &s, e);
     if (rc == ERR_OK)
         rc = store_read_begin(s, &r, e);
     if (rc == ERR_OK && readable < STORE_ENCRYPTION_FORMAT &&

@@ -3,14 +3,13 @@
 #ifndef SERVER_SUPERVISOR_STORE_COMPAT_H
 #define SERVER_SUPERVISOR_STORE_COMPAT_H
 
-#include <stddef.h>
 #include <stdint.h>
 
-#include "base/err.h"
+#include "process/launch.h"
 
-/* readable is the newest store format that the new version reads. If the store at path needs a
+/* readable is the newest store format that the new version reads. If the store of l needs a
  * newer one, returns CONFLICT and names the affected resources. */
-enum err_code store_compat_check(const char *path, size_t map_bytes, uint64_t readable,
-                                 struct err *e) __attribute__((warn_unused_result));
+enum err_code store_compat_check(const struct launch *l, uint64_t readable, struct err *e)
+    __attribute__((warn_unused_result));
 
 #endif

@@ -29,6 +29,7 @@
 #include "io/loop.h"
 #include "io/signals.h"
 #include "node/node_segment.h"
+#include "process/launch_store.h"
 #include "process/version.h"
 #include "sandbox/sandbox.h"
 #include "script/jsc/executable_memory.h"
@@ -37,6 +38,7 @@
 #include "server/supervisor/config_reload.h"
 #include "server/supervisor/cpu_count.h"
 #include "server/supervisor/handover.h"
+#include "server/supervisor/handover_store.h"
 #include "server/supervisor/port_broker.h"
 #include "server/supervisor/readiness.h"
 #include "server/supervisor/reconfigure.h"
@@ -51,6 +53,8 @@ struct supervisor {
     struct loop *loop;
     struct launch launch; /* owns its config */
     struct storage_dir storage;
+    char *storage_dir; /* storage.dir, for files */
+    struct store_files files;
     struct sockets sockets;
     struct port_broker *ports; /* NULL while stopping */
     struct scoreboard *scoreboard;
@@ -360,6 +364,22 @@ static bool open_ports(struct supervisor *sv, struct err *e)
     return sv->ports != NULL;
 }
 
+/* h is NULL at startup. */
+static bool hold_store(struct supervisor *sv, const struct handover *h, struct err *e)
+{
+    int *fds = sv->sockets.fds + SOCKETS_STORE;
+    sv->launch.store_dir = sv->storage.path;
+    sv->storage_dir = mem_strdup(sv->launch.config->storage_dir);
+    sv->files = launch_store_files(&sv->launch, sv->storage_dir, fds);
+    if (h != NULL)
+        handover_store_recover(h, &sv->files);
+    if (store_files_hold(&sv->files, e) != ERR_OK)
+        return false;
+    memcpy(fds, sv->files.fds, sizeof(sv->files.fds));
+    sv->launch.store_files = &sv->files;
+    return true;
+}
+
 static bool prepare(struct supervisor *sv, struct err *e)
 {
     struct launch *l = &sv->launch;
@@ -374,11 +394,9 @@ static bool prepare(struct supervisor *sv, struct err *e)
     l->workers = worker_count(l->config);
     config_reload_fit_fd_limit(l->config, l->workers, NULL);
     if (sandbox_check(l->config, e) != ERR_OK ||
-        storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK ||
-        server_keys_check(l->config, sv->storage.path, e) != ERR_OK ||
-        sockets_bind(&sv->sockets, l, e) != ERR_OK)
+        storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK || !hold_store(sv, NULL, e) ||
+        server_keys_check(l->config, l, e) != ERR_OK || sockets_bind(&sv->sockets, l, e) != ERR_OK)
         return false;
-    l->store_dir = sv->storage.path;
     if (self_signed_fill(l->config, l->store_dir, e) != ERR_OK)
         return false;
     sv->sockets.fds[LAUNCH_FD_LOCK] = sv->storage.lock_fd;
@@ -443,17 +461,17 @@ static void adopt(struct supervisor *sv, const struct handover *h, bool foreign_
 static bool take_over_from(struct supervisor *sv, struct handover *h, struct err *e)
 {
     bool foreign_scoreboard = false;
-    handover_recover_lock(h);
+    if (launch_read(h->sockets.fds[LAUNCH_FD_SETTINGS], &sv->launch, e) != ERR_OK)
+        return false;
+    free(sv->launch.store_dir);
+    const struct config *c = sv->launch.config;
+    handover_recover_lock(h, c->storage == CONFIG_STORAGE_FILE ? c->storage_dir : h->storage.path);
     sv->sockets = h->sockets;
     sv->storage = h->storage;
     handover_keep_open(h, false);
     h->storage.path = NULL;
-    bool ok = launch_read(sv->sockets.fds[LAUNCH_FD_SETTINGS], &sv->launch, e) == ERR_OK;
-    if (ok) {
-        free(sv->launch.store_dir);
-        sv->launch.store_dir = sv->storage.path;
-        ok = inherit_shared_memory(sv, &foreign_scoreboard, e) && open_ports(sv, e);
-    }
+    const bool ok = hold_store(sv, h, e) && inherit_shared_memory(sv, &foreign_scoreboard, e) &&
+                    open_ports(sv, e);
     if (ok) {
         config_reload_fit_fd_limit(sv->launch.config, sv->launch.workers, sv->launch.config);
         init_slots(sv);
@@ -501,6 +519,7 @@ static void finish(struct supervisor *sv)
     scoreboard_unmap(sv->scoreboard);
     node_segment_unmap(sv->node);
     storage_dir_release(&sv->storage);
+    free(sv->storage_dir);
     loop_destroy(sv->loop);
     config_destroy(sv->launch.config);
 }

@@ -19,6 +19,7 @@
 #include "io/loop.h"
 #include "io/timeout.h"
 #include "io/work_limit.h"
+#include "process/launch_store.h"
 #include "process/version.h"
 #include "server/supervisor/handover.h"
 #include "server/supervisor/store_compat.h"
@@ -37,8 +38,7 @@ struct upgrade_check {
     struct loop *loop;
     char *program;
     char *config;
-    char *store; /* NULL: skip the store check */
-    size_t map_bytes;
+    const struct launch *launch; /* NULL: skip the store check */
     upgrade_check_fn done;
     void *user;
     enum step step;
@@ -109,11 +109,12 @@ char *upgrade_check_find_program(const char *argv0)
 }
 
 static const char STORE_LINE[] = "store-format ";
+static const char FILES_LINE[] = "\nstore-files\n";
 
 void upgrade_check_print_version(void)
 {
-    (void)printf("dgate-upgrade %d %d %s\n%s%d\n", HANDOVER_OLDEST, HANDOVER_VERSION,
-                 version_text(), STORE_LINE, STORE_FORMAT);
+    (void)printf("dgate-upgrade %d %d %s\n%s%d%s", HANDOVER_OLDEST, HANDOVER_VERSION,
+                 version_text(), STORE_LINE, STORE_FORMAT, FILES_LINE);
 }
 
 /* The child's stdout and stderr share this file offset, so it equals the output length. */
@@ -143,7 +144,6 @@ static void release(struct upgrade_check *c)
         (void)close(c->output);
     free(c->program);
     free(c->config);
-    free(c->store);
     free(c);
 }
 
@@ -171,8 +171,14 @@ static uint64_t readable_format(const char *text)
 static bool can_serve_store(const struct upgrade_check *c, const char *text, struct err *e)
 {
     const uint64_t readable = readable_format(text);
-    if (c->store == NULL || readable >= STORE_FORMAT ||
-        store_compat_check(c->store, c->map_bytes, readable, e) == ERR_OK)
+    if (c->launch == NULL)
+        return true;
+    if (strstr(text, FILES_LINE) == NULL && !launch_store_is_named(c->launch))
+        (void)err_set(e, ERR_CONFLICT,
+                      "this version opens the store through %s, which was removed or replaced: a "
+                      "restart is needed",
+                      c->launch->store_dir);
+    else if (readable >= STORE_FORMAT || store_compat_check(c->launch, readable, e) == ERR_OK)
         return true;
     err_context(e, "%s (%s)", c->program, c->version);
     return false;
@@ -309,10 +315,9 @@ struct upgrade_check *upgrade_check_start(struct loop *l, const char *program, c
     return c;
 }
 
-void upgrade_check_store(struct upgrade_check *c, const char *path, size_t map_bytes)
+void upgrade_check_store(struct upgrade_check *c, const struct launch *l)
 {
-    c->store = mem_strdup(path);
-    c->map_bytes = map_bytes;
+    c->launch = l;
 }
 
 void upgrade_check_cancel(struct upgrade_check *c)

@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 
+struct launch;
 struct loop;
 struct upgrade_check;
 
@@ -26,15 +27,15 @@ struct upgrade_check *upgrade_check_start(struct loop *l, const char *program, c
                                           upgrade_check_fn done, void *user);
 
 /* Also checks that the program can read the store (server/supervisor/store_compat.h). Call right
- * after upgrade_check_start(). */
-void upgrade_check_store(struct upgrade_check *c, const char *path, size_t map_bytes);
+ * after upgrade_check_start(). l is borrowed. */
+void upgrade_check_store(struct upgrade_check *c, const struct launch *l);
 
 /* Cancels the check without calling done. c may be NULL. */
 void upgrade_check_cancel(struct upgrade_check *c);
 
 /* Prints the output of --upgrade-version: the readable handover formats
  * (server/supervisor/handover.h) and the version, then a line with the newest readable store
- * format. */
+ * format, then one that says that it inherits the store's files. */
 void upgrade_check_print_version(void);
 
 #endif

@@ -21,6 +21,7 @@
 #include "io/timeout.h"
 #include "node/node_breakers.h"
 #include "node/node_segment.h"
+#include "process/launch_store.h"
 #include "process/messages.h"
 #include "server/server_keys.h"
 #include "server/worker/state_reads.h"
@@ -50,6 +51,7 @@ struct replica {
     struct replica_options options;
     struct scoreboard_worker *page;
     struct store *store; /* NULL until opened */
+    bool has_keys;       /* the store is open and can decrypt */
     struct store_read *read;
     uint64_t usage_changes; /* applied changes that only store quota counts */
     struct ipc *link;       /* NULL while disconnected */
@@ -135,16 +137,13 @@ static uint64_t stored_revision(struct replica *r)
 
 static bool open_store(struct replica *r, struct err *e)
 {
-    const size_t map = (size_t)r->options.launch->config->limits.store_map_mb * 1024 * 1024;
-    if (r->store != NULL)
+    const struct launch *l = r->options.launch;
+    if (r->has_keys)
         return true;
-    if (store_open(r->options.launch->store_dir, STORE_READ_ONLY, map, &r->store, e) != ERR_OK)
+    if (r->store == NULL && launch_store_open(l, STORE_READ_ONLY, &r->store, e) != ERR_OK)
         return false;
-    if (server_keys_attach(r->options.launch->config, r->store, e) == ERR_OK)
-        return true;
-    store_close(r->store);
-    r->store = NULL;
-    return false;
+    r->has_keys = server_keys_attach(l->config, r->store, e) == ERR_OK;
+    return r->has_keys;
 }
 
 /* Opens the store, or advances the snapshot to the latest state. */
@@ -511,6 +510,7 @@ struct replica *replica_create(struct loop *loop, const struct replica_options *
     struct replica *r = mem_alloc(sizeof(*r));
     r->loop = loop;
     r->options = *options;
+    r->store = options->launch->store;
     r->page = &options->scoreboard->worker[options->slot];
     r->backoff_ms = RECONNECT_FIRST_MS;
     ilist_init(&r->calls);

@@ -6,7 +6,7 @@
 
 /* The fixed descriptors, plus slots for the other admin addresses, the health port, admin TLS and
  * the port channel. */
-enum { CONTROL_FDS = LAUNCH_FD_PROXY + 2 * CONFIG_HOSTS_MAX - 1 + CONFIG_HOSTS_MAX + 1 };
+enum { CONTROL_FDS = LAUNCH_FD_PROXY + 2 * CONFIG_HOSTS_MAX - 1 + CONFIG_HOSTS_MAX + 3 };
 
 static void close_all(struct sockets *s)
 {

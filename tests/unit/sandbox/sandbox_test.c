@@ -37,8 +37,7 @@ static struct config config;
 static struct sockaddr_in listener_address;
 static int listener;
 
-static const struct sandbox_profile WORKER = {
-    .network = true, .store_dir = "store", .log_file = "logs/access.log"};
+static const struct sandbox_profile WORKER = {.network = true, .log_file = "logs/access.log"};
 static const struct sandbox_profile COMPILER = {0};
 
 static void check(bool ok, const char *text)
@@ -126,8 +125,8 @@ static int teardown(void **state)
 static void worker_files(void)
 {
     enter(&WORKER);
-    CHECK(opens("store/data.mdb", O_RDONLY));
-    CHECK(opens("store/lock.mdb", O_RDWR | O_CREAT));
+    CHECK(is_denied("store/data.mdb", O_RDONLY));
+    CHECK(is_denied("store/lock.mdb", O_RDWR));
     CHECK(opens("logs/access.log", O_WRONLY | O_APPEND | O_CREAT));
     CHECK(opens("/proc/self/statm", O_RDONLY));
     CHECK(is_denied("secret", O_RDONLY));

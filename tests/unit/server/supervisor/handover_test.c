@@ -126,14 +126,14 @@ static void test_recovers_a_lost_lock(void **state)
         struct handover h = {.storage = {.path = dir, .lock_fd = other}};
         vec_push(&h,
                  ((struct handover_process){.identity = {LAUNCH_CONTROL, 0, 0}, .pid = control}));
-        handover_recover_lock(&h);
+        handover_recover_lock(&h, dir);
         assert_true(h.storage.lock_fd >= 0 && h.storage.lock_fd != other);
         assert_int_equal(h.sockets.fds[LAUNCH_FD_LOCK], h.storage.lock_fd);
         assert_int_equal(kill(control, SIGKILL), 0);
         assert_int_equal(waitpid(control, NULL, 0), control);
         assert_int_equal(store_lock(dir, &fd, &e), ERR_CONFLICT); /* the handover holds it */
         const int found = h.storage.lock_fd;
-        handover_recover_lock(&h);
+        handover_recover_lock(&h, dir);
         assert_int_equal(h.storage.lock_fd, found);
         vec_finish(&h);
         (void)close(found);

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "io/peer.h"
+#include "process/launch.h"
 #include "server/supervisor/upgrade_check.h"
 #include "store/store.h"
 #include "store/store_temp.h"
@@ -90,6 +91,8 @@ static void test_store_format(void **state)
     enum { MAP = 1024 * 1024 };
     char stored[STORE_TEMP_SIZE];
     store_temp_create(stored);
+    struct config config = {.limits.store_map_mb = 1};
+    const struct launch launch = {.config = &config, .store_dir = stored};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct outcome o = {0};
         struct store *s = NULL;
@@ -105,7 +108,7 @@ static void test_store_format(void **state)
         assert_int_equal(store_write_commit(w, NULL), ERR_OK);
         store_close(s);
         write_script(cases[i].text);
-        upgrade_check_store(upgrade_check_start(loop, program, NULL, on_done, &o), stored, MAP);
+        upgrade_check_store(upgrade_check_start(loop, program, NULL, on_done, &o), &launch);
         until(o.calls == 1);
         if (cases[i].why == NULL)
             assert_int_equal(o.e.code, ERR_OK);

@@ -1,0 +1,60 @@
+// The last release hands over only the name of its folder in shared memory.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'node:test';
+import { Gateway, SERVER } from '../e2e/lib/gateway.mjs';
+import { DAMAGES, checkRoutes, folderOf, readerTables, reload, signalAndWait, startAgain, writeAndCheck } from '../e2e/lib/store_folder.mjs';
+import { LAST_RELEASE, released, startReleased, upgrade } from './released.mjs';
+
+async function start(t, config) {
+    const gateway = await startReleased(LAST_RELEASE, (options) => new Gateway({ workers: 1, ...config }, options).start());
+    t.after(() => gateway.remove());
+    return gateway;
+}
+
+for (const type of ['file', 'memory']) {
+    test(`an upgrade keeps a ${type} store whose folder is gone`, async (t) => {
+        const gateway = await start(t, type === 'memory' && { storage: { type } });
+        const names = [];
+        await writeAndCheck(gateway, names, 'before');
+        const tables = readerTables(gateway);
+        DAMAGES['is removed'](folderOf(gateway));
+        await upgrade(gateway);
+        await writeAndCheck(gateway, names, 'upgraded');
+        assert.deepEqual(readerTables(gateway), tables);
+        await reload(gateway);
+        await writeAndCheck(gateway, names, 'reloaded');
+        if (type === 'memory') return;
+        assert.match(spawnSync(SERVER, ['-c', gateway.file], { encoding: 'utf8', timeout: 60000 }).stderr, /is in use by process/);
+        await startAgain(gateway);
+        await checkRoutes(gateway, names);
+    });
+}
+
+test('an upgrade returns to storage.dir from the empty store of the last release', async (t) => {
+    const gateway = await start(t);
+    const names = [];
+    await writeAndCheck(gateway, names, 'before');
+    DAMAGES['is removed'](folderOf(gateway));
+    await reload(gateway);
+    assert.equal((await gateway.proxy('/before')).status, 404);
+    await upgrade(gateway);
+    await gateway.logged(/the previous version served an empty store/);
+    await writeAndCheck(gateway, names, 'upgraded');
+    await startAgain(gateway);
+    await checkRoutes(gateway, names);
+});
+
+test('the last release takes over again while the folder is whole', async (t) => {
+    const gateway = await start(t);
+    const names = [];
+    const program = join(gateway.dir, 'dgate-server');
+    await upgrade(gateway);
+    await writeAndCheck(gateway, names, 'upgraded');
+    copyFileSync(released(LAST_RELEASE), `${program}.new`);
+    renameSync(`${program}.new`, program);
+    await signalAndWait(gateway, 'SIGUSR2', /upgraded from/);
+    await writeAndCheck(gateway, names, 'back');
+});
