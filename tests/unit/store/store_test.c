@@ -275,11 +275,11 @@ static void test_rejects_newer_format(void **state)
     struct fixture *f = *state;
     struct err e = {0};
     struct store *s = NULL;
-    put(f->store, STORE_META, STR("format"), STR("\0\0\0\0\0\0\0\11"));
+    put(f->store, STORE_META, STR("format"), STR("\0\0\0\0\0\0\0\144"));
     store_close(f->store);
     f->store = NULL;
     assert_int_equal(store_open(f->dir, STORE_READ_WRITE, MAP, &s, &e), ERR_INVALID);
-    assert_non_null(strstr(e.msg, "has format 9"));
+    assert_non_null(strstr(e.msg, "has format 100"));
     assert_int_equal(store_open(f->dir, STORE_READ_ONLY, MAP, &s, &e), ERR_INVALID);
 }
 
