@@ -2,6 +2,7 @@
 
 #include "base/container.h"
 #include "cli/apply/plan_input.h"
+#include "cli/apply/plan_takeover.h"
 #include "cli/apply/plan_text.h"
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
@@ -34,6 +35,10 @@ static enum exit_status show_diff(const struct global_options *g, const struct p
     if (status != EXIT_STATUS_OK)
         return status == EXIT_STATUS_FAILED ? (enum exit_status)DIFF_FAILED : status;
     const json_t *plan = json_object_get(response.json, "data");
+    if (!plan_takeover_check(in->body, plan)) {
+        client_response_finish(&response);
+        return (enum exit_status)DIFF_FAILED;
+    }
     const bool is_same = plan_text_count(plan) == 0;
     if (g->format == GLOBAL_OPTIONS_JSON || g->format == GLOBAL_OPTIONS_YAML)
         print_value(g->format, plan);

@@ -16,7 +16,7 @@
         {"--prune", NULL, NULL, "delete resources in the set that are not in the files"},          \
         {"--allow-empty", NULL, NULL, "prune even if the files contain no resources"},             \
         {"--exact", NULL, NULL, "remove policies and other fields that only the server has"},      \
-        {"--adopt", NULL, NULL, "adopt resources that belong to other sets"},                      \
+        {"--adopt", NULL, NULL, "adopt resources that belong to other sets or imported APIs"},     \
     {                                                                                              \
         "--take-over", NULL, NULL, "same as --adopt"                                               \
     }

@@ -1,5 +1,6 @@
 #include "cli/apply/plan_run.h"
 
+#include "cli/apply/plan_takeover.h"
 #include "cli/apply/plan_text.h"
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
@@ -59,6 +60,10 @@ static enum exit_status plan_and_apply(const struct plan_run *r, struct client *
     if (status != EXIT_STATUS_OK)
         return status;
     const json_t *plan = json_object_get(response.json, "data");
+    if (!plan_takeover_check(r->body, plan)) {
+        client_response_finish(&response);
+        return EXIT_STATUS_FAILED;
+    }
     const bool is_done = r->dry_run || plan_text_count(plan) == 0;
     if (!is_machine_readable(r->globals))
         plan_text_print(plan);

@@ -43,13 +43,26 @@ struct import {
 
 /* --- routes and their dependencies --- */
 
+/* Names are unique only within one file. That surprises where the file did not choose them. */
+static const char *reserve_name(struct import *m, json_t *taken, const char *own, const char *kind)
+{
+    if (own == NULL || strlen(own) > MODEL_NAME_MAX) {
+        kong_report_differs(m->report, "names",
+                            "a %s has no name or one over %d bytes, so the import of another file "
+                            "may get the same name and replace it; apply each file with its own "
+                            "--set",
+                            kind, MODEL_NAME_MAX);
+    }
+    return kong_names_reserve(taken, own != NULL ? own : kind);
+}
+
 static json_t *service_of(struct import *m, const json_t *service)
 {
     const struct kong_file_key key = kong_file_key(service, "");
     json_t *converted = json_object_get(m->services, key.text);
     if (converted == NULL) {
         const char *own = kong_json_string(service, "name");
-        const char *name = kong_names_reserve(m->service_names, own != NULL ? own : "service");
+        const char *name = reserve_name(m, m->service_names, own, "service");
         converted = kong_service_convert(m->file, service, name, m->report);
         (void)json_object_set_new(m->services, key.text,
                                   converted != NULL ? converted : json_null());
@@ -200,8 +213,7 @@ static void add_alternative(struct import *m, const json_t *source, json_t *alte
     const char *own = kong_json_string(source, "name");
     if (own == NULL)
         own = kong_json_string(json_object_get(source, "service"), "name");
-    struct kong_route *r =
-        create_route(m, source, kong_names_reserve(m->route_names, own != NULL ? own : "route"));
+    struct kong_route *r = create_route(m, source, reserve_name(m, m->route_names, own, "route"));
     if (!is_routed(m, r))
         return;
     json_t *policies = json_object();

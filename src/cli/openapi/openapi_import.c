@@ -4,12 +4,15 @@
  * less as the share of the converted paths suggests. */
 #include "cli/openapi/openapi_import.h"
 
+#include "base/utf8.h"
+#include "cli/apply/plan_takeover.h"
 #include "cli/openapi/openapi_escape.h"
 #include "cli/openapi/openapi_route.h"
 #include "cli/openapi/openapi_security.h"
 #include "codec/json/json.h"
 
 enum { OUTPUT_MIN = 8 * 1024 * 1024, OUTPUT_FACTOR = 4, WORK_FACTOR = 4, TITLE_SIZE = 33 };
+enum { TAG_TITLE_MAX = 80 };
 
 static const char FIELDS[] =
     "openapi info jsonSchemaDialect servers paths components security tags externalDocs $schema";
@@ -98,9 +101,9 @@ static json_t *collect(struct openapi_pass *pass)
         const json_t *policies = json_object_get(json_array_get(pass->routes, i), "policies");
         json_t *name = json_object_get(json_object_get(policies, "auth"), "credentials");
         if (name != NULL) {
-            (void)json_object_set_new(
-                all, "collections",
-                json_pack("[{s:O,s:s}]", "name", name, "visibility", "private"));
+            (void)json_object_set_new(all, "collections",
+                                      json_pack("[{s:O,s:s,s:[O]}]", "name", name, "visibility",
+                                                "private", "tags", pass->tag));
         }
     }
     json_object_foreach(pass->services, url, service)(void) json_array_append(services, service);
@@ -164,21 +167,46 @@ static json_t *convert(struct openapi_pass next, struct openapi_node paths,
     return NULL;
 }
 
+/* A title that does not fit into a tag ends with its hash. */
+static json_t *tag_for(struct str title)
+{
+    const struct str shown = utf8_cut(title, TAG_TITLE_MAX);
+    const bool is_valid = shown.len == 0 || model_name_valid(shown, TAG_TITLE_MAX);
+    if (is_valid && shown.len == title.len)
+        return json_sprintf(PLAN_TAKEOVER_TAG "%.*s", STR_ARG(title));
+    return json_sprintf(PLAN_TAKEOVER_TAG "%.*s~%08x", is_valid ? (int)shown.len : 0, shown.p,
+                        (unsigned)(uint32_t)str_hash(title));
+}
+
+/* The derivation of names is fixed: a new import must find the resources of an earlier one. */
+static void report_lossy_name(const char *title, const char *name, struct kong_report *report)
+{
+    char whole[2 * TITLE_SIZE];
+    openapi_route_slug(title, whole, sizeof(whole));
+    if (!utf8_is_ascii(str_of(title)) || strlen(whole) != strlen(name)) {
+        kong_report_differs(report, "info.title",
+                            "names keep only its first %d ASCII characters, so this API is called "
+                            "%s, as others may be; give a new API its own name with --name",
+                            TITLE_SIZE - 1, name);
+    }
+}
+
 json_t *openapi_import_convert(json_t *root, const char *path,
                                const struct openapi_options *options, struct kong_report *report,
                                struct err *e)
 {
-    char title[TITLE_SIZE];
+    char slug[TITLE_SIZE];
+    const char *title = openapi_operation_text(json_object_get(root, "info"), "title");
     struct openapi_pass pass = {
         .options = options, .limit = options->schema_max, .keeps_descriptions = true};
     json_t *all = NULL;
     if (read_version(root, &pass.is_3_0, e) != ERR_OK)
         return NULL;
-    openapi_route_slug(openapi_operation_text(json_object_get(root, "info"), "title"), title,
-                       sizeof(title));
-    for (char *c = title; *c != '\0'; c++)
+    openapi_route_slug(title, slug, sizeof(slug));
+    for (char *c = slug; *c != '\0'; c++)
         *c = str_lower(*c);
-    pass.name = *title != '\0' ? title : "api";
+    pass.name = *slug != '\0' ? slug : "api";
+    pass.tag = tag_for(str_of(title));
     if (options->name != NULL)
         pass.name = options->name;
     pass.file = openapi_file_create(root, path);
@@ -187,6 +215,9 @@ json_t *openapi_import_convert(json_t *root, const char *path,
         pass.file, openapi_file_member(openapi_file_root(pass.file), "paths"), e);
     if (json_object_size(paths.json) > 0)
         all = convert(pass, paths, report, e);
+    if (all != NULL && options->name == NULL)
+        report_lossy_name(title, pass.name, report);
     openapi_file_destroy(pass.file);
+    json_decref(pass.tag);
     return all;
 }

@@ -25,6 +25,7 @@ struct openapi_pass {
     const struct openapi_options *options;
     struct kong_report report;
     const char *name; /* options->name, or derived from the title */
+    json_t *tag;      /* of all resources, borrowed; see cli/apply/plan_takeover.h */
     bool is_3_0;
     bool keeps_descriptions; /* in schemas */
     size_t limit;            /* bytes of a route's schemas, of its example and of its texts */

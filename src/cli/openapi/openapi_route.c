@@ -97,6 +97,7 @@ static void add_tags(struct openapi_operation *op)
     const json_t *given = json_object_get(op->node.json, "tags");
     json_t *seen = json_object();
     json_t *tags = json_array();
+    (void)json_object_set_new(seen, json_string_value(op->pass->tag), json_true());
     if (json_is_true(json_object_get(op->node.json, "deprecated"))) {
         (void)json_object_set_new(seen, "deprecated", json_true());
         (void)json_array_append_new(tags, json_string("deprecated"));
@@ -104,16 +105,15 @@ static void add_tags(struct openapi_operation *op)
     for (size_t i = 0; i < json_array_size(given); i++, op->pass->work++) {
         json_t *tag = json_array_get(given, i);
         if (!model_name_valid(json_text_str(tag), MODEL_NAME_MAX) ||
-            json_array_size(tags) == FIELDS_LIST_MAX) {
+            json_array_size(tags) == FIELDS_LIST_MAX - 1) {
             kong_report_differs(&op->pass->report, op->where, "a tag is invalid and is left out");
         } else if (json_object_get(seen, json_string_value(tag)) == NULL) {
             (void)json_object_set_new(seen, json_string_value(tag), json_true());
             (void)json_array_append(tags, tag);
         }
     }
-    if (json_array_size(tags) > 0)
-        (void)json_object_set(op->route, "tags", tags);
-    json_decref(tags);
+    (void)json_array_append(tags, op->pass->tag);
+    (void)json_object_set_new(op->route, "tags", tags);
     json_decref(seen);
 }
 
@@ -156,6 +156,7 @@ static void merge_into(struct openapi_operation *op, json_t *first)
 static void convert(struct openapi_operation *op, const struct openapi_path *path)
 {
     if (!json_is_object(op->node.json)) {
+        add_tags(op);
         if (!op->is_closed)
             openapi_operation_close(op, "an operation must be an object");
         return;

@@ -95,8 +95,8 @@ static void use_url(struct openapi_operation *op, const json_t *top_level, struc
     struct openapi_pass *pass = op->pass;
     json_t *service = json_object_get(pass->services, buf_cstr(url));
     if (service == NULL) {
-        service = json_pack("{s:o,s:[o]}", "name", name_for(pass, top_level, buf_str(url)), "urls",
-                            json_text_string(buf_str(url)));
+        service = json_pack("{s:o,s:[o],s:[O]}", "name", name_for(pass, top_level, buf_str(url)),
+                            "urls", json_text_string(buf_str(url)), "tags", pass->tag);
         if (!kong_report_check(&pass->report, "servers", MODEL_SERVICE, service)) {
             json_decref(service);
             op->is_closed = true;

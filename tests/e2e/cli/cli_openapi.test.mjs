@@ -66,7 +66,7 @@ test('OpenAPI import', async (t) => {
         assert.equal((await send('GET /pets?beta=true')).text, '/beta/pets?beta=true');
         await expect([[400, 'GET /pets/x'], [404, 'GET /pets'], [405, 'PUT /pets/7'], [200, 'GET /files/*/:raw'], [404, 'GET /files/a/:raw'], [404, 'GET /files/*/b']]);
         const route = (await gateway.admin('GET', '/api/v1/route/pet-shop-pets-get')).json.data;
-        assert.deepEqual([route.summary, route.parameters[0].description, route.tags], [text, text, ['deprecated', 'pets']]);
+        assert.deepEqual([route.summary, route.parameters[0].description, route.tags], [text, text, ['deprecated', 'pets', 'openapi:Pet Shop']]);
 
         const relative = spec({ '/a': { get: {} } }, { servers: [{ url: '/v3' }] });
         assert.match(await deploy(relative, '', 1), /--url/);
@@ -257,7 +257,7 @@ test('OpenAPI import', async (t) => {
         const yaml = 'openapi: 3.1\ninfo: {title: é}\npaths:\n  /a:\n    get:\n      description: |\n        one\n        two\n      responses:\n        200: {description: ok}\n';
         const { stdout } = await convert(yaml, '--mock');
         assert.equal((await convert(`\ufeff---\r\n${yaml.replaceAll('\n', '\r\n')}`, '--mock')).stdout, stdout);
-        const tabs = JSON.stringify({ openapi: '3.1.0', paths: { '/a': { get: { description: 'one\ntwo\n', responses: { 200: {} } } } } }, null, '\t');
+        const tabs = JSON.stringify({ openapi: '3.1.0', info: { title: 'é' }, paths: { '/a': { get: { description: 'one\ntwo\n', responses: { 200: {} } } } } }, null, '\t');
         assert.equal((await run('import --mock -', `\ufeff${tabs}`)).stdout, stdout);
         for (const [document, options, pattern] of [
             [Buffer.from(`\ufeff${yaml}`, 'utf16le'), '', /UTF-16/],
