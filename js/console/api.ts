@@ -1,8 +1,9 @@
 // Admin API client. Requests carry the session of the logged-in user.
 import { signal } from '@preact/signals';
+import { jsonText, parseJson, type ExactNumber, type InvalidInput } from './json.js';
 
 export interface Problem { path: string; error: string; code?: string }
-export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+export type Json = null | boolean | number | ExactNumber | InvalidInput | string | Json[] | { [name: string]: Json };
 export type Fields = { [name: string]: Json };
 export interface ApiResponse<T> { data: T; count?: number; warnings?: string[] }
 export interface Me { author: string; authenticated: boolean; readOnly?: boolean; roles: { [namespace: string]: string } }
@@ -48,10 +49,14 @@ async function errorOf(response: Response): Promise<ApiError> {
     }
 }
 
+// Responses with stored values, whose numbers must stay as they are. Others hold measurements.
+const STORED = /^(collection|document|domain|history|listener|module|namespace|rollback|route|service)([/?]|$)/;
+
 export async function call<T>(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<ApiResponse<T> & { etag: string }> {
-    const response = await send(method, `api/v1/${path}`, body === undefined ? undefined : JSON.stringify(body), headers);
+    const response = await send(method, `api/v1/${path}`, body === undefined ? undefined : jsonText(body), headers);
     if (!response.ok) throw await errorOf(response);
-    return { ...await response.json(), etag: response.headers.get('ETag') ?? '' };
+    const text = await response.text();
+    return { ...(STORED.test(path) ? parseJson<ApiResponse<T>>(text) : JSON.parse(text)), etag: response.headers.get('ETag') ?? '' };
 }
 
 export const get = <T>(path: string) => call<T>('GET', path);

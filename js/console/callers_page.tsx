@@ -46,7 +46,7 @@ function NewCredential({ namespace, collection, type }: { namespace: string; col
         event.preventDefault();
         setBusy(true);
         try {
-            const { data } = await call<{ key?: string }>('POST', 'credential', { ...withoutEmpty(value), namespace, collection });
+            const { data } = await call<{ key?: string }>('POST', 'credential', { ...withoutEmpty(value, schema), namespace, collection });
             reload('credential');
             if (data.key !== undefined) return setKey(data.key);
             notify(`Set the password of ${String(value.user)}`);

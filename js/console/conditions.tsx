@@ -1,6 +1,7 @@
 // A route's conditions on one source (headers, query or cookies): a row of name, test and value for each.
 import { useState } from 'preact/hooks';
 import type { Fields, Json, Problem } from './api.js';
+import { InvalidInput, objectOf } from './json.js';
 
 const TESTS = { exact: 'is', regex: 'matches', present: 'is present', absent: 'is absent' };
 type Test = keyof typeof TESTS;
@@ -10,10 +11,12 @@ interface Row {
     test: Test;
     text: string; // for 'exact', one value per line
     ignoreCase: boolean;
+    stored?: Json; // the condition, until the user edits it
 }
 
 interface Props {
     label: string;
+    path: string;
     value: Json | undefined;
     set: (value: Json | undefined) => void;
     errors: Problem[];
@@ -25,7 +28,7 @@ const EMPTY: Row = { name: '', test: 'exact', text: '', ignoreCase: false };
 function rowOf([name, condition]: [string, Json | undefined]): Row {
     const c = (typeof condition === 'object' && !Array.isArray(condition) ? condition : { exact: condition }) as Fields;
     const test = c.regex !== undefined ? 'regex' : c.present === undefined ? 'exact' : c.present ? 'present' : 'absent';
-    return { name, test, text: [c.regex ?? c.exact ?? ''].flat().join('\n'), ignoreCase: c.ignoreCase === true };
+    return { name, test, text: [c.regex ?? c.exact ?? ''].flat().join('\n'), ignoreCase: c.ignoreCase === true, stored: condition };
 }
 
 function conditionOf({ test, text, ignoreCase }: Row): Json {
@@ -35,17 +38,17 @@ function conditionOf({ test, text, ignoreCase }: Row): Json {
     return test === 'exact' && !ignoreCase ? value : { [test]: value, ...(ignoreCase && { ignoreCase }) };
 }
 
-export function ConditionsField({ label, value, set, errors, readonly }: Props) {
-    const [rows, setRows] = useState<Row[]>(() => Object.entries((value ?? {}) as Fields).map(rowOf));
+export function ConditionsField({ label, path, value, set, errors, readonly }: Props) {
+    const [rows, setRows] = useState<Row[]>(() => (value instanceof InvalidInput ? value.input as Row[] : Object.entries((value ?? {}) as Fields).map(rowOf)));
     const update = (next: Row[]): void => {
-        const named = next.filter(row => row.name !== '');
+        const used = next.filter(row => row.name !== '' || row.text !== '');
         setRows(next);
-        set(named.length > 0 ? Object.fromEntries(named.map(row => [row.name, conditionOf(row)])) : undefined);
+        set(objectOf(used.map(row => [row.name, row.stored ?? conditionOf(row)]), next));
     };
     const all = readonly ? rows : [...rows, EMPTY];
-    const change = (i: number, part: Partial<Row>): void => update(all.slice(0, Math.max(rows.length, i + 1)).map((row, k) => (k === i ? { ...row, ...part } : row)));
+    const change = (i: number, part: Partial<Row>): void => update(all.slice(0, Math.max(rows.length, i + 1)).map((row, k) => (k === i ? { ...row, ...part, stored: undefined } : row)));
     return (
-        <fieldset class="field list">
+        <fieldset class="field list" name={path}>
             <legend>{label}</legend>
             {errors.map(e => <p class="error" role="alert">{e.path}: {e.error}</p>)}
             {all.map((row, i) => (

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { encodePath, call, get, canWrite, ApiError, type Fields, type Json } from './api.js';
 import { ConfirmDialog, ErrorBox, notify } from './components.js';
 import { ago } from './format.js';
+import { jsonText, parseJson } from './json.js';
 
 const PAGE_SIZE = 100;
 
@@ -33,7 +34,7 @@ export function Documents({ collection }: { collection: Fields }) {
                 error instanceof ApiError && error.code === 'collection_private' ? <p class="faint">This collection is private: you can write its documents here, but only modules can read them.</p> : <ErrorBox error={error} />
             ) : documents.length === 0 ? <p class="faint">No documents yet.</p> : (
                 <ul class="documents">
-                    {documents.map(d => <li key={String(d.id)}><a href={link(String(d.id))}>{String(d.id)}</a> <code class="cut faint">{JSON.stringify(d.data)}</code></li>)}
+                    {documents.map(d => <li key={String(d.id)}><a href={link(String(d.id))}>{String(d.id)}</a> <code class="cut faint">{jsonText(d.data)}</code></li>)}
                 </ul>
             )}
             {documents.length < count && <button type="button" onClick={() => read(documents.length)}>Load more</button>}
@@ -53,7 +54,7 @@ export function DocumentPage({ parts: [namespace, collection, id] }: { parts: st
     const back = `#/collection/${encodePath(namespace, collection)}`;
     const showStored = (data: Fields, tag: string) => {
         setStored(data);
-        setText(JSON.stringify(data.data, null, 2));
+        setText(now => (now === text ? jsonText(data.data, 2) : now)); // the user may have typed meanwhile
         setEtag(tag);
         setError(undefined);
     };
@@ -63,7 +64,7 @@ export function DocumentPage({ parts: [namespace, collection, id] }: { parts: st
     const submit = async (event: Event) => {
         event.preventDefault();
         try {
-            const data = JSON.parse(text) as Json;
+            const data = parseJson<Json>(text);
             const response = await call<Fields>('PUT', `document/${encodePath(namespace, collection, name)}`, { data }, isNew ? { 'If-None-Match': '*' } : etag ? { 'If-Match': etag } : {});
             notify('Saved');
             if (isNew) location.hash = `#/document/${encodePath(namespace, collection, name)}`;

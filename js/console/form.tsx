@@ -2,12 +2,13 @@
 // errors: policies.cors.origins[0].
 import type { ComponentChildren } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
-import type { Fields, Json, Problem } from './api.js';
+import { message, type Fields, type Json, type Problem } from './api.js';
 import { ConditionsField } from './conditions.js';
 import { policyIdOf, shortFieldsOf, titleOf } from './policies.js';
 import { PolicyCards } from './policy_cards.js';
 import { canBeDisabled, isUnset, REDACTED, labelOf, listSchemaOf, sectionOf, shapeOf, type Schema } from './schema.js';
 import { duration } from './format.js';
+import { ExactNumber, InvalidInput, jsonText, numberOf, objectOf, parseJson } from './json.js';
 
 export interface CommonProps {
     problems: Problem[];
@@ -31,6 +32,7 @@ const fieldLabel = (p: FieldProps) => (policyIdOf(p.path)?.startsWith('auth.') &
 
 export const isWithin = (problem: string, path: string) => problem === path || problem.startsWith(`${path}.`) || problem.startsWith(`${path}[`);
 const textOf = (v: Json | undefined) => (v === undefined || v === null ? '' : String(v));
+const durationText = (v: Json | undefined): string => (typeof v === 'number' || v instanceof ExactNumber ? duration(v) : textOf(v));
 
 /** A control with its label, description and validation errors. */
 function Labelled({ p, errors, children }: { p: FieldProps; errors: Problem[]; children: (id: string, described: string) => ComponentChildren }) {
@@ -56,27 +58,39 @@ function ScalarField(p: FieldProps) {
     const secret = useRef(false); // a stored secret is kept until the user types a new one
     secret.current ||= p.value === REDACTED;
     const isHidden = p.value === REDACTED;
+    const isLong = useRef(shape === 'long'); // an input element would drop line breaks
+    isLong.current ||= shape === 'text' && textOf(p.value).includes('\n');
+    const byDefault = (shape === 'duration' ? durationText : textOf)(p.schema['x-default']);
     return (
         <Labelled p={p} errors={errors}>
             {(id, described) => {
                 const common = { id, 'aria-describedby': described, 'aria-invalid': invalid, disabled: p.readonly, name: p.path };
                 const onEdit = (e: Event) => p.set((e.target as HTMLInputElement).value || (secret.current ? REDACTED : ''));
-                const hint = isHidden ? 'hidden; type to replace it' : undefined;
+                const hint = isHidden ? 'hidden; type to replace it' : byDefault ? `default: ${byDefault}` : undefined;
+                if (shape === 'flag')
+                    return (
+                        <select {...common} value={textOf(p.value)} onChange={e => p.set(e.currentTarget.value === '' ? undefined : e.currentTarget.value === 'true')}>
+                            <option value="">Default</option>
+                            <option value="true">yes</option>
+                            <option value="false">no</option>
+                        </select>
+                    );
                 if (shape === 'choice')
                     return (
                         <select {...common} value={textOf(p.value)} onChange={onEdit}>
-                            <option value="">{p.required ? 'Choose …' : 'Default'}</option>
+                            <option value="">{p.required ? 'Choose …' : byDefault ? `Default (${byDefault})` : 'Default'}</option>
                             {p.schema.enum!.map(o => <option value={String(o)}>{String(o)}</option>)}
                         </select>
                     );
-                if (shape === 'long') return <textarea {...common} rows={5} spellcheck={false} placeholder={hint} value={isHidden ? '' : textOf(p.value)} onInput={onEdit} />;
+                if (isLong.current) return <textarea {...common} rows={5} spellcheck={false} placeholder={hint} value={isHidden ? '' : textOf(p.value)} onInput={onEdit} />;
                 if (shape === 'json') return <JsonText common={common} value={p.value} set={p.set} />;
+                // Not type="number": it reports a mistyped number as empty, which would clear the field.
                 if (shape === 'number')
                     return (
-                        <input {...common} type="number" min={p.schema.minimum} max={p.schema.maximum} step={p.schema.type === 'number' ? 'any' : undefined} value={textOf(p.value)}
-                            onInput={e => p.set(e.currentTarget.value === '' ? undefined : e.currentTarget.valueAsNumber)} />
+                        <input {...common} inputMode={(p.schema.minimum ?? 0) < 0 ? undefined : 'decimal'} autocomplete="off" placeholder={hint} value={textOf(p.value)}
+                            onInput={e => p.set(e.currentTarget.value === '' ? undefined : numberOf(e.currentTarget.value))} />
                     );
-                const display = isHidden ? '' : shape === 'duration' && typeof p.value === 'number' ? duration(p.value) : textOf(p.value);
+                const display = isHidden ? '' : shape === 'duration' ? durationText(p.value) : textOf(p.value);
                 const example = p.schema.anyOf?.[0].examples?.[0] ?? p.schema.examples?.[0];
                 if (p.name === 'password') return <input {...common} type="password" autocomplete="new-password" placeholder={hint} value={display} onInput={onEdit} />;
                 return (
@@ -92,34 +106,33 @@ function ScalarField(p: FieldProps) {
 }
 
 /** A JSON text area. Keeps the raw text until it parses. */
-function JsonText({ common, value, set }: { common: object; value: Json | undefined; set: (v: Json | undefined) => void }) {
-    const [text, setText] = useState(() => (value === undefined || value === null ? '' : JSON.stringify(value, null, 2)));
-    const [error, setError] = useState('');
+function JsonText({ common, value, set }: { common: { 'aria-invalid': boolean }; value: Json | undefined; set: (v: Json | undefined) => void }) {
+    const [text, setText] = useState(() => (value instanceof InvalidInput ? String(value.input) : value === undefined || value === null ? '' : jsonText(value, 2)));
     const onEdit = (next: string) => {
         setText(next);
         try {
-            set(next.trim() === '' ? undefined : JSON.parse(next));
-            setError('');
+            set(next.trim() === '' ? undefined : parseJson<Json>(next));
         } catch (e) {
-            setError(e instanceof Error ? e.message : String(e));
-            set(next); // the server rejects a string here
+            set(new InvalidInput(message(e), next));
         }
     };
     return (
         <>
             <textarea {...common} class="code" rows={8} spellcheck={false} value={text} onInput={e => onEdit(e.currentTarget.value)} />
-            {error && <p class="error" role="status">{error}</p>}
+            {value instanceof InvalidInput && !common['aria-invalid'] && <p class="error" role="status">{value.problem}</p>}
         </>
     );
 }
 
+/** Shows the value in effect. A field that returns to its default is unset. */
 function CheckboxField(p: FieldProps) {
+    const byDefault = p.schema['x-default'] === true;
     const id = useId();
     const errors = p.problems.filter(e => isWithin(e.path, p.path));
     return (
         <div class="field flag">
             <label for={id}>
-                <input id={id} name={p.path} type="checkbox" checked={p.value === true} disabled={p.readonly} onChange={e => p.set(e.currentTarget.checked)} />
+                <input id={id} name={p.path} type="checkbox" checked={(p.value ?? byDefault) === true} disabled={p.readonly} onChange={e => p.set(e.currentTarget.checked === byDefault ? undefined : !byDefault)} />
                 {fieldLabel(p)}
             </label>
             {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
@@ -139,7 +152,7 @@ function ListField(p: FieldProps) {
     const change = (i: number, text: string) => {
         const next = [...values];
         if (text === '' && i === values.length - 1) next.pop();
-        else next[i] = numeric && text !== '' ? Number(text) : text;
+        else next[i] = numeric ? numberOf(text) : text;
         set(next);
     };
     const listErrors = p.problems.filter(e => e.path === p.path || (isWithin(e.path, p.path) && !/^\[\d+\]$/.test(e.path.slice(p.path.length))));
@@ -152,7 +165,7 @@ function ListField(p: FieldProps) {
                 return (
                     <div key={i}>
                         <span class="entry">
-                            <input aria-label={`${fieldLabel(p)} ${i + 1}`} name={`${p.path}[${i}]`} type={numeric ? 'number' : 'text'} spellcheck={false} autocomplete="off"
+                            <input aria-label={`${fieldLabel(p)} ${i + 1}`} name={`${p.path}[${i}]`} inputMode={numeric ? 'decimal' : undefined} spellcheck={false} autocomplete="off"
                                 aria-invalid={errors.length > 0 || (listErrors.length > 0 && i === 0)} disabled={p.readonly} list={suggestions.length > 0 ? `${id}-list` : undefined} value={textOf(v)}
                                 placeholder={i === values.length && i > 0 ? 'add another' : undefined} onInput={e => change(i, e.currentTarget.value)} />
                             {i < values.length && !p.readonly && (
@@ -203,21 +216,21 @@ export function EntriesField(p: FieldProps) {
 
 /** Name-value pairs, plus an empty row to add a pair. */
 function MapField(p: FieldProps) {
-    const pairs = Object.entries((p.value ?? {}) as Fields);
-    const [rows, setRows] = useState(pairs);
+    const [rows, setRows] = useState(() => (p.value instanceof InvalidInput ? p.value.input as [string, Json][] : Object.entries((p.value ?? {}) as Fields)));
     const item = typeof p.schema.additionalProperties === 'object' ? p.schema.additionalProperties : {};
     const change = (i: number, pair: [string, Json] | null) => {
         const next = [...rows];
         if (pair === null) next.splice(i, 1);
         else next[i] = pair;
         setRows(next);
-        const typed = (v: Json) => (shapeOf(item) === 'number' && v !== '' && Number.isFinite(Number(v)) ? Number(v) : v);
-        p.set(Object.fromEntries(next.filter(([name]) => name !== '').map(([name, v]) => [name, typed(v)])));
+        const typed = (v: Json) => (shapeOf(item) === 'number' ? numberOf(textOf(v)) : v);
+        const used = next.filter(([name, v]) => name !== '' || (v !== '' && !item.enum));
+        p.set(objectOf(used.map(([name, v]) => [name, typed(v)]), next));
     };
     const errors = p.problems.filter(e => isWithin(e.path, p.path));
     const defaultValue = item.enum ? String(item.enum.at(-1)) : '';
     return (
-        <fieldset class="field list">
+        <fieldset class="field list" name={p.path}>
             <legend>{fieldLabel(p)}{p.required && <span class="required" title="required"> *</span>}</legend>
             {errors.map(e => <p class="error" role="alert">{e.error}</p>)}
             {[...rows, ...(p.readonly ? [] : [['', defaultValue] as [string, Json]])].map(([name, value], i) => (
@@ -273,9 +286,11 @@ function GroupField(p: FieldProps) {
 }
 
 function Field(p: FieldProps) {
-    if (p.path === `when.${p.name}`) return <ConditionsField label={fieldLabel(p)} value={p.value} set={p.set} readonly={p.readonly} errors={p.problems.filter(e => isWithin(e.path, p.path))} />;
+    if (p.path === `when.${p.name}`) return <ConditionsField label={fieldLabel(p)} path={p.path} value={p.value} set={p.set} readonly={p.readonly} errors={p.problems.filter(e => isWithin(e.path, p.path))} />;
     const shape = shapeOf(p.schema);
-    const Shape = shape === 'flag' ? CheckboxField : shape === 'list' ? ListField : shape === 'entries' ? EntriesField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
+    // A checkbox cannot show a default that depends on the request.
+    const isCheckbox = shape === 'flag' && (p.schema['x-default'] !== undefined || policyIdOf(p.path) === undefined);
+    const Shape = isCheckbox ? CheckboxField : shape === 'list' ? ListField : shape === 'entries' ? EntriesField : shape === 'map' ? MapField : shape === 'group' ? GroupField : ScalarField;
     return <Shape {...p} />;
 }
 

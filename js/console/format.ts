@@ -1,4 +1,5 @@
 // Formatting of numbers, times and Base64 text.
+import type { ExactNumber } from './json.js';
 
 const digits = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
 
@@ -29,12 +30,13 @@ export function timeLeft(time: string, now = Date.now()): string {
 const UNITS = [['h', 3.6e12], ['m', 6e10], ['s', 1e9], ['ms', 1e6], ['us', 1e3], ['ns', 1]] as const;
 
 /** Formats nanoseconds as an API duration: 90000000000 is 1m30s. */
-export function duration(ns: number): string {
+export function duration(nanoseconds: number | ExactNumber): string {
+    let ns = BigInt(String(nanoseconds));
     let text = '';
     for (const [unit, length] of UNITS) {
-        const n = Math.floor(ns / length);
+        const n = ns / BigInt(length);
         if (n > 0) text += n + unit;
-        ns -= n * length;
+        ns %= BigInt(length);
     }
     return text || '0s';
 }

@@ -8,6 +8,7 @@ import { targetNamespace, selectedNamespace } from './list_page.js';
 import { reload } from './lists.js';
 import { ConfirmDialog, ErrorBox, notify } from './components.js';
 import { ago, decode } from './format.js';
+import { jsonText } from './json.js';
 
 interface Difference { path: string; before?: Json; after?: Json; omitted?: boolean }
 interface Change { action: 'create' | 'update' | 'delete' | 'join'; resource: string; namespace?: string; name: string; collection?: string; fields?: Difference[] }
@@ -20,7 +21,7 @@ const ACTION_LABELS = { create: 'created', update: 'updated', delete: 'deleted',
 const formatValue = (path: string, v: Json | undefined): string => {
     if (v === undefined) return '';
     if (path === 'payload' && typeof v === 'string') return decode(v);
-    return typeof v === 'string' ? v : JSON.stringify(v, null, 1);
+    return typeof v === 'string' ? v : jsonText(v, 1);
 };
 
 /** Returns the removed and added lines, without context lines. */

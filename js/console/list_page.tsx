@@ -10,6 +10,7 @@ import { keyOf, reload, resources, pollStats, type Stats } from './lists.js';
 import { ErrorBox } from './components.js';
 import { Table, type Column } from './table.js';
 import { sourceColumn, sourceOf } from './source.js';
+import { jsonText } from './json.js';
 import { ago, count, ms } from './format.js';
 import { ListenerState, pollListeners } from './listener_state.js';
 import { faultOf, healthOf, pollFaults } from './faults.js';
@@ -163,7 +164,7 @@ export function ListPage({ kind }: { kind: Kind }) {
         const words = text.toLowerCase().split(/\s+/).filter(Boolean);
         if (words.length === 0) return list.items;
         return list.items.filter(r => {
-            const all = JSON.stringify({ ...r, payload: undefined }).toLowerCase();
+            const all = jsonText({ ...r, payload: undefined }).toLowerCase();
             return words.every(w => all.includes(w));
         });
     }, [list, text]);

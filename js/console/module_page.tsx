@@ -12,6 +12,7 @@ import { Log } from './log.js';
 import { ErrorBox, notify } from './components.js';
 import { problemsOf, DeleteButton, ResourceFields, useResource } from './resource_page.js';
 import { decode, encode } from './format.js';
+import { jsonText, parseJson } from './json.js';
 
 const CHECK_DELAY_MS = 700; // after the last keystroke
 const SAMPLE = `import type { Context } from "dgate";
@@ -75,7 +76,7 @@ const shortLogLine = (line: string) => line.replace(/^\S+Z (\w+) +runtime \w+: /
 function TestResponse({ result }: { result: RunResult }) {
     let body = result.body ?? (result.bodyBase64 ? `${result.bodyBase64.length * 3 / 4} bytes` : '');
     try {
-        body = JSON.stringify(JSON.parse(body), null, 2);
+        body = jsonText(parseJson(body), 2);
     } catch {
         // not JSON: show it as it is
     }

@@ -11,6 +11,7 @@ import { suggesterFor, useFirstProblem, type Failure } from './resource_page.js'
 import { withoutEmpty, type Schema } from './schema.js';
 import { linkTo } from './list_page.js';
 
+const SAMPLE_PATH = '/hello';
 const SAMPLE = `export const requestHandler = (ctx: any) => {
     const name = ctx.query().get("name") || "world";
     ctx.response().json({ message: \`Hello, \${name}!\` });
@@ -32,9 +33,9 @@ const FIELDS: [RegExp, string][] = [[/^paths/, 'path'], [/^urls/, 'url'], [/^pay
 /** 'routes[0].paths[0]' becomes 'paths[0]'. */
 const withinResource = (path: string) => path.replace(/^\w+\[0\]\./, '');
 
-export function NewRoute({ schema, showAll }: { schema?: Schema; showAll: () => void }) {
+export function NewRoute({ schema, showAll }: { schema?: Schema; showAll: (typed: Fields) => void }) {
     const namespace = targetNamespace();
-    const [path, setPath] = useState('/hello');
+    const [path, setPath] = useState(SAMPLE_PATH);
     const [target, setTarget] = useState<'module' | 'service'>('module');
     const [url, setUrl] = useState('http://');
     const [code, setCode] = useState(SAMPLE);
@@ -51,12 +52,12 @@ export function NewRoute({ schema, showAll }: { schema?: Schema; showAll: () => 
     const submit = async (event: Event) => {
         event.preventDefault();
         const name = nameFor(path, namespace);
-        const route: Fields = { name, namespace, paths: [path], methods: ['*'], ...withoutEmpty(guards, schema), ...(target === 'module' ? { modules: [name] } : { service: name }) };
-        const body = target === 'module'
-            ? { modules: [{ name, namespace, payloadRaw: code }], routes: [route] }
-            : { services: [{ name, namespace, urls: [url] }], routes: [route] };
         setBusy(true);
         try {
+            const route: Fields = { name, namespace, paths: [path], methods: ['*'], ...withoutEmpty(guards, schema), ...(target === 'module' ? { modules: [name] } : { service: name }) };
+            const body = target === 'module'
+                ? { modules: [{ name, namespace, payloadRaw: code }], routes: [route] }
+                : { services: [{ name, namespace, urls: [url] }], routes: [route] };
             const plan = (await call<{ plan: string; update: number }>('POST', 'plan', body)).data;
             if (plan.update > 0) throw new Error(`A resource named ${name} already exists.`);
             await call('POST', 'apply', { ...body, plan: plan.plan });
@@ -105,7 +106,7 @@ export function NewRoute({ schema, showAll }: { schema?: Schema; showAll: () => 
             <div class="buttons">
                 <button class="main" disabled={busy}>{busy ? 'Creating …' : 'Create route'}</button>
                 <a class="button" href="#/route">Cancel</a>
-                <button type="button" class="plain" onClick={showAll}>Show all settings</button>
+                <button type="button" class="plain" onClick={() => showAll({ ...guards, ...(path !== SAMPLE_PATH && { paths: [path] }) })}>Show all settings</button>
             </div>
         </form>
     );

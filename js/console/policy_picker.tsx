@@ -37,7 +37,7 @@ export function PolicyPicker({ choices, isAdded, onClose }: Props): JSX.Element 
                     <h3>{category}</h3>
                     <div class="choices">
                         {found.filter(c => c.category === category).map(c => (
-                            <button key={c.id} type="button" disabled={isAdded(c.id)} title={c.description} onClick={() => box.current?.close(c.id)}>
+                            <button key={c.id} type="button" value={c.id} disabled={isAdded(c.id)} title={c.description} onClick={() => box.current?.close(c.id)}>
                                 <b>{c.title}</b> <span>{isAdded(c.id) ? 'already added' : c.description}</span>
                             </button>
                         ))}

@@ -11,7 +11,8 @@ import { Documents } from './documents.js';
 import { NewRoute } from './new_route.js';
 import { ConfirmDialog, ErrorBox, notify, ShownOnce } from './components.js';
 import { RATE_FIELDS } from './policies.js';
-import { withoutEmpty, REDACTED, mergePatch, schemaOf, type Schema } from './schema.js';
+import { jsonText, parseJson } from './json.js';
+import { withoutEmpty, withResets, REDACTED, mergePatch, schemaOf, type Schema } from './schema.js';
 
 export type Failure = { error: unknown } | undefined;
 
@@ -47,19 +48,21 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
     const [busy, setBusy] = useState(false);
     const [loads, setLoads] = useState(0); // fields with a state of their own restart after each load
     const stored = useRef('');
+    const latest = useRef(value);
+    latest.current = value;
     const path = kind.global ? `${kind.name}/${encodeURIComponent(parts[0])}` : `${kind.name}/${parts.map(encodeURIComponent).join('/')}`;
     const showStored = (data: Fields, tag: string) => {
-        stored.current = JSON.stringify(data);
+        stored.current = jsonText(data);
         setValue(data);
         setEtag(tag);
         setFailure(undefined);
         drafts.delete(path);
     };
-    const change = (next: Fields) => {
+    const change = (next: Fields, tag = etag) => {
         setValue(next);
         if (isNew) return;
-        if (JSON.stringify(next) === stored.current) drafts.delete(path);
-        else drafts.set(path, { etag, value: next });
+        if (jsonText(next) === stored.current) drafts.delete(path);
+        else drafts.set(path, { etag: tag, value: next });
     };
     const read = () => get<Fields>(path).then(a => { showStored(a.data, a.etag); setLoads(n => n + 1); }, error => setFailure({ error }));
     const open = async () => {
@@ -75,26 +78,22 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         schemaOf(kind.name).then(setSchema, error => setFailure({ error }));
         if (!isNew) void open();
     }, [path]);
-    const save = async (more: Fields = {}): Promise<ApiResponse<Fields> | undefined> => {
-        const fields = withoutEmpty({ ...value, ...more }, schema);
-        // The server keeps these rate limits if they are omitted.
-        if (!isNew && kind.name === 'route') Object.assign(fields, { rateWindows: [], sharedLimits: [], limitIpv6Prefix: 0, ...fields });
-        if (!isNew && kind.name === 'namespace') fields.rateLimits ??= {};
-        // The server keeps the existing policies if the field is omitted.
-        if (!isNew && 'policies' in (schema?.properties ?? {}) && fields.policies === undefined) fields.policies = {};
-        if (!isNew && kind.name === 'namespace') fields.allowedHosts ??= []; // likewise
-        if (!isNew && kind.name === 'route') fields.listeners ??= [];
-        const schemaFields = (all: Fields) => Object.fromEntries(Object.entries(all).filter(([name]) => schema?.properties?.[name] !== undefined));
-        if (!isNew && kind.name === 'service') Object.assign(fields, { retryBudget: 0, retryBudgetMin: 10, ...fields }); // likewise
-        if (!isNew && kind.name === 'route') Object.assign(fields, { hosts: [], when: {}, order: '', ...fields }); // likewise
-        // Use PATCH to keep a redacted secret: the patch omits it.
-        const usePatch = !isNew && Object.values(fields).includes(REDACTED);
-        const body = usePatch ? mergePatch(schemaFields(withoutEmpty(JSON.parse(stored.current), schema)), schemaFields(fields)) : schemaFields(fields);
+    const save = async (): Promise<ApiResponse<Fields> | undefined> => {
+        const inputOf = (all: Fields): Fields => {
+            const fields = withoutEmpty(Object.fromEntries(Object.entries(all).filter(([name]) => schema!.properties![name] !== undefined)), schema);
+            return isNew ? fields : withResets(fields, schema!);
+        };
         setBusy(true);
         try {
+            const fields = inputOf(value!);
+            // Use PATCH to keep a redacted secret: the patch omits it.
+            const usePatch = !isNew && Object.values(fields).includes(REDACTED);
+            const body = usePatch ? mergePatch(inputOf(parseJson(stored.current)), fields) : fields;
             const where = isNew ? kind.name : path;
             const response = await call<Fields>(usePatch ? 'PATCH' : 'PUT', where, body, isNew ? { 'If-None-Match': '*' } : { 'If-Match': etag });
+            const typedMeanwhile = latest.current !== value && latest.current;
             showStored(response.data, response.etag);
+            if (typedMeanwhile) change(typedMeanwhile, response.etag);
             reload(kind.name);
             return response;
         } catch (error) {
@@ -111,8 +110,8 @@ export function useResource(kind: Kind, parts: string[], initial: Fields) {
         location.hash = `#/${kind.name}`;
         notify(`Deleted ${kind.title} ${nameOf(value ?? {})}`);
     };
-    const changed = isNew || (value !== undefined && JSON.stringify(value) !== stored.current);
-    const storedValue = useMemo(() => (stored.current ? JSON.parse(stored.current) as Fields : undefined), [stored.current]);
+    const changed = isNew || (value !== undefined && jsonText(value) !== stored.current);
+    const storedValue = useMemo(() => (stored.current ? parseJson<Fields>(stored.current) : undefined), [stored.current]);
     return { isNew, schema, value, stored: storedValue, etag, loads, setValue: change, failure, setFailure, busy, save, remove, read, changed };
 }
 
@@ -197,7 +196,7 @@ export function ResourcePage({ kind, parts }: { kind: Kind; parts: string[] }) {
                 {!r.isNew && !readonly && r.value && <DeleteButton kind={kind} r={r} />}
             </header>
             <div class="page">
-                {quickForm ? <NewRoute schema={r.schema} showAll={() => setQuickForm(false)} /> : token ? <ShownOnce what="Token" secret={token} back="#/token" /> : (
+                {quickForm ? <NewRoute schema={r.schema} showAll={typed => { r.setValue({ ...r.value, ...typed }); setQuickForm(false); }} /> : token ? <ShownOnce what="Token" secret={token} back="#/token" /> : (
                     <form ref={form} onSubmit={submit} noValidate aria-label={title}>
                         {r.failure && <ErrorBox error={r.failure.error} shown={path => r.schema?.properties?.[path.split(/[.[]/)[0]] !== undefined} />}
                         <ConflictNotice failure={r.failure} onReload={r.read} />

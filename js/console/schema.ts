@@ -1,5 +1,6 @@
 // Resource schemas from the server's /openapi.json, from which the forms are generated.
-import { get, type Fields, type Json } from './api.js';
+import { ApiError, get, type Fields, type Json } from './api.js';
+import { ExactNumber, InvalidInput } from './json.js';
 
 export interface Schema {
     type?: string;
@@ -19,11 +20,15 @@ export interface Schema {
     maximum?: number;
     examples?: Json[];
     contentEncoding?: string;
+    /** The value that applies while the field is not set. */
+    'x-default'?: Json;
+    /** The value that clears a field which a PUT keeps if it is omitted. */
+    'x-reset'?: Json;
 }
 
 let all: Promise<Record<string, Schema>> | undefined;
 
-export const isMap = (v: Json | undefined): v is Fields => typeof v === 'object' && v !== null && !Array.isArray(v);
+export const isMap = (v: Json | undefined): v is Fields => typeof v === 'object' && v !== null && !Array.isArray(v) && !(v instanceof ExactNumber || v instanceof InvalidInput);
 
 /** Returns the object schema of a section that may also be false. */
 export const sectionOf = (s: Schema): Schema => s.anyOf?.[0] ?? s;
@@ -31,7 +36,7 @@ export const sectionOf = (s: Schema): Schema => s.anyOf?.[0] ?? s;
 /** Returns the list schema of a field that is a list, or that takes one value or a list. */
 export const listSchemaOf = (s: Schema): Schema | undefined => [s, ...s.anyOf ?? []].find(o => o.type === 'array');
 
-/** Removes the aliases of policy fields. Each follows its field, and the output schema lacks it. */
+/** Removes the aliases of fields. Each follows its field, and the output schema lacks it. */
 function foldAliases(input: Schema, output: Schema): void {
     const fieldsOf = (s: Schema) => sectionOf(s.items ?? s).properties ?? {};
     const [fields, stored] = [fieldsOf(input), fieldsOf(output)];
@@ -54,7 +59,7 @@ export function schemaOf(kind: string): Promise<Schema> {
     return all.then(schemas => {
         const type = `${kind[0].toUpperCase()}${kind.slice(1)}`;
         const input = schemas[`${type}Input`];
-        if (input.properties?.policies) foldAliases(input.properties.policies, schemas[type].properties!.policies);
+        foldAliases(input, schemas[type]);
         return input;
     });
 }
@@ -96,24 +101,34 @@ export function mergePatch(before: Fields, after: Fields): Fields {
     return patch;
 }
 
-// Fields that hold the user's own JSON, in which an empty value has a meaning.
-const VERBATIM = ['moduleOptions', 'optionsSchema', 'schema', 'when'];
-
 /**
  * Drops empty fields for the API. Empty sections stay, because their presence may enable them. Maps
- * and JSON values that the schema names stay as they are.
+ * and JSON values stay as they are: an empty value in them has a meaning. Throws if an input is
+ * invalid.
  */
-export function withoutEmpty(fields: Fields, schema: Schema = {}): Fields {
-    const clean = (v: Json, s: Schema = {}): Json => {
-        if (Array.isArray(v)) return v.filter(e => e !== '').map(e => clean(e, listSchemaOf(s)?.items));
-        return isMap(v) ? withoutEmpty(v, sectionOf(s)) : v;
+export function withoutEmpty(fields: Fields, schema: Schema = {}, path = ''): Fields {
+    const clean = (v: Json, at: string, s: Schema = {}): Json => {
+        if (Array.isArray(v)) return v.filter(e => e !== '').map((e, i) => clean(e, `${at}[${i}]`, listSchemaOf(s)?.items));
+        return isMap(v) ? withoutEmpty(v, sectionOf(s), `${at}.`) : v;
     };
     return Object.fromEntries(Object.entries(fields).flatMap(([name, v]) => {
+        if (v instanceof InvalidInput) throw new ApiError(0, '', `${path}${name}: ${v.problem}`, [{ path: path + name, error: v.problem }]);
         const s = schema.properties?.[name];
-        const isVerbatim = VERBATIM.includes(name) || (s !== undefined && ['json', 'map'].includes(shapeOf(s)));
-        const result = isVerbatim ? v : clean(v, s);
-        return isUnset(result) && !(isVerbatim && Array.isArray(v)) ? [] : [[name, result]];
+        if (s !== undefined && ['json', 'map'].includes(shapeOf(s))) return [[name, v]];
+        const result = clean(v, path + name, s);
+        return isUnset(result) ? [] : [[name, result]];
     }));
+}
+
+/** Adds the values that clear those empty fields which a PUT would keep. */
+export function withResets(fields: Fields, schema: Schema): Fields {
+    const all = { ...fields };
+    for (const [name, s] of Object.entries(schema.properties ?? {}))
+        if (s['x-reset'] !== undefined) all[name] ??= s['x-reset'];
+    // Each module keeps its options unless they are null.
+    const options = fields.moduleOptions ?? {};
+    if (Array.isArray(fields.modules) && isMap(options)) all.moduleOptions = { ...Object.fromEntries(fields.modules.map(name => [name, null])), ...options };
+    return all;
 }
 
 /** Turns a field name into a label: 'rateLimit' becomes 'Rate limit'. */

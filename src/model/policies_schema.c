@@ -103,9 +103,17 @@ static void allow_disabled_sections(json_t *all)
 static json_t *description_of(const struct policies_field *f)
 {
     const char *value = f->default_value != NULL ? f->default_value : f->default_text;
-    if (value == NULL || f->type == POLICIES_BOOL)
+    if (value == NULL || (f->type == POLICIES_BOOL && f->default_value != NULL))
         return json_string(f->doc);
     return json_sprintf("%s (default: %s)", f->doc, value);
+}
+
+/* Returns NULL if the default depends on the request. */
+static json_t *flag_default(const struct policies_field *f)
+{
+    if (f->default_value == NULL)
+        return f->default_text == NULL ? json_false() : NULL;
+    return json_boolean(strcmp(f->default_value, "true") == 0);
 }
 
 static json_t *all_sections(bool with_aliases)
@@ -118,6 +126,8 @@ static json_t *all_sections(bool with_aliases)
         json_t *in = parent_schema(all, f->path, &name);
         json_t *schema = value_schema(f);
         (void)json_object_set_new(schema, "description", description_of(f));
+        if (f->type == POLICIES_BOOL)
+            (void)json_object_set_new(schema, "x-default", flag_default(f));
         (void)json_object_set_new(json_object_get(in, "properties"), name, schema);
         if (with_aliases && f->alias != NULL) /* shared, so a section's alias gets its fields */
             (void)json_object_set(json_object_get(in, "properties"), f->alias, schema);

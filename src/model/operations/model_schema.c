@@ -1,4 +1,6 @@
-/* API schemas have no "default": openapi-typescript would make such fields required. */
+/* API schemas have no "default": openapi-typescript would make such fields required.
+ * Input schemas have "x-default" instead, and "x-reset" for a field that a PUT keeps if it is
+ * omitted: the value that clears it. */
 #include "model/operations/model_schema.h"
 
 #include <string.h>
@@ -145,6 +147,22 @@ static void add_alias(json_t *properties, const char *alias, json_t *schema)
     (void)json_object_set_new(properties, dot != NULL ? dot + 1 : alias, copy);
 }
 
+/* Both return a new reference, or NULL if the field has no such value. */
+static json_t *default_of(const struct fields_field *f)
+{
+    const bool has_default = f->type == FIELDS_BOOL || f->type == FIELDS_INT ||
+                             f->type == FIELDS_DURATION || f->type == FIELDS_ENUM;
+    return has_default && (f->flags & FIELDS_REQUIRED) == 0 ? fields_reset_value(f) : NULL;
+}
+
+static json_t *reset_of(const struct fields_field *f)
+{
+    if (f->type == FIELDS_POLICIES)
+        return json_object();
+    const bool is_kept = (f->flags & (FIELDS_KEEP_IF_OMITTED | FIELDS_NULL_CLEARS)) != 0;
+    return is_kept ? fields_reset_value(f) : NULL;
+}
+
 static void add_field(json_t *object, const struct fields_field *f, enum model_schema_use use)
 {
     const char *dot = strchr(f->name, '.');
@@ -152,6 +170,10 @@ static void add_field(json_t *object, const struct fields_field *f, enum model_s
     if (use == MODEL_SCHEMA_CONFIG)
         schema = model_schema_or_variable(schema);
     (void)json_object_set_new(schema, "description", json_string(f->doc));
+    if (use == MODEL_SCHEMA_INPUT) { /* a NULL value sets nothing */
+        (void)json_object_set_new(schema, "x-default", default_of(f));
+        (void)json_object_set_new(schema, "x-reset", reset_of(f));
+    }
     json_t *properties = json_object_get(object, "properties");
     (void)json_object_set(properties, dot != NULL ? dot + 1 : f->name, schema);
     if (use != MODEL_SCHEMA_OUTPUT && f->standard != NULL)

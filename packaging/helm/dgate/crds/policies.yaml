@@ -556,7 +556,7 @@ spec:
                       type: string
                       maxLength: 100
                   bodyOptional:
-                    description: accept a request without a body
+                    description: 'accept a request without a body (default: true for GET, HEAD, DELETE, OPTIONS and TRACE)'
                     type: boolean
                   otherTypes:
                     description: 'media types besides JSON whose bodies pass unchecked, such as text/csv or image/* (default: none)'
