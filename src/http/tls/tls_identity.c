@@ -32,3 +32,15 @@ struct tls_identity *tls_identity_create(const struct ssl_st *s)
     (void)BIO_free(b);
     return peer;
 }
+
+struct tls_identity *tls_identity_copy(const struct tls_identity *from)
+{
+    if (from == NULL)
+        return NULL;
+    struct tls_identity *peer = mem_alloc(sizeof(*peer) + from->subject.len + from->issuer.len);
+    char *at = peer->text;
+    peer->subject = str_copy_to(&at, from->subject);
+    peer->issuer = str_copy_to(&at, from->issuer);
+    peer->intermediates = from->intermediates;
+    return peer;
+}

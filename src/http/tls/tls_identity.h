@@ -17,4 +17,7 @@ struct tls_identity {
 /* Returns NULL if the client sent no certificate. Release the result with free(). */
 struct tls_identity *tls_identity_create(const struct ssl_st *s);
 
+/* Returns a copy that outlives the connection, or NULL for NULL. Release it with free(). */
+struct tls_identity *tls_identity_copy(const struct tls_identity *from);
+
 #endif

@@ -11,6 +11,7 @@
 #include "http/client/http_client.h"
 #include "http/exchange_pipe.h"
 #include "http/tls/tls_client_ca.h"
+#include "http/tls/tls_identity.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/modules/module_credential.h"
@@ -38,6 +39,8 @@ struct parent {
     struct exchange_peer peer;
     struct tls_client_ca *client_ca; /* a reference; may be NULL */
     struct str certificate;
+    struct tls_identity *identity; /* owned; NULL without a certificate */
+    char *server_name;             /* owned; NULL: no SNI */
     uint16_t listener_port;
     bool secure;
     bool lacks_sni;
@@ -65,6 +68,8 @@ static void unref(struct parent *p)
         struct parent *root = p->root;
         ilist_remove(&p->node);
         tls_client_ca_release(p->client_ca);
+        free(p->identity);
+        free(p->server_name);
         arena_finish(&p->arena);
         free(p);
         p = root;
@@ -135,6 +140,8 @@ static bool serve(void *user, struct exchange *x)
     x->lacks_sni = p->lacks_sni;
     x->client_ca = p->client_ca;
     x->certificate = p->certificate;
+    x->tls_identity = p->identity;
+    x->server_name = p->server_name;
     struct proxy_request *r = s->proxy->create_request(s->proxy, x);
     if (r == NULL)
         return false;
@@ -191,6 +198,8 @@ static bool copy_request(struct parent *p, const struct proxy_request *r)
     p->listener_port = x->listener_port;
     p->secure = x->secure;
     p->lacks_sni = x->lacks_sni;
+    p->server_name = x->server_name != NULL ? mem_strdup(x->server_name) : NULL;
+    p->identity = tls_identity_copy(x->tls_identity);
     /* If the domain's CA has changed since the handshake, the subrequest is misdirected. */
     struct tls_client_ca *ca = proxy_listener_client_ca(r, x->request->host);
     if (ca != NULL && ca == x->client_ca)
