@@ -435,7 +435,7 @@ static const struct fields_field service_fields[] = {
      .check = checks_subject_name,
      .since = 8,
      .doc = "DNS names or URIs, such as SPIFFE IDs, of which the upstream's certificate must have "
-            "one, instead of the server name; omitted: unchanged"},
+            "one, instead of the server name; omitted: unchanged, as is an omitted tlsCa"},
     {.name = "tlsCert",
      .alias = "tls_cert",
      .type = FIELDS_STRING,
@@ -683,7 +683,7 @@ static const struct fields_field route_fields[] = {
      .check = rate_limits_check_window,
      .since = 7,
      .doc = "rate limits that all apply, such as 10/1s or \"1000/1h burst 50\"; at most 8; "
-            "omitted: unchanged"},
+            "omitted: unchanged, as are an omitted limitBy, rateScope, rateBlock and rateHeaders"},
     {.name = "rateScope",
      .alias = "rate_scope",
      .since = 4,

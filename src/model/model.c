@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
+#include "model/field_groups.h"
 #include "model/fields.h"
 #include "model/module_options.h"
 #include "model/rate_limits.h"
@@ -141,8 +142,9 @@ void model_inherit_omitted(struct model_resource *r, const struct model_resource
     const struct fields_table table = fields_of(r->kind);
     module_options_inherit(r, stored);
     for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
         if ((r->omitted >> i & 1) != 0)
-            inherit_field(r, stored, &table.v[i]);
+            inherit_field(r, stored != NULL && field_groups_keeps(r, stored, f) ? stored : NULL, f);
     }
     if (r->kind == MODEL_ROUTE)
         r->route.match.digest = route_match_digest(r->route.match.when);

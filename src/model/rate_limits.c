@@ -139,7 +139,7 @@ static void check_windows(struct reading *r, const char *field, const json_t *li
     }
 }
 
-static bool counts_addresses(struct str limit_by)
+bool rate_limits_counts_addresses(struct str limit_by)
 {
     return limit_by.len == 0 || str_eq(limit_by, STR("client")) ||
            str_eq(limit_by, STR(MODEL_LIMIT_BY_CALLER));
@@ -168,7 +168,7 @@ bool rate_limits_check_route(const struct model_resource *r, const char *base,
     if (rates->ipv6_prefix != 0 && !has_rate && route->max_concurrent == 0) {
         report(&reading, "limitIpv6Prefix",
                "has no effect without rateLimit, rateWindows or maxConcurrent");
-    } else if (rates->ipv6_prefix != 0 && !counts_addresses(str_of(route->limit_by))) {
+    } else if (rates->ipv6_prefix != 0 && !rate_limits_counts_addresses(str_of(route->limit_by))) {
         report(&reading, "limitIpv6Prefix", "has no effect unless limitBy is client or caller");
     }
     return !reading.failed;
@@ -178,7 +178,7 @@ void rate_limits_drop_unused(struct model_route *route)
 {
     const bool is_limited =
         route->rate_limit > 0 || route->rates.windows.n > 0 || route->max_concurrent > 0;
-    if (!is_limited || !counts_addresses(str_of(route->limit_by)))
+    if (!is_limited || !rate_limits_counts_addresses(str_of(route->limit_by)))
         route->rates.ipv6_prefix = 0;
 }
 
@@ -295,7 +295,7 @@ static json_t *read_limit(struct reading *r, json_t *given)
     }
     if (n.block > 0 && n.scope != RATE_CLUSTER)
         report(r, "rateBlock", "has no effect without rateScope cluster");
-    if (n.ipv6_prefix > 0 && !counts_addresses(n.limit_by))
+    if (n.ipv6_prefix > 0 && !rate_limits_counts_addresses(n.limit_by))
         report(r, "limitIpv6Prefix", "has no effect unless limitBy is client or caller");
     if (n.uses_credential_rate && (!str_eq(n.limit_by, STR(MODEL_LIMIT_BY_CALLER)) ||
                                    json_array_size(json_object_get(limit, "windows")) > 1))

@@ -45,6 +45,9 @@ bool rate_limits_check_route(const struct model_resource *r, const char *base,
  * input. */
 void rate_limits_drop_unused(struct model_route *route);
 
+/* Returns true if limits with that limitBy count client addresses. */
+bool rate_limits_counts_addresses(struct str limit_by);
+
 /* One entry of a namespace's rateLimits. */
 struct rate_limits_named {
     struct rate windows[RATE_LIMITS_WINDOWS_MAX];

@@ -9,6 +9,7 @@
 #include "base/utf8.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
+#include "model/field_groups.h"
 #include "model/fields.h"
 #include "model/model.h"
 #include "model/module_options.h"
@@ -647,7 +648,7 @@ static void decode_fields(struct decoding *d, const json_t *input)
         bool absent = json_is_null(given[i].value) && f->type != FIELDS_JSON;
         fill_default(d, f);
         if (given[i].value == NULL || absent) {
-            if ((f->flags & FIELDS_KEEP_IF_OMITTED) != 0 && d->source != MODEL_FROM_STORE)
+            if (d->source != MODEL_FROM_STORE && field_groups_may_keep(d->r->kind, f))
                 d->r->omitted |= UINT64_C(1) << i;
             continue;
         }
