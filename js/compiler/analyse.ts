@@ -20,6 +20,7 @@ export interface Facts {
     imports: Import[];
     exports: string[];
     functions: string[]; // top-level bindings with a recognised name
+    implicit: string[]; // those of them that the source does not export
     readsRequestBody: boolean;
     readsResponseBody: boolean;
     watchesEvents: boolean;
@@ -88,6 +89,7 @@ class Analysis {
             imports: [],
             exports: [],
             functions: [],
+            implicit: [],
             readsRequestBody: false,
             readsResponseBody: false,
             watchesEvents: false,
@@ -117,6 +119,7 @@ class Analysis {
         }
         // A module that watches a stream does not want it buffered on a guess.
         if (this.facts.watchesEvents) this.facts.readsResponseBody = this.#namesResponseReader;
+        this.facts.implicit = this.facts.functions.filter((n) => !this.#exports.has(n));
         this.facts.functions.forEach((n) => this.#exports.add(n));
         this.facts.exports = [...this.#exports].filter((n) => !n.includes("\0")); // JSON that C reads has no NUL
         if (this.#exports.has("fetchUpstream") && this.#exports.has("fetchUpstreamUrl"))

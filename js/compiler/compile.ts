@@ -12,10 +12,12 @@ import { errorFormatsOf } from "./error_formats";
 import { checkedProgram, emitLowered, type Dialect } from "./lowering";
 import { emitJavaScript, type Emitted } from "./modules";
 import { handlersOf, type Handlers } from "./handlers";
+import { implicitTail } from "./names";
 import { checkPatterns } from "./patterns";
 import { Problems, type Problem } from "./problems";
 import { survey, type Survey } from "./survey";
 import { syntaxError } from "./syntax";
+import { unusableExport } from "./unusable_exports";
 
 export interface CompileRequest {
     name: string;
@@ -44,6 +46,7 @@ export interface Compiled extends Handlers {
     readsResponseBody: boolean;
     watchesEvents?: true;
     errorFormats?: unknown[];
+    unusable?: string; // why an export that looks like a handler cannot run
 }
 
 export type CompileResult = { ok: true; compiled: Compiled } | { ok: false; problems: Problem[] };
@@ -175,11 +178,12 @@ class Compilation {
         if (!this.#problems.none() || !this.#runs(emitted)) return this.#refused();
 
         const imports = facts.imports.filter((i) => !emitted.dropped.has(i.name));
+        const unusable = unusableExport(this.#file, facts.exports);
         return {
             ok: true,
             compiled: {
                 generation: Generation.AsyncContext,
-                js: emitted.js,
+                js: emitted.js + implicitTail(/\bdefault\b/.test(this.#file.text) ? facts.implicit : []),
                 map: emitted.map,
                 exports: facts.exports,
                 ...handlersOf(this.#file, facts.exports),
@@ -191,6 +195,7 @@ class Compilation {
                 readsResponseBody: facts.readsResponseBody,
                 ...(facts.watchesEvents && { watchesEvents: true }),
                 ...(errorFormats !== undefined && { errorFormats }),
+                ...(unusable !== undefined && { unusable }),
             },
         };
     }

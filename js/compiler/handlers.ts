@@ -30,7 +30,7 @@ function editDistance(a: string, b: string, max: number): number {
     return row[b.length] as number;
 }
 
-function similarHandler(name: string): string | undefined {
+export function similarHandler(name: string): string | undefined {
     const plain = name.toLowerCase().replace(/_/g, "");
     return FUNCTIONS.find((f) => editDistance(plain, f.toLowerCase(), 2) <= 2);
 }
@@ -45,8 +45,10 @@ class HandlerScanner {
 
     run(exports: readonly string[]): Handlers {
         for (const s of this.file.statements) this.#declare(s);
-        // A named export "fetch" is a helper, not a program.
-        for (const name of exports) if (name !== "default" && name !== "fetch") this.#names.add(name);
+        // A named export "fetch" of an ES module is not a program.
+        const isModule = ts.isExternalModule(this.file);
+        if (!isModule && exports.includes("default")) return {};
+        for (const name of exports) if (name !== "default" && (name !== "fetch" || !isModule)) this.#names.add(name);
         if (this.#names.has("*")) return {};
         for (const s of this.file.statements) this.#default(s);
         if (!isBundle(this.file.text)) this.#commonJs(this.file);

@@ -51,3 +51,9 @@ export function exportTail(names: readonly string[]): string {
         .map((n) => `if (module.exports.${n} == null && typeof ${n} === "function") module.exports.${n} = ${n};\n`)
         .join("");
 }
+
+// Tells the runtime which handlers the source does not export itself, so that members of the default export take precedence
+// (js/runtime/exports.ts). The first argument of the module's wrapper is "exports", whatever the module declares.
+export function implicitTail(names: readonly string[]): string {
+    return names.length === 0 ? "" : `\n;arguments[0][globalThis.Symbol.for("dgate.implicit")]=${JSON.stringify(names)};\n`;
+}

@@ -1,7 +1,9 @@
 // Handler lookup: a module's named exports, or the members of its default export. A default export
-// with fetch() is a program (program_handlers.ts).
+// with fetch() is a program (program_handlers.ts). An export that looks like a handler runs, or is
+// reported. js/compiler/unusable_exports.ts finds at the write what the source alone reveals.
 
 import type { Context } from "./context";
+import { classHandler, hasField, isClass } from "./exported_class";
 
 export type AnyFunction = (...args: unknown[]) => unknown;
 export type Handler = (ctx: Context, error?: unknown) => unknown;
@@ -36,6 +38,7 @@ const NAMES = [...FUNCTIONS, FETCH_URL, REQUEST_FINISHED];
 export interface ModuleFunctions {
     functions: Map<string, AnyFunction>;
     fetch?: AnyFunction;
+    warnings: string[]; // for the module's log
 }
 
 type Members = Record<string, unknown>;
@@ -58,25 +61,91 @@ function bound(object: Members, f: AnyFunction): AnyFunction {
     return Function.prototype.bind.call(f, object) as AnyFunction;
 }
 
+// The handlers that the compiler exports because they are top-level functions (js/compiler/names.ts).
+const IMPLICIT = Symbol.for("dgate.implicit");
+
+interface Sources {
+    named: Members;
+    main: Members | undefined; // the default export
+}
+
+// An instance or class in module.exports counts as the default export.
+function sourcesOf(exports: unknown): Sources {
+    if (!isObject(exports)) return { named: {}, main: undefined };
+    if (isObject(exports.default)) return { named: exports, main: exports.default };
+    return isPlain(exports) ? { named: exports, main: undefined } : { named: {}, main: exports };
+}
+
+// Returns a member of the default export; a function is ready to be called.
+function mainMember(main: Members | undefined, name: string): unknown {
+    if (main === undefined) return undefined;
+    const member = memberOf(main, name);
+    if (typeof member === "function") return isGenerator(member) ? member : bound(main, member as AnyFunction);
+    if (member !== undefined || typeof main !== "function") return member;
+    const prototype: unknown = (main as Members).prototype;
+    const method = isObject(prototype) ? memberOf(prototype, name) : undefined;
+    return typeof method === "function" && !isGenerator(method) ? classHandler(main, name) : method;
+}
+
+// Calling one does not run its body.
+function isGenerator(f: unknown): boolean {
+    return Object.prototype.toString.call(f).endsWith("GeneratorFunction]");
+}
+
+function handlerOf({ named, main }: Sources, name: string, warnings: string[]): unknown {
+    const own = named[name];
+    if (own === undefined || own === null) return mainMember(main, name);
+    if (main === undefined || memberOf(main, name) === own) return own;
+    const member = mainMember(main, name);
+    if (typeof member !== "function") return own;
+    if ((named as { [IMPLICIT]?: string[] })[IMPLICIT]?.includes(name)) return member;
+    warnings.push(`${name} of the default export is not called, because the named export takes precedence`);
+    return own;
+}
+
+// Returns why a module without handlers seems to have one, if it does.
+function missedHandler({ main }: Sources): string | undefined {
+    if (main === undefined) return undefined;
+    if ("fetch" in main) return "fetch of the default export is not a function";
+    if (main instanceof Promise) return "the default export is a promise: write export default await ...";
+    const field = isClass(main) ? [...NAMES, "fetch"].find((name) => hasField(main, name)) : undefined;
+    return field === undefined ? undefined : `${field} is a field of the exported class: make it a method, or export an instance`;
+}
+
 // Returns the module's handlers, or an error message.
 export function functionsOf(exports: unknown): ModuleFunctions | string {
-    const found: ModuleFunctions = { functions: new Map() };
-    if (!isObject(exports)) return found;
-    const main = isObject(exports.default) ? exports.default : undefined;
-    const fetch = main === undefined ? undefined : memberOf(main, "fetch");
-    if (main !== undefined && typeof fetch === "function") found.fetch = bound(main, fetch as AnyFunction);
+    const sources = sourcesOf(exports);
+    const { named, main } = sources;
+    const found: ModuleFunctions = { functions: new Map(), warnings: [] };
+    let fetch = mainMember(main, "fetch");
     for (const name of NAMES) {
-        let f = exports[name];
         // A framework's application object has its own errorHandler, which is not for DGate.
-        const isHandler = name !== "errorHandler" || found.fetch === undefined || (main !== undefined && isPlain(main));
-        if ((f === undefined || f === null) && main !== undefined && isHandler) {
-            const member = memberOf(main, name);
-            f = typeof member === "function" ? bound(main, member as AnyFunction) : member;
-        }
+        const isOurs = name !== "errorHandler" || typeof fetch !== "function" || (main !== undefined && isPlain(main));
+        const f = isOurs ? handlerOf(sources, name, found.warnings) : named[name];
         if (f === undefined || f === null) continue;
         if (typeof f !== "function" && name === REQUEST_FINISHED) continue; // older modules may export anything by this name
         if (typeof f !== "function") return `${name} is exported but is not a function`;
+        if (isGenerator(f)) return `${name} is a generator function, whose body would never run`;
         found.functions.set(name, f as AnyFunction);
     }
+    const isAlone = found.functions.size === Number(found.functions.has(REQUEST_FINISHED));
+    if (typeof fetch !== "function" && typeof named.fetch === "function") {
+        // Beside other handlers, and in an ES module, it may be a helper.
+        if (isAlone && named.__esModule !== true) fetch = isGenerator(named.fetch) ? named.fetch : bound(named, named.fetch as AnyFunction);
+        else found.warnings.push("the named export fetch is not called: write export default { fetch }");
+    }
+    if (isGenerator(fetch)) return "fetch is a generator function, whose body would never run";
+    if (typeof fetch === "function") found.fetch = fetch as AnyFunction;
+    const missed = found.fetch === undefined ? missedHandler(sources) : undefined;
+    if (missed !== undefined && isAlone) return missed;
+    if (missed !== undefined) found.warnings.push(missed);
+    if (found.fetch === undefined && found.functions.size === 0 && scheduledOf(exports) === undefined)
+        found.warnings.push("the module exports no handler, so it has no effect on the route");
     return found;
+}
+
+export function scheduledOf(exports: unknown): AnyFunction | undefined {
+    const { named, main } = sourcesOf(exports);
+    const f = typeof named.scheduled === "function" ? named.scheduled : mainMember(main, "scheduled");
+    return typeof f === "function" ? (f as AnyFunction) : undefined;
 }

@@ -273,6 +273,7 @@ export class Program {
             }
             const given = functionsOf(exports);
             if (typeof given === "string") return `${unit.name}: ${given}`;
+            for (const text of given.warnings) logLine(Level.Warn, unit.name, text);
             found.push({
                 module: this.#units.indexOf(unit),
                 name: unit.name,

@@ -4,18 +4,14 @@
 import { drain, settled } from "./budget";
 import { makeEnvironment } from "./environment";
 import { describe, GatewayError } from "./errors";
-import type { AnyFunction } from "./exports";
+import { scheduledOf, type AnyFunction } from "./exports";
 import { host, Outcome } from "./host";
 import type { Program } from "./program";
 
-// Finds the named export, or the member of the default export.
-function handlerOf(exports: Record<string, unknown> | undefined): AnyFunction {
-    const main = exports?.default as Record<string, unknown> | null | undefined;
-    const named = exports?.scheduled;
-    if (typeof named === "function") return named as AnyFunction;
-    const member = main?.scheduled;
-    if (typeof member !== "function") throw new GatewayError("the module does not export scheduled()");
-    return (...args) => Reflect.apply(member, main, args) as unknown;
+function handlerOf(exports: unknown): AnyFunction {
+    const handler = scheduledOf(exports);
+    if (handler === undefined) throw new GatewayError("the module does not export scheduled()");
+    return handler;
 }
 
 // event is "TIME CRON". The call ends when all its promises have settled, and fails with the first

@@ -117,12 +117,12 @@ struct chain_report {
     bool ok;
 };
 
-static void report_in_chain(void *user, size_t index, size_t other, bool is_warning,
+static void report_in_chain(void *user, size_t index, size_t other, enum change_chain_level level,
                             const char *text)
 {
     (void)other;
     struct chain_report *r = user;
-    if (is_warning) {
+    if (level == CHANGE_CHAIN_WARNING) {
         log_warn("modules", "%s", text);
         return;
     }

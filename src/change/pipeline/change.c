@@ -352,7 +352,9 @@ static void check(struct change *c)
                                 change_view_set_revision(c->view, str_of(c->set)), e) != ERR_OK)
         return;
     model_problems_finish(&c->result.warnings);
-    change_check_run(c->view, s->facts, c->parts.v, c->parts.n, &c->result);
+    const bool is_replay =
+        c->is_restore || c->is_rollback || c->is_derived || strcmp(c->source, "config") == 0;
+    change_check_run(c->view, s->facts, c->parts.v, c->parts.n, is_replay, &c->result);
     change_sockets_check(s->options.unix_sockets, c->parts.v, c->parts.n, &c->result);
     change_discovery_check(s->options.has_kubernetes, c->parts.v, c->parts.n, &c->result);
     if (c->set[0] != '\0' && !c->adopt)

@@ -26,15 +26,16 @@ __attribute__((format(printf, 4, 5))) static void report(const struct chain *c, 
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    c->report(c->user, index, other, false, text);
+    c->report(c->user, index, other, CHANGE_CHAIN_ERROR, text);
 }
 
-static void warn(const struct chain *c, size_t index, const char *what)
+static void report_module(const struct chain *c, size_t index, enum change_chain_level level,
+                          const char *what)
 {
     char text[CHANGE_CHAIN_TEXT_MAX];
     (void)snprintf(text, sizeof(text), "route %s/%s: module \"%s\" %s", c->route->ns,
                    c->route->name, c->route->modules.v[index], what);
-    c->report(c->user, index, index, true, text);
+    c->report(c->user, index, index, level, text);
 }
 
 /* Lists the modules other than `from`: "\"a\", \"b\" and 3 more", or "no other". */
@@ -138,14 +139,21 @@ static void check_conflicts(const struct chain *c)
     }
 }
 
-/* Reports a module that is not a library and has no function that the route calls. */
+/* Reports a module that is not a library, and has an export that only looks like a handler or no
+ * function that the route calls. */
 static void check_functions(const struct chain *c, size_t index)
 {
     const struct change_module *m = c->facts[index];
     const unsigned with_service = CHANGE_FETCH_UPSTREAM | CHANGE_RESPONSE_MODIFIER;
     const bool has_service = backends_has_service(c->route);
     const unsigned never = has_service ? CHANGE_REQUEST_HANDLER : with_service;
-    if (m == NULL || !m->knows_functions || (m->functions & ~never) != 0 || is_library(c, index))
+    if (m == NULL || is_library(c, index))
+        return;
+    if (m->unusable != NULL && m->misspelt == NULL) {
+        report_module(c, index, CHANGE_CHAIN_ERROR_IF_NEW, m->unusable);
+        return;
+    }
+    if (!m->knows_functions || (m->functions & ~never) != 0)
         return;
     if (m->misspelt != NULL) {
         report(c, index, index,
@@ -162,7 +170,7 @@ static void check_functions(const struct chain *c, size_t index)
         what = "has only a requestHandler, which is not called on a route with a service: use a "
                "requestModifier, which runs before the upstream request";
     }
-    warn(c, index, what);
+    report_module(c, index, CHANGE_CHAIN_WARNING, what);
 }
 
 void change_chain_check(const struct model_route *route, const struct change_module *const *facts,

@@ -49,7 +49,8 @@ struct check {
     struct err *error;
     struct users *users; /* one per part */
     struct namespaces namespaces;
-    bool deletes;      /* some part is a deletion, or may change a collection that policies use */
+    bool deletes; /* some part is a deletion, or may change a collection that policies use */
+    bool is_replay;
     bool puts_modules; /* some part puts a module */
     bool deletes_modules;
     /* In the namespace being checked: */
@@ -162,26 +163,53 @@ static void chain_init(struct check *c, struct chain *l, const struct model_rout
         chain_load(c, l, i);
 }
 
+/* Returns true if the part, which may be NULL, puts a source that the module does not have yet. */
+static bool is_new_source(const struct change_part *e)
+{
+    return e != NULL && !e->resource->was_stored &&
+           (e->before == NULL ||
+            strcmp(e->resource->module.payload, e->before->module.payload) != 0);
+}
+
+/* Returns true if the part puts a route that does not list the module yet. */
+static bool is_new_listing(const struct change_part *e, const char *module)
+{
+    for (size_t i = 0; e->before != NULL && i < e->before->route.modules.n; i++)
+        if (strcmp(e->before->route.modules.v[i], module) == 0)
+            return false;
+    return !e->resource->was_stored;
+}
+
+static struct model_problems *list_for(const struct check *c, enum change_chain_level level,
+                                       bool is_new)
+{
+    const bool rejects = level == CHANGE_CHAIN_ERROR ||
+                         (level == CHANGE_CHAIN_ERROR_IF_NEW && is_new && !c->is_replay);
+    return rejects ? c->problems : c->warnings;
+}
+
 struct route_report {
     struct check *check;
+    const struct chain *chain;
     const struct change_part *route; /* the part that puts it */
 };
 
-static void report_in_route(void *user, size_t index, size_t other, bool is_warning,
+static void report_in_route(void *user, size_t index, size_t other, enum change_chain_level level,
                             const char *text)
 {
     const struct route_report *r = user;
     char field[32];
     (void)other;
     (void)snprintf(field, sizeof(field), "modules[%zu]", index);
-    change_check_problem(is_warning ? r->check->warnings : r->check->problems, r->route->path,
-                         field, "%s", text);
+    const bool is_new = is_new_source(r->chain->parts[index]) ||
+                        is_new_listing(r->route, r->chain->route->modules.v[index]);
+    change_check_problem(list_for(r->check, level, is_new), r->route->path, field, "%s", text);
 }
 
 static void check_route_modules(struct check *c, const struct change_part *e)
 {
     struct chain l;
-    struct route_report to = {c, e};
+    struct route_report to = {c, &l, e};
     chain_init(c, &l, &e->resource->route);
     for (size_t i = 0; i < l.route->modules.n; i++) {
         char field[32];
@@ -403,7 +431,7 @@ struct module_report {
 
 /* Attributes the problem to a module that the request puts. A problem of other modules is not new,
  * except for a conflict caused by a new module that no longer imports one of them. */
-static void report_in_module(void *user, size_t index, size_t other, bool is_warning,
+static void report_in_module(void *user, size_t index, size_t other, enum change_chain_level level,
                              const char *text)
 {
     const struct module_report *r = user;
@@ -412,8 +440,8 @@ static void report_in_module(void *user, size_t index, size_t other, bool is_war
     for (size_t i = 0; e == NULL && index != other && i < r->chain->route->modules.n; i++)
         e = parts[i];
     if (e != NULL)
-        change_check_problem(is_warning ? r->check->warnings : r->check->problems, e->path,
-                             "payload", "%s", text);
+        change_check_problem(list_for(r->check, level, is_new_source(e)), e->path, "payload", "%s",
+                             text);
 }
 
 /* Checks a stored route if the request puts one of its modules. */
@@ -533,13 +561,15 @@ static void check_uses(struct check *c)
 }
 
 void change_check_run(struct change_view *v, struct validation_cache *facts,
-                      struct change_part *parts, size_t n, struct change_result *result)
+                      struct change_part *parts, size_t n, bool is_replay,
+                      struct change_result *result)
 {
     struct check c = {
         .view = v,
         .facts = facts,
         .parts = parts,
         .n = n,
+        .is_replay = is_replay,
         .problems = &result->problems,
         .warnings = &result->warnings,
         .error = &result->error,

@@ -57,6 +57,7 @@ struct change_module {
     unsigned functions;   /* enum change_function bits; called unless the module is a library */
     char *misspelt;       /* an export that looks like a typo of meant; NULL: none */
     char *meant;
+    char *unusable;        /* why an export that looks like a handler cannot run; NULL: none */
     bool chooses_upstream; /* exports fetchUpstream or fetchUpstreamUrl */
     bool exports_all;      /* has an "export * from" */
 };

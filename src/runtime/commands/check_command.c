@@ -48,6 +48,7 @@ struct check {
     struct source_files files;
     struct source_list added; /* files passed to the type checker */
     json_t *locations;        /* "path:line:column" of printed problems */
+    json_t *libraries;        /* paths of the files that a file other than a test imports */
     unsigned problems;
 };
 
@@ -90,6 +91,22 @@ static void compile(struct check *c, const struct source *file)
     model_problems_finish(&problems);
 }
 
+static bool is_test(const struct source *file)
+{
+    const struct str path = str_of(file->path);
+    return str_ends(path, STR(".test.ts")) || str_ends(path, STR(".test.js"));
+}
+
+/* Reports what a server rejects when a route lists the file. A library may export anything. */
+static void check_exports(struct check *c, const struct source *file)
+{
+    const char *text = json_string_value(json_object_get(file->compiled, "unusable"));
+    if (text == NULL || is_test(file) || json_object_get(c->libraries, file->path) != NULL)
+        return;
+    (void)printf("%s: error: the module %s\n", sources_display_path(c->sources, file), text);
+    c->problems++;
+}
+
 static void link_imports(struct check *c, const struct source *file, const json_t *imports);
 
 /* Passes a file and its imports to the type checker. */
@@ -120,6 +137,8 @@ static void link_imports(struct check *c, const struct source *file, const json_
         model_problems_finish(&problems);
         if (found == NULL)
             continue;
+        if (!is_test(file))
+            (void)json_object_set_new_nocheck(c->libraries, found->path, json_true());
         json_decref(call_checker(c, json_pack("{s:s, s:s, s:O, s:s}", "check", "link", "from",
                                               file->path, "name", name, "to", found->path)));
         add(c, found);
@@ -179,8 +198,10 @@ static void check_files(struct check *c)
         if (file != NULL)
             add(c, file);
     }
-    for (size_t i = 0; i < c->added.n; i++)
+    for (size_t i = 0; i < c->added.n; i++) {
         compile(c, c->added.v[i]);
+        check_exports(c, c->added.v[i]);
+    }
     check_types(c);
 }
 
@@ -200,11 +221,13 @@ static int run(struct check *c)
     if (c->root != NULL)
         sources_confine(c->sources);
     c->locations = json_object();
+    c->libraries = json_object();
     check_files(c);
     if (c->problems > 0)
         (void)fprintf(stderr, "%u problem%s\n", c->problems, c->problems == 1 ? "" : "s");
     sources_destroy(c->sources);
     json_decref(c->locations);
+    json_decref(c->libraries);
     return c->problems == 0 ? ARGUMENTS_OK : ARGUMENTS_FAILED;
 }
 

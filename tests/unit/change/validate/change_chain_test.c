@@ -49,10 +49,11 @@ static void finish(struct route *r)
     vec_finish(&r->route.modules);
 }
 
-static void on_problem(void *user, size_t index, size_t other, bool is_warning, const char *text)
+static void on_problem(void *user, size_t index, size_t other, enum change_chain_level level,
+                       const char *text)
 {
     struct route *r = user;
-    assert_false(is_warning);
+    assert_int_equal(level, CHANGE_CHAIN_ERROR);
     assert_non_null(strstr(text, "both export fetchUpstream"));
     assert_int_not_equal(index, other);
     if (r->reported[0] == '\0')
@@ -85,12 +86,13 @@ struct reported {
     char text[CHANGE_CHAIN_TEXT_MAX];
 };
 
-static void on_report(void *user, size_t index, size_t other, bool is_warning, const char *text)
+static void on_report(void *user, size_t index, size_t other, enum change_chain_level level,
+                      const char *text)
 {
     struct reported *t = user;
     assert_int_equal(index, other);
     assert_string_equal(t->text, "");
-    t->is_warning = is_warning;
+    t->is_warning = level == CHANGE_CHAIN_WARNING;
     (void)snprintf(t->text, sizeof(t->text), "%s", text);
 }
 

@@ -1,0 +1,59 @@
+// Ways to export a guard that responds 403, by what DGate does with them.
+const NO = 'new Response("no", { status: 403 })';
+const BODY = `() { return ${NO}; }`;
+const OWN = `() { return new Response("no", { status: this.status }); }`;
+const ARROW = `() => ${NO}`;
+
+export const RUNNING = [
+    `export default class { fetch${BODY} }`,
+    `export default class Guard { status = 403; async fetch${OWN} }`,
+    `class Base { requestModifier${OWN} } export default class extends Base { status: number = 403; }`,
+    `class Guard { constructor() { this.fetch = this.fetch.bind(this); } fetch${BODY} } export { Guard as default };`,
+    `export default class { static status = 403; static fetch${OWN} }`,
+    `export default new (class { status = 403; fetch${OWN} })();`,
+    `export default new (class { requestModifier = ${ARROW}; })();`,
+    `function Guard() { this.status = 403; } Guard.prototype.fetch = function ${OWN}; export default Guard;`,
+    `export default Object.create({ fetch${BODY} });`,
+    `export default { get fetch() { return ${ARROW}; } };`,
+    `function requestModifier() {} export default { requestModifier: () => requestModifier() ?? ${NO} };`,
+    `function requestModifier() {} const guarded = (_: unknown) => ({ requestModifier${BODY} }); export default guarded(requestModifier);`,
+    `let requestModifier: unknown = 0; requestModifier = ${ARROW}; export { requestModifier };`,
+    `export function requestModifiers${BODY} export const responseModifier = () => {}; export const requestModifier = () => requestModifiers();`,
+    `export class Room { fetch() {} } export default { fetch${BODY} };`,
+    `module.exports = { status: 403, fetch${OWN} };`,
+    `exports.fetch = ${ARROW};`,
+    `exports.default = { fetch${BODY} };`,
+    `module.exports = class { status = 403; fetch${OWN} };`,
+    `module.exports = new (class { status = 403; requestModifier${OWN} })();`,
+    `module.exports = new (class { errorHandler = 1; fetch${BODY} })();`,
+    `class Guard { fetch${BODY} } export = Guard;`,
+];
+
+// Rejected when a route calls the module.
+export const REJECTED = [
+    [`\nexport default class { fetch = ${ARROW}; }`, /\(line 2\) has fetch as a field of the exported class/],
+    [`export async function fetch${BODY}`, /exports fetch by name/],
+    [`const app = { fetch${BODY} }; export const { fetch } = app; export const responseModifier = () => {};`, /exports fetch by name/],
+    [`module.exports = { fetch${BODY}, responseModifier() {} };`, /exports fetch beside responseModifier/],
+    [`export default function (request) { return ${NO}; }`, /exports a function as its default/],
+    [`module.exports = (ctx) => ${NO};`, /exports a function as its default/],
+    [`export class Guard { fetch${BODY} }`, /has fetch only inside Guard/],
+    [`export const guard = { requestModifier${BODY} };`, /has requestModifier only inside guard/],
+    [`const guard = { fetch${BODY} }; export default { guard };`, /has fetch only inside guard/],
+    [`export const requestModifier = { handle${BODY} };`, /exports an object as requestModifier, which must be a function/],
+    [`export default { fetch: [${ARROW}] };`, /exports an array as fetch/],
+    ['exports.requestFinished = "yes";', /exports a constant as requestFinished/],
+    ['export class requestModifier {}', /exports a class as requestModifier/],
+    [`export function* requestModifier${BODY}`, /exports a generator function as requestModifier/],
+    [`export function requestModifer${BODY} export function responseModifier() {}`, /exports requestModifer, .* did you mean requestModifier\?/],
+    [`export default class { RequestModifier${BODY} }`, /did you mean requestModifier\?/],
+    [`addEventListener("fetch", (event) => event.respondWith(${NO}));`, /calls addEventListener\("fetch"\)/],
+];
+
+// The source does not reveal the fault, so requests fail.
+export const FAILING = [
+    ['const app = Object({}); export default { fetch: app.fetch };', /fetch of the default export is not a function/],
+    [`export default (async () => ({ fetch${BODY} }))();`, /the default export is a promise/],
+    [`const base = () => class { fetch = ${ARROW}; }; export default class extends base() {}`, /fetch is a field of the exported class/],
+    [`export default Object({ async *fetch${BODY} });`, /fetch is a generator function/],
+];
