@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import test from 'node:test';
 import * as grpc from '@grpc/grpc-js';
 import { WebSocket, WebSocketServer } from 'ws';
-import { Gateway, SERVER, request, temporaryDirectory, until, withUpstream } from '../lib/gateway.mjs';
+import { BIN, Gateway, SERVER, request, temporaryDirectory, until, withUpstream } from '../lib/gateway.mjs';
 import { follow } from '../lib/transcript.mjs';
 
 // The example's config is used as it is: only its environment differs.
@@ -209,7 +209,7 @@ for (const name of tested)
                 const tlsPort = /TLS on \S+:(\d+)/.exec(gateway.log)?.[1] ?? '8443';
                 const ports = [...upstreams.ports, ['8080', `${gateway.proxyPort}`], ['9080', adminPort], ['8443', tlsPort]];
                 await follow(file, {
-                    rewrite: (command) => ports.reduce((text, [from, to]) => text.replaceAll(`:${from}`, `:${to}`), command).replace(/\bcurl /g, 'curl -sS ').replaceAll('.dgate/certificates', certificates),
+                    rewrite: (command) => ports.reduce((text, [from, to]) => text.replaceAll(`:${from}`, `:${to}`), command).replace(/\bcurl /g, 'curl -sS ').replaceAll('.dgate/certificates', certificates).replaceAll('build/bin', BIN),
                     restore: (printed) => ports.reduce((text, [from, to]) => text.replaceAll(to, from), printed),
                 });
             });

@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib';
 import test, { after, before } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
 import { Checker, send } from '../lib/flow.mjs';
-import { Gateway, until } from '../lib/gateway.mjs';
+import { Gateway, SANITIZED, until } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { readResponses } from '../lib/strict.mjs';
 import { answering, RawUpstream, response, stays } from '../lib/upstream.mjs';
@@ -108,7 +108,7 @@ test('a large upload and a large download arrive whole, in bounded memory', asyn
     assert.deepEqual([down.received, down.wrong], [LARGE, 0]);
     const grown = memory('VmHWM') - before;
     t.diagnostic(`${LARGE / MIB} MiB up in ${uploaded - began} ms, down in ${Date.now() - uploaded} ms; the worker grew by ${grown.toFixed(1)} MiB`);
-    assert.ok(grown < 16, `the worker grew by ${grown} MiB`);
+    if (!SANITIZED) assert.ok(grown < 16, `the worker grew by ${grown} MiB`);
 });
 
 test('large chunked bodies arrive whole, both ways at once', async () => {

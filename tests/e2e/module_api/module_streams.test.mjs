@@ -4,7 +4,7 @@ import http from 'node:http';
 import { readFileSync } from 'node:fs';
 import test, { after, before } from 'node:test';
 import { Checker, send } from '../lib/flow.mjs';
-import { Gateway, until, withGateway } from '../lib/gateway.mjs';
+import { Gateway, SANITIZED, until, withGateway } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { RawUpstream, stays } from '../lib/upstream.mjs';
 
@@ -186,7 +186,7 @@ test('64 MiB pass a TransformStream in bounded memory', async (t) => {
     assert.equal(tail, `\n${size}`);
     const grown = memory('VmHWM') - before;
     t.diagnostic(`${Math.round(64000 / (Date.now() - began))} MiB/s, worker grew by ${grown.toFixed(1)} MiB`);
-    assert.ok(grown < 40, `the worker grew by ${grown} MiB`);
+    if (!SANITIZED) assert.ok(grown < 40, `the worker grew by ${grown} MiB`);
 });
 
 // What modules log of the streams of a test: "name:event".
