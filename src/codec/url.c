@@ -32,10 +32,16 @@ static void write_escape(char *to, unsigned char octet)
     to[2] = hex_digits[octet & 15];
 }
 
+/* An empty string may have no pointer, and C allows no arithmetic on NULL. */
+static const char *end_of(struct str s)
+{
+    return s.len > 0 ? s.p + s.len : s.p;
+}
+
 /* Returns the length of the reg-name at the start of s; a ":" ends it (RFC 3986 section 3.2.2). */
 static size_t reg_name_length(struct str s)
 {
-    const char *end = s.p + s.len;
+    const char *end = end_of(s);
     const char *p = s.p;
     unsigned char octet;
     while (p < end) {
@@ -151,7 +157,7 @@ static enum err_code authority_error(struct str authority, struct err *e)
 static enum err_code check_path_and_query(struct str rest, struct err *e)
 {
     unsigned char octet;
-    const char *end = rest.p + rest.len;
+    const char *end = end_of(rest);
     for (const char *p = rest.p; p < end; p++) {
         if (*p == '#')
             return err_set(e, ERR_INVALID, "a fragment (#...) is not allowed");
@@ -221,7 +227,7 @@ static bool is_forbidden(unsigned char octet, unsigned flags)
 static bool is_normalized(struct str path, unsigned flags)
 {
     const bool merge_slashes = (flags & URL_PATH_MERGE_SLASHES) != 0;
-    const char *end = path.p + path.len;
+    const char *end = end_of(path);
     for (const char *p = path.p; p < end; p++) {
         if (*p == '/') {
             if (is_dot_segment(p, end) || (merge_slashes && end - p > 1 && p[1] == '/'))
@@ -242,7 +248,7 @@ static bool is_normalized(struct str path, unsigned flags)
 /* Rejects invalid paths, and sets *bound to an upper bound of the normalized length. */
 static bool validate_path(struct str raw, unsigned flags, size_t *bound)
 {
-    const char *end = raw.p + raw.len;
+    const char *end = end_of(raw);
     size_t size = raw.len;
     for (const char *p = raw.p; p < end; p++) {
         unsigned char octet;
@@ -284,7 +290,7 @@ static size_t write_normalized(char *to, struct str raw, unsigned flags)
 {
     const bool merge_slashes = (flags & URL_PATH_MERGE_SLASHES) != 0;
     char *out = to;
-    const char *end = raw.p + raw.len;
+    const char *end = end_of(raw);
     const char *p = raw.p;
     while (p < end) {
         const char *segment = p + 1;
@@ -377,7 +383,7 @@ bool url_decode(struct buf *b, struct str s, bool plus)
     if (begin == NULL)
         return false;
     char *to = begin;
-    const char *end = s.p + s.len;
+    const char *end = end_of(s);
     for (const char *p = s.p; p < end; p++) {
         unsigned char octet = (unsigned char)*p;
         if (octet == '%' && read_escape(p, end, &octet))

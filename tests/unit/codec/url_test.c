@@ -177,6 +177,7 @@ static void test_encoding(void **state)
     (void)state;
     struct buf b;
     buf_init(&b, 40);
+    assert_true(url_decode(&b, (struct str){0}, false));
     assert_true(url_decode(&b, STR("a%20b+c%zz%4%%41"), false));
     assert_str(buf_str(&b), "a b+c%zz%4%A");
     buf_clear(&b);
