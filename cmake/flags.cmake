@@ -11,6 +11,8 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
         -Wlogical-op -Wduplicated-cond -Wduplicated-branches -Wjump-misses-init -Wformat-overflow=2
         -Wformat-truncation=2 -Wformat-signedness -Wstringop-overflow=4 -Warith-conversion
         -Wtrampolines -Wstack-usage=16384)
+    # These need the analysis of -O3. At -O1 they report false positives.
+    list(APPEND DGATE_WARNINGS $<$<CONFIG:Debug>:-Wno-null-dereference> $<$<CONFIG:Debug>:-Wno-format-truncation>)
 else()
     list(APPEND DGATE_WARNINGS
         -Wcomma -Wextra-semi-stmt -Wunreachable-code -Wassign-enum -Wconditional-uninitialized
