@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
-import { Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { parse } from '../lib/metrics.mjs';
 
 const CPU_MS = 100;
@@ -240,7 +240,7 @@ for (const [name, expression] of [
     ['a typed array of 3 GB', 'new Uint8Array(3e9).fill(1)'],
     ['an array of 4 G elements', 'new Array(2 ** 32)'],
 ]) {
-    test(`${name} ends with an error: 500`, async () => {
+    test(`${name} ends with an error: 500`, { skip: SANITIZED && name.includes('typed') && 'ASan changes how memory is used' }, async () => {
         const path = await route(gateway, handler(`const it: any = ${expression}; ctx.response().send(String(it.length));`));
         await withOthers(gateway, async () => {
             const answer = await gateway.proxy(path);

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import test from 'node:test';
-import { until, withGateway } from '../lib/gateway.mjs';
+import { SANITIZED, until, withGateway } from '../lib/gateway.mjs';
 
 const MB = 2 ** 20;
 const REPLACED_MS = 2500;
@@ -125,7 +125,7 @@ const GREEDY = [
     ['one that is far too large', 'new Uint8Array(3e9).fill(1);', /^heap$/],
 ];
 
-test('one after the other, each is stopped as early as the first', async () => {
+test('one after the other, each is stopped as early as the first', { skip: SANITIZED && 'ASan changes how memory is used' }, async () => {
     await withGateway({ workers: 1, limits: { module_heap_mb: 64, module_cpu_ms: 5000, module_stops_max: 0 } }, async (g) => {
         await g.module('grows', `export const requestHandler = async () => { const a = [];
             for (;;) { for (let i = 0; i < 10; i++) a.push(new Uint8Array(1e6).fill(1)); await new Promise((done) => setTimeout(done, 0)); } };`, { moduleType: 'javascript' });
@@ -161,7 +161,7 @@ test('a call that keeps allocating while an old VM is released does not kill the
     });
 });
 
-test('who takes too much memory is stopped, and nobody else notices', async (t) => {
+test('who takes too much memory is stopped, and nobody else notices', { skip: SANITIZED && 'ASan changes how memory is used' }, async (t) => {
     await withGateway({ workers: 1, limits: { module_cpu_ms: 100 } }, async (g) => {
         await g.module('reader', 'export const requestHandler = (ctx: any) => ctx.response().json(ctx.request().readBody().byteLength);');
         await g.put('route', { name: 'reader', paths: ['/reader'], methods: ['POST'], modules: ['reader'] });
@@ -204,7 +204,7 @@ test('who takes too much memory is stopped, and nobody else notices', async (t) 
 
 for (const [name, body] of SHAPES) {
     for (const [resource, bytes] of [['data', 8 * MB], ['data', 100 * MB], ['as', 24 * MB]]) {
-        test(`memory ends: ${name}, ${resource} + ${bytes / MB} MB`, async (t) => {
+        test(`memory ends: ${name}, ${resource} + ${bytes / MB} MB`, { skip: SANITIZED && 'ASan changes how memory is used' }, async (t) => {
             await withGateway({ workers: 1, limits: LIMITS }, async (g) => {
                 await g.module('keeper', KEEPER);
                 await g.put('route', { name: 'keeper', paths: ['/keeper'], methods: ['GET'], modules: ['keeper'] });

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import test from 'node:test';
-import { Gateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, Gateway, withUpstream } from '../lib/gateway.mjs';
 
 const RUNTIME = resolve(process.env.DGATE_BIN ?? 'build/bin', 'dgate-runtime');
 
@@ -804,7 +804,7 @@ test('files that cannot be loaded are failures of their own', async () => {
     assert.equal(status, 1);
 });
 
-test('a file that costs the compiler does not fail the next', async () => {
+test('a file that costs the compiler does not fail the next', { skip: SANITIZED && 'ASan changes how memory is used' }, async () => {
     const test = 'import { it } from "dgate/test"; it("runs", () => undefined);';
     const files = {
         'a.test.ts': `${test}\nexport const a: any = [${'0,'.repeat(600000)}];`,

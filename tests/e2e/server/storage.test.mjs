@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
-import { Gateway, SERVER, temporaryDirectory, until, withGateway } from '../lib/gateway.mjs';
+import { SANITIZED, Gateway, SERVER, temporaryDirectory, until, withGateway } from '../lib/gateway.mjs';
 
 const RELEASED = resolve('tests/released');
 
@@ -187,7 +187,7 @@ test('data that is cut short or damaged ends the start with one line', async () 
     });
 });
 
-test('too little address space ends the start with one line', async () => {
+test('too little address space ends the start with one line', { skip: SANITIZED && 'ASan needs terabytes of address space' }, async () => {
     await withHome(async (home) => {
         const said = failsToStart(home, 'prlimit', `--as=${8 * 1024 ** 3}`);
         assert.equal(said.length, 1, said.join('\n'));

@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
-import { SERVER, childrenOf, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, SERVER, childrenOf, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { Raw } from '../lib/raw.mjs';
 
 // With namespaces of its own; who is not root becomes it there.
@@ -65,7 +65,7 @@ test('SIGTERM for every process at once: control stays until the last worker has
     });
 });
 
-test('without /proc it says so and ends', () => {
+test('without /proc it says so and ends', { skip: SANITIZED && 'ASan needs /proc' }, () => {
     const file = join(temporaryDirectory(), 'c.json');
     writeFileSync(file, JSON.stringify({ storage: { type: 'memory' }, proxy: { host: '127.0.0.1', port: 0 }, admin: { port: 0 } }));
     const [command, ...args] = [...unshare('--mount'), 'sh', '-c', 'mount -t tmpfs none /proc && exec "$0" -c "$1"', SERVER, file];

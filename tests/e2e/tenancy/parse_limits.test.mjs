@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { assertError, coded } from '../lib/errors.mjs';
-import { until } from '../lib/gateway.mjs';
+import { SANITIZED, until } from '../lib/gateway.mjs';
 import { Events } from '../lib/events.mjs';
 import { withTwoTeams } from '../lib/teams.mjs';
 
@@ -32,7 +32,7 @@ test('a body over its limits gets 413 and is not parsed', () =>
         await rejected(teams.call('root', 'POST', 'restore', body(70 * MIB)), 413, coded('too_large'));
     }));
 
-test('large input that is within the limits works, and control returns the memory', () =>
+test('large input that is within the limits works, and control returns the memory', { skip: SANITIZED && 'ASan changes how memory is used' }, () =>
     withTwoTeams({}, async (teams) => {
         const heap = teams.memory('RssAnon');
         await teams.ok('a', 'PUT', 'collection/a/c', {});
