@@ -54,7 +54,7 @@ export function DocumentPage({ parts: [namespace, collection, id] }: { parts: st
     const back = `#/collection/${encodePath(namespace, collection)}`;
     const showStored = (data: Fields, tag: string) => {
         setStored(data);
-        setText(now => (now === text ? jsonText(data.data, 2) : now)); // the user may have typed meanwhile
+        setText(now => (now === text ? jsonText(data.data, 2) : now)); // keeps input typed meanwhile
         setEtag(tag);
         setError(undefined);
     };
