@@ -27,12 +27,21 @@ struct node_quotas_header {
     struct lock locks[LOCKS];
 };
 
+/* Values of a slot's write_id that no write has. */
+enum {
+    BASE_UNKNOWN, /* a worker of an earlier release has loaded the slot */
+    NO_WRITE,     /* the slot was not collected since its base changed */
+};
+
 struct node_quotas_slot {
-    uint64_t first_version; /* a record with a lower version is from an earlier use of the slot */
+    uint64_t first_version; /* a lower version is stored, or from an earlier use of the slot */
     uint64_t stored_booked;
     struct node_quotas_counts others;
     struct node_quotas_record own;
+    int64_t base; /* the month's sum in the stored record that own continues */
 };
+
+static_assert(sizeof(struct node_quotas_slot) == 1128, "another size needs a new LAYOUT_VERSION");
 
 /* --- counts --- */
 
@@ -264,7 +273,11 @@ static enum node_quotas_status load_slot(struct node_quotas *q, struct place *at
     *s = (struct node_quotas_slot){
         .first_version = version,
         .others = stored.others,
-        .own = {.key_len = (uint32_t)key.len, .version = version, .counts = stored.own},
+        .own = {.key_len = (uint32_t)key.len,
+                .version = version,
+                .counts = stored.own,
+                .write_id = NO_WRITE},
+        .base = stored.own.month,
     };
     memcpy(s->own.key, key.p, key.len);
     atomic_signal_fence(memory_order_seq_cst);
@@ -365,22 +378,88 @@ void node_quotas_begin_flush(struct node_quotas *q)
     atomic_store(&q->header->is_flush_requested, 0);
 }
 
+/* Moves the unstored bookings on top of the stored sums. They count for the slot's latest hour. */
+static void rebase(struct node_quotas_slot *s, const struct node_quotas_counts *stored)
+{
+    const struct node_quotas_counts *own = &s->own.counts;
+    const size_t day = (uint64_t)own->hour_index / HOURS_PER_DAY % NODE_QUOTAS_DAYS;
+    int64_t amount = clamp(own->month) - clamp(s->base);
+    /* The control process of an earlier release stores a slot without moving its base. */
+    if (amount > 0 && !has_unstored(s, amount))
+        amount = (int64_t)(s->own.booked - s->stored_booked);
+    struct node_quotas_counts unstored = {.month = amount,
+                                          .hour = amount < own->hour ? amount : own->hour,
+                                          .hour_index = own->hour_index};
+    unstored.days[day] = amount;
+    s->own.counts = *stored;
+    node_quotas_add(&s->own.counts, &unstored, 1);
+}
+
+/* Returns the revision of the stored record that the slot continues; 0 if that is unreadable. */
+static uint64_t refresh_slot(struct node_quotas *q, uint32_t set, int way,
+                             const struct node_quotas_loader *loader)
+{
+    struct node_quotas_slot *s = slot_at(q, set, way);
+    struct node_quotas_stored stored = {0};
+    if (!loader->load(loader->user, key_of(&s->own), node_quotas_writer(q), &stored))
+        return 0;
+    s->others = stored.others;
+    const bool is_own = s->own.write_id > NO_WRITE && stored.write_id == s->own.write_id;
+    const bool has_base = s->own.write_id != BASE_UNKNOWN;
+    if (has_base && !is_own && stored.own.month == s->base)
+        return stored.revision;
+    /* Earlier releases write without a condition, so an old record can replace a newer one. */
+    const bool is_lowered = stored.write_id == 0 && s->own.version != s->first_version &&
+                            stored.own.month < (has_base ? s->base : s->own.counts.month);
+    if (is_lowered)
+        set_dirty(q, set, way, true);
+    else if (!is_dirty(q, set, way))
+        s->own.counts = stored.own;
+    else if (has_base && !is_own)
+        rebase(s, &stored.own);
+    s->base = stored.own.month;
+    s->own.write_id = NO_WRITE;
+    return stored.revision;
+}
+
+/* All writes on one base have the same ID, because any one of them may be the one that commits. */
+static bool collect_slot(struct node_quotas *q, uint32_t set, int way,
+                         const struct node_quotas_loader *loader, struct node_quotas_write *ret)
+{
+    struct node_quotas_record *own = &slot_at(q, set, way)->own;
+    if (!is_dirty(q, set, way))
+        return false;
+    ret->revision = refresh_slot(q, set, way, loader);
+    if (own->write_id <= NO_WRITE)
+        own->write_id = hash_make_seed() >> 1 | (NO_WRITE + 1);
+    ret->record = *own;
+    return key_of(&ret->record).len > 0 && ret->record.caller_len <= NODE_QUOTAS_NAME_MAX &&
+           ret->record.per <= NODE_QUOTAS_MONTH;
+}
+
 size_t node_quotas_collect(struct node_quotas *q, uint32_t set,
-                           struct node_quotas_record ret[NODE_QUOTAS_WAYS])
+                           const struct node_quotas_loader *loader,
+                           struct node_quotas_write ret[NODE_QUOTAS_WAYS])
 {
     size_t n = 0;
     if (atomic_load(&q->dirty[set]) == 0 || !lock(q, set))
         return 0;
-    for (int way = 0; way < NODE_QUOTAS_WAYS; way++) {
-        if (!is_dirty(q, set, way))
-            continue;
-        ret[n] = slot_at(q, set, way)->own;
-        if (key_of(&ret[n]).len > 0 && ret[n].caller_len <= NODE_QUOTAS_NAME_MAX &&
-            ret[n].per <= NODE_QUOTAS_MONTH)
-            n++;
-    }
+    for (int way = 0; way < NODE_QUOTAS_WAYS; way++)
+        n += collect_slot(q, set, way, loader, &ret[n]);
     unlock(q, set);
     return n;
+}
+
+bool node_quotas_collect_again(struct node_quotas *q, uint64_t version,
+                               const struct node_quotas_loader *loader, struct node_quotas_write *w)
+{
+    struct place at;
+    if (!lock_key(q, key_of(&w->record), &at))
+        return false;
+    const bool is_due = at.way != NO_WAY && version >= slot_at(q, at.set, at.way)->first_version &&
+                        collect_slot(q, at.set, at.way, loader, w);
+    unlock(q, at.set);
+    return is_due;
 }
 
 void node_quotas_confirm(struct node_quotas *q, const struct node_quotas_record *record)
@@ -392,27 +471,11 @@ void node_quotas_confirm(struct node_quotas *q, const struct node_quotas_record 
     if (s != NULL && record->version >= s->first_version) {
         if (record->booked > s->stored_booked)
             s->stored_booked = record->booked;
+        s->first_version = record->version + 1;
         if (record->version == s->own.version)
             set_dirty(q, at.set, at.way, false);
     }
     unlock(q, at.set);
-}
-
-/* A write that timed out may be applied after a later one. The slot is then stored again. */
-static void refresh_slot(struct node_quotas *q, uint32_t set, int way,
-                         const struct node_quotas_loader *loader)
-{
-    struct node_quotas_slot *s = slot_at(q, set, way);
-    struct node_quotas_stored stored = {0};
-    if (!loader->load(loader->user, key_of(&s->own), node_quotas_writer(q), &stored))
-        return;
-    s->others = stored.others;
-    if (memcmp(&stored.own, &s->own.counts, sizeof(stored.own)) == 0 || is_dirty(q, set, way))
-        return;
-    if (s->own.version == s->first_version) /* nothing was booked here */
-        s->own.counts = stored.own;
-    else
-        set_dirty(q, set, way, true);
 }
 
 void node_quotas_refresh(struct node_quotas *q, struct str key,
@@ -421,7 +484,7 @@ void node_quotas_refresh(struct node_quotas *q, struct str key,
     struct place at;
     if (key.len > 0 && lock_key(q, key, &at)) {
         if (at.way != NO_WAY)
-            refresh_slot(q, at.set, at.way, loader);
+            (void)refresh_slot(q, at.set, at.way, loader);
         unlock(q, at.set);
     }
     for (uint32_t set = 0; key.len == 0 && set < q->sets; set++) {
@@ -429,7 +492,7 @@ void node_quotas_refresh(struct node_quotas *q, struct str key,
             continue;
         for (int way = 0; way < NODE_QUOTAS_WAYS; way++) {
             if (hashes_of(q, set)[way] != 0)
-                refresh_slot(q, set, way, loader);
+                (void)refresh_slot(q, set, way, loader);
         }
         unlock(q, set);
     }

@@ -2,7 +2,10 @@
  *
  * A slot holds one caller's count of one quota in one month. Workers book into it, and the control
  * process stores it. Only a stored slot can be evicted, so a booking that finds no slot fails. Sets
- * of slots share robust mutexes, which have a timeout. */
+ * of slots share robust mutexes, which have a timeout.
+ *
+ * A slot may have been loaded from an outdated store. So it remembers the sum that it started from,
+ * and moves its bookings on top of a record that it has not written. */
 #ifndef NODE_NODE_QUOTAS_H
 #define NODE_NODE_QUOTAS_H
 
@@ -13,7 +16,7 @@ enum {
     NODE_QUOTAS_SHARE = 12, /* unstored slots that one namespace may have in a set */
     NODE_QUOTAS_FULL_MAX = 256,
     NODE_QUOTAS_DAYS = 31,
-    NODE_QUOTAS_KEY_MAX = 400,
+    NODE_QUOTAS_KEY_MAX = 384,
     NODE_QUOTAS_NAME_MAX = 128,
 };
 
@@ -40,6 +43,8 @@ struct node_quotas_stored {
     struct node_quotas_counts own;    /* booked on this node */
     struct node_quotas_counts others; /* booked on other nodes, minus what was reset */
     bool exists;                      /* some node has stored it */
+    uint64_t revision;                /* of this node's record; 0: there is none */
+    uint64_t write_id;                /* of that record; 0: it has none */
 };
 
 /* Reads a count into the zeroed *ret, while its slot is locked. Returns false if it cannot. */
@@ -114,6 +119,13 @@ struct node_quotas_record {
     struct node_quotas_counts counts;
     char caller[NODE_QUOTAS_NAME_MAX];
     char key[NODE_QUOTAS_KEY_MAX];
+    uint64_t write_id; /* random; tells the slot's own write from any other */
+};
+
+/* A record to store, on the condition that the stored one still has the revision. */
+struct node_quotas_write {
+    struct node_quotas_record record;
+    uint64_t revision;
 };
 
 /* Begins a flush: the next booking that needs another one says so. */
@@ -121,12 +133,19 @@ void node_quotas_begin_flush(struct node_quotas *q);
 
 /* Copies the unstored slots of a set, and returns their number. The lengths are valid. */
 size_t node_quotas_collect(struct node_quotas *q, uint32_t set,
-                           struct node_quotas_record ret[NODE_QUOTAS_WAYS]);
+                           const struct node_quotas_loader *loader,
+                           struct node_quotas_write ret[NODE_QUOTAS_WAYS]);
+
+/* Collects a record again after a conflict. Returns false if there is no need, because the slot was
+ * stored in that version or a later one. */
+bool node_quotas_collect_again(struct node_quotas *q, uint64_t version,
+                               const struct node_quotas_loader *loader,
+                               struct node_quotas_write *w);
 
 /* Reports that a collected record is in the store. */
 void node_quotas_confirm(struct node_quotas *q, const struct node_quotas_record *record);
 
-/* Reloads the other nodes' part of a count, if it has a slot. An empty key means all counts. */
+/* Updates a count from the store, if it has a slot. An empty key means all counts. */
 void node_quotas_refresh(struct node_quotas *q, struct str key,
                          const struct node_quotas_loader *loader);
 

@@ -5,6 +5,7 @@
 #include "change/kv/system_entries.h"
 #include "codec/json/json.h"
 #include "quota/quota_calendar.h"
+#include "store/store.h"
 
 enum { KEY_PARTS = 5, MONTH_MAX = 999912, MILLION = 1000000 };
 
@@ -74,11 +75,12 @@ bool quota_record_encode(struct buf *out, const struct node_quotas_record *r)
     json_t *days = json_array();
     for (size_t i = 0; i < n; i++)
         (void)json_array_append_new(days, json_integer(c->days[i]));
-    json_t *json = json_pack("{s:o, s:s, s:I, s:I, s:I, s:I, s:o}", "caller",
-                             json_text_string((struct str){r->caller, r->caller_len}), "per",
-                             quota_calendar_period_name(r->per), "limit", (json_int_t)r->limit,
-                             "month", (json_int_t)c->month, "hour", (json_int_t)c->hour,
-                             "hourIndex", (json_int_t)c->hour_index, "days", days);
+    json_t *json =
+        json_pack("{s:o, s:s, s:I, s:I, s:I, s:I, s:I, s:o}", "caller",
+                  json_text_string((struct str){r->caller, r->caller_len}), "per",
+                  quota_calendar_period_name(r->per), "limit", (json_int_t)r->limit, "month",
+                  (json_int_t)c->month, "hour", (json_int_t)c->hour, "hourIndex",
+                  (json_int_t)c->hour_index, "writeId", (json_int_t)r->write_id, "days", days);
     const bool fits = json_text_write(out, json);
     json_decref(json);
     return fits;
@@ -96,6 +98,7 @@ bool quota_record_decode(struct str json, struct node_quotas_record *ret)
         memcpy(ret->caller, caller.p, ret->caller_len);
     ret->per = quota_calendar_period_of(json_text_str(json_object_get(r, "per")));
     ret->limit = json_integer_value(json_object_get(r, "limit"));
+    ret->write_id = (uint64_t)json_integer_value(json_object_get(r, "writeId"));
     ret->counts.month = json_integer_value(json_object_get(r, "month"));
     ret->counts.hour = json_integer_value(json_object_get(r, "hour"));
     ret->counts.hour_index = json_integer_value(json_object_get(r, "hourIndex"));
@@ -120,10 +123,13 @@ static bool load_record(void *user, struct str store_key, struct str value)
     l->is_valid = quota_record_parse_store_key(store_key, &key, &writer) &&
                   quota_record_decode(kv_value_json(value), &r);
     l->ret->exists = true;
-    if (l->is_valid && writer == l->writer)
+    if (l->is_valid && writer == l->writer) {
         l->ret->own = r.counts;
-    else if (l->is_valid)
+        l->ret->revision = store_value_revision(value);
+        l->ret->write_id = r.write_id;
+    } else if (l->is_valid) {
         node_quotas_add(&l->ret->others, &r.counts, writer == QUOTA_RECORD_RESET ? -1 : 1);
+    }
     return l->is_valid;
 }
 

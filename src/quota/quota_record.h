@@ -41,7 +41,7 @@ void quota_record_store_key(struct buf *out, struct str key, uint64_t writer);
 bool quota_record_parse_store_key(struct str store_key, struct str *key, uint64_t *writer)
     __attribute__((warn_unused_result));
 
-/* Encodes r as JSON. Decoding sets the caller, the period, the limit and the counts. */
+/* Encodes r as JSON. Decoding sets the caller, period, limit, counts and write ID. */
 bool quota_record_encode(struct buf *out, const struct node_quotas_record *r)
     __attribute__((warn_unused_result));
 bool quota_record_decode(struct str json, struct node_quotas_record *ret)

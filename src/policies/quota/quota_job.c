@@ -82,26 +82,16 @@ static void forget_if_deleted(struct quota_job *j, struct str key)
     const bool exists = store_get(read, STORE_RESOURCES, key, &value);
     store_read_end(read);
     if (!exists) {
-        quota_store_delete_namespace(&j->s, ref.name);
+        quota_store_delete_namespace(&j->s, ref.name, key);
         quota_cap_forget(&j->cap, ref.name);
     }
-}
-
-static bool load(void *store, struct str key, uint64_t writer, struct node_quotas_stored *ret)
-{
-    struct store_read *read = NULL;
-    const bool ok =
-        store_read_begin(store, &read, NULL) == ERR_OK && quota_record_load(read, key, writer, ret);
-    store_read_end(read);
-    return ok;
 }
 
 static void on_applied(void *job, const struct engine_applied *applied)
 {
     struct quota_job *j = job;
-    const struct node_quotas_loader loader = {load, j->s.store};
     if (applied->reset) {
-        node_quotas_refresh(j->s.table, STR(""), &loader);
+        quota_store_refresh(&j->s, STR(""));
         quota_cap_forget(&j->cap, STR(""));
     }
     for (size_t i = 0; i < applied->key_count; i++) {
@@ -114,7 +104,7 @@ static void on_applied(void *job, const struct engine_applied *applied)
         } else if (k->table == STORE_ENTRIES &&
                    quota_record_parse_store_key(k->key, &key, &writer) &&
                    quota_record_parse_key(key, &parts)) {
-            node_quotas_refresh(j->s.table, key, &loader);
+            quota_store_refresh(&j->s, key);
             kv_store_schedule_expiry(j->kv, quota_store_ttl_ms(&j->s, parts.month));
             if (quota_cap_note(&j->cap, &parts) && !timeout_is_set(&j->cap_timer))
                 timeout_set(&j->cap_timer, INTERVAL_MS);

@@ -12,7 +12,7 @@ struct world {
     bool is_unreadable;
     struct node_quotas_loader loader;
     char key[64];
-    struct node_quotas_record records[NODE_QUOTAS_WAYS];
+    struct node_quotas_write writes[NODE_QUOTAS_WAYS];
 };
 
 static bool load(void *user, struct str key, uint64_t writer, struct node_quotas_stored *ret)
@@ -70,9 +70,9 @@ static enum node_quotas_status take(struct world *w, char ns, int caller)
 static size_t flush(struct world *w)
 {
     node_quotas_begin_flush(&w->q);
-    const size_t n = node_quotas_collect(&w->q, 0, w->records);
+    const size_t n = node_quotas_collect(&w->q, 0, &w->loader, w->writes);
     for (size_t i = 0; i < n; i++)
-        node_quotas_confirm(&w->q, &w->records[i]);
+        node_quotas_confirm(&w->q, &w->writes[i].record);
     return n;
 }
 
@@ -120,12 +120,12 @@ static void test_block_returns_with_the_stored_record(void **state)
     b.block = 4;
     assert_false(book(w, &b).needs_flush);
     assert_true(book(w, &b).needs_flush);
-    assert_int_equal(node_quotas_collect(&w->q, 0, w->records), 1);
+    assert_int_equal(node_quotas_collect(&w->q, 0, &w->loader, w->writes), 1);
     assert_false(book(w, &b).needs_flush);
     assert_int_equal(book(w, &b).used, 4);
     assert_int_equal(book(w, &b).status, NODE_QUOTAS_BUSY);
-    node_quotas_confirm(&w->q, &w->records[0]);
-    node_quotas_confirm(&w->q, &w->records[0]);
+    node_quotas_confirm(&w->q, &w->writes[0].record);
+    node_quotas_confirm(&w->q, &w->writes[0].record);
     assert_int_equal(book(w, &b).used, 5);
     assert_int_equal(book(w, &b).used, 6);
     assert_int_equal(book(w, &b).status, NODE_QUOTAS_BUSY);
@@ -133,21 +133,101 @@ static void test_block_returns_with_the_stored_record(void **state)
     assert_int_equal(flush(w), 0);
 }
 
-static void test_late_write_is_repaired(void **state)
+/* Stores the first collected write, without confirming it. */
+static void commit(struct world *w)
+{
+    assert_int_equal(w->writes[0].revision, w->stored.revision);
+    w->stored.own = w->writes[0].record.counts;
+    w->stored.write_id = w->writes[0].record.write_id;
+    w->stored.revision++;
+    node_quotas_refresh(&w->q, STR(""), &w->loader);
+}
+
+/* Returns the month's sum of the one unstored slot. */
+static int64_t collect(struct world *w)
+{
+    assert_int_equal(node_quotas_collect(&w->q, 0, &w->loader, w->writes), 1);
+    return w->writes[0].record.counts.month;
+}
+
+/* Another run of this node has stored the sum, on the first day. */
+static void store_foreign(struct world *w, int64_t sum, uint64_t write_id)
+{
+    w->stored.own = (struct node_quotas_counts){.month = sum, .hour = sum, .days = {sum}};
+    w->stored.write_id = write_id;
+    w->stored.revision++;
+}
+
+static void test_late_write_of_an_earlier_release_is_repaired(void **state)
 {
     struct world *w = *state;
     const struct node_quotas_booking b = booking(w, 'a', 0);
-    assert_int_equal(book(w, &b).used, 1);
-    assert_int_equal(flush(w), 1);
-    w->stored.own = w->records[0].counts;
     w->stored.others.month = 10;
-    node_quotas_refresh(&w->q, b.key, &w->loader);
-    assert_int_equal(flush(w), 0);
+    assert_int_equal(book(w, &b).used, 11);
     assert_int_equal(book(w, &b).used, 12);
     assert_int_equal(flush(w), 1);
-    node_quotas_refresh(&w->q, STR(""), &w->loader); /* the store has the first record again */
+    commit(w);
+    assert_int_equal(flush(w), 0);
+    store_foreign(w, 1, 0);
+    node_quotas_refresh(&w->q, b.key, &w->loader);
+    assert_int_equal(collect(w), 2);
+}
+
+static void test_bookings_move_on_top_of_a_newer_record(void **state)
+{
+    struct world *w = *state;
+    struct node_quotas_booking b = booking(w, 'a', 0);
+    store_foreign(w, 5, 7);
+    b.hour_index = 24;
+    b.amount = 30;
+    assert_int_equal(book(w, &b).used, 35);
+    b.mode = NODE_QUOTAS_CORRECT;
+    b.amount = -27;
+    assert_int_equal(book(w, &b).used, 8);
+    assert_int_equal(collect(w), 8);
+    store_foreign(w, 50, 0);
+    const struct node_quotas_record *r = &w->writes[0].record;
+    assert_true(node_quotas_collect_again(&w->q, r->version, &w->loader, &w->writes[0]));
+    assert_int_equal(node_quotas_sum(&r->counts, NODE_QUOTAS_MONTH, 24), 53);
+    assert_int_equal(node_quotas_sum(&r->counts, NODE_QUOTAS_DAY, 0), 50);
+    assert_int_equal(node_quotas_sum(&r->counts, NODE_QUOTAS_DAY, 24), 3);
+    assert_int_equal(node_quotas_sum(&r->counts, NODE_QUOTAS_HOUR, 24), 3);
+    commit(w);
+    node_quotas_confirm(&w->q, r);
+
+    /* A clone goes on while this slot is idle. */
+    store_foreign(w, 60, 8);
+    node_quotas_refresh(&w->q, b.key, &w->loader);
+    assert_int_equal(flush(w), 0);
+    assert_int_equal(take(w, 'a', 0), NODE_QUOTAS_OK);
+    assert_int_equal(collect(w), 61);
+}
+
+static void test_unconfirmed_write_counts_once(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(take(w, 'a', 0), NODE_QUOTAS_OK);
+    assert_int_equal(collect(w), 1);
+    const struct node_quotas_write timed_out = w->writes[0];
+    assert_int_equal(take(w, 'a', 0), NODE_QUOTAS_OK);
+    assert_int_equal(collect(w), 2);
+    w->writes[0] = timed_out;
+    commit(w);
+    assert_int_equal(collect(w), 2);
+    store_foreign(w, 11, 7);
+    assert_int_equal(collect(w), 12);
+}
+
+static void test_overlapping_flush_ends_the_retries(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(take(w, 'a', 0), NODE_QUOTAS_OK);
+    assert_int_equal(collect(w), 1);
+    struct node_quotas_write loser = w->writes[0];
     assert_int_equal(flush(w), 1);
-    assert_int_equal(w->records[0].counts.month, 2);
+    commit(w);
+    assert_int_equal(take(w, 'a', 0), NODE_QUOTAS_OK);
+    assert_false(node_quotas_collect_again(&w->q, loser.record.version, &w->loader, &loser));
 }
 
 static void test_correction_goes_to_its_own_period(void **state)
@@ -165,7 +245,7 @@ static void test_correction_goes_to_its_own_period(void **state)
     b.hour_index = 23;
     assert_int_equal(book(w, &b).status, NODE_QUOTAS_OK);
     assert_int_equal(flush(w), 1);
-    const struct node_quotas_counts *c = &w->records[0].counts;
+    const struct node_quotas_counts *c = &w->writes[0].record.counts;
     assert_int_equal(node_quotas_sum(c, NODE_QUOTAS_HOUR, 24), 50);
     assert_int_equal(node_quotas_sum(c, NODE_QUOTAS_DAY, 23), 30);
     assert_int_equal(node_quotas_sum(c, NODE_QUOTAS_MONTH, 24), 80);
@@ -179,7 +259,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_block_returns_with_the_stored_record, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_full_namespace_begins_no_count, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_late_write_is_repaired, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_late_write_of_an_earlier_release_is_repaired, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_bookings_move_on_top_of_a_newer_record, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_unconfirmed_write_counts_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_overlapping_flush_ends_the_retries, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_correction_goes_to_its_own_period, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
