@@ -5,11 +5,13 @@
 
 import type { Context } from "dgate";
 import { counter } from "dgate/metrics";
+import storage from "dgate/storage";
 
 interface Options {
     tools?: string[];
     groups?: Record<string, string[]>;
     instructions?: string;
+    sessionSalt?: string;
 }
 type Ctx = Context<Options>;
 type Value = any; // eslint-disable-line @typescript-eslint/no-explicit-any -- parsed JSON
@@ -34,6 +36,7 @@ const PARSE_ERROR = -32700;
 const INVALID_REQUEST = -32600;
 const METHOD_NOT_FOUND = -32601;
 const INVALID_PARAMS = -32602;
+const SESSION_NOT_FOUND = -32001;
 const HEADER_MISMATCH = -32020;
 const UNSUPPORTED_VERSION = -32022;
 
@@ -137,7 +140,7 @@ function deny(ctx: Ctx, name: unknown): RpcError {
     return new RpcError(200, INVALID_PARAMS, `unknown tool: ${typeof name === "string" ? name.slice(0, 128) : "params.name is not a string"}`);
 }
 
-export function requestModifier(ctx: Ctx): void {
+export function requestModifier(ctx: Ctx): void | Promise<void> {
     const hasService = ctx.service() !== null;
     let message: Message | undefined;
     try {
@@ -147,13 +150,109 @@ export function requestModifier(ctx: Ctx): void {
             checkMirrors(ctx, message);
             ctx.set(MESSAGE, message);
         }
-        if (hasService) guard(ctx, message);
+        if (!hasService) return;
+        const opening = openSession(ctx, message);
+        if (opening === undefined) return guard(ctx, message);
+        return opening.then(() => guard(ctx, message)).catch((error: unknown) => sendError(ctx, message?.id, error));
     } catch (error) {
         sendError(ctx, message?.id, error);
     }
 }
 
-// --- Guarding a server ---
+// --- Guarding a server: sessions (decision 0083) ---
+
+/** What a client's session ID holds. Readers ignore members that they do not know. */
+interface Session {
+    id: string; // the server's
+}
+
+const SESSION_HEADER = "Mcp-Session-Id";
+const SESSION = "policies.mcp.session";
+const SESSION_PREFIX = "dg1.";
+const SEALED_SESSION = /^dg1\.[\w-]{40,4096}$/;
+const SALT_ENTRY = "mcp/session-salt";
+const IV_BYTES = 12;
+
+let cached: { salt: string; key: CryptoKey } | undefined;
+
+async function keyOf(salt: string): Promise<CryptoKey> {
+    if (cached?.salt === salt) return cached.key;
+    const bytes = await crypto.subtle.digest("SHA-256", Buffer.from(`mcp session\0${salt}`));
+    const key = await crypto.subtle.importKey("raw", bytes, "AES-GCM", false, ["encrypt", "decrypt"]);
+    cached = { salt, key };
+    return key;
+}
+
+/** Another node may have stored the salt a moment ago. */
+async function findSalt(ctx: Ctx): Promise<string | null> {
+    return ctx.options.sessionSalt ?? storage.get<string>(SALT_ENTRY) ?? (await storage.read<string>(SALT_ENTRY));
+}
+
+async function createSalt(): Promise<string> {
+    const salt = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString("base64url");
+    if (await storage.compareAndSet(SALT_ENTRY, null, salt)) return salt;
+    return (await storage.read<string>(SALT_ENTRY)) ?? createSalt();
+}
+
+/** Without auth, the server gets the client's credential and knows the owner itself. */
+function bindsSessions(ctx: Ctx): boolean {
+    if (ctx.caller() !== null) return true;
+    const route = ctx.describeRoute(ctx.route().name);
+    return route === null || route.auth !== undefined;
+}
+
+/** The endpoint is known by its paths, because each of its methods may have its own route. */
+function cipherOf(ctx: Ctx, iv: Uint8Array): { name: string; iv: Uint8Array; additionalData: Uint8Array } {
+    const caller = ctx.caller();
+    const client: unknown = caller?.by === "jwt" ? (caller.claims.client_id ?? caller.claims.azp) : null;
+    const owner = [ctx.namespace().name, ctx.route().paths, caller?.id, client];
+    return { name: "AES-GCM", iv, additionalData: Buffer.from(JSON.stringify(owner)) };
+}
+
+async function seal(ctx: Ctx, session: Session): Promise<string> {
+    const key = await keyOf((await findSalt(ctx)) ?? (await createSalt()));
+    const iv = crypto.getRandomValues(new Uint8Array(IV_BYTES));
+    const data = await crypto.subtle.encrypt(cipherOf(ctx, iv), key, Buffer.from(JSON.stringify(session)));
+    return SESSION_PREFIX + Buffer.concat([iv, new Uint8Array(data)]).toString("base64url");
+}
+
+/** Returns undefined unless this caller got the text from this endpoint. */
+async function unseal(ctx: Ctx, text: string): Promise<Session | undefined> {
+    const salt = SEALED_SESSION.test(text) ? await findSalt(ctx) : null;
+    if (salt === null) return undefined;
+    const bytes = Buffer.from(text.slice(SESSION_PREFIX.length), "base64url");
+    return crypto.subtle.decrypt(cipherOf(ctx, bytes.subarray(0, IV_BYTES)), await keyOf(salt), bytes.subarray(IV_BYTES)).then(
+        (data) => JSON.parse(new TextDecoder().decode(data)) as Session,
+        () => undefined,
+    );
+}
+
+/** Gives the server its own session ID. A request without a session needs no promise. */
+function openSession(ctx: Ctx, message: Message | undefined): Promise<void> | undefined {
+    const { headers } = ctx.request();
+    const sealed = headers.values(SESSION_HEADER).join();
+    if (sealed !== "" && !bindsSessions(ctx)) return undefined;
+    headers.delete(SESSION_HEADER); // also Mcp_Session_Id, which some servers read as the same
+    if (sealed === "") return undefined;
+    return unseal(ctx, sealed).then((session) => {
+        // Some clients keep the ended session's ID when they initialize again.
+        if (session === undefined && message?.method === "initialize") return;
+        if (session === undefined) throw new RpcError(404, SESSION_NOT_FOUND, "session not found");
+        headers.set(SESSION_HEADER, session.id);
+        ctx.set(SESSION, { id: session.id, sealed });
+    });
+}
+
+/** Servers repeat the ID in every response, and clients expect it to stay the same. */
+function sealSession(ctx: Ctx, headers: DGateUpstream["headers"]): void | Promise<void> {
+    const id = headers.get(SESSION_HEADER);
+    if (!id || !bindsSessions(ctx)) return;
+    const opened = ctx.get<{ id: string; sealed: string }>(SESSION);
+    if (opened?.id === id) headers.set(SESSION_HEADER, opened.sealed);
+    else return seal(ctx, { id }).then((sealed) => void headers.set(SESSION_HEADER, sealed));
+}
+
+// --- Guarding a server: tools ---
 
 /** Returns the index of the quote that ends the string at start. The text is valid JSON. */
 function endOfString(text: string, start: number): number {
@@ -241,13 +340,19 @@ function filterStream(tools: Set<string>, isEventStream: boolean): TransformStre
     });
 }
 
-export function responseModifier(ctx: Ctx): void {
-    const upstream = ctx.upstream();
-    if (!mayList(ctx, ctx.get<Message>(MESSAGE) ?? undefined) || upstream?.statusCode !== 200) return;
+function filterResponse(ctx: Ctx, upstream: DGateUpstream): void {
+    if (!mayList(ctx, ctx.get<Message>(MESSAGE) ?? undefined) || upstream.statusCode !== 200) return;
     const tools = toolsOf(ctx);
     if (ctx.options.tools?.includes("*")) return;
     const isEventStream = /^text\/event-stream/i.test(upstream.headers.get("Content-Type"));
     if (upstream.body !== null) upstream.setBody(upstream.body.pipeThrough(filterStream(tools, isEventStream)));
+}
+
+export function responseModifier(ctx: Ctx): void | Promise<void> {
+    const upstream = ctx.upstream();
+    if (upstream === null) return;
+    filterResponse(ctx, upstream);
+    return sealSession(ctx, upstream.headers);
 }
 
 // --- Routes as tools: schemas ---

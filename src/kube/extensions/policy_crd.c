@@ -304,6 +304,16 @@ static bool read_spec(struct kube_run *t, const json_t *spec, json_t *sections,
     return ok;
 }
 
+/* Pods share no store, so each would generate its own salt. Clients do not know the UID. */
+static void set_session_salt(struct kube_run *t, const json_t *object, json_t *sections)
+{
+    json_t *mcp = json_object_get(sections, "mcp");
+    if (json_is_object(mcp) && json_object_get(mcp, "sessionSalt") == NULL) {
+        const char *uid = kube_json_text(object, "metadata.uid");
+        kube_json_set_text(mcp, "sessionSalt", kube_run_format(t, "kubernetes-policy:%s", uid));
+    }
+}
+
 static void translate(struct kube_run *t, const json_t *object)
 {
     const json_t *spec = kube_json_at(object, "spec");
@@ -311,6 +321,7 @@ static void translate(struct kube_run *t, const json_t *object)
     struct kube_problem problem = {0};
     announce(t, object);
     if (read_spec(t, spec, sections, &problem)) {
+        set_session_salt(t, object, sections);
         kube_run_set_result(t, json_pack("{s:O, s:o*}", "sections", sections, "allowOverride",
                                          json_deep_copy(kube_json_at(spec, "allowOverride"))));
         kube_json_each (ref, kube_json_at(spec, "targetRefs")) {

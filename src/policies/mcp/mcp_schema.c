@@ -9,6 +9,7 @@
 #include "policies/policy_schemas.h"
 
 enum { TOOL_NAME_MAX = 128, GROUPS_BYTES_MAX = 256 * 1024, INSTRUCTIONS_MAX = 16 * 1024 };
+enum { SALT_MIN = 16 };
 
 static enum err_code check_tool(struct str text, struct err *e)
 {
@@ -18,6 +19,13 @@ static enum err_code check_tool(struct str text, struct err *e)
     if (is_valid || str_eq(text, STR("*")))
         return ERR_OK;
     return err_set(e, ERR_INVALID, "must be 1 to 128 letters, digits, \"_\", \"-\" and \".\"");
+}
+
+static enum err_code check_salt(struct str text, struct err *e)
+{
+    if (text.len >= SALT_MIN)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID, "must be random text of at least %d characters", SALT_MIN);
 }
 
 static const struct policies_field fields[] = {
@@ -44,6 +52,14 @@ static const struct policies_field fields[] = {
      .max = INSTRUCTIONS_MAX,
      .default_text = "none",
      .doc = "without a service: text that tells the model how to use the tools"},
+    {.path = "mcp.sessionSalt",
+     .type = POLICIES_STRING,
+     .max = POLICIES_NAME_MAX,
+     .check = check_salt,
+     .since = 9,
+     .default_text = "generated",
+     .doc = "with a service: random text that encrypts session IDs, for gateways that share no "
+            "store; a change ends all sessions"},
 };
 
 static void check_groups(struct policies_rules *r, json_t *groups)
@@ -112,6 +128,8 @@ static void check_route(const struct policies_route_check *c, const json_t *mcp)
             c->report(c->user, "mcp.instructions", "has no effect with a service");
         return;
     }
+    if (json_object_get(mcp, "sessionSalt") != NULL)
+        c->report(c->user, "mcp.sessionSalt", "has no effect without a service");
     check_routes(c, "mcp.tools", json_object_get(mcp, "tools"));
     json_object_foreach(json_object_get(mcp, "groups"), group, tools)
         check_routes(c, "mcp.groups", tools);

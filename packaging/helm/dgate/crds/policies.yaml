@@ -951,6 +951,10 @@ spec:
                     description: 'without a service: text that tells the model how to use the tools (default: none)'
                     type: string
                     maxLength: 16384
+                  sessionSalt:
+                    description: 'with a service: random text that encrypts session IDs, for gateways that share no store; a change ends all sessions (default: generated)'
+                    type: string
+                    maxLength: 100
               llm:
                 description: 'LLM gateway: model aliases, provider keys, fallback and budgets'
                 type: object
