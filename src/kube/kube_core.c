@@ -26,4 +26,7 @@ const struct kube_kind kube_core_config_map = {
     .is_fetched = true,
 };
 
+/* By name of a kind: {version}. It is absent for the kind's newest version. */
+const struct kube_kind kube_core_served_version = {.name = "ServedVersion"};
+
 const struct kube_kind kube_core_mailbox = {.name = "Mailbox"};

@@ -15,6 +15,15 @@ const struct kube_kind *kube_kind_of(enum kube_kind_id id)
     return kinds[id];
 }
 
+bool kube_kind_knows(const struct kube_kind *kind, const char *version)
+{
+    for (size_t i = 0; i < KUBE_KIND_OLDER_MAX && kind->older[i] != NULL; i++) {
+        if (strcmp(kind->older[i], version) == 0)
+            return true;
+    }
+    return strcmp(kind->version, version) == 0;
+}
+
 bool kube_kind_find(const char *group, const char *name, enum kube_kind_id *ret)
 {
     for (int i = 0; i < KUBE_KIND_COUNT; i++) {

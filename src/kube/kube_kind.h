@@ -46,11 +46,15 @@ struct kube_options {
     const char *ingress_certificate; /* "NAMESPACE/NAME" of the default Secret; may be NULL or "" */
 };
 
+enum { KUBE_KIND_OLDER_MAX = 2, KUBE_KIND_VERSION_SIZE = 64 };
+
 struct kube_kind {
     const char *name;     /* "HTTPRoute" */
     const char *group;    /* "" for the core group */
     const char *version;  /* "v1" */
     const char *resource; /* "httproutes"; NULL: a derived kind, which is not watched */
+    /* The other versions that translate() understands, newest first; the rest are NULL. */
+    const char *older[KUBE_KIND_OLDER_MAX];
     bool is_cluster_scoped;
     bool is_fetched;   /* only metadata is watched, and the objects in use are fetched */
     bool has_status;   /* translate() calls kube_run_status() */
@@ -74,6 +78,9 @@ struct kube_kind {
 #undef KUBE_KIND
 
 const struct kube_kind *kube_kind_of(enum kube_kind_id id);
+
+/* Returns true for kind->version and kind->older. */
+bool kube_kind_knows(const struct kube_kind *kind, const char *version);
 
 /* Finds a watched kind by its group and name. */
 bool kube_kind_find(const char *group, const char *name, enum kube_kind_id *ret)

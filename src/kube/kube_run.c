@@ -106,6 +106,13 @@ const json_t *kube_run_get(struct kube_run *t, struct kube_key key)
     return object_of(t, n);
 }
 
+const char *kube_run_version(struct kube_run *t, enum kube_kind_id kind)
+{
+    const struct kube_kind *k = kube_kind_of(kind);
+    return kube_json_text_or(kube_run_get(t, KUBE_KEY(KUBE_SERVED_VERSION, "", k->name)), "version",
+                             k->version);
+}
+
 /* A node that is merely dirty is not translated here. If its result changes later, the reader is
  * translated again. So many changes to a node's inputs cost one translation. */
 const json_t *kube_run_result(struct kube_run *t, struct kube_key key)

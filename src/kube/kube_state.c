@@ -1,5 +1,7 @@
 #include "kube/kube_state.h"
 
+#include <stdio.h>
+
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
@@ -109,6 +111,33 @@ static void refetch(struct kube_state *s, struct kube_node *n)
         ilist_push(&s->graph.fetches, &n->queued);
 }
 
+void kube_state_set_version(struct kube_state *s, enum kube_kind_id kind, const char *version)
+{
+    const struct kube_kind *k = kube_kind_of(kind);
+    if (strcmp(kube_state_served(s, kind).version, version) == 0)
+        return;
+    json_t *object =
+        strcmp(version, k->version) != 0 ? json_pack("{s:s}", "version", version) : NULL;
+    (void)snprintf(s->versions[kind], sizeof(s->versions[kind]), "%s",
+                   object != NULL ? version : "");
+    set_object(s, kube_graph_get(&s->graph, KUBE_KEY(KUBE_SERVED_VERSION, "", k->name)), object);
+    json_decref(object);
+}
+
+struct kube_kind kube_state_served(const struct kube_state *s, enum kube_kind_id kind)
+{
+    struct kube_kind served = *kube_kind_of(kind);
+    if (s->versions[kind][0] != '\0')
+        served.version = s->versions[kind];
+    return served;
+}
+
+static bool is_ignored(const struct kube_state *s, enum kube_kind_id kind)
+{
+    return s->versions[kind][0] != '\0' && kind != KUBE_BACKEND_TLS_POLICY &&
+           !kube_kind_knows(kube_kind_of(kind), s->versions[kind]);
+}
+
 void kube_state_put(struct kube_state *s, enum kube_kind_id kind, const json_t *object)
 {
     const struct kube_kind *k = kube_kind_of(kind);
@@ -116,7 +145,7 @@ void kube_state_put(struct kube_state *s, enum kube_kind_id kind, const json_t *
         kind, k->is_cluster_scoped ? "" : kube_json_text(object, "metadata.namespace"),
         kube_json_text(object, "metadata.name")};
     assert(k->resource != NULL);
-    if (key.name[0] == '\0')
+    if (key.name[0] == '\0' || is_ignored(s, kind))
         return;
     if (!k->is_fetched) {
         set_object(s, kube_graph_get(&s->graph, key), object);

@@ -25,6 +25,14 @@ void kube_state_destroy(struct kube_state *s);
 void kube_state_put(struct kube_state *s, enum kube_kind_id kind, const json_t *object);
 void kube_state_delete(struct kube_state *s, struct kube_key key);
 
+/* Sets the version in which the API server serves a kind; at first it is kube_kind.version. A list
+ * must follow. In an unknown version, BackendTLSPolicies close backends, and other objects count as
+ * absent. */
+void kube_state_set_version(struct kube_state *s, enum kube_kind_id kind, const char *version);
+
+/* Returns a copy of the kind with that version, which is borrowed until the next input. */
+struct kube_kind kube_state_served(const struct kube_state *s, enum kube_kind_id kind);
+
 /* The end of a list deletes the objects of that kind that were not put since its beginning. A list
  * that fails needs no end. */
 void kube_state_begin_list(struct kube_state *s, enum kube_kind_id kind);

@@ -11,6 +11,7 @@ struct kube_state {
     struct kube_outputs outputs;
     struct kube_report_table reports;
     size_t object_counts[KUBE_KIND_COUNT];
+    char versions[KUBE_KIND_COUNT][KUBE_KIND_VERSION_SIZE]; /* "": the newest */
     uint64_t translations;
     bool is_open;     /* a batch */
     bool needs_batch; /* something is not committed */

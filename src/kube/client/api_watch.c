@@ -1,5 +1,8 @@
 /* list (pages) -> watch -> watch -> ...     An expired version leads back to the list.
  *
+ * A list with 404 leads to a lookup of the kind's API version. So does the end of each watch request
+ * in another API version than the newest.
+ *
  * The server ends each watch request after timeoutSeconds. Bookmarks are no heartbeat, so only a
  * request that outlasts that time reveals a dead connection. */
 #include "kube/client/api_watch.h"
@@ -14,6 +17,8 @@
 #include "codec/url.h"
 #include "io/loop.h"
 #include "kube/client/api_backoff.h"
+#include "kube/client/api_path.h"
+#include "kube/client/api_version.h"
 #include "kube/client/kube_call.h"
 
 enum {
@@ -23,6 +28,7 @@ enum {
     LIST_TIMEOUT_MS = 70 * 1000, /* the server's own is a minute */
     SHORT_WATCH_MS = 500,        /* a watch that ends sooner without an event has failed */
     MISSING_ATTEMPTS = 8,        /* lists with 404, before known objects count as deleted */
+    CONFIRMED_MS = 1000,
     CREDIT = 256 * 1024,
 };
 
@@ -31,11 +37,15 @@ enum {
 struct api_watch {
     struct api_watch_options options;
     struct api_watch_stats stats;
-    struct timeout timer; /* of the next attempt, or of the running watch request */
-    uint32_t failures;    /* consecutive */
-    char *version;        /* NULL: a list comes next */
-    bool is_failing;      /* a warning was logged */
-    bool is_missing;      /* the server does not know the kind */
+    struct timeout timer;      /* of the next attempt, or of the running watch request */
+    uint32_t failures;         /* consecutive */
+    char *version;             /* NULL: a list comes next */
+    bool is_failing;           /* a warning was logged */
+    bool is_missing;           /* the server does not know the kind */
+    uint64_t missing_until_ms; /* for api_watch_confirm() */
+
+    char api_version[KUBE_KIND_VERSION_SIZE];
+    struct api_version lookup;
 
     struct kube_call list;
     char *next_page;    /* NULL: the first */
@@ -63,7 +73,7 @@ static void set_text(char **slot, struct str text)
 static void retry(struct api_watch *w, const char *verb, const char *why, uint64_t retry_after_ms)
 {
     if (!w->is_failing)
-        log_warn("kubernetes", "cannot %s %s, retrying: %s", verb, w->options.name, why);
+        log_warn("kubernetes", "cannot %s %s, retrying: %s", verb, w->options.kind->resource, why);
     w->is_failing = true;
     w->stats.is_current = false;
     timeout_set(&w->timer, api_backoff_ms(++w->failures, retry_after_ms));
@@ -72,7 +82,7 @@ static void retry(struct api_watch *w, const char *verb, const char *why, uint64
 static void recover(struct api_watch *w)
 {
     if (w->is_failing)
-        log_info("kubernetes", "the API server serves %s again", w->options.name);
+        log_info("kubernetes", "the API server serves %s again", w->options.kind->resource);
     w->is_failing = false;
     if (!w->stats.is_current) {
         w->stats.is_current = true;
@@ -100,8 +110,7 @@ static void end_list(struct api_watch *w)
 /* A starting API server, or a proxy in front of it, can respond 404 for a kind that exists. */
 static bool may_be_missing(const struct api_watch *w)
 {
-    return w->options.is_custom &&
-           (w->stats.lists == 0 || w->is_missing || w->not_found >= MISSING_ATTEMPTS);
+    return w->stats.lists == 0 || w->is_missing || w->not_found >= MISSING_ATTEMPTS;
 }
 
 static void on_missing(struct api_watch *w)
@@ -109,13 +118,71 @@ static void on_missing(struct api_watch *w)
     w->is_failing = false;
     if (!w->is_missing) {
         log_info("kubernetes", "the API server has no %s: is their CRD installed?",
-                 w->options.name);
+                 w->options.kind->resource);
         begin_list(w);
         end_list(w);
     }
     w->is_missing = true;
+    w->missing_until_ms = loop_now_ms(api_client_loop(w->options.client)) + CONFIRMED_MS;
+    w->stats.is_current = false; /* so that recover() calls resume */
     recover(w);
     timeout_set(&w->timer, api_backoff_jitter(w->options.timeout_ms / 4));
+}
+
+static void set_api_version(struct api_watch *w, const char *version)
+{
+    (void)snprintf(w->api_version, sizeof(w->api_version), "%s", version);
+    set_text(&w->version, STR(""));
+}
+
+static void on_found(struct api_watch *w, const char *version)
+{
+    const struct kube_kind *kind = w->options.kind;
+    const bool is_known = kube_kind_knows(kind, version);
+    const bool is_same = strcmp(version, w->api_version) == 0;
+    if (!is_known && !w->options.lists_unknown) {
+        (void)snprintf(w->error, sizeof(w->error), "their CRD has version %s, and DGate needs %s",
+                       version, kind->version);
+        retry(w, "list", w->error, 0);
+        return;
+    }
+    if (!is_same && is_known)
+        log_info("kubernetes", "reading %s in version %s", kind->resource, version);
+    else if (!is_same)
+        log_warn("kubernetes", "the API server has %s only in the unknown version %s",
+                 kind->resource, version);
+    if (is_same && w->version == NULL && !w->is_missing) {
+        retry(w, "list", "404: not found", 0); /* the list and the lookup disagree */
+        return;
+    }
+    if (!is_same || w->is_missing) {
+        set_api_version(w, version);
+        w->is_missing = false;
+        w->not_found = 0;
+        w->stats.is_current = false;
+    }
+    next(w);
+}
+
+static void on_lookup(struct api_version *lookup, const struct api_version_result *result)
+{
+    struct api_watch *w = container_of(lookup, struct api_watch, lookup);
+    if (result->error != NULL) {
+        retry(w, "list", result->error, result->retry_after_ms);
+    } else if (result->version[0] != '\0') {
+        on_found(w, result->version);
+    } else if (may_be_missing(w)) {
+        set_api_version(w, w->options.kind->version);
+        on_missing(w);
+    } else {
+        retry(w, "list", "404: not found", 0);
+    }
+}
+
+static void look_up(struct api_watch *w)
+{
+    timeout_clear(&w->timer);
+    api_version_start(&w->lookup, w->options.client, w->options.kind, on_lookup);
 }
 
 static void on_page(struct kube_call *call, const struct kube_call_result *result)
@@ -128,8 +195,8 @@ static void on_page(struct kube_call *call, const struct kube_call_result *resul
     const struct str version = api_text_metadata(list, "resourceVersion");
     set_text(&w->next_page, api_text_metadata(list, "continue"));
     w->not_found = result->status == 404 ? w->not_found + 1 : 0;
-    if (result->status == 404 && may_be_missing(w)) {
-        on_missing(w);
+    if (result->status == 404 && w->options.is_custom) {
+        look_up(w);
     } else if (version.len == 0) {
         if (result->is_too_large)
             w->page_size = w->page_size / 4 + 1;
@@ -137,7 +204,6 @@ static void on_page(struct kube_call *call, const struct kube_call_result *resul
         retry(w, "list", result->ok ? "the response is malformed" : result->error,
               result->retry_after_ms);
     } else {
-        w->is_missing = false;
         if (w->next_page == NULL) {
             set_text(&w->version, version);
             end_list(w);
@@ -154,7 +220,7 @@ static void request_page(struct api_watch *w, struct buf *target)
     const struct kube_call_options options = {
         .method = "GET",
         .target = buf_str(target),
-        .accept = w->options.metadata_only ? METADATA("PartialObjectMetadataList") : NULL,
+        .accept = w->options.kind->is_fetched ? METADATA("PartialObjectMetadataList") : NULL,
         .timeout_ms = LIST_TIMEOUT_MS,
         .done = on_page,
     };
@@ -183,7 +249,8 @@ static void on_error(struct api_watch *w, uint16_t code, struct str body)
         set_text(&w->version, STR(""));
     if (code == 410) {
         w->stats.is_current = false;
-        log_info("kubernetes", "the watch of %s has expired: listing them again", w->options.name);
+        log_info("kubernetes", "the watch of %s has expired: listing them again",
+                 w->options.kind->resource);
         timeout_set(&w->timer, api_backoff_ms(++w->failures, 0));
     } else {
         retry(w, "watch", w->error, w->retry_after_ms);
@@ -291,6 +358,8 @@ static void on_done(struct exchange *x)
         (void)snprintf(w->error, sizeof(w->error), "the server ended the watch at once");
     if (w->error[0] != '\0')
         retry(w, "watch", w->error, 0);
+    else if (strcmp(w->api_version, w->options.kind->version) != 0)
+        look_up(w);
     else
         next(w);
 }
@@ -307,7 +376,7 @@ static void request_events(struct api_watch *w, struct buf *target)
     const struct api_client_request request = {
         .method = "GET",
         .target = buf_str(target),
-        .accept = w->options.metadata_only ? METADATA("PartialObjectMetadata") : NULL};
+        .accept = w->options.kind->is_fetched ? METADATA("PartialObjectMetadata") : NULL};
     w->status = 0;
     w->retry_after_ms = 0;
     w->has_events = false;
@@ -319,9 +388,11 @@ static void request_events(struct api_watch *w, struct buf *target)
 
 static void next(struct api_watch *w)
 {
+    struct kube_kind kind = *w->options.kind;
     struct buf target;
+    kind.version = w->api_version;
     buf_init(&target, TARGET_MAX);
-    (void)!buf_add(&target, w->options.path);
+    (void)!api_path_collection(&target, &kind, STR(""));
     timeout_clear(&w->timer);
     if (w->version == NULL)
         request_page(w, &target);
@@ -333,6 +404,10 @@ static void next(struct api_watch *w)
 static void on_timer(struct timeout *t)
 {
     struct api_watch *w = container_of(t, struct api_watch, timer);
+    if (w->is_missing) {
+        look_up(w);
+        return;
+    }
     if (w->x == NULL) {
         next(w);
         return;
@@ -346,7 +421,7 @@ struct api_watch *api_watch_create(const struct api_watch_options *options)
 {
     struct api_watch *w = mem_alloc(sizeof(*w));
     w->options = *options;
-    w->options.path.p = mem_dup(options->path.p, options->path.len);
+    set_api_version(w, options->kind->version);
     w->page_size = PAGE_SIZE;
     buf_init(&w->input, EVENT_MAX);
     timeout_init(&w->timer, api_client_loop(options->client), on_timer);
@@ -361,10 +436,24 @@ void api_watch_destroy(struct api_watch *w)
     close_request(w);
     kube_call_cancel(&w->list);
     timeout_finish(&w->timer);
-    str_free(w->options.path);
+    api_version_cancel(&w->lookup);
     free(w->version);
     free(w->next_page);
     free(w);
+}
+
+const char *api_watch_version(const struct api_watch *w)
+{
+    return w->api_version;
+}
+
+bool api_watch_confirm(struct api_watch *w, uint64_t since_ms)
+{
+    if (!w->stats.is_current || !w->is_missing || since_ms < w->missing_until_ms)
+        return w->stats.is_current;
+    if (!api_version_is_running(&w->lookup))
+        look_up(w);
+    return false;
 }
 
 const struct api_watch_stats *api_watch_stats(const struct api_watch *w)

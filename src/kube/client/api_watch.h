@@ -1,5 +1,6 @@
 /* API watch: lists one kind of object, then follows its changes until it is destroyed. It retries
- * every failure, and lists again when its resourceVersion has expired. */
+ * every failure, and lists again when its resourceVersion has expired. It follows a kind with a CRD
+ * to the version that the API server serves (kube/client/api_version.h). */
 #ifndef KUBE_CLIENT_API_WATCH_H
 #define KUBE_CLIENT_API_WATCH_H
 
@@ -9,6 +10,7 @@
 
 struct api_client;
 struct api_watch;
+struct kube_kind;
 
 /* The callbacks come from the loop, borrow the object, and must not destroy the watch. */
 struct api_watch_events {
@@ -23,10 +25,9 @@ struct api_watch_events {
 
 struct api_watch_options {
     struct api_client *client;
-    struct str path;    /* of the collection; copied */
-    const char *name;   /* for the log; borrowed */
-    bool metadata_only; /* the server sends nothing else */
-    bool is_custom;     /* the kind has a CRD, which may be missing */
+    const struct kube_kind *kind; /* borrowed; of a fetched one, the server sends only metadata */
+    bool is_custom;               /* the kind has a CRD, which may be missing */
+    bool lists_unknown;           /* also in an unknown version; otherwise that is a failure */
     uint64_t timeout_ms;
     const struct api_watch_events *events;
     void *user;
@@ -41,6 +42,14 @@ struct api_watch_stats {
 
 struct api_watch *api_watch_create(const struct api_watch_options *options);
 void api_watch_destroy(struct api_watch *w);
+
+/* Returns the API version that it lists; the newest if the CRD is missing. */
+const char *api_watch_version(const struct api_watch *w);
+
+/* Returns true if the watch is current. Nothing announces a new CRD, so a missing one must have been
+ * missing a second before since_ms, or later. Otherwise the watch looks for it now, and then calls
+ * resume or end_list. */
+bool api_watch_confirm(struct api_watch *w, uint64_t since_ms);
 
 const struct api_watch_stats *api_watch_stats(const struct api_watch *w);
 

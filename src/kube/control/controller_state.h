@@ -40,6 +40,7 @@ struct kube_controller {
     bool is_leader;
     bool is_stopping;
     uint64_t started_ms;
+    uint64_t due_ms; /* since when a change waits for the watches of guards; 0: none does */
     void (*on_complete)(void *user);
     void *user;
 };

@@ -34,7 +34,7 @@ static void prepare(void *user, struct str name, struct write_queue_request *r)
 
 void event_writer_add(struct event_writer *w, const struct event_writer_event *e)
 {
-    const struct kube_kind *kind = kube_kind_of(e->object.kind);
+    const struct kube_kind *kind = e->kind;
     const char *const parts[] = {e->object.ns, e->object.name, e->uid, e->reason, e->message};
     uint64_t hash = 0;
     char name[NAME_SIZE];

@@ -16,6 +16,7 @@ struct event_writer {
 
 struct event_writer_event {
     struct kube_key object;
+    const struct kube_kind *kind; /* in the version that the API server serves */
     const char *uid;
     const char *reason;
     const char *message;

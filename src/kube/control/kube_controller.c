@@ -36,6 +36,7 @@ static void schedule(void *user)
 static void on_begin_list(void *user)
 {
     const struct controller_state_watch *w = user;
+    kube_state_set_version(w->controller->state, w->id, api_watch_version(w->watch));
     kube_state_begin_list(w->controller->state, w->id);
 }
 
@@ -100,30 +101,21 @@ static void on_remove_slice(void *user, json_t *slice)
     schedule(w->controller);
 }
 
-static bool is_custom(const struct kube_kind *kind)
-{
-    return strcmp(kind->group, KUBE_GATEWAY_GROUP) == 0 || strcmp(kind->group, "dgate.io") == 0;
-}
-
 static void start_watch(struct kube_controller *c, size_t index, const struct kube_kind *kind,
                         const struct api_watch_events *events)
 {
     struct controller_state_watch *w = &c->watches[index];
-    struct buf path;
-    buf_init(&path, API_PATH_MAX);
-    const bool ok = api_path_collection(&path, kind, STR(""));
-    assert(ok);
+    const bool is_gateway_api = strcmp(kind->group, KUBE_GATEWAY_GROUP) == 0;
     const struct api_watch_options options = {.client = c->client,
-                                              .path = buf_str(&path),
-                                              .name = kind->resource,
-                                              .metadata_only = kind->is_fetched,
-                                              .is_custom = is_custom(kind),
+                                              .kind = kind,
+                                              .is_custom = is_gateway_api ||
+                                                           strcmp(kind->group, "dgate.io") == 0,
+                                              .lists_unknown = is_gateway_api,
                                               .timeout_ms = (uint64_t)c->config->watch_timeout_ms,
                                               .events = events,
                                               .user = w};
     *w = (struct controller_state_watch){c, (enum kube_kind_id)index, kind,
                                          api_watch_create(&options)};
-    buf_finish(&path);
 }
 
 static void stop_watches(struct kube_controller *c)
@@ -144,10 +136,13 @@ static bool is_all_listed(const struct kube_controller *c)
 }
 
 /* These kinds attach themselves to routes and Services, so nothing shows that one is missing. */
-static bool knows_all_guards(const struct kube_controller *c)
+static bool knows_all_guards(struct kube_controller *c)
 {
-    return api_watch_stats(c->watches[KUBE_POLICY].watch)->is_current &&
-           api_watch_stats(c->watches[KUBE_BACKEND_TLS_POLICY].watch)->is_current;
+    if (c->due_ms == 0)
+        c->due_ms = loop_now_ms(c->loop);
+    const bool knows_policies = api_watch_confirm(c->watches[KUBE_POLICY].watch, c->due_ms);
+    return api_watch_confirm(c->watches[KUBE_BACKEND_TLS_POLICY].watch, c->due_ms) &&
+           knows_policies;
 }
 
 /* --- the leader's writes --- */
@@ -164,7 +159,8 @@ static void report_event(void *user, struct kube_key key, const char *uid, const
     struct kube_controller *c = user;
     log_warn("kubernetes", "%s %s%s%s: %s: %s", kube_kind_of(key.kind)->name, key.ns,
              key.ns[0] != '\0' ? "/" : "", key.name, reason, message);
-    event_writer_add(&c->events, &(struct event_writer_event){key, uid, reason, message});
+    const struct kube_kind kind = kube_state_served(c->state, key.kind);
+    event_writer_add(&c->events, &(struct event_writer_event){key, &kind, uid, reason, message});
 }
 
 static void report_service(void *user, const char *ns, const char *name, const json_t *desired,
@@ -227,8 +223,10 @@ static void on_task(struct loop_task *t)
     struct kube_controller *c = container_of(t, struct kube_controller, task);
     endpoint_slices_flush(c->slices);
     c->is_listed = c->is_listed || is_all_listed(c);
-    if (c->is_listed && knows_all_guards(c) && (!c->is_complete || kube_state_is_dirty(c->state)))
+    if (c->is_listed && (!c->is_complete || kube_state_is_dirty(c->state)) && knows_all_guards(c)) {
+        c->due_ms = 0;
         set_writer_run(&c->resources);
+    }
     object_fetcher_run(c->fetcher);
 }
 

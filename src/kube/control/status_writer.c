@@ -12,6 +12,7 @@ static void prepare(void *user, struct str text, struct write_queue_request *r)
     const struct status_writer *w = user;
     const char *ns = text.p + 1;
     const struct kube_key key = {(enum kube_kind_id)text.p[0], ns, ns + strlen(ns) + 1};
+    const struct kube_kind kind = kube_state_served(w->state, key.kind);
     struct kube_status status = {0};
     char now[NOW_RFC3339_SIZE];
     if (!kube_state_status(w->state, key, &status))
@@ -23,8 +24,7 @@ static void prepare(void *user, struct str text, struct write_queue_request *r)
     if (patch != NULL && r->waited_ms < COUNT_INTERVAL_MS &&
         status_merge_is_count_only(patch, status.observed)) {
         r->delay_ms = COUNT_INTERVAL_MS - r->waited_ms;
-    } else if (patch != NULL &&
-               api_path_object(&r->target, kube_kind_of(key.kind), str_of(ns), str_of(key.name)) &&
+    } else if (patch != NULL && api_path_object(&r->target, &kind, str_of(ns), str_of(key.name)) &&
                buf_add(&r->target, STR("/status?fieldManager=dgate"))) {
         r->method = "PATCH";
         r->type = "application/merge-patch+json";

@@ -36,6 +36,34 @@ const json_t *backend_tls_find(struct kube_run *t, struct kube_key service, cons
                         : NULL;
 }
 
+/* The mailbox of a namespace has the name "" for all backends, or "NAMESPACE/NAME" for one. */
+static const json_t *first_unusable(struct kube_run *t, const char *ns, const char *name)
+{
+    return json_array_get(kube_run_posts(t, KUBE_KEY(KUBE_TLS_UNUSABLE, ns, name)), 0);
+}
+
+const char *backend_tls_find_unusable(struct kube_run *t, const char *route_ns,
+                                      struct kube_key service)
+{
+    const json_t *post = first_unusable(t, service.ns, "");
+    if (post == NULL && strcmp(route_ns, service.ns) != 0) {
+        post = first_unusable(t, route_ns, "");
+        if (post == NULL)
+            post =
+                first_unusable(t, route_ns, kube_run_format(t, "%s/%s", service.ns, service.name));
+    }
+    return kube_json_text_or(post, "message", NULL);
+}
+
+static void post_unusable(struct kube_run *t, const char *name, const char *why)
+{
+    const struct kube_key own = kube_run_key(t);
+    kube_run_post(
+        t, KUBE_KEY(KUBE_TLS_UNUSABLE, own.ns, name),
+        json_pack("{s:s}", "message",
+                  kube_run_format(t, "BackendTLSPolicy %s/%s: %s", own.ns, own.name, why)));
+}
+
 void backend_tls_add_ancestor(struct kube_run *t, struct kube_key service, struct kube_key gateway)
 {
     kube_run_post(t, KUBE_KEY(KUBE_TLS_ANCESTORS, service.ns, service.name),
@@ -68,9 +96,21 @@ static void read_ca(struct policy *p, const json_t *validation, json_t *fields)
     }
 }
 
+/* v1alpha2 has other names for the same settings. */
+static const json_t *validation_of(const struct policy *p)
+{
+    const json_t *old = kube_json_at(p->object, "spec.tls");
+    if (old == NULL)
+        return kube_json_at(p->object, "spec.validation");
+    return kube_run_hold(p->t, json_pack("{s:O*, s:O*, s:O*}", "hostname",
+                                         kube_json_at(old, "hostname"), "caCertificateRefs",
+                                         kube_json_at(old, "caCertRefs"), "wellKnownCACertificates",
+                                         kube_json_at(old, "wellKnownCACerts")));
+}
+
 static json_t *read_fields(struct policy *p)
 {
-    const json_t *validation = kube_json_at(p->object, "spec.validation");
+    const json_t *validation = validation_of(p);
     json_t *fields = json_pack("{s:s}", "tlsServerName", kube_json_text(validation, "hostname"));
     read_ca(p, validation, fields);
     kube_json_each (entry, kube_json_at(validation, "subjectAltNames")) {
@@ -131,6 +171,12 @@ static void add_target(const struct policy *p, const json_t *target)
     const char *section = kube_json_text(target, "sectionName");
     if (!kube_json_is(target, "group", "") || !kube_json_is(target, "kind", "Service"))
         return;
+    const char *ns = kube_json_text_or(target, "namespace", own.ns);
+    if (strcmp(ns, own.ns) != 0) { /* v1alpha2: for the routes of the policy's own namespace */
+        post_unusable(t, kube_run_format(t, "%s/%s", ns, service.name),
+                      "a target in another namespace is not supported");
+        return;
+    }
     kube_run_post(t, KUBE_KEY(KUBE_TLS_POLICIES, own.ns, service.name),
                   json_pack("{s:s, s:s, s:s}", "age", kube_name_age(t, p->object), "name", own.name,
                             "section", section));
@@ -141,10 +187,20 @@ static void add_target(const struct policy *p, const json_t *target)
 
 static void translate(struct kube_run *t, const json_t *object)
 {
+    const char *version = kube_run_version(t, KUBE_BACKEND_TLS_POLICY);
+    if (!kube_kind_knows(&backend_tls_kind, version)) {
+        post_unusable(
+            t, "",
+            kube_run_format(
+                t, "DGate cannot read version %s, so it may apply to any Service of the namespace",
+                version));
+        return;
+    }
     struct policy p = {.t = t, .object = object, .ancestors = json_array()};
     json_t *fields = read_fields(&p);
     kube_json_each (target, kube_json_at(object, "spec.targetRefs"))
         add_target(&p, target);
+    add_target(&p, kube_json_at(object, "spec.targetRef")); /* v1alpha2 */
     kube_run_status(t, json_pack("{s:o}", "ancestors", p.ancestors));
     kube_run_set_result(t, json_pack("{s:s, s:o, s:o*}", "name", kube_run_key(t).name, "fields",
                                      fields, "problem", kube_json_from_problem(p.accepted)));
@@ -155,6 +211,7 @@ const struct kube_kind backend_tls_kind = {
     .group = KUBE_GATEWAY_GROUP,
     .version = "v1",
     .resource = "backendtlspolicies",
+    .older = {"v1alpha3", "v1alpha2"},
     .has_status = true,
     .translate = translate,
 };

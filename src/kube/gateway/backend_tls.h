@@ -9,6 +9,10 @@
 const json_t *backend_tls_find(struct kube_run *t, struct kube_key service, const char *port_name,
                                bool *has_any);
 
+/* Returns a message if a policy that DGate cannot apply may be meant for the Service, else NULL. */
+const char *backend_tls_find_unusable(struct kube_run *t, const char *route_ns,
+                                      struct kube_key service);
+
 /* Makes the Gateway an ancestor in the status of the Service's policies. */
 void backend_tls_add_ancestor(struct kube_run *t, struct kube_key service, struct kube_key gateway);
 

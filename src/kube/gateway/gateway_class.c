@@ -55,6 +55,40 @@ static const char *const features[] = {
     "TLSRouteModeTerminate",
 };
 
+static struct kube_problem check_versions(struct kube_run *t)
+{
+    const char *unknown = "";
+    for (enum kube_kind_id id = 0; id < KUBE_KIND_COUNT; id++) {
+        const struct kube_kind *kind = kube_kind_of(id);
+        if (kind->resource == NULL || strcmp(kind->group, KUBE_GATEWAY_GROUP) != 0)
+            continue;
+        const char *version = kube_run_version(t, id);
+        if (!kube_kind_knows(kind, version)) {
+            unknown = kube_run_format(t, "%s%s%s %s", unknown, unknown[0] != '\0' ? ", " : "",
+                                      kind->name, version);
+        }
+    }
+    struct kube_problem problem = {0};
+    if (unknown[0] != '\0') {
+        (void)kube_run_fail(t, &problem, "UnsupportedVersion",
+                            "DGate cannot read %s: install the CRDs of Gateway API v1.0 to v1.7",
+                            unknown);
+    }
+    return problem;
+}
+
+/* The experimental CRDs of v1.0 and v1.1 reject a status with this form of the list. An alpha
+ * version of BackendTLSPolicy is the only sign of them. */
+static json_t *supported_features(struct kube_run *t)
+{
+    if (str_starts(str_of(kube_run_version(t, KUBE_BACKEND_TLS_POLICY)), STR("v1alpha")))
+        return NULL;
+    json_t *list = json_array();
+    for (size_t i = 0; i < ARRAY_LEN(features); i++)
+        kube_json_push(list, json_pack("{s:s}", "name", features[i]));
+    return list;
+}
+
 static void translate(struct kube_run *t, const json_t *class)
 {
     struct kube_problem problem = {0};
@@ -64,12 +98,10 @@ static void translate(struct kube_run *t, const json_t *class)
         (void)kube_run_fail(t, &problem, "InvalidParameters",
                             "the GatewayClass has a parametersRef, and DGate takes no parameters");
     }
-    json_t *list = json_array();
-    for (size_t i = 0; i < ARRAY_LEN(features); i++)
-        kube_json_push(list, json_pack("{s:s}", "name", features[i]));
-    kube_run_status(t, json_pack("{s:[o], s:o}", "conditions",
-                                 kube_json_verdict(class, "Accepted", problem), "supportedFeatures",
-                                 list));
+    kube_run_status(t, json_pack("{s:[o, o], s:o*}", "conditions",
+                                 kube_json_verdict(class, "Accepted", problem),
+                                 kube_json_verdict(class, "SupportedVersion", check_versions(t)),
+                                 "supportedFeatures", supported_features(t)));
     kube_run_set_result(t, json_pack("{s:o*}", "problem", kube_json_from_problem(problem)));
 }
 
@@ -78,6 +110,7 @@ const struct kube_kind gateway_class_kind = {
     .group = KUBE_GATEWAY_GROUP,
     .version = "v1",
     .resource = "gatewayclasses",
+    .older = {"v1beta1"},
     .is_cluster_scoped = true,
     .has_status = true,
     .translate = translate,

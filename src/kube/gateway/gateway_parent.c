@@ -96,6 +96,8 @@ static json_t *kinds_of(struct kube_run *t, struct listener *l)
 static void check(const struct parent *p, struct listener *l)
 {
     struct kube_run *t = p->t;
+    const bool terminates = has_protocol(l->spec, "HTTPS") ||
+                            (has_protocol(l->spec, "TLS") && !is_passthrough(l->spec));
     bool has_certificate = true;
     if (!gateway_plan_supports(l->spec)) {
         (void)kube_run_fail(t, &l->accepted, "UnsupportedProtocol",
@@ -103,13 +105,13 @@ static void check(const struct parent *p, struct listener *l)
     } else if (kube_json_at(l->spec, "filters") != NULL) {
         (void)kube_run_fail(t, &l->accepted, "UnsupportedValue",
                             "filters on listeners are not supported");
+    } else if (!terminates && gateway_tls_own_validation(l->spec) != NULL) {
+        (void)kube_run_fail(t, &l->accepted, "UnsupportedValue",
+                            "tls.frontendValidation needs a listener that terminates TLS");
     }
-    if (has_protocol(l->spec, "HTTPS") ||
-        (has_protocol(l->spec, "TLS") && !is_passthrough(l->spec)))
+    if (terminates)
         has_certificate = gateway_tls_certificates(t, p->key, l->spec, l->resource, &l->refs);
-    if (has_protocol(l->spec, "HTTPS") &&
-        !gateway_tls_client_ca(t, p->gateway, kube_json_int(l->spec, "port", 0), l->resource,
-                               &l->refs)) {
+    if (terminates && !gateway_tls_client_ca(t, p->gateway, l->spec, l->resource, &l->refs)) {
         (void)kube_run_fail(t, &l->accepted, "NoValidCACertificate",
                             "no CA for the validation of client certificates is valid");
     }

@@ -179,13 +179,14 @@ static void translate(struct kube_run *t, const json_t *object)
     route_parents_finish(&r.parents);
 }
 
-#define ROUTE_KIND(kind, plural)                                                                   \
+#define ROUTE_KIND(kind, plural, ...)                                                              \
     {                                                                                              \
         .name = (kind), .group = KUBE_GATEWAY_GROUP, .version = "v1", .resource = (plural),        \
-        .has_status = true, .translate = translate                                                 \
+        .older = {__VA_ARGS__}, .has_status = true, .translate = translate                         \
     }
 
-const struct kube_kind gateway_route_http = ROUTE_KIND("HTTPRoute", "httproutes");
-const struct kube_kind gateway_route_grpc = ROUTE_KIND("GRPCRoute", "grpcroutes");
-const struct kube_kind gateway_route_tls = ROUTE_KIND("TLSRoute", "tlsroutes");
-const struct kube_kind gateway_route_tcp = ROUTE_KIND("TCPRoute", "tcproutes");
+const struct kube_kind gateway_route_http = ROUTE_KIND("HTTPRoute", "httproutes", "v1beta1");
+const struct kube_kind gateway_route_grpc = ROUTE_KIND("GRPCRoute", "grpcroutes", "v1alpha2");
+const struct kube_kind gateway_route_tls =
+    ROUTE_KIND("TLSRoute", "tlsroutes", "v1alpha3", "v1alpha2");
+const struct kube_kind gateway_route_tcp = ROUTE_KIND("TCPRoute", "tcproutes", "v1alpha2");

@@ -169,9 +169,10 @@ static json_t *metadata_of(struct kube_run *t, struct kube_key key, const json_t
     if (strcmp(own.ns, key.ns) == 0) {
         kube_json_set(metadata, "ownerReferences",
                       json_pack("[{s:s, s:s, s:s, s:s, s:b}]", "apiVersion",
-                                KUBE_GATEWAY_GROUP "/v1", "kind", "Gateway", "name", key.name,
-                                "uid", kube_json_text(gateway, "metadata.uid"), "controller",
-                                true));
+                                kube_run_format(t, KUBE_GATEWAY_GROUP "/%s",
+                                                kube_run_version(t, KUBE_GATEWAY)),
+                                "kind", "Gateway", "name", key.name, "uid",
+                                kube_json_text(gateway, "metadata.uid"), "controller", true));
     }
     return metadata;
 }

@@ -163,6 +163,7 @@ const struct kube_kind gateway_status_gateway = {
     .group = KUBE_GATEWAY_GROUP,
     .version = "v1",
     .resource = "gateways",
+    .older = {"v1beta1"},
     .has_status = true,
     .translate = translate_gateway,
 };

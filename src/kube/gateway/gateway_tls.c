@@ -66,8 +66,17 @@ bool gateway_tls_ca_kind(const json_t *ref, enum kube_kind_id *ret)
     return kube_json_is(ref, "group", "") && kube_json_is(ref, "kind", kube_kind_of(*ret)->name);
 }
 
-static const json_t *validation_of(const json_t *gateway, int64_t port)
+const json_t *gateway_tls_own_validation(const json_t *listener)
 {
+    return kube_json_at(listener, "tls.frontendValidation");
+}
+
+static const json_t *validation_of(const json_t *gateway, const json_t *listener)
+{
+    const int64_t port = kube_json_int(listener, "port", 0);
+    const json_t *own = gateway_tls_own_validation(listener);
+    if (own != NULL || !kube_json_is(listener, "protocol", "HTTPS"))
+        return own;
     kube_json_each (entry, kube_json_at(gateway, "spec.tls.frontend.perPort")) {
         if (kube_json_int(entry, "port", 0) == port)
             return kube_json_at(entry, "tls.validation");
@@ -80,10 +89,10 @@ static bool is_insecure(const json_t *validation)
     return kube_json_is(validation, "mode", "AllowInsecureFallback");
 }
 
-bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, int64_t port,
+bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, const json_t *listener,
                            json_t *resource, struct kube_problem *problem)
 {
-    const json_t *validation = validation_of(gateway, port);
+    const json_t *validation = validation_of(gateway, listener);
     kube_json_each (ref, kube_json_at(validation, "caCertificateRefs")) {
         struct kube_key target = target_of(KUBE_CONFIG_MAP, key_of(gateway), ref);
         struct kube_tls_pem pem = {0};
@@ -116,6 +125,8 @@ json_t *gateway_tls_client_key(struct kube_run *t, const json_t *gateway,
                                struct kube_problem *problem)
 {
     const json_t *ref = kube_json_at(gateway, "spec.tls.backend.clientCertificateRef");
+    if (ref == NULL) /* before Gateway API v1.4 */
+        ref = kube_json_at(gateway, "spec.backendTLS.clientCertificateRef");
     const struct kube_key secret = target_of(KUBE_SECRET, key_of(gateway), ref);
     if (ref == NULL ||
         key_pair_of(t, key_of(gateway), ref, "InvalidClientCertificateRef", problem).cert == NULL)

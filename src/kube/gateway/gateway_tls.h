@@ -9,8 +9,12 @@
  * return false if the listener must not be served. */
 bool gateway_tls_certificates(struct kube_run *t, struct kube_key owner, const json_t *listener,
                               json_t *resource, struct kube_problem *problem);
-bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, int64_t port,
+bool gateway_tls_client_ca(struct kube_run *t, const json_t *gateway, const json_t *listener,
                            json_t *resource, struct kube_problem *problem);
+
+/* Returns the listener's own settings for client certificates, or NULL. Before Gateway API v1.4,
+ * they were not part of the Gateway's "tls". */
+const json_t *gateway_tls_own_validation(const json_t *listener);
 
 /* Returns true if any port accepts clients without a valid certificate. */
 bool gateway_tls_has_insecure_fallback(const json_t *gateway);

@@ -106,6 +106,9 @@ static bool add_tls(struct backend *b)
 {
     if (b->given.protocol == KUBE_BACKEND_PASSTHROUGH)
         return true;
+    const char *unusable = backend_tls_find_unusable(b->t, kube_run_key(b->t).ns, service_key(b));
+    if (unusable != NULL)
+        return kube_run_fail(b->t, &b->problem, "InvalidBackendTLSPolicy", "%s", unusable);
     const json_t *policy = backend_tls_find(b->t, service_key(b), kube_json_text(b->port, "name"),
                                             &b->has_tls_policies);
     if (kube_json_at(policy, "problem") != NULL) {

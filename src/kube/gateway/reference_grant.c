@@ -25,6 +25,7 @@ const struct kube_kind reference_grant_kind = {
     .group = KUBE_GATEWAY_GROUP,
     .version = "v1",
     .resource = "referencegrants",
+    .older = {"v1beta1", "v1alpha2"},
     .translate = translate,
 };
 

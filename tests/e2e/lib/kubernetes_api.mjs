@@ -1,5 +1,6 @@
 // A mock Kubernetes API server over HTTPS, for any kind: paged lists, watches, metadata-only responses, conditional
-// writes, the status subresource and server-side apply. It applies no defaults and validates no schemas.
+// writes, the status subresource, server-side apply, API versions and their discovery. It applies no defaults,
+// validates no schemas and converts no objects.
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import { join } from 'node:path';
@@ -7,7 +8,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { TestCa } from './certificates.mjs';
 import { freePort, until } from './gateway.mjs';
 
-const PATH = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)(?:\/([^/]+))?(\/status)?$/;
+const PATH = /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)(?:\/([^/]+))?(\/status)?$/;
+const GROUP_PATH = /^\/apis\/([^/]+)$/;
+
+// The resources of each group besides the core group, and their version in a current cluster.
+const GROUPS = {
+    'gateway.networking.k8s.io': ['v1', 'gatewayclasses gateways listenersets httproutes grpcroutes tlsroutes tcproutes referencegrants backendtlspolicies'],
+    'dgate.io': ['v1alpha1', 'modules policies'],
+    'networking.k8s.io': ['v1', 'ingressclasses ingresses'],
+    'discovery.k8s.io': ['v1', 'endpointslices'],
+    'coordination.k8s.io': ['v1', 'leases'],
+};
+const groupOf = (resource) => Object.keys(GROUPS).find((group) => GROUPS[group][1].split(' ').includes(resource));
 
 // "HTTPRoute" gives "httproutes".
 export const resourceOf = (kind) => `${kind.toLowerCase().replace(/s$/, 'se').replace(/cy$/, 'cie')}s`;
@@ -26,12 +38,14 @@ export function mergePatch(target, patch) {
 }
 
 export class MockApiServer {
-    // Every request: { method, resource, namespace, name, isStatus, isWatch, isMetadata, query, token, body, status, time }.
+    // Every request: { method, group, version, resource, namespace, name, isStatus, isDiscovery, isWatch, isMetadata, query, token, body, status, time }.
     requests = [];
     // (request, response) => true if it handles the request. It may also leave it without a response.
     intercept = () => false;
     // Resources that get 404, like kinds without a CRD.
     missing = new Set();
+    // By resource: the versions that its CRD serves, if they are not the current one. Open watches are not affected.
+    versions = {};
     // The limit of a page, below the client's own.
     pageSize = Infinity;
 
@@ -203,9 +217,10 @@ export class MockApiServer {
         const chunks = [];
         incoming.on('data', (chunk) => chunks.push(chunk)).on('end', () => {
             const url = new URL(incoming.url, this.url);
-            const [, namespace, resource, name, status] = PATH.exec(url.pathname) ?? [];
+            const [, group, version, namespace, resource, name, status] = PATH.exec(url.pathname) ?? GROUP_PATH.exec(url.pathname) ?? [];
             const request = {
-                method: incoming.method, resource, namespace, name, isStatus: status !== undefined,
+                method: incoming.method, group, version, resource, namespace, name, isStatus: status !== undefined,
+                isDiscovery: GROUP_PATH.test(url.pathname),
                 isWatch: url.searchParams.has('watch'),
                 isMetadata: /as=PartialObjectMetadata/.test(incoming.headers.accept),
                 query: Object.fromEntries(url.searchParams),
@@ -222,9 +237,24 @@ export class MockApiServer {
     serve(request, response) {
         const view = (object) => (request.isMetadata ? { kind: 'PartialObjectMetadata', metadata: object.metadata } : object);
         if (request.token !== this.token) return this.fail(request, response, 401);
-        if (request.resource === undefined || this.missing.has(request.resource)) return this.fail(request, response, 404);
+        if (request.isDiscovery) return this.#respond(request, response, this.#group(request.group));
+        if (request.group !== groupOf(request.resource) || !this.#versionsOf(request.resource).includes(request.version)) return this.fail(request, response, 404);
         if (request.isWatch) return this.#watch(request, response, view);
-        const result = request.method === 'GET' && !request.name ? this.#page(request, view) : this.#access(request);
+        return this.#respond(request, response, request.method === 'GET' && !request.name ? this.#page(request, view) : this.#access(request));
+    }
+
+    #versionsOf(resource) {
+        return this.missing.has(resource) ? [] : this.versions[resource] ?? [GROUPS[groupOf(resource)]?.[0] ?? 'v1'];
+    }
+
+    #group(name) {
+        const served = new Set(GROUPS[name]?.[1].split(' ').flatMap((resource) => this.#versionsOf(resource)));
+        const versions = [...served].map((version) => ({ groupVersion: `${name}/${version}`, version }));
+        return versions.length > 0 ? { kind: 'APIGroup', apiVersion: 'v1', name, versions, preferredVersion: versions[0] } : 404;
+    }
+
+    // result is an object, or an error status.
+    #respond(request, response, result) {
         if (typeof result === 'number') return this.fail(request, response, result);
         request.status = 200;
         return response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(result));

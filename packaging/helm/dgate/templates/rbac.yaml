@@ -44,6 +44,9 @@ rules:
   - apiGroups: [dgate.io]
     resources: [modules/status, policies/status]
     verbs: [patch]
+  # The versions of the CRDs. Most clusters grant this to every account, but hardened ones do not.
+  - nonResourceURLs: [/apis/gateway.networking.k8s.io, /apis/dgate.io]
+    verbs: [get]
   {{- if not $ownServices }}
   - apiGroups: [""]
     resources: [services]
