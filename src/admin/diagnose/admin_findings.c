@@ -6,6 +6,7 @@
 #include "admin/diagnose/config_checks.h"
 #include "admin/diagnose/endpoint_probe.h"
 #include "admin/diagnose/findings.h"
+#include "admin/diagnose/gap_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/source_objects.h"
 #include "admin/diagnose/traffic_checks.h"
@@ -115,6 +116,7 @@ static void adapt_to_source(json_t *finding)
         {"service_unreachable", "check the Service's selector, ports and pods"},
         {"discovery_failed", "check the Service's EndpointSlices"},
         {"route_shadowed", "delete the rule, or change its matches or hostnames"},
+        {"guard_gap", "change the Policy, or the rule's matches"},
         {"route_open", "unless it is public, guard it with a Policy"},
     };
     const struct str check = json_text_member(finding, "check");
@@ -142,6 +144,7 @@ static bool check_configuration(struct admin_request *rq, const json_t *args, st
         check_fit(json_array_get(certificates, i), f);
     json_decref(certificates);
     config_checks_run(read, args, o, f);
+    gap_checks_accounts(read, args, o->auth.method == ADMIN_AUTH_CONFIG_NONE, f);
     store_read_end(read);
     return true;
 }

@@ -5,6 +5,7 @@
 
 #include "admin/admin_lookup.h"
 #include "admin/admin_options.h"
+#include "admin/diagnose/gap_checks.h"
 #include "admin/diagnose/host_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/route_guards.h"
@@ -219,6 +220,7 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     shadow_check_run(&samples, host_checks_exact_hosts(j->hosts, ns->namespace.name), j->findings);
     spelling_check_run(&samples, &ns->namespace, j->ambiguity_options, j->findings);
     route_samples_finish(&samples);
+    gap_checks_namespace(j->read, ns, j->v, j->n, j->findings);
     for (size_t i = 0; i < j->n; i++)
         model_destroy(j->v[i]);
     vec_finish(j);

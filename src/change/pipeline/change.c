@@ -43,6 +43,7 @@
 #include "change/validate/change_directories.h"
 #include "change/validate/change_discovery.h"
 #include "change/validate/change_effects.h"
+#include "change/validate/change_gaps.h"
 #include "change/validate/change_hosts.h"
 #include "change/validate/change_limits.h"
 #include "change/validate/change_listeners.h"
@@ -337,6 +338,8 @@ static void check_hosts(struct change *c)
         change_listeners_check(&request, &c->sink->options.ports, c->sink->facts);
     if (c->result.error.code == ERR_OK)
         change_tcp_check(&request, c->sink->facts);
+    if (c->result.error.code == ERR_OK && c->result.problems.n == 0)
+        change_gaps_check(&request, c->sink->facts);
 }
 
 /* Validates the request. The result is an error, problems, or a plan. */

@@ -36,6 +36,7 @@ async function withExample(name, env, fn) {
     try {
         await example.start();
         await fn(example);
+        assert.doesNotMatch(example.log, /\(guard gap /);
     } catch (error) {
         error.message += `\n--- log ---\n${example.log.slice(-4000)}`;
         throw error;

@@ -133,6 +133,7 @@ async function followGuide(t, folder, name) {
             cwd: gateway.dir,
             env: { HOME: gateway.dir, PATH: `${BIN}:${process.env.PATH}`, DGATE_ADMIN_API: gateway.adminUrl },
         });
+        assert.doesNotMatch(gateway.log, /\(guard gap /);
     } catch (error) {
         error.message += `\n--- log ---\n${gateway.log.slice(-2000)}`;
         throw error;

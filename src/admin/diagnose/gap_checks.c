@@ -1,0 +1,113 @@
+#include "admin/diagnose/gap_checks.h"
+
+#include "admin/admin_lookup.h"
+#include "admin/diagnose/node_gather.h"
+#include "base/container.h"
+#include "change/guard_gaps.h"
+#include "codec/json/json.h"
+#include "store/store.h"
+
+struct job {
+    struct store_read *read;
+    struct findings *findings;
+    struct model_ref subject;
+    /* For accounts: */
+    const json_t *args;
+    json_t *reported; /* namespaces, as keys */
+    size_t accounts;
+};
+
+static void report(void *user, const char *field, const char *text)
+{
+    const struct job *j = user;
+    if (j->reported != NULL)
+        (void)json_object_setn_new(j->reported, j->subject.name.p, j->subject.name.len,
+                                   json_true());
+    (void)findings_add(j->findings, FINDINGS_GUARD_GAP, findings_subject_of(&j->subject), "%s: %s",
+                       field, text);
+}
+
+static void on_domain(void *scope, const struct model_ref *ref, struct str value)
+{
+    guard_gaps_add_stored_domain(scope, ref->name, store_value_json(value));
+}
+
+static void on_service(void *user, const struct model_ref *ref, struct str value)
+{
+    struct job *j = user;
+    struct model_resource *r = admin_lookup_decode(ref->kind, value);
+    j->subject = *ref;
+    if (r != NULL)
+        guard_gaps_check_resource(r, report, j);
+    model_destroy(r);
+}
+
+void gap_checks_namespace(struct store_read *read, const struct model_resource *ns,
+                          struct model_resource *const *routes, size_t n, struct findings *f)
+{
+    struct job j = {.read = read, .findings = f, .subject = model_ref_of(ns)};
+    struct guard_gaps_scope scope = {.policies = ns->namespace.policies};
+    const struct str name = j.subject.name;
+    guard_gaps_check_resource(ns, report, &j);
+    node_gather_each_in(read, MODEL_SERVICE, name, on_service, &j);
+    node_gather_each_in(read, MODEL_DOMAIN, name, on_domain, &scope);
+    for (size_t i = 0; i < n; i++)
+        route_fallbacks_add(&scope.routes, &routes[i]->route);
+    for (size_t i = 0; i < n; i++) {
+        j.subject = model_ref_of(routes[i]);
+        guard_gaps_check_route(&scope, &routes[i]->route, GUARD_GAPS_ALL, report, &j);
+    }
+    route_fallbacks_finish(&scope.routes);
+}
+
+static void check_teams(struct job *j, json_t *roles)
+{
+    const char *name = NULL;
+    json_t *role = NULL;
+    json_object_foreach(roles, name, role)
+    {
+        struct str value = {0};
+        j->subject = (struct model_ref){.kind = MODEL_NAMESPACE, .name = str_of(name)};
+        if (json_object_get(j->reported, name) != NULL ||
+            !node_gather_covers(j->args, j->subject.name) ||
+            !admin_lookup_find(j->read, &j->subject, &value))
+            continue;
+        struct model_resource *ns = admin_lookup_decode(MODEL_NAMESPACE, value);
+        if (ns != NULL)
+            guard_gaps_check_team(&ns->namespace, roles, report, j);
+        model_destroy(ns);
+    }
+}
+
+static bool on_account(void *user, struct str key, struct str value)
+{
+    struct job *j = user;
+    json_t *account = json_text_parse(store_value_json(value), NULL);
+    (void)key;
+    j->accounts++;
+    check_teams(j, json_object_get(account, "roles"));
+    json_decref(account);
+    return true;
+}
+
+void gap_checks_accounts(struct store_read *read, const json_t *args, bool is_admin_api_open,
+                         struct findings *f)
+{
+    static const enum model_kind kinds[] = {MODEL_USER, MODEL_TOKEN};
+    struct job j = {.read = read, .findings = f, .args = args, .reported = json_object()};
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        struct buf prefix;
+        buf_init(&prefix, STORE_KEY_MAX);
+        if (model_key(&prefix, &(struct model_ref){.kind = kinds[i]}))
+            store_each(read, STORE_RESOURCES, buf_str(&prefix), STR(""), on_account, &j);
+        buf_finish(&prefix);
+    }
+    json_decref(j.reported);
+    if (is_admin_api_open && j.accounts > 0 && node_gather_covers(args, STR(""))) {
+        json_t *finding =
+            findings_add(f, FINDINGS_GUARD_GAP, (struct findings_subject){.kind = "server"},
+                         "users and tokens have no effect: every caller of the admin API is a "
+                         "global admin (guard gap accounts_unused)");
+        (void)json_object_set_new(finding, "hint", json_string("set admin.auth_method"));
+    }
+}

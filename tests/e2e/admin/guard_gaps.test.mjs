@@ -1,0 +1,195 @@
+// Guard gaps: each has a configuration that warns, at the write and in doctor, and similar ones that do not.
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import test, { after, before } from 'node:test';
+import { TestCa } from '../lib/certificates.mjs';
+import { Gateway } from '../lib/gateway.mjs';
+
+const ca = new TestCa();
+let gateway;
+let count = 0;
+before(async () => void (gateway = await new Gateway({ workers: 1, proxy: { tls: { port: 0, auto_generate: true } } }).start()));
+after(async () => {
+    await gateway?.remove();
+    rmSync(ca.dir, { recursive: true });
+});
+
+const auth = { credentials: 'keys', key: {} };
+const route = (more) => ({ name: 'r', paths: ['/admin/**'], methods: ['*'], service: 's', ...more });
+const catchAll = (more) => route({ name: 'all', paths: ['/**'], ...more });
+const own = (policies, more) => ({ routes: [route({ policies, ...more })] });
+const under = (policies, ...rest) => ({ policies, ...own(...rest) });
+const beside = (guarded, ...others) => ({ routes: [...others, route({ policies: { auth }, ...guarded })] });
+const domains = (...list) => (ns) => list.map((each, i) => ({ name: `d${i}`, patterns: [`d${i}.${ns}.test`], ...each }));
+const mtls = { clientCa: ca.cert };
+const remove = (name) => ({ request: { remove: [name] } });
+const login = (issuer, more) => ({ auth: { oidc: { issuer, clientId: 'c', ...more } } });
+const jwt = (issuer, more) => ({ auth: { jwt: { issuer, audience: 'a' }, ...more } });
+const llm = (more) => ({ models: { fast: [{ service: 's', secret: 'key', ...more }] } });
+const onLlm = (policies, more) => own(policies, { service: undefined, ...more });
+const cost = { name: 'q', unit: 'cost', limit: 5 };
+const when = { headers: { Version: '2' } };
+const backends = [{ service: 's', policies: { headers: remove('X-Key') } }];
+const service = (url, more) => ({ services: [{ name: 't', urls: [url], ...more }] });
+
+// By name: the configurations that have the gap, and those that have none.
+const GAPS = {
+    access_replaced: [[
+        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { allow: ['10.0.0.0/8'] } }),
+        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { deny: ['10.6.6.6'] } }),
+        under({ access: { allow: ['10.0.0.0/8'] } }, { access: { deny: ['10.6.6.6'] } }),
+        under({ access: { clientSubject: 'CN=a' } }, { access: { allow: ['10.0.0.0/8'] } }),
+    ], [
+        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { allow: ['192.168.0.0/16'] } }),
+        under({ access: { deny: ['10.6.0.0/16'] } }, { access: { deny: ['10.0.0.0/8'] } }),
+        under({ access: { allow: ['10.0.0.0/8'] } }, { access: { allow: ['192.168.0.0/16'] } }),
+        under({ access: { deny: ['10.6.0.0/16'] } }, { access: false }),
+    ]],
+    groups_replaced: [[under({ auth: { ...auth, groups: ['staff'] } }, { auth })], [
+        under({ auth: { ...auth, groups: ['staff'] } }, { auth: { ...auth, groups: ['admins'] } }),
+        under({ auth: { ...auth, groups: ['staff'] } }, jwt('https://id.test')),
+    ]],
+    identity_header_passed: [[
+        under({ auth: { ...auth, headers: { 'X-User': 'sub' } } }, { auth: false }),
+        under({ auth: { forward: { url: 'http://127.0.0.1:1', responseHeaders: ['X-User'] } } }, { auth }),
+    ], [
+        under({ auth: { ...auth, headers: { 'X-User': 'sub' } } }, {}),
+        under({ auth: { ...auth, headers: { 'X-User': 'sub' } } }, { auth: false, headers: remove('x-user') }),
+        under({ auth }, { auth: false }),
+    ]],
+    headers_replaced: [[
+        under({ headers: remove('X-Internal') }, { headers: { response: { set: { A: 'b' } } } }),
+        under({ headers: { request: { set: { 'X-Ip': '{client}' } } } }, { headers: remove('A') }),
+    ], [
+        under({ headers: remove('X-Internal') }, { headers: { request: { set: { 'X-Internal': 'no' } } } }),
+        under({ headers: { request: { set: { 'X-Env': 'prod' } } } }, { headers: remove('A') }),
+    ]],
+    auth_skipped: [[own({ auth, respond: { text: 'secret' } }), own({ auth, redirect: { to: 'https://files.test/secret' } })], [
+        own({ auth, respond: { text: 'secret', afterValidation: true } }),
+        own({ auth, respond: { status: 503 } }),
+        under({ auth }, { respond: { text: 'ok' } }),
+    ]],
+    split_skips_backend: [[own({ split: { service: 's', percent: 5 } }, { service: undefined, backends })], [
+        own({ split: { service: 's', percent: 5 }, headers: remove('X-Key') }, { service: undefined, backends }),
+    ]],
+    groups_optional: [[own({ auth: { ...auth, optional: true, groups: ['a'] } }), { policies: { auth: { ...auth, optional: true, groups: ['a'] } } }],
+        [own({ auth: { ...auth, optional: true } })]],
+    public_issuer: [[own(login('https://accounts.google.com')), { policies: jwt('https://token.actions.githubusercontent.com') }], [
+        own(login('https://accounts.google.com', { emailDomains: ['example.com'] })),
+        own(login('https://id.test')),
+        own(jwt('https://gitlab.com', { groups: ['shop'] })),
+    ]],
+    mtls_bypass: [[{ domains: domains(mtls, {}), ...own({}) }, { domains: domains(mtls, { ...mtls, clientCert: 'optional' }), ...own({}) }], [
+        { domains: domains(mtls, mtls), ...own({}) },
+        { domains: domains(mtls, {}), ...own({ access: { clientSubject: '.*' } }) },
+        { domains: domains(mtls, {}), ...own({}, { hosts: ['*.test'] }) },
+        { domains: domains(mtls, {}), ...own({}, { tags: ['public'] }) },
+    ]],
+    certificate_not_required: [[{ domains: domains({ ...mtls, clientCert: 'optional' }), ...own({ access: { clientIntermediates: 0 } }) }],
+        [{ domains: domains(mtls), ...own({ access: { clientIntermediates: 0 } }) }]],
+    condition_bypass: [[beside({ when }, catchAll()), beside({ when }, route({ name: 'plain' }))], [
+        beside({ when }, catchAll(), route({ name: 'plain', policies: { auth } })),
+        beside({ when }, catchAll({ tags: ['public'] })),
+        beside({ when }),
+    ]],
+    method_bypass: [[beside({ methods: ['GET', 'POST'] }, catchAll()), beside({ methods: ['GET'], paths: ['/a/{id}/b'] }, catchAll({ paths: ['/a/*'] }))], [
+        beside({}, catchAll()),
+        beside({ methods: ['GET'] }, catchAll({ methods: ['GET'] })),
+        beside({ methods: ['POST'] }, catchAll()),
+        beside({ methods: ['GET'] }, route({ name: 'signup', methods: ['POST'] })),
+        beside({ methods: ['GET'] }, catchAll(), route({ name: 'writes', policies: { auth } })),
+        beside({ methods: ['GET'] }, catchAll({ paths: ['/adm/**'] })),
+    ]],
+    quota_without_default: [[own({ auth, quota: { name: 'q', groups: { free: 10 } } })], [
+        own({ auth, quota: { name: 'q', limit: 1, groups: { free: 10 } } }),
+        own({ auth: { ...auth, groups: ['free'] }, quota: { name: 'q', groups: { free: 10 } } }),
+        own({ auth, quota: { name: 'q' } }),
+    ]],
+    quota_not_booked: [[own({ auth, quota: [{ name: 'a', limit: 1 }, cost] })], [onLlm({ auth, quota: { ...cost, unit: 'tokens' }, llm: llm() })]],
+    llm_without_price: [[onLlm({ auth, quota: cost, llm: llm() })], [onLlm({ auth, quota: cost, llm: llm({ price: {} }) })]],
+    llm_open: [[onLlm({ llm: llm() })], [onLlm({ llm: llm({ secret: undefined }) }), onLlm({ llm: llm(), access: { allow: ['10.0.0.0/8'] } })]],
+    tls_unused: [[service('http://127.0.0.1:1', { tlsCa: ca.cert })], [service('https://127.0.0.1:1', { tlsCa: ca.cert })]],
+};
+
+const namesIn = (texts = []) => texts.flatMap((text) => /\(guard gap (\w+)\)$/.exec(text)?.[1] ?? []);
+
+async function write(method, path, body) {
+    const response = await gateway.admin(method, `/api/v1/${path}`, body);
+    assert.ok(response.status < 300, response.text);
+    return response.json.warnings ?? [];
+}
+const put = async (kind, resource) => namesIn(await write('PUT', kind, resource));
+
+async function doctor(ns) {
+    const { json } = await gateway.admin('GET', `/api/v1/doctor${ns ? `?namespace=${ns}` : ''}`);
+    return namesIn(json.data.filter((f) => f.check === 'guard_gap').map((f) => f.message));
+}
+
+// Applies a configuration to a new namespace with the service "s", the collection "keys" and the secret "key".
+async function apply({ policies, tags, domains: of = domains({}), services = [], routes = [] }) {
+    const ns = `n${++count}`;
+    const warnings = await write('POST', `apply?namespace=${ns}`, {
+        namespaces: [{ name: ns, policies, tags }], domains: of(ns), services: [{ name: 's', urls: ['http://127.0.0.1:1'] }, ...services],
+        collections: [{ name: 'keys', visibility: 'private' }], secrets: [{ name: 'key', data: 'k' }], routes,
+    });
+    return { ns, warnings, gaps: namesIn(warnings) };
+}
+
+for (const [name, [open, safe]] of Object.entries(GAPS)) {
+    test(name, async () => {
+        const tagged = (list) => list?.map((each) => ({ ...each, tags: [`accept:${name}`] }));
+        const accepted = { ...open[0], routes: tagged(open[0].routes), services: tagged(open[0].services) };
+        for (const [i, config] of [...open, ...safe, accepted].entries()) {
+            const expected = i < open.length ? [name] : [];
+            const { ns, gaps } = await apply(config);
+            assert.deepEqual({ i, write: gaps, doctor: await doctor(ns) }, { i, write: expected, doctor: expected });
+        }
+    });
+}
+
+test('a write warns about the stored resources that it affects, once', async () => {
+    const { ns: namespace } = await apply({ routes: [route({ policies: { access: { deny: ['10.1.1.1'] } } })] });
+    const denying = { name: namespace, policies: { access: { deny: ['10.2.2.2'] } } };
+    assert.match((await write('PUT', 'namespace', denying))[0], new RegExp(`^route ${namespace}/r: policies.access: .*10.2.2.2`));
+    assert.deepEqual(await put('namespace', denying), []);
+    assert.deepEqual(await put('domain', { name: 'secure', namespace, patterns: [`secure.${namespace}.test`], ...mtls }), ['mtls_bypass']);
+    assert.deepEqual(await put('route', catchAll({ namespace })), ['mtls_bypass']);
+    assert.deepEqual(namesIn(await write('DELETE', `domain/${namespace}/d0`)), []);
+    assert.deepEqual(await put('route', route({ name: 'b', namespace, paths: ['/b/c'], methods: ['GET'], policies: { auth } })), []);
+    assert.deepEqual(await doctor(namespace), ['access_replaced']);
+});
+
+test('a guarded route is compared with the stored routes', async () => {
+    const { ns: namespace } = await apply({ routes: [catchAll()] });
+    assert.deepEqual(await put('route', route({ namespace, methods: ['GET'], policies: { auth } })), ['method_bypass']);
+    assert.deepEqual(await put('route', route({ namespace, when, policies: { auth } })), ['condition_bypass']);
+    assert.deepEqual(await put('route', route({ name: 'rest', namespace, policies: { auth } })), []);
+    assert.deepEqual(await doctor(namespace), []);
+});
+
+test('a write has ten gaps at most, and doctor has the rest', async () => {
+    const routes = Array.from({ length: 15 }, (_, i) => route({ name: `r${i}`, paths: [`/${i}`] }));
+    const { ns, gaps, warnings } = await apply({ domains: domains(mtls, {}), routes });
+    assert.deepEqual([gaps.length, (await doctor(ns)).length], [10, 15]);
+    assert.match(warnings.at(-1), /more guard gaps/);
+});
+
+test('hosts_unrestricted, accounts_unused', async () => {
+    const { ns } = await apply({});
+    assert.ok(!(await doctor()).includes('accounts_unused'));
+    assert.deepEqual(await put('token', { name: 'viewer', roles: `${ns}:viewer,default:editor` }), []);
+    assert.deepEqual(await put('token', { name: 'global', roles: `*:editor,${ns}:admin` }), []);
+    assert.deepEqual(await doctor(ns), []);
+    for (const name of ['a', 'b']) assert.deepEqual(await put('token', { name, roles: `${ns}:editor` }), ['hosts_unrestricted']);
+    assert.deepEqual(await doctor(ns), ['hosts_unrestricted']);
+    await put('namespace', { name: ns, allowedHosts: [`*.${ns}.test`] });
+    assert.deepEqual([await put('token', { name: 'c', roles: `${ns}:editor` }), await doctor(ns)], [[], []]);
+    assert.ok((await doctor()).includes('accounts_unused'));
+});
+
+test('the manual and this file have every gap', () => {
+    const namesOf = (file, pattern) => [...readFileSync(file, 'utf8').matchAll(pattern)].map((match) => match[1]);
+    const all = [...Object.keys(GAPS), 'hosts_unrestricted'].sort();
+    assert.deepEqual(namesOf('src/change/guard_gaps.c', /^ {4}(?:GAP\(|\{")(\w+)/gm).sort(), all);
+    assert.deepEqual(namesOf('docs/reference/guard-gaps.md', /^\| `(\w+)` \|/gm).sort(), ['accounts_unused', ...all].sort());
+});
