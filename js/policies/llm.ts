@@ -569,7 +569,7 @@ function setHeaders(request: DGateRequest, endpoint: Endpoint, target: Target): 
     for (const name of headers.keys()) {
         // The gateway must be able to read the usage, and the client gets the decoded body anyway.
         if (name.toLowerCase() === "accept-encoding") headers.set(name, "identity");
-        else if (REMOVED_HEADER.test(name)) headers.del(name);
+        else if (REMOVED_HEADER.test(name.replaceAll("_", "-"))) headers.del(name);
     }
     headers.set("Content-Type", "application/json"); // as a form, the same bytes could name another model
     if (target.secret === undefined) return;

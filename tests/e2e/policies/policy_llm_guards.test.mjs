@@ -162,7 +162,7 @@ test('a broken stream is not free through early zeros or an ignored output limit
 test("the caller's headers choose no account, format or coding, but the route's can (Switchyard#419)", async () => {
     await rig.route('project', MODELS, { headers: { request: { set: { 'OpenAI-Project': 'ours' } } } });
     const caller = await rig.caller();
-    const names = ['api-key', 'x-goog-api-key', 'OpenAI-Organization', 'OpenAI-Project', 'anthropic-workspace-id', 'anthropic-user-profile-id', 'X-HTTP-Method-Override'];
+    const names = ['api-key', 'x-goog-api-key', 'OpenAI-Organization', 'OpenAI-Project', 'anthropic-workspace-id', 'anthropic-user-profile-id', 'X-HTTP-Method-Override', 'X_Method_Override'];
     const sent = { ...Object.fromEntries(names.map((name) => [name, 'theirs'])), 'Accept-Encoding': 'compress', 'Content-Type': 'application/x-www-form-urlencoded' };
     mock();
     await caller.post('/project/v1/chat/completions', { model: 'one' }, sent);
