@@ -88,7 +88,7 @@ const policyNeeds = () => [
 // For each kind: the fields that it always needs, and those that some of its fields need.
 const kinds = {
     route: () => [{ paths: ['/sample/**'], methods: ['GET'] }, [
-        [/^(retr|attemptTimeout|policies\.(split|mirror))/, { service: 'other' }],
+        [/^(retr|attemptTimeout|policies\.(split|mirror|mcp\.sessionSalt))/, { service: 'other' }],
         [/^backends/, { 'backends[0].service': 'other' }],
         [/^backends\[0\]\.status/, { 'backends[0].status': 503 }],
         [/^module/, { modules: ['other'] }],
@@ -122,6 +122,7 @@ const samples = () => [
     [/^rateLimits/, { plan: { windows: ['5/1h'] } }],
     [/^when\./, { sample: 'yes' }],
     [/mcp\.groups/, { admins: ['tool'] }],
+    [/mcp\.sessionSalt/, 'a sample of random text'],
     [/separators$/, { 'query.ids': ';' }],
     [/groupSeparator$/, ';'],
     [/^draining/, ['https://127.0.0.1:1']],
