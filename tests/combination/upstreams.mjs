@@ -60,7 +60,8 @@ export class Upstreams {
             if (req.stream ? !req.aborted && !req.stream.closed : req.complete) checkUpstreamBody(req, Buffer.concat(chunks));
         }
         if (this.#odds(0.3)) await sleep(r.odds(0.08) ? 900 : r.below(60));
-        if (this.#odds(0.04)) return req.stream?.session && r.odds(0.2) ? req.stream.session.goaway() : cut();
+        if (this.#odds(0.03)) return cut();
+        if (this.#odds(0.01)) req.stream?.session?.goaway(); // this stream still gets its response
         if (file === 'check') {
             const caller = /^token-of-(.+)/.exec(req.headers['x-auth-token'])?.[1];
             return res.writeHead(caller ? 200 : 401, { 'x-checked': caller ?? '' }).end();
