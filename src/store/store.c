@@ -285,11 +285,12 @@ static enum err_code open_env(struct store *s, struct err *e)
     const bool write = s->mode == STORE_READ_WRITE;
     MDB_env *env = NULL;
     MDB_txn *txn = NULL;
-    if (write && is_data_detached(s))
+    if (write && is_data_detached(s)) {
         return err_set(e, ERR_IO,
                        "store %s: data.mdb was removed or replaced while the server ran; put it "
                        "back, or restart the server",
                        s->dir);
+    }
     enum err_code code = write && s->held == NULL ? reserve_lock_file(s, e) : ERR_OK;
     if (code != ERR_OK)
         return code;
