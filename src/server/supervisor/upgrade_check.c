@@ -173,13 +173,14 @@ static bool can_serve_store(const struct upgrade_check *c, const char *text, str
     const uint64_t readable = readable_format(text);
     if (c->launch == NULL)
         return true;
-    if (strstr(text, FILES_LINE) == NULL && !launch_store_is_named(c->launch))
+    if (strstr(text, FILES_LINE) == NULL && !launch_store_is_named(c->launch)) {
         (void)err_set(e, ERR_CONFLICT,
                       "this version opens the store through %s, which was removed or replaced: a "
                       "restart is needed",
                       c->launch->store_dir);
-    else if (readable >= STORE_FORMAT || store_compat_check(c->launch, readable, e) == ERR_OK)
+    } else if (readable >= STORE_FORMAT || store_compat_check(c->launch, readable, e) == ERR_OK) {
         return true;
+    }
     err_context(e, "%s (%s)", c->program, c->version);
     return false;
 }
