@@ -191,7 +191,7 @@ test('tracing needs the editor role, and namespaces see only their own', () => w
     });
     assert.deepEqual([trace.author, ...trace.requests.map((r) => r.host)], ['token:a', 'a.example', 'a.example']);
     for (const path of ['failures', 'route-status', 'attention', 'doctor']) {
-        assert.deepEqual([...new Set((await teams.ok('viewer', 'GET', path)).data.map((item) => item.namespace))], ['a'], path);
+        assert.deepEqual([...new Set((await teams.ok('viewer', 'GET', path)).data.map((item) => item.kind === 'namespace' ? item.name : item.namespace))], ['a'], path);
         assert.deepEqual((await teams.ok('viewer', 'GET', `${path}?namespace=b`)).data, [], path);
     }
     assertError(await teams.call('viewer', 'GET', 'route-status/b/r'), coded('role_required'));
