@@ -97,7 +97,7 @@ spec:
                     minimum: 0
                     maximum: 1000000
                   rateWindows:
-                    description: 'rate limits that all apply, such as 10/1s or "1000/1h burst 50"; at most 8; omitted: unchanged'
+                    description: 'rate limits that all apply, such as 10/1s or "1000/1h burst 50"; at most 8; omitted: unchanged, as are an omitted limitBy, rateScope, rateBlock and rateHeaders'
                     type: array
                     maxItems: 256
                     items:
