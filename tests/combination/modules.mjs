@@ -50,7 +50,8 @@ export const FILTERS = {
         if (!c.retry()) throw new Error("planned");
     }`,
     chooseService: `export function requestModifier(c) { c.request().service = ${JSON.stringify(SERVICES)}.at(Math.random() * ${SERVICES.length}); }`,
-    chooseUrl: 'export async function fetchUpstream() { await nap(); return UPSTREAM; }',
+    // The URL that it chooses gets the provider key of llm.
+    chooseUrl: 'export async function fetchUpstream(c) { await nap(); return c.request().service === "provider" ? c.service().urls[0] : UPSTREAM; }',
     finished: `export async function requestFinished(c) {
         await nap();
         c.caller(), c.service(), c.route(), c.request().headers.get("x-id");
