@@ -54,6 +54,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects connections: limits.client_connections is reached"
+      - alert: DGateDiskFull
+        expr: dgate_storage_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full: only deletes and updates work, until their reserve is used up"
+      - alert: DGateClusterNodeStalled
+        expr: dgate_cluster_stalled == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot apply its cluster's changes, and rejects all requests: see dgate-cli cluster"
       - alert: DGateClusterCertificateExpires
         expr: dgate_cluster_certificate_expiry_seconds - time() < 30 * 86400
         labels: {severity: warning}

@@ -69,6 +69,7 @@ struct admin_cluster_host {
                   void *done_user);
     /* Returns why this node permanently rejects changes, or NULL if it accepts them. */
     const char *(*reject_reason)(void *user);
+    bool (*is_stalled)(void *user); /* see server/cluster_ops/stall_watch.h; may be NULL */
     void *user;
 };
 

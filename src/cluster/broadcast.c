@@ -26,7 +26,8 @@ void broadcast_send(struct engine *g, const struct broadcast *n, engine_done_fn 
                                       .ops = &op,
                                       .op_count = 1,
                                       .guards = &guard,
-                                      .guard_count = 1};
+                                      .guard_count = 1,
+                                      .priority = STORE_DISK_DELETE}; /* it stores nothing */
     engine_propose(g, &p, done != NULL ? done : ignore, user);
 }
 

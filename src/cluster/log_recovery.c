@@ -77,7 +77,8 @@ static void commit(struct log_recovery *r, uint64_t number)
                                  .key = LINEAGE_RECOVERY_KEY,
                                  .value = {value, sizeof(value)}};
     engine_propose(r->in.engine,
-                   &(struct engine_proposal){.id = str_of(id), .ops = &op, .op_count = 1},
+                   &(struct engine_proposal){
+                       .id = str_of(id), .ops = &op, .op_count = 1, .priority = STORE_DISK_DELETE},
                    on_committed, r);
 }
 

@@ -532,7 +532,8 @@ void proposal_queue_propose(struct proposal_queue *o, const struct engine_propos
 {
     struct job *j = job_create(o, JOB_PROPOSAL, done, user);
     struct err e = {0};
-    if (!accepts_jobs(o, &e) || engine_proposal_check(p, &e) != ERR_OK) {
+    if (!accepts_jobs(o, &e) || engine_proposal_check(p, &e) != ERR_OK ||
+        store_check_disk(o->store, p->priority, 2 * engine_proposal_bytes(p), &e) != ERR_OK) {
         reject(o, j, &e);
         return;
     }

@@ -605,6 +605,7 @@ void replicated_engine_status_get(const struct engine *g, struct replicated_engi
 {
     const struct replicated *r = (const void *)g;
     *ret = (struct replicated_engine_status){
+        .is_failing = r->problem.code != ERR_OK && !r->is_diverged,
         .is_diverged = r->is_diverged,
         .is_excluded = r->is_duplicate || r->loading.is_left_behind,
         .position = r->position,

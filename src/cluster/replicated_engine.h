@@ -42,6 +42,7 @@ enum err_code replicated_engine_has_followed(struct store *store, bool *ret, str
 
 struct replicated_engine_status {
     bool is_following;   /* the node is applying the log */
+    bool is_failing;     /* it cannot apply the log or load its snapshot; it retries */
     bool is_diverged;    /* it has changes that the log lacks, and waits for a recovery */
     bool is_outnumbered; /* it follows, but rejects changes: half of the nodes have diverged */
     uint64_t recovery;   /* of a diverged node: the number of its last recovery */

@@ -75,6 +75,7 @@ struct engine_proposal {
     /* The change-log entry, a JSON object; the commit engine adds "revision". May be empty if all
      * operations are on ENTRIES and META: such a change is not logged. */
     struct str log;
+    enum store_disk_priority priority; /* on this node; it is not replicated */
 };
 
 enum engine_outcome {

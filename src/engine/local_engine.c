@@ -94,6 +94,7 @@ static struct job *job_create(const struct engine_proposal *p)
         .guards = guards,
         .guard_count = p->guard_count,
         .log = str_copy_to(&at, p->log),
+        .priority = p->priority,
     };
     j->size = size;
     return j;
@@ -125,6 +126,16 @@ static enum err_code reject(struct job *j, const struct err *e)
 
 /* --- one transaction, on the pool thread --- */
 
+static enum store_disk_priority lowest_priority(struct job *const *jobs, size_t n)
+{
+    enum store_disk_priority lowest = STORE_DISK_DELETE;
+    for (size_t i = 0; i < n; i++) {
+        if (jobs[i]->type == JOB_PROPOSAL && jobs[i]->proposal.priority < lowest)
+            lowest = jobs[i]->proposal.priority;
+    }
+    return lowest;
+}
+
 /* Executes the proposals among n jobs in one transaction. On failure nothing was written and all
  * their results are invalid. */
 static enum err_code run_once(struct local *l, struct job *const *jobs, size_t n, struct err *e)
@@ -134,6 +145,7 @@ static enum err_code run_once(struct local *l, struct job *const *jobs, size_t n
     enum err_code code = store_write_begin(l->store, &w, e);
     if (code != ERR_OK)
         return code;
+    store_write_set_priority(w, lowest_priority(jobs, n));
     state_machine_begin(&r, w);
     for (size_t i = 0; i < n && code == ERR_OK; i++)
         if (jobs[i]->type == JOB_PROPOSAL)

@@ -51,11 +51,15 @@ struct scoreboard_worker {
     struct scoreboard_histogram histograms[PROXY_HISTOGRAM_COUNT];
 };
 
-enum { SCOREBOARD_EXCLUDED = 2 }; /* a cluster node that should get no traffic */
+enum {
+    SCOREBOARD_READY = 1,
+    SCOREBOARD_EXCLUDED, /* a cluster node that should get no traffic */
+    SCOREBOARD_STALLED,  /* one that also rejects it: server/cluster_ops/stall_watch.h */
+};
 
 struct scoreboard {
     _Atomic uint64_t revision; /* latest applied revision (control) */
-    /* Not 0: init_resources are applied and links are open. 1, or SCOREBOARD_EXCLUDED. */
+    /* Not 0: init_resources are applied and links are open. One of the values above. */
     _Atomic uint32_t control_ready;
     /* server_keys_fingerprint() of the settings that all processes have; 0: they may differ
      * (supervisor). It fills what is padding in earlier releases. */

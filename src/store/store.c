@@ -70,6 +70,7 @@ struct store {
     int broken;       /* 0, MDB_PANIC or MDB_MAP_RESIZED: recover before the next transaction */
     struct files files;
     bool holds_page_buffers; /* of a large write */
+    bool keeps_reserve;      /* set once, so the mutex is not needed */
     /* writer of a view: descriptor for store_view_has_external_readers(); else -1 */
     int external_fd;
     struct store_read *pinned; /* pins pages for external readers */
@@ -89,7 +90,9 @@ struct store_read {
 struct store_write {
     struct store *store;
     MDB_txn *txn;
-    size_t keys;          /* written or deleted */
+    size_t keys;    /* written or deleted */
+    uint64_t bytes; /* of the written keys and values */
+    enum store_disk_priority priority;
     enum err_code failed; /* the error of the first failed operation */
 };
 
@@ -807,7 +810,7 @@ enum err_code store_write_begin(struct store *s, struct store_write **ret, struc
     if (code != ERR_OK)
         return code;
     struct store_write *w = mem_alloc(sizeof(*w));
-    *w = (struct store_write){.store = s, .txn = txn, .failed = ERR_OK};
+    *w = (struct store_write){.store = s, .txn = txn, .priority = STORE_DISK_DELETE};
     *ret = w;
     return ERR_OK;
 }
@@ -843,6 +846,7 @@ enum err_code store_put(struct store_write *w, enum store_table t, struct str ke
     MDB_val k = val_of(key);
     MDB_val v = val_of(value);
     w->keys++;
+    w->bytes += key.len + value.len;
     int rc = mdb_put(w->txn, w->store->tables[t], &k, &v, 0);
     return rc == 0 ? ERR_OK : fail_write(w, rc, "cannot write", e);
 }
@@ -901,6 +905,74 @@ enum err_code store_delete_range(struct store_write *w, enum store_table t, stru
     return ERR_OK;
 }
 
+/* Returns the descriptor of the data file, and sets *end to the offset after its last page. */
+static int data_file(MDB_env *env, uint64_t *end)
+{
+    int fd = -1;
+    MDB_envinfo info = {0};
+    MDB_stat stat = {0};
+    (void)mdb_env_get_fd(env, &fd);
+    (void)mdb_env_info(env, &info);
+    (void)mdb_env_stat(env, &stat);
+    *end = ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
+    return fd;
+}
+
+void store_keep_disk_reserve(struct store *s)
+{
+    uint64_t end = 0;
+    s->keeps_reserve = is_durable(s) && s->env != NULL;
+    if (!s->keeps_reserve)
+        return;
+    const int fd = data_file(s->env, &end);
+    if (!store_disk_allocate(fd, end, STORE_DISK_NORMAL, 0))
+        log_warn("store", "the disk of %s is full: new resources are rejected", s->dir);
+}
+
+bool store_measure_disk(struct store *s, struct store_disk *ret)
+{
+    uint64_t end = 0;
+    (void)pthread_mutex_lock(&s->mutex);
+    const bool is_known = s->keeps_reserve && s->env != NULL;
+    if (is_known) {
+        const int fd = data_file(s->env, &end);
+        *ret = store_disk_measure(fd, end);
+    }
+    (void)pthread_mutex_unlock(&s->mutex);
+    return is_known;
+}
+
+static enum err_code reject_for_reserve(enum store_disk_priority priority, struct err *e)
+{
+    return err_set(e, ERR_NO_SPACE,
+                   "the disk of storage.dir is full: free some space; until then only %s work",
+                   priority == STORE_DISK_NORMAL ? "deletes and updates" : "deletes");
+}
+
+enum err_code store_check_disk(struct store *s, enum store_disk_priority priority, uint64_t bytes,
+                               struct err *e)
+{
+    struct store_disk d = {0};
+    return !store_measure_disk(s, &d) || store_disk_admits(&d, priority, bytes)
+               ? ERR_OK
+               : reject_for_reserve(priority, e);
+}
+
+void store_write_set_priority(struct store_write *w, enum store_disk_priority priority)
+{
+    w->priority = priority;
+}
+
+/* LMDB does not tell how far a commit grows the file. The estimate assumes half-filled pages, and
+ * that each key copies a page. */
+static bool allocate_disk(struct store_write *w)
+{
+    uint64_t end = 0;
+    const int fd = data_file(w->store->env, &end);
+    const uint64_t copied = w->keys * (uint64_t)sysconf(_SC_PAGESIZE);
+    return store_disk_allocate(fd, end, w->priority, 2 * w->bytes + (copied < end ? copied : end));
+}
+
 static void end_write(struct store_write *w, int rc)
 {
     struct store *s = w->store;
@@ -920,6 +992,11 @@ enum err_code store_write_commit(struct store_write *w, struct err *e)
         enum err_code failed = w->failed;
         store_write_abort(w);
         return err_set(e, failed, "store %s: a write failed before the commit", s->dir);
+    }
+    if (s->keeps_reserve && !allocate_disk(w)) {
+        const enum err_code rejected = reject_for_reserve(w->priority, e);
+        store_write_abort(w);
+        return rejected;
     }
     int rc = mdb_txn_commit(w->txn);
     enum err_code code = rc == 0 ? ERR_OK : fail(s, rc, "cannot commit", e);

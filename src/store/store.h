@@ -11,6 +11,7 @@
 
 #include "base/err.h"
 #include "base/str.h"
+#include "store/store_disk.h"
 
 /* table, its name in LMDB */
 #define STORE_TABLES(X)                                                                            \
@@ -127,6 +128,17 @@ static inline uint64_t store_free_bytes(const struct store_usage *usage, uint64_
 {
     return usage->used + pending < usage->max ? usage->max - usage->used - pending : 0;
 }
+
+/* Allocates the disk reserve (store/store_disk.h); every commit refills it. Does nothing for a
+ * store in memory. Call it before other threads use s. */
+void store_keep_disk_reserve(struct store *s);
+/* Returns false if the store keeps no disk reserve. */
+bool store_measure_disk(struct store *s, struct store_disk *ret);
+/* Returns NO_SPACE if a write of that many bytes would take more of the reserve than it may. */
+enum err_code store_check_disk(struct store *s, enum store_disk_priority priority, uint64_t bytes,
+                               struct err *e) __attribute__((warn_unused_result));
+/* Makes the commit check the same. By default a transaction may use the whole reserve. */
+void store_write_set_priority(struct store_write *w, enum store_disk_priority priority);
 
 /* Begins a write transaction. It needs read-write mode, must end on the same thread, and only one
  * may be open at a time. store_write_commit() returns once the data is durable (fsync). On failure

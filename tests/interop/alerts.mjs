@@ -69,11 +69,12 @@ const TRAFFIC = [
 ];
 const OUTAGE = {
     up: '0+0x40', dgate_worker_up: '0+0x40', dgate_worker_restarts_total: '0+1x40', dgate_routes_switched_off: '1+0x40',
-    dgate_connections_refused_total: '0+1x40', dgate_certificate_expiry_seconds: '86400+0x40',
+    dgate_connections_refused_total: '0+1x40', dgate_certificate_expiry_seconds: '86400+0x40', dgate_storage_full: '1+0x40',
 };
 const OUTAGE_ALERTS = [
     ['DGateDown', 'critical', {}], ['DGateWorkerDown', 'critical', { worker: 0 }], ['DGateWorkerRestarts', 'warning', { worker: 0 }],
     ['DGateModulesSwitchedOff', 'critical', {}], ['DGateConnectionsRefused', 'warning', {}], ['DGateCertificateExpires', 'warning', { certificate: 'proxy.tls' }],
+    ['DGateDiskFull', 'critical', {}],
 ];
 
 const plain = { job: 'dgate', instance: 'gateway:9080' };

@@ -200,6 +200,18 @@ static void on_service(void *user, const struct model_ref *ref, struct str value
     model_destroy(r);
 }
 
+static void check_disk(struct job *j, const struct admin_node_env *env)
+{
+    struct store_disk d = {0};
+    const struct findings_subject server = {.kind = "server",
+                                            .name = str_of(env->name != NULL ? env->name : "")};
+    if (store_measure_disk(env->store, &d) && store_disk_is_full(&d)) {
+        (void)findings_add(&j->findings, FINDINGS_DISK_FULL, server,
+                           "the disk is full; %llu KiB are left for deletes and updates",
+                           (unsigned long long)((d.free + d.reserved) / 1024));
+    }
+}
+
 json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e)
 {
     struct job j = {.node = env->node, .args = args};
@@ -210,8 +222,10 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
     check_breakers(&j);
     node_gather_each(j.read, args, MODEL_SERVICE, on_service, &j);
     node_gather_each(j.read, args, MODEL_NAMESPACE, on_namespace, &j);
-    if (node_gather_covers(args, STR("")))
+    if (node_gather_covers(args, STR(""))) {
         check_unmatched(&j, STR(""));
+        check_disk(&j, env);
+    }
     store_read_end(j.read);
     return json_pack("{s:o, s:I}", "items", j.findings.items, "omitted",
                      (json_int_t)j.findings.omitted);

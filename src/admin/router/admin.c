@@ -78,6 +78,7 @@ struct endpoint {
     bool checks_access;
     bool changes_nothing; /* no method changes resources, so a read-only API allows all */
     bool needs_no_quorum; /* its changes are not in the store */
+    bool is_diagnostic;   /* a stalled node serves it, like those that need no quorum */
     bool by_namespace;    /* viewers of the namespace in the query may read, too */
     bool idempotent;      /* accepts an Idempotency-Key */
     enum body_size body;
@@ -89,21 +90,21 @@ struct fixed_path {
 };
 
 static const struct fixed_path health_paths[] = {
-    {"/healthz", {.get = admin_info_healthz, .checks_access = true}},
-    {"/health", {.get = admin_info_health, .checks_access = true}},
-    {"/readyz", {.get = admin_info_readyz, .checks_access = true}},
+    {"/healthz", {.get = admin_info_healthz, .checks_access = true, .is_diagnostic = true}},
+    {"/health", {.get = admin_info_health, .checks_access = true, .is_diagnostic = true}},
+    {"/readyz", {.get = admin_info_readyz, .checks_access = true, .is_diagnostic = true}},
 };
 
 static const struct fixed_path metrics_paths[] = {
-    {"/metrics", {.get = admin_info_metrics}},
+    {"/metrics", {.get = admin_info_metrics, .is_diagnostic = true}},
 };
 
 static const struct fixed_path server_paths[] = {
-    {"/", {.get = admin_info_root, .checks_access = true}},
+    {"/", {.get = admin_info_root, .checks_access = true, .is_diagnostic = true}},
     {"/api/v1/proxy", {.get = admin_info_proxy, .checks_access = true}},
     {"/changelog", {.get = admin_info_changelog, .checks_access = true}},
     {"/api/v1/changelog", {.get = admin_info_changelog_list, .checks_access = true}},
-    {"/api/v1/whoami", {.get = admin_authz_whoami, .checks_access = true}},
+    {"/api/v1/whoami", {.get = admin_authz_whoami, .checks_access = true, .is_diagnostic = true}},
     {"/api/v1/whoami/password",
      {.put = admin_password_change, .authorize = admin_authz_any_caller}},
     {"/api/v1/session",
@@ -137,8 +138,10 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/rollback", {.post = admin_history_rollback, .authorize = admin_authz_any_caller}},
     {"/api/v1/logs", {.get = admin_logs_list, .by_namespace = true}},
     {"/api/v1/failures", {.get = admin_failures_list, .checks_access = true}},
-    {"/api/v1/attention", {.get = admin_findings_attention, .checks_access = true}},
-    {"/api/v1/doctor", {.get = admin_findings_doctor, .checks_access = true}},
+    {"/api/v1/attention",
+     {.get = admin_findings_attention, .checks_access = true, .is_diagnostic = true}},
+    {"/api/v1/doctor",
+     {.get = admin_findings_doctor, .checks_access = true, .is_diagnostic = true}},
     {"/api/v1/certificates", {.get = admin_certificates_list, .checks_access = true}},
     {"/api/v1/events", {.get = admin_events_open, .by_namespace = true}},
     {"/api/v1/credential",
@@ -151,8 +154,8 @@ static const struct fixed_path server_paths[] = {
     {"/api/v1/usage/reset", {.post = admin_usage_reset, .authorize = admin_authz_any_editor}},
     {"/api/v1/backup", {.get = admin_backup_create, .checks_access = true}},
     {"/api/v1/listener-status", {.get = admin_listeners_status}},
-    {"/api/v1/encryption", {.get = admin_encryption_get}},
-    {"/api/v1/cluster/status", {.get = admin_cluster_status}},
+    {"/api/v1/encryption", {.get = admin_encryption_get, .is_diagnostic = true}},
+    {"/api/v1/cluster/status", {.get = admin_cluster_status, .is_diagnostic = true}},
     {"/api/v1/cluster/join",
      {.post = admin_cluster_join,
       .authorize = admin_cluster_may_join,
@@ -406,7 +409,7 @@ static const struct endpoint *find_stats(struct admin_request *rq, struct str pa
 /* /api/v1/cluster/members and /api/v1/cluster/members/NAME. */
 static const struct endpoint *find_member(struct admin_request *rq, struct str path)
 {
-    static const struct endpoint all = {.get = admin_cluster_members};
+    static const struct endpoint all = {.get = admin_cluster_members, .is_diagnostic = true};
     static const struct endpoint one = {
         .put = admin_cluster_promote, .delete = admin_cluster_remove, .needs_no_quorum = true};
     const struct str prefix = STR("/api/v1/cluster/members");
@@ -525,6 +528,18 @@ static bool reject_change(struct admin_request *rq)
     return rq->admin->options.read_only || reason != NULL;
 }
 
+/* A stalled node may not know that the caller's token is revoked. Returns true after responding. */
+static bool reject_stalled(struct admin_request *rq, const struct endpoint *e)
+{
+    const struct admin_cluster_host *h = &rq->admin->options.cluster;
+    if (e->is_diagnostic || e->needs_no_quorum || h->is_stalled == NULL || !h->is_stalled(h->user))
+        return false;
+    admin_response_error(rq, ADMIN_CODE_NODE_UNAVAILABLE,
+                         "this node cannot apply its cluster's changes: use another node; "
+                         "dgate-cli cluster says why");
+    return true;
+}
+
 static void limit_body(struct admin_request *rq, enum body_size size)
 {
     if (size == BODY_SMALL)
@@ -540,7 +555,7 @@ static void dispatch(struct admin_request *rq, const struct endpoint *e)
     const bool reading = is_reading(rq->x);
     admin_request_fn run = reading ? e->get : find_method(e, rq->x->request->method);
     if (run != NULL) {
-        if (!authorize_endpoint(rq, e, reading) ||
+        if (reject_stalled(rq, e) || !authorize_endpoint(rq, e, reading) ||
             (!reading && !e->changes_nothing && reject_change(rq)))
             return;
         limit_body(rq, e->body);

@@ -82,6 +82,15 @@ static uint64_t expiry(struct store *store, uint64_t ttl_ms)
     return now_ms + ttl_ms;
 }
 
+/* A delete may be a logout, new JWKS may withdraw a key, and a revocation may wait for all nodes. */
+static enum store_disk_priority priority_of(const struct system_entries_write *w)
+{
+    if (w->value == NULL)
+        return STORE_DISK_DELETE;
+    return w->kind == SYSTEM_ENTRIES_JWKS || w->kind == SYSTEM_ENTRIES_SERVING ? STORE_DISK_UPDATE
+                                                                               : STORE_DISK_NORMAL;
+}
+
 void system_entries_write(struct engine *engine, struct store *store,
                           const struct system_entries_write *w, engine_done_fn done, void *user)
 {
@@ -112,7 +121,8 @@ void system_entries_write(struct engine *engine, struct store *store,
                                       .ops = &op,
                                       .op_count = 1,
                                       .guards = &guard,
-                                      .guard_count = w->guarded ? 1 : 0};
+                                      .guard_count = w->guarded ? 1 : 0,
+                                      .priority = priority_of(w)};
     engine_propose(engine, &p, done != NULL ? done : ignore, user);
     str_free(encrypted);
     buf_finish(&value);

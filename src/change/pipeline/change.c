@@ -93,6 +93,7 @@ struct change {
     bool is_restore;
     bool is_rollback;
     bool is_derived;
+    bool is_from_module;
     bool has_share; /* the namespaces' shares of the store apply */
     struct store_shares_claim share;
     uint64_t last_change; /* precondition of a restore */
@@ -268,6 +269,24 @@ static enum err_code check_format(struct change *c)
     return ERR_OK;
 }
 
+/* Any delete or update may be a revocation: a smaller role, a new password, a new CRL.
+ * Modules write with the traffic, and would soon use up the reserve. */
+static enum store_disk_priority priority_of(const struct change *c)
+{
+    enum store_disk_priority priority = STORE_DISK_DELETE;
+    if (c->is_from_module || c->is_restore)
+        return STORE_DISK_NORMAL;
+    for (size_t i = 0; i < c->parts.n; i++) {
+        const struct change_part *part = &c->parts.v[i];
+        if (part->command != CHANGE_PUT || part->same)
+            continue;
+        if (part->revision == 0)
+            return STORE_DISK_NORMAL;
+        priority = STORE_DISK_UPDATE;
+    }
+    return priority;
+}
+
 static enum err_code make_plan(struct change *c)
 {
     struct store_read *read = change_view_read(c->view);
@@ -285,6 +304,7 @@ static enum err_code make_plan(struct change *c)
         /* The log has no shares, and overwriting a large resource would fill the rest with it. */
         .is_brief = c->has_share && store_shares_is_tight(c->sink->shares, read),
         .is_derived = c->is_derived,
+        .priority = priority_of(c),
         .time = c->time,
     };
     input.guards = change_view_guards(c->view, &input.guard_count);
@@ -690,6 +710,7 @@ void change_submit(struct change_sink *s, const struct change_request *request, 
     c->is_restore = request->is_restore;
     c->is_rollback = request->is_rollback;
     c->is_derived = request->is_derived;
+    c->is_from_module = request->is_from_module;
     c->has_share = !request->is_restore &&
                    (request->is_from_module || roles_everywhere(request->roles) != ROLES_ADMIN);
     c->last_change = request->last_change;

@@ -281,6 +281,7 @@ static struct engine_proposal single_proposal(const struct change_plan *p)
         .guards = p->guards.v,
         .guard_count = p->guards.n,
         .log = {p->log, p->log_len},
+        .priority = p->in.priority,
     };
 }
 
@@ -442,8 +443,10 @@ static const struct engine_proposal *staging_proposal(struct change_plan *p, con
                                                       size_t i)
 {
     (void)snprintf(p->part_id, sizeof(p->part_id), "%s%s%zu", p->id, suffix, i);
-    p->proposal = (struct engine_proposal){
-        .id = str_of(p->part_id), .ops = p->part_ops.v, .op_count = p->part_ops.n};
+    p->proposal = (struct engine_proposal){.id = str_of(p->part_id),
+                                           .ops = p->part_ops.v,
+                                           .op_count = p->part_ops.n,
+                                           .priority = p->in.priority};
     return &p->proposal;
 }
 
@@ -482,5 +485,9 @@ const struct engine_proposal *change_plan_drop(struct change_plan *p, size_t n)
                                      .key = staged_part_key(str_of(p->id), i, p->part_keys[i])};
         vec_push(&p->part_ops, op);
     }
-    return n > 0 ? staging_proposal(p, "-drop", n) : NULL;
+    if (n == 0)
+        return NULL;
+    (void)staging_proposal(p, "-drop", n);
+    p->proposal.priority = STORE_DISK_DELETE;
+    return &p->proposal;
 }

@@ -26,6 +26,7 @@ struct change_plan_input {
     bool is_restore;                                /* logged even if no part differs */
     bool is_brief;   /* the log entry leaves out "before" and "after" */
     bool is_derived; /* it also leaves out the items */
+    enum store_disk_priority priority;
     const char *time;
 };
 

@@ -15,6 +15,7 @@
 #include "server/cluster_ops/cluster_queries.h"
 #include "server/cluster_ops/cluster_status.h"
 #include "server/cluster_ops/learner_sweep.h"
+#include "server/cluster_ops/stall_watch.h"
 #include "server/join/join_keys.h"
 #include "server/join/join_survey.h"
 
@@ -29,6 +30,7 @@ struct cluster_admin {
     struct cluster_move move;
     struct learner_sweep learners;
     struct clock_skew clocks;
+    struct stall_watch stall;
     struct timeout announce_timer;
 };
 
@@ -116,6 +118,12 @@ static const char *on_rejection_reason(void *user)
     return cluster_rejection_reason(a->cluster);
 }
 
+static bool is_stalled(void *user)
+{
+    const struct cluster_admin *a = user;
+    return a->stall.is_stalled;
+}
+
 struct admin_cluster_host cluster_admin_host(struct cluster_admin *a)
 {
     struct admin_cluster_host host = {.status = on_status, .user = a};
@@ -125,6 +133,7 @@ struct admin_cluster_host cluster_admin_host(struct cluster_admin *a)
     host.run_operation = on_command;
     host.query = on_query;
     host.reject_reason = on_rejection_reason;
+    host.is_stalled = is_stalled;
     return host;
 }
 
@@ -137,26 +146,42 @@ void cluster_admin_on_broadcast(struct cluster_admin *a, const struct broadcast 
 bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
 {
     static const char skew[] = "dgate_cluster_clock_skew_seconds";
+    static const char stalled[] = "dgate_cluster_stalled";
     return a->cluster == NULL ||
            (cluster_status_write(a->cluster, a->engine, out) &&
+            prometheus_family(out, stalled, PROMETHEUS_GAUGE,
+                              "1 if this node rejects requests because it cannot apply changes.") &&
+            prometheus_sample(out, stalled, NULL, a->stall.is_stalled) &&
             prometheus_family(out, skew, PROMETHEUS_GAUGE,
                               "Largest difference between the clocks of this and a live node.") &&
             prometheus_decimal(out, skew, clock_skew_max_ms(&a->clocks)));
 }
 
-/* For dgate-server --ready. Leaves a 0, which means that a control process is starting. */
+uint32_t cluster_admin_readiness(const struct cluster_admin *a)
+{
+    if (a->stall.is_stalled)
+        return SCOREBOARD_STALLED;
+    return a->cluster != NULL && cluster_status_is_excluded(a->cluster, a->engine)
+               ? SCOREBOARD_EXCLUDED
+               : SCOREBOARD_READY;
+}
+
+/* For the workers and dgate-server --ready. Leaves a 0, which means that a control process is
+ * starting. */
 static void publish_readiness(const struct cluster_admin *a)
 {
-    const bool is_excluded = cluster_status_is_excluded(a->cluster, a->engine);
-    uint32_t before = is_excluded ? 1 : SCOREBOARD_EXCLUDED;
-    (void)atomic_compare_exchange_strong(&a->scoreboard->control_ready, &before,
-                                         is_excluded ? SCOREBOARD_EXCLUDED : 1);
+    uint32_t before = atomic_load(&a->scoreboard->control_ready);
+    if (before != 0) {
+        (void)atomic_compare_exchange_strong(&a->scoreboard->control_ready, &before,
+                                             cluster_admin_readiness(a));
+    }
 }
 
 static void on_announce(struct timeout *t)
 {
     struct cluster_admin *a = container_of(t, struct cluster_admin, announce_timer);
     cluster_status_announce(a->cluster, a->engine);
+    stall_watch_tick(&a->stall);
     publish_readiness(a);
     cluster_move_tick(&a->move);
     learner_sweep_tick(&a->learners);
@@ -188,6 +213,7 @@ struct cluster_admin *cluster_admin_create(const struct cluster_admin_options *o
     a->move = (struct cluster_move){.recovery = &a->recovery};
     a->learners = (struct learner_sweep){.cluster = o->cluster, .engine = o->engine};
     a->clocks = (struct clock_skew){.engine = o->engine, .node = cluster_node_id(o->cluster)};
+    a->stall = (struct stall_watch){.engine = o->engine, .node = cluster_node_id(o->cluster)};
     timeout_init(&a->announce_timer, o->loop, on_announce);
     on_announce(&a->announce_timer);
     return a;

@@ -38,6 +38,9 @@ void cluster_admin_on_broadcast(struct cluster_admin *a, const struct broadcast 
 bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
     __attribute__((warn_unused_result));
 
+/* Returns the value for control_ready of the scoreboard. */
+uint32_t cluster_admin_readiness(const struct cluster_admin *a);
+
 struct admin_cluster_host cluster_admin_host(struct cluster_admin *a);
 
 #endif

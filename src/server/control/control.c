@@ -344,7 +344,7 @@ static void become_ready(void *user)
         return;
     change_report_overlaps(c->changes);
     open_links(c);
-    atomic_store(&c->scoreboard->control_ready, 1);
+    atomic_store(&c->scoreboard->control_ready, cluster_admin_readiness(c->cluster_admin));
     c->ready = true;
     leave_cluster(c->launch->config);
     job_runner_start(c->jobs, JOB_START_READY, &c->job_env);
@@ -407,6 +407,7 @@ static bool open_state(struct control *c, struct err *e)
     if (launch_store_open(c->launch, STORE_READ_WRITE, &c->store, e) != ERR_OK ||
         control_keys_open(c, e) != ERR_OK)
         return false;
+    store_keep_disk_reserve(c->store);
     return (c->cluster != NULL ? open_replicated(c, e) : open_local(c, e)) == ERR_OK;
 }
 

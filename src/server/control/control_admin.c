@@ -16,7 +16,6 @@
 #include "process/sockets.h"
 #include "process/version.h"
 #include "server/cluster_ops/cluster_admin.h"
-#include "server/cluster_ops/cluster_status.h"
 #include "server/control/control_internal.h"
 #include "server/control/control_listeners.h"
 #include "server/control/job_runner.h"
@@ -34,9 +33,9 @@ enum { ADMIN_CONNECTIONS_MAX = 1024, ADMIN_DRAIN_MAX = 64 * 1024 };
 static bool is_ready(void *user)
 {
     const struct control *c = user;
-    const bool is_excluded =
-        c->cluster != NULL && cluster_status_is_excluded(c->cluster, c->engine);
-    return c->ready && !c->shutting_down && !is_excluded && scoreboard_any_serving(c->scoreboard);
+    return c->ready && !c->shutting_down &&
+           cluster_admin_readiness(c->cluster_admin) == SCOREBOARD_READY &&
+           scoreboard_any_serving(c->scoreboard);
 }
 
 static bool write_metrics(void *user, struct buf *out)

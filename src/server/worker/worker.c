@@ -177,10 +177,19 @@ static void on_recycle_timeout(struct timeout *t)
     loop_stop(w->loop);
 }
 
+/* The last state holds while the control process restarts. */
+static void note_stall(struct worker *w)
+{
+    const uint32_t readiness = atomic_load(&w->scoreboard->control_ready);
+    if (readiness != 0)
+        w->is_stalled = readiness == SCOREBOARD_STALLED;
+}
+
 static void on_heartbeat(struct timeout *t)
 {
     struct worker *w = container_of(t, struct worker, heartbeat);
     uint64_t now = now_mono_ns();
+    note_stall(w);
     publish_counters(w);
     module_log_report_drops(&w->lines, loop_now_ms(w->loop));
     timeout_set(&w->heartbeat, HEARTBEAT_MS);
@@ -228,14 +237,16 @@ static void on_port_removed(void *user, uint16_t port)
 static void on_request(void *user, struct exchange *x)
 {
     struct worker *w = user;
-    if (replica_catch_up(w->replica)) {
+    if (!w->is_stalled && replica_catch_up(w->replica)) {
         proxy_handle(w->proxy, x);
         return;
     }
     exchange_detach(x);
     exchange_respond(
         x, 503, NULL, STR("application/json"),
-        STR("{\"error\":\"the state cannot be read\",\"code\":\"state_unavailable\"}\n"));
+        w->is_stalled
+            ? STR("{\"error\":\"this node is out of date\",\"code\":\"state_unavailable\"}\n")
+            : STR("{\"error\":\"the state cannot be read\",\"code\":\"state_unavailable\"}\n"));
 }
 
 /* Built-in paths bypass routes, policies and limits. */
@@ -248,7 +259,7 @@ static void on_any_request(void *user, struct exchange *x)
     url_split_target(x->request->target, &path, &query, &has_query);
     const struct str health = str_of(w->launch->config->proxy.health_path);
     if (health.len > 0 && str_eq(path, health))
-        health_path_respond(x, !w->shutting_down && replica_catch_up(w->replica));
+        health_path_respond(x, !w->shutting_down && !w->is_stalled && replica_catch_up(w->replica));
     else if (!acme_challenge_respond(x, path, w->replica))
         on_request(user, x);
 }
@@ -262,6 +273,7 @@ static void on_loaded(void *user)
         return;
     atomic_store(&w->page->heartbeat_ns, now_mono_ns());
     scoreboard_require(w->page, atomic_load(&w->scoreboard->revision));
+    note_stall(w);
     w->serving = true;
     listeners_start(w->listeners[w->index]);
     atomic_store(&w->page->serves, (uint64_t)w->index + 1);

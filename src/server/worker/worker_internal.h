@@ -56,6 +56,7 @@ struct worker {
     bool serving;
     bool stopping;
     bool retired;
+    bool is_stalled;    /* the node is: see server/cluster_ops/stall_watch.h */
     bool shutting_down; /* the whole server is stopping */
     struct module_log lines;
 };

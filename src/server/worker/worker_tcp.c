@@ -10,7 +10,9 @@
 static void on_connection(void *user, struct tcp_server_conn *c)
 {
     struct worker *w = user;
-    if (!replica_catch_up(w->replica))
+    if (w->is_stalled)
+        tcp_server_close(c, "this node is out of date");
+    else if (!replica_catch_up(w->replica))
         tcp_server_close(c, "the state cannot be read");
     else if (tcp_proxy_is_for_https(w->proxy, c))
         tcp_server_pass_to_http(c);

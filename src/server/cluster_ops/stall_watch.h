@@ -1,0 +1,22 @@
+/* Stall watch: notices that this node cannot apply the cluster log while other nodes do. Such a
+ * node misses revocations, so it serves nothing until it has caught up. See decision 0084. */
+#ifndef SERVER_CLUSTER_OPS_STALL_WATCH_H
+#define SERVER_CLUSTER_OPS_STALL_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct engine;
+
+struct stall_watch {
+    struct engine *engine; /* replicated */
+    const char *node;      /* this node's id */
+    unsigned ticks;        /* consecutive ones at which another node went on */
+    bool is_stalled;
+    uint64_t goal; /* the log position that ends the stall */
+};
+
+/* Call once a second. */
+void stall_watch_tick(struct stall_watch *w);
+
+#endif
