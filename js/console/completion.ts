@@ -1,9 +1,11 @@
 // Completion of the module API in the editor. It follows declarations, calls and imports in the
 // syntax tree, which needs no type checker in the browser.
 import { snippetCompletion, type Completion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete';
-import { syntaxTree } from '@codemirror/language';
+import { ensureSyntaxTree, syntaxTree } from '@codemirror/language';
 import type { EditorState } from '@codemirror/state';
 import scopes, { type Member } from 'dgate-api-table';
+
+const PARSE_MS = 1000;
 
 type Node = ReturnType<typeof syntaxTree>['topNode'];
 /** An expression's type: a scope of the table, or a function or promise that yields one. */
@@ -116,7 +118,8 @@ export function completeApi(typescript: boolean, api: string | undefined): (c: C
     });
     return c => {
         const imported = completeImport(c);
-        const node = syntaxTree(c.state).resolveInner(c.pos, -1);
+        // The editor's own tree may end before the cursor: it parses for only some milliseconds at a time.
+        const node = (ensureSyntaxTree(c.state, c.state.doc.length, PARSE_MS) ?? syntaxTree(c.state)).resolveInner(c.pos, -1);
         if (imported || NOT_CODE.includes(node.name)) return imported;
         const word = c.matchBefore(/[\w$]*/)!;
         if (node.parent?.name === 'MemberExpression' && ['PropertyName', '.', '?.'].includes(node.name))
