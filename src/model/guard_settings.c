@@ -74,10 +74,22 @@ static bool covers_modules(const struct model_route *a, const struct model_route
             (!has_options || json_equal(a->module_options, b->module_options) != 0));
 }
 
+/* Backends guard if one responds with a status, or changes the request's headers. */
+static bool covers_backends(const struct model_route *a, const struct model_route *b)
+{
+    for (size_t i = 0; i < backends_count(b); i++) {
+        const struct backends_entry entry = backends_at(b, i);
+        if (entry.weight > 0 &&
+            (entry.service == NULL || policies_value_at(entry.policies, "headers.request") != NULL))
+            return json_equal(a->forwarding.backends, b->forwarding.backends) != 0;
+    }
+    return true;
+}
+
 static bool covers(struct guard_settings a, struct guard_settings b)
 {
     return covers_modules(a.route, b.route) && covers_limits(a.route, b.route) &&
-           covers_policies(a, b);
+           covers_backends(a.route, b.route) && covers_policies(a, b);
 }
 
 bool guard_settings_any(struct guard_settings s)

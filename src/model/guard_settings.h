@@ -1,5 +1,5 @@
 /* Guard settings: the fields by which a route restricts its requests. These are the policies that
- * can reject or replace a request or its headers, the limits and the modules. */
+ * can reject or replace a request or its headers, backends that do, the limits and the modules. */
 #ifndef MODEL_GUARD_SETTINGS_H
 #define MODEL_GUARD_SETTINGS_H
 

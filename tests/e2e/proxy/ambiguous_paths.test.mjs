@@ -82,6 +82,11 @@ test('only a guard that the route of the request lacks counts', () => withRoutes
         await compare(guard, guard, false);
         await compare(guard, {}, false);
     }
+    for (const backend of [{ status: 403 }, { service: 'app', policies: { headers: { request: { remove: ['X-User'] } } } }]) {
+        await compare({}, { service: undefined, backends: [backend] }, true);
+        await compare({ service: undefined, backends: [{ service: 'app' }, backend] }, { service: undefined, backends: [{ service: 'app' }, backend] }, false);
+    }
+    await compare({}, { service: undefined, backends: [{ service: 'app' }] }, false);
     const options = (role) => ({ modules: [{ name: 'check', options: { role } }] });
     await compare(options('user'), options('admin'), true);
     await compare({ policies: { access: { allow: ['127.0.0.1'] } } }, closed, true);
