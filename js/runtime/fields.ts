@@ -185,6 +185,9 @@ export let combinedEntries: (headers: Headers) => readonly Entry[];
 // A header that the runtime makes, unless there is one of that name (in lower case); for the runtime only.
 export let addMissing: (headers: Headers, name: string, value: string) => void;
 
+// Returns the spelling with dashes of a name in lower case.
+export const usualOf = (name: string): string => name.replace(/[^a-z0-9]/g, "-");
+
 // What a module has done to headers, or to those that they are a copy of.
 export interface HeaderEdits {
     readonly written: readonly string[]; // the names given to set() and delete()
@@ -340,7 +343,12 @@ export class Headers {
 
     delete(name: string): void {
         requireArguments(arguments.length, 1, "delete");
-        this.#overwrite(headerName(name));
+        const key = headerName(name);
+        this.#overwrite(key);
+        if (!this.#isReceived) return;
+        // A plain object that is made from these headers would not know of the deletion (header_spellings.ts).
+        for (const [other] of this.#all().filter((e) => e[0].length === key.length && usualOf(e[0]) === key))
+            if (this.#written?.includes(other) !== true) this.#remove(other);
     }
 
     del(name: string): void {

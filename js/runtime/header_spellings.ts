@@ -4,14 +4,13 @@
 // Headers objects follow the Fetch standard, so this happens when they are sent. The host does the same for ctx.request().
 
 import { currentRequest } from "./current";
-import { combinedEntries, dropHeader, editsOf, pairs, type HeaderEdits, type Headers } from "./fields";
+import { combinedEntries, dropHeader, editsOf, pairs, usualOf, type HeaderEdits, type Headers } from "./fields";
 import { host } from "./host";
 
 type Entry = readonly [name: string, value: string];
 
 const UNUSUAL = /[^a-z0-9-]/;
 const isUnusual = (name: string): boolean => UNUSUAL.test(name);
-const usualOf = (name: string): string => name.replace(/[^a-z0-9]/g, "-");
 
 // How sure it is that the module wants a spelling. The client's values under a lower rank are dropped.
 const enum Rank {

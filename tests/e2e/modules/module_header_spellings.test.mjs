@@ -26,6 +26,10 @@ const WAYS = {
     'fetchRoute': { source: program('const headers = new Headers(request.headers); headers.EDIT; return ctx.fetchRoute("/plain", { headers });'), separate: true },
     'a plain object': { set: program(`${RECORD} return fetch(request, { headers });`), separate: true },
     'a plain object for fetchRoute': { set: program(`${RECORD} return ctx.fetchRoute("/plain", { headers });`), separate: true },
+    'a copy that is spread afterwards': {
+        source: program('const h = new Headers(request.headers); h.EDIT; return fetch(request, { headers: { ...Object.fromEntries(h), "x-a": "1" } });'),
+        separate: true,
+    },
     'a script': {
         set: 'function requestModifier(ctx) { ctx.request.headers["X-User"] = "alice"; }',
         delete: 'function requestModifier(ctx) { delete ctx.request.headers["x-user"]; }',
