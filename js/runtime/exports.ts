@@ -112,8 +112,21 @@ function missedHandler({ main }: Sources): string | undefined {
     return field === undefined ? undefined : `${field} is a field of the exported class: make it a method, or export an instance`;
 }
 
-// Returns the module's handlers, or an error message.
-export function functionsOf(exports: unknown): ModuleFunctions | string {
+// The entry points of Pages, Vercel, Next.js and Lambda.
+const FOREIGN_HANDLER = /^(onRequest\w*|middleware|handler|GET|HEAD|POST|PUT|PATCH|DELETE)$/;
+
+// Returns what a module without handlers exports in their place, if anything.
+function foreignHandler({ named, main }: Sources): string | undefined {
+    if (typeof main === "function" && !isClass(main)) return "the default export is a function";
+    for (const [name, value] of [...Object.entries(named), ...Object.entries(main ?? {})]) {
+        if (typeof value === "function" && FOREIGN_HANDLER.test(name)) return `${name} is not a handler`;
+        if (isObject(value) && typeof memberOf(value, "fetch") === "function") return `fetch is only inside ${name}`;
+    }
+    return undefined;
+}
+
+// Returns the module's handlers, or an error message. isOnly: no other module can import() it as a library.
+export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions | string {
     const sources = sourcesOf(exports);
     const { named, main } = sources;
     const found: ModuleFunctions = { functions: new Map(), warnings: [] };
@@ -139,8 +152,10 @@ export function functionsOf(exports: unknown): ModuleFunctions | string {
     const missed = found.fetch === undefined ? missedHandler(sources) : undefined;
     if (missed !== undefined && isAlone) return missed;
     if (missed !== undefined) found.warnings.push(missed);
-    if (found.fetch === undefined && found.functions.size === 0 && scheduledOf(exports) === undefined)
-        found.warnings.push("the module exports no handler, so it has no effect on the route");
+    if (found.fetch !== undefined || found.functions.size > 0 || scheduledOf(exports) !== undefined) return found;
+    const foreign = isOnly ? foreignHandler(sources) : undefined;
+    if (foreign !== undefined) return `${foreign}, so the module would never run: write export default { fetch }`;
+    found.warnings.push("the module exports no handler, so it has no effect on the route");
     return found;
 }
 

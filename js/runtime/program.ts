@@ -271,7 +271,7 @@ export class Program {
                 const text = describeLine(error);
                 return text.startsWith(`${unit.name}:`) ? text : `${unit.name}: ${text}`;
             }
-            const given = functionsOf(exports);
+            const given = functionsOf(exports, this.#units.length === 1);
             if (typeof given === "string") return `${unit.name}: ${given}`;
             for (const text of given.warnings) logLine(Level.Warn, unit.name, text);
             found.push({

@@ -56,4 +56,9 @@ export const FAILING = [
     [`export default (async () => ({ fetch${BODY} }))();`, /the default export is a promise/],
     [`const base = () => class { fetch = ${ARROW}; }; export default class extends base() {}`, /fetch is a field of the exported class/],
     [`export default Object({ async *fetch${BODY} });`, /fetch is a generator function/],
+    [`const app = Object({ fetch: ${ARROW} }); export default app.fetch;`, /the default export is a function, so the module would never run/],
+    [`export default function (c) { return ${NO}; }`, /the default export is a function/],
+    [`export const app = Object({ fetch: ${ARROW} });`, /fetch is only inside app/],
+    [`const site = Object({ fetch: ${ARROW} }); export default { site };`, /fetch is only inside site/],
+    [`export const onRequest = ${ARROW};`, /onRequest is not a handler/],
 ];
