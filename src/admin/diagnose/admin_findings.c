@@ -144,7 +144,7 @@ static bool check_configuration(struct admin_request *rq, const json_t *args, st
         check_fit(json_array_get(certificates, i), f);
     json_decref(certificates);
     config_checks_run(read, args, o, f);
-    gap_checks_accounts(read, args, o->auth.method == ADMIN_AUTH_CONFIG_NONE, f);
+    gap_checks_accounts(read, args, !rq->admin->has_auth, f);
     store_read_end(read);
     return true;
 }

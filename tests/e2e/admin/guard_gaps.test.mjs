@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import test, { after, before } from 'node:test';
 import { TestCa } from '../lib/certificates.mjs';
-import { Gateway } from '../lib/gateway.mjs';
+import { Gateway, withGateway } from '../lib/gateway.mjs';
+import { Teams, teamsConfig } from '../lib/teams.mjs';
 
 const ca = new TestCa();
 let gateway;
@@ -186,6 +187,11 @@ test('hosts_unrestricted, accounts_unused', async () => {
     assert.deepEqual([await put('token', { name: 'c', roles: `${ns}:editor` }), await doctor(ns)], [[], []]);
     assert.ok((await doctor()).includes('accounts_unused'));
 });
+
+test('accounts are no gap if the admin API needs a credential', () => withGateway(teamsConfig(), async (server) => {
+    const teams = await new Teams(server).addTokens({ viewer: { '*': 'viewer' } });
+    assert.deepEqual((await teams.ok('root', 'GET', 'doctor')).data, []);
+}));
 
 test('the manual and this file have every gap', () => {
     const namesOf = (file, pattern) => [...readFileSync(file, 'utf8').matchAll(pattern)].map((match) => match[1]);
