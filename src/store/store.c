@@ -151,7 +151,9 @@ static enum err_code fail(const struct store *s, int rc, const char *what, struc
             "store %s: %s: reached the maximum size of %zu bytes; raise limits.store_map_mb",
             s->dir, what, s->map_bytes);
     }
-    return err_set(e, code_of(s, rc), "store %s: %s: %s", s->dir, what, mdb_strerror(rc));
+    const enum err_code code = code_of(s, rc);
+    return err_set(e, code, "store %s: %s: %s", s->dir, what,
+                   mdb_strerror(rc == EIO && code == ERR_NO_SPACE ? ENOSPC : rc));
 }
 
 /* Opens the tables, creating them in read-write mode, and checks the format. */

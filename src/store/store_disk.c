@@ -33,7 +33,7 @@ bool store_disk_admits(const struct store_disk *d, enum store_disk_priority prio
 
 bool store_disk_is_full(const struct store_disk *d)
 {
-    return !store_disk_admits(d, STORE_DISK_NORMAL, SMALL_WRITE);
+    return d->free < STEP || !store_disk_admits(d, STORE_DISK_NORMAL, SMALL_WRITE);
 }
 
 bool store_disk_allocate(int fd, uint64_t end, enum store_disk_priority priority, uint64_t bytes)

@@ -27,7 +27,7 @@ struct store_disk store_disk_measure(int fd, uint64_t end);
 bool store_disk_admits(const struct store_disk *d, enum store_disk_priority priority,
                        uint64_t bytes);
 
-/* Returns true if even a small write of normal priority is rejected. */
+/* Returns true if less than 1 MiB is free, or a small write of normal priority is rejected. */
 bool store_disk_is_full(const struct store_disk *d);
 
 /* Allocates bytes and a whole reserve after end. If the disk lacks the space, returns whether a

@@ -48,9 +48,9 @@ test('with a full disk, tokens and keys can be revoked, and the operator is told
     assert.deepEqual(await findings(teams, 'disk_full'), []);
 
     fillDisk(gateway);
-    assert.match((await createUntilRejected(teams)).json.error, /the disk of storage.dir is full.*only deletes and updates work/);
     assert.deepEqual([await metric(teams, 'dgate_storage_full'), await metric(teams, 'dgate_storage_free_bytes')], [1, 0]);
     assert.equal((await findings(teams, 'disk_full'))[0].severity, 'error');
+    assert.match((await createUntilRejected(teams)).json.error, /the disk of storage.dir is full.*only deletes and updates work/);
 
     // The reserve outlasts the processes.
     const from = gateway.log.length;
@@ -125,7 +125,7 @@ test('a node with a full disk applies revocations, and serves nothing once it ca
     assert.deepEqual([(await full.admin('GET', '/readyz')).status, (await full.proxy('/ready')).status], [503, 503]);
     assert.match(spawnSync(SERVER, ['--ready', '-c', full.file], { encoding: 'utf8' }).stderr, /cannot apply its cluster's changes/);
     assert.equal((await full.admin('GET', '/api/v1/export')).json.code, 'node_unavailable');
-    assert.match((await status(full)).problem, /No space left|Input\/output/);
+    assert.match((await status(full)).problem, /No space left/);
     assert.equal(await metric(viaFull, 'dgate_cluster_stalled'), 1);
     assert.equal(await statusWith(a, kept), 200);
 
