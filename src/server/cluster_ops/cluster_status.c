@@ -8,6 +8,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_membership.h"
 #include "server/cluster/revocation.h"
+#include "server/cluster_ops/stall_watch.h"
 
 static void set(json_t *object, const char *name, json_t *value)
 {
@@ -94,6 +95,7 @@ static bool add_node(void *user, const struct shared_log_node *n)
     json_t *description = json_text_parse(n->description, NULL);
     (void)json_object_del(description, "peer_url");
     (void)json_object_del(description, "recovery");
+    (void)json_object_del(description, STALL_WATCH_FAILING_AT);
     set(json_array_get(all, i), "alive", json_true());
     (void)json_object_update_missing(json_array_get(all, i), description);
     json_decref(description);
@@ -123,6 +125,8 @@ void cluster_status_announce(const struct cluster *c, struct engine *g)
     json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", STORE_FORMAT,
                              "problem", problem_of(c, &r));
     set(self, "peer_url", json_string(cluster_peer_url(c)));
+    if (r.is_failing)
+        set(self, STALL_WATCH_FAILING_AT, json_integer((json_int_t)r.position.count));
     if (r.is_diverged) {
         set(self, "diverged", json_true());
         set(self, "recovery", json_integer((json_int_t)r.recovery));

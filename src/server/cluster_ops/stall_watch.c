@@ -5,43 +5,59 @@
 #include "codec/json/json.h"
 
 /* A batch that no node can apply must not stop the traffic: no node has accepted a later change.
- * So wait until the others have had time to announce the same problem. */
-enum { GRACE_TICKS = 3 };
+ * So the others get time to announce that they fail too. */
+enum { GRACE_TICKS = 5 };
 
-struct search {
+/* The other live nodes. */
+struct census {
     struct str self;
-    bool found;
+    uint64_t position; /* this node's */
+    size_t nodes;
+    size_t ahead; /* those that report no problem, or fail at a later batch */
+    size_t level; /* those that fail at the same batch or an earlier one */
 };
 
-static bool find_healthy(void *user, const struct shared_log_node *n)
+static bool count_node(void *user, const struct shared_log_node *n)
 {
-    struct search *s = user;
+    struct census *c = user;
+    if (str_eq(n->id, c->self))
+        return true;
     json_t *description = json_text_parse(n->description, NULL);
-    s->found = !str_eq(n->id, s->self) && json_object_get(description, "problem") == NULL;
+    const json_t *failing_at = json_object_get(description, STALL_WATCH_FAILING_AT);
+    c->nodes++;
+    if (failing_at != NULL && (uint64_t)json_integer_value(failing_at) <= c->position)
+        c->level++;
+    else if (failing_at != NULL || json_object_get(description, "problem") == NULL)
+        c->ahead++;
     json_decref(description);
-    return !s->found;
+    return true;
 }
 
-static bool is_another_healthy(const struct stall_watch *w)
+/* A node that has gone since the stall began may have been ahead. */
+static bool is_over(const struct stall_watch *w, const struct replicated_engine_status *r,
+                    const struct census *c)
 {
-    struct search s = {.self = str_of(w->node)};
-    replicated_engine_each_node(w->engine, find_healthy, &s);
-    return s.found;
+    if (r->is_failing)
+        return c->level == c->nodes && c->nodes >= w->nodes;
+    return r->is_diverged || r->position.count >= w->goal ||
+           (r->is_following && r->position.count >= r->log.last.count);
 }
 
 void stall_watch_tick(struct stall_watch *w)
 {
     struct replicated_engine_status r = {0};
     replicated_engine_status_get(w->engine, &r);
-    w->ticks = r.is_failing && r.log.writable && is_another_healthy(w) ? w->ticks + 1 : 0;
+    struct census c = {.self = str_of(w->node), .position = r.position.count};
+    if (r.is_failing && r.log.writable)
+        replicated_engine_each_node(w->engine, count_node, &c);
     if (r.is_failing)
         w->goal = r.log.last.count;
+    w->ticks = c.ahead > 0 ? w->ticks + 1 : 0;
     if (!w->is_stalled && w->ticks >= GRACE_TICKS) {
         w->is_stalled = true;
+        w->nodes = c.nodes;
         log_error("cluster", "this node rejects all requests until it catches up: %s", r.problem);
-    } else if (w->is_stalled && !r.is_failing &&
-               (r.is_diverged || r.position.count >= w->goal ||
-                (r.is_following && r.position.count >= r.log.last.count))) {
+    } else if (w->is_stalled && is_over(w, &r, &c)) {
         w->is_stalled = false;
         log_info("cluster", "this node serves requests again");
     }

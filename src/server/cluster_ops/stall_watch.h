@@ -4,7 +4,11 @@
 #define SERVER_CLUSTER_OPS_STALL_WATCH_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
+
+/* The member of a node's description that has its log position while it cannot apply the log. */
+#define STALL_WATCH_FAILING_AT "failing_at"
 
 struct engine;
 
@@ -13,6 +17,7 @@ struct stall_watch {
     const char *node;      /* this node's id */
     unsigned ticks;        /* consecutive ones at which another node went on */
     bool is_stalled;
+    size_t nodes;  /* the other live ones when the stall began */
     uint64_t goal; /* the log position that ends the stall */
 };
 

@@ -148,6 +148,13 @@ test('nodes that all fail at the same change keep serving', () => withServers(as
         await a.admin('PUT', '/api/v1/document', { collection: 'ballast', id: randomBytes(8).toString('hex'), ...ballast(400000) });
         return nodes.every((node) => node.log.includes('this node has stopped replicating'));
     }, TIMEOUT_MS);
-    const end = Date.now() + 5000; // longer than a stall takes to begin
-    while (Date.now() < end) for (const node of nodes) assert.equal(await statusWith(node, key), 200);
+    // Free pages differ, so one node may get further. Then only that one is current.
+    const positions = await Promise.all(nodes.map(async (node) => (await status(node)).last_applied_log));
+    const current = nodes.filter((_, i) => positions[i] === Math.max(...positions));
+    for (const node of current) {
+        await until('it knows that all nodes fail', async () => (await status(node)).members.every((member) => member.problem), TIMEOUT_MS);
+        await until('it serves', async () => await statusWith(node, key) === 200);
+    }
+    const end = Date.now() + 6000; // longer than a stall takes to begin
+    while (Date.now() < end) for (const node of current) assert.equal(await statusWith(node, key), 200);
 }));
