@@ -30,6 +30,7 @@ static void propose(const struct quota_store *s, struct engine_proposal p, engin
     char id[CHANGE_LOG_ID_SIZE];
     change_log_new_id(id);
     p.id = str_of(id);
+    p.priority = STORE_DISK_UPDATE; /* a restart would admit the unstored requests again */
     engine_propose(s->engine, &p, done, user);
 }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { TIMEOUT_MS, settled, status, withServers } from '../lib/cluster.mjs';
 import { SERVER, until, withGateway } from '../lib/gateway.mjs';
@@ -93,6 +94,18 @@ test('the writes of modules do not use the reserve', () => withGateway(teamsConf
     const { json } = await gateway.proxy('/write');
     assert.deepEqual(json.map((message) => /storage.dir is full/.test(message) || message), [true, true]);
     assert.equal(await metric(teams, 'dgate_storage_reserve_bytes'), 8 * MIB);
+}, onSmallDisk(40)));
+
+test('quota counts are stored on a full disk', () => withGateway(teamsConfig(), async (gateway) => {
+    const teams = new Teams(gateway);
+    const [key, ...others] = await setUp(teams, 30);
+    await teams.ok('root', 'PATCH', 'route/default/guarded', { policies: { quota: [{ name: 'calls', limit: 20 }] } });
+    fillDisk(gateway);
+    await createUntilRejected(teams);
+    for (const other of others) await revoke(teams, other);
+    for (let i = 0; i < 20; i++) assert.equal(await statusWith(gateway, key), 200);
+    const file = `/proc/${gateway.supervisorPid}/root${gateway.config.storage.dir}/data.mdb`;
+    await until('the count is in the store', () => readFileSync(file, 'latin1').includes('"limit":20,"month"'));
 }, onSmallDisk(40)));
 
 test('a node with a full disk applies revocations, and serves nothing once it cannot', () => withServers(async (servers) => {
