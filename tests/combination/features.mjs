@@ -116,7 +116,7 @@ export const ROUTE_OPTIONS = {
     access: { add: policy('access', { allow: ['127.0.0.0/8'] }) },
     cache: {
         fits: forwards,
-        add: policy('cache', (r) => ({ ttl: '1s', staleWhileRevalidate: r.pick(['0s', '9s']), staleIfError: '30s' })),
+        add: policy('cache', (r) => ({ ttl: '1s', staleWhileRevalidate: r.pick(['0s', '9s']), staleIfError: '30s', credentialHeaders: r.pick([undefined, ['x-lang']]) })),
         acted: ({ response }) => /\bhit\b/.test(response.headers['cache-status']),
     },
     compress: { add: policy('compress', { minSize: 1 }), acted: ({ response }) => response.headers['content-encoding'] === 'br' },

@@ -87,6 +87,10 @@ export const FILTERS = {
         if (x < 0.5) c.waitUntil(r.clone().text().catch(() => {}));
         return x < 0.8 ? r : new Response(r.body, r);
     } };`,
+    classExport: `export default class {
+        async requestModifier(c) { this.path = c.request().path; await nap(); }
+        responseModifier() { if (this.path === "") throw new Error("no path"); }
+    }`,
     throwSometimes: `const fail = () => { if (Math.random() < 0.1) throw new Error("planned"); };
         export function requestModifier() { fail(); }
         export function responseModifier() { fail(); }`,
