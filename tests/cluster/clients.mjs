@@ -127,9 +127,11 @@ export class Clients {
     }
 
     async #proxy(node) {
-        const { outages } = node;
+        const { outages, mayStall } = node;
         try {
-            expect(await node.proxy('/proxied', options), 200);
+            const response = await node.proxy('/proxied', options);
+            if ((mayStall || node.mayStall) && response.json?.code === 'state_unavailable') return;
+            expect(response, 200);
             this.counts.proxied++;
         } catch (error) {
             if (outages === node.outages && outages % 2 === 0) this.#complain(node, 'a proxied request', error);

@@ -54,6 +54,7 @@ async function slowDisks(nodes, hold) {
 async function fullDisk([node, other], hold) {
     const from = node.log.length;
     let count = 0;
+    node.mayStall = true;
     await until(`${node.name} has no room`, async () => {
         node.host.disk.fill();
         await other.admin('PUT', '/api/v1/document', { id: `ballast${count++}`, collection: 'ballast', data: randomBytes(200000).toString('hex') });
@@ -62,6 +63,11 @@ async function fullDisk([node, other], hold) {
     await hold();
     node.host.disk.free();
     while (count > 0) await other.admin('DELETE', `/api/v1/document/default/ballast/ballast${--count}`);
+    await until(`${node.name} serves again`, async () => {
+        const { status, json } = await node.admin('GET', '/readyz');
+        return status === 200 && json.can_write && (await node.proxy('/proxied')).status === 200;
+    }, TIMEOUT_MS);
+    node.mayStall = false;
 }
 
 // Lasts until the others have replaced the missed log entries with a snapshot.
