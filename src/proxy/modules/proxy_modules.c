@@ -156,6 +156,22 @@ enum proxy_action proxy_modules_modify_request(struct proxy_request *r)
     return module_call_begin(r, SCRIPT_REQUEST_MODIFIER);
 }
 
+/* The request gets a list of its own. Policies go on changing it, and a module's timer may still
+ * write to the module's while the request waits for a connection or a retry. */
+static bool take_headers(struct proxy_request *r)
+{
+    enum { SPARE = 8 }; /* for the headers that later steps add */
+    const struct http_headers *from = &r->modules->x.request_headers;
+    const uint32_t cap = from->n + SPARE;
+    struct http_header *v = arena_alloc_uninit(&r->down->arena, cap * sizeof(*v));
+    if (v == NULL)
+        return false;
+    for (uint32_t i = 0; i < from->n; i++)
+        v[i] = from->v[i];
+    r->headers = (struct http_headers){.v = v, .n = from->n, .cap = cap};
+    return true;
+}
+
 /* Applies the modules' changes to the request. Returns false if the result is invalid. */
 static bool apply_changes(struct proxy_request *r)
 {
@@ -166,7 +182,8 @@ static bool apply_changes(struct proxy_request *r)
         return false;
     if (!proxy_headers_sanitize(&x->response_headers))
         return false;
-    r->headers = x->request_headers;
+    if (!take_headers(r))
+        return false;
     if (r->upload.trailers != NULL && x->claimed_headers.n > 0)
         r->upload.trailers = proxy_headers_trailers(r, r->upload.trailers);
     r->method = x->method;
