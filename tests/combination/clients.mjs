@@ -66,6 +66,7 @@ export class Clients {
             request.caller = caller.name;
             credential = guard.credential(caller, world, request);
         } else if (guard && r.odds(0.6)) credential = guard.invalid(r, world);
+        request.formerCaller = credential.formerCaller;
         request.id = `${++this.#serial}.${request.caller ?? 'none'}`;
         request.headers = { 'x-id': request.id, x_who: 'u9', x_user: 'client', ...credential.headers };
         return Object.defineProperty(request, 'certificate', { value: credential.certificate }); // not in reports

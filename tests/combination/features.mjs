@@ -77,7 +77,10 @@ export const GUARDS = {
     'auth.key': {
         add: policy('auth', { credentials: 'callers', key: {} }),
         credential: (caller) => ({ headers: { 'x-api-key': caller.key } }),
-        invalid: (r, world) => ({ headers: { 'x-api-key': r.pick(world.revokedKeys) } }),
+        invalid(r, world) {
+            const { key, caller } = r.pick(world.revokedKeys);
+            return { headers: { 'x-api-key': key }, formerCaller: caller };
+        },
     },
     'auth.basic': {
         // All clients share one address, so the default would lock out the right passwords.

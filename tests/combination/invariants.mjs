@@ -53,7 +53,9 @@ export function checkExchange({ request, route, outcome, response }) {
     if (request.grpc || status === undefined) return; // gRPC errors have status 200
     if (status < 400 && !request.caller && (request.slot.guarded || headers['x-guarded'])) broken('a request without a credential is served');
     if (status >= 400) return;
-    for (const name of ['x-guarded', 'x-for'])
+    // An open route does not check keys, so its cache may have the response from before the key was revoked.
+    const isFormer = headers['cache-status'] && headers['x-for'] === request.formerCaller;
+    for (const name of isFormer ? ['x-guarded'] : ['x-guarded', 'x-for'])
         if (headers[name] && callerIn(headers[name]) !== request.caller) broken('a client gets the response of another caller');
     if (headers['x-id'] && headers['x-id'] !== request.id && !headers['cache-status']) broken('a client gets the response of another request');
 

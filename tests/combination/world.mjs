@@ -133,13 +133,13 @@ export class World {
         await this.revokeKey(await this.createKey('u0'));
     }
 
-    createKey(caller) {
-        return this.admin('POST', 'credential', { collection: 'callers', caller });
+    async createKey(caller) {
+        return { ...await this.admin('POST', 'credential', { collection: 'callers', caller }), caller };
     }
 
-    async revokeKey({ id, key }) {
+    async revokeKey({ id, key, caller }) {
         await this.admin('DELETE', `document/default/callers/${id}`);
-        this.revokedKeys = [key, ...this.revokedKeys.slice(0, 3)];
+        this.revokedKeys = [{ key, caller }, ...this.revokedKeys.slice(0, 3)];
     }
 
     portOf(slot, scheme) {
