@@ -130,7 +130,7 @@ export class Clients {
         const { outages, mayStall } = node;
         try {
             const response = await node.proxy('/proxied', options);
-            if ((mayStall || node.mayStall) && response.json?.code === 'state_unavailable') return;
+            if ((mayStall || node.mayStall) && response.text.includes('state_unavailable')) return;
             expect(response, 200);
             this.counts.proxied++;
         } catch (error) {
