@@ -176,7 +176,12 @@ char *store_view_find(const char *dir)
 int store_view_open_external_lock(const char *dir)
 {
     char path[PATH_MAX];
-    return join(path, dir, "lock.mdb") ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
+    const int fd =
+        join(path, dir, "lock.mdb") ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
+    /* Readers write it through a mapping, where a full disk causes SIGBUS. */
+    if (fd >= 0)
+        (void)!posix_fallocate(fd, 0, STORE_READERS_BYTES);
+    return fd;
 }
 
 /* Every process that has the environment open holds a lock on the file's first byte. */

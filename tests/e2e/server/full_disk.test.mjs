@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import test from 'node:test';
 import { TIMEOUT_MS, settled, status, withServers } from '../lib/cluster.mjs';
 import { SERVER, until, withGateway } from '../lib/gateway.mjs';
 import { fillDisk, freeDisk, onSmallDisk } from '../lib/small_disk.mjs';
+import { folderOf } from '../lib/store_folder.mjs';
 import { Teams, teamsConfig } from '../lib/teams.mjs';
 
 const MIB = 1 << 20;
@@ -53,7 +54,8 @@ test('with a full disk, tokens and keys can be revoked, and the operator is told
     assert.equal((await findings(teams, 'disk_full'))[0].severity, 'error');
     assert.match((await createUntilRejected(teams)).json.error, /the disk of storage.dir is full.*only deletes and updates work/);
 
-    // The reserve outlasts the processes.
+    // The reserve outlasts the processes. Without the view, the upgrade's check uses the reader table on the disk.
+    rmSync(folderOf(gateway), { recursive: true, force: true });
     const from = gateway.log.length;
     gateway.child.kill('SIGUSR2');
     await gateway.logged(/upgraded/, from);
