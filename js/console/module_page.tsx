@@ -133,7 +133,7 @@ function TestRequestForm({ namespace, modules, api, route }: { namespace: string
 
 export function ModulePage({ parts }: { parts: string[] }) {
     const kind = kindOf('module')!;
-    const r = useResource(kind, parts, { namespace: targetNamespace(), payload: encode(SAMPLE) });
+    const r = useResource(kind, parts, { namespace: targetNamespace(), payload: encode(SAMPLE), scope: 'namespace' });
     const editor = useRef<Editor | undefined>(undefined);
     const value = r.value;
     const namespace = String(value?.namespace ?? 'default');

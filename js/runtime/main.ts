@@ -102,14 +102,22 @@ host.install([
         drain();
     },
 
-    function createProgram(isTracked: boolean): Program {
+    function createProgram(isTracked: boolean, number: number): Program {
         setCurrent(0);
-        return new Program(isTracked);
+        return new Program(isTracked, number);
     },
 
     function addModule(p: Program, ...module: Parameters<Program["add"]>): void {
-        watchSource(module[2]);
         p.add(...module);
+    },
+
+    function bindProgram(p: Program): number[] {
+        return p.bind();
+    },
+
+    function addCode(p: Program, ...code: Parameters<Program["setCode"]>): void {
+        watchSource(code[2]);
+        p.setCode(...code);
     },
 
     function linkProgram(p: Program, hasService: boolean): number[] | string {
@@ -127,6 +135,10 @@ host.install([
 
     function dropProgram(p: Program): void {
         p.drop();
+    },
+
+    function discardProgram(p: Program): number[] {
+        return p.discard();
     },
 
     function sweep(): void {

@@ -30,6 +30,12 @@ static const struct fields_choice module_types[] = {
     {NULL, 0},
 };
 
+static const struct fields_choice module_scopes[] = {
+    {"route", MODEL_MODULE_SCOPE_ROUTE},
+    {"namespace", MODEL_MODULE_SCOPE_NAMESPACE},
+    {NULL, 0},
+};
+
 static const struct fields_choice module_apis[] = {
 #define X(name, text) {text, MODEL_MODULE_API_##name},
     MODEL_MODULE_APIS(X)
@@ -816,6 +822,15 @@ static const struct fields_field module_fields[] = {
      .default_int = MODEL_MODULE_API_AUTO,
      .choices = module_apis,
      .doc = "version of the ctx API; auto: detected from the source"},
+    {.name = "scope",
+     .type = FIELDS_ENUM,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(module.scope),
+     .default_int = MODEL_MODULE_SCOPE_ROUTE,
+     .choices = module_scopes,
+     .since = 9,
+     .doc = "route: each route has its own instance of the module, with its own top-level "
+            "variables; namespace: all routes share one"},
     MODULE_LIMIT_FIELD("cpu", "limits.cpu_ms", cpu_ns, FIELDS_DURATION, NS_PER_HOUR,
                        "CPU time limit of one call; 0: limits.module_cpu_ms"),
     MODULE_LIMIT_FIELD("wall", "limits.wall_ms", wall_ns, FIELDS_DURATION, NS_PER_HOUR,

@@ -316,6 +316,9 @@ enum model_module_api {
 #undef X
 };
 
+/* Which requests of a worker share an instance of a module. */
+enum model_module_scope { MODEL_MODULE_SCOPE_ROUTE, MODEL_MODULE_SCOPE_NAMESPACE };
+
 /* Per-module limits; 0 selects the server's limit. */
 struct model_module_limits {
     int64_t cpu_ns;
@@ -332,6 +335,7 @@ struct model_module {
     char *payload; /* the source in base64 */
     int64_t type;  /* enum model_module_type */
     int64_t api;   /* enum model_module_api */
+    int64_t scope; /* enum model_module_scope */
     struct model_module_limits limits;
     char *version_of;   /* the stable module that this one is a canary of; "": none */
     int64_t share;      /* percentage of callers that get the canary */

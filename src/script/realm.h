@@ -20,9 +20,12 @@ enum realm_function {
     REALM_SETTLE,
     REALM_CREATE_PROGRAM,
     REALM_ADD_MODULE,
+    REALM_BIND_PROGRAM,
+    REALM_ADD_CODE,
     REALM_LINK_PROGRAM,
     REALM_START_PROGRAM,
     REALM_DROP_PROGRAM,
+    REALM_DISCARD_PROGRAM,
     REALM_SWEEP,
     REALM_CLIENT_DISCONNECTED,
     REALM_REQUEST_ENDED,
@@ -40,6 +43,7 @@ struct realm {
     JSGlobalContextRef ctx;
     JSObjectRef functions[REALM_FUNCTION_COUNT]; /* protected from garbage collection */
     uint32_t programs;                           /* number of programs in the realm */
+    struct hmap codes;                           /* of struct script_code */
     bool idle; /* had no programs at the last housekeeping; the next one destroys it */
     /* Detached runs that hold a slot (script_wait_until.h), in eviction order. */
     struct ilist detached;

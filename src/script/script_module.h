@@ -1,13 +1,18 @@
-/* Module instance in a program: its name, limits and log rate limiter. */
+/* Module in a program: its name, limits and log rate limiter. */
 #ifndef SCRIPT_SCRIPT_MODULE_H
 #define SCRIPT_SCRIPT_MODULE_H
 
 #include "script/script.h"
 
+struct script_code;
+
 struct script_module {
     char *name;
     size_t name_len;
-    char *options;               /* on this route, as JSON; NULL: none */
+    struct script_code *code; /* a reference; NULL once the program has left its realm */
+    bool is_shared;           /* its scope is the namespace */
+    bool starts_once;         /* its top-level code awaits, and other routes may share the result */
+    char *options;            /* on this route, as JSON; NULL: none */
     struct script_limits limits; /* the server's limits with the module's overrides */
     uint64_t credit;             /* log budget, in thousandths of a line */
     uint64_t refilled_ms;

@@ -10,10 +10,12 @@
 #include "codec/json/json.h"
 #include "model/backends.h"
 #include "model/module_options.h"
+#include "model/module_source.h"
 #include "model/policies_rules.h"
 #include "script/compiler/compiler.h"
 #include "script/jsc/jsvalue.h"
 #include "script/realm.h"
+#include "script/script_code.h"
 #include "script/script_job.h"
 #include "script/script_run.h"
 #include "script/script_start.h"
@@ -74,39 +76,64 @@ static bool compiled_flag(const struct model_module *m, const char *what)
     return json_is_true(json_object_get(m->compiled, what));
 }
 
-static bool add_module(struct script_program *p, struct vm_entry *e, uint64_t number,
-                       const struct model_module *m, const char *options)
+static bool add_module(struct script_program *p, struct vm_entry *e, const struct model_module *m,
+                       const struct script_module *u)
 {
     JSContextRef ctx = p->realm->ctx;
-    char url[512];
-    (void)snprintf(url, sizeof(url), "dgate:%llu/%s", (unsigned long long)number, m->name);
-    e->exception = NULL;
-    const bool waits = compiled_flag(m, "waits");
-    const JSValueRef wrapper =
-        wrap(ctx, json_text_member(m->compiled, "js"), waits, str_of(url), &e->exception);
     const JSValueRef argv[] = {
         p->object,
         jsvalue_text(ctx, str_of(m->name)),
-        jsvalue_text(ctx, str_of(url)),
-        wrapper != NULL ? wrapper : JSValueMakeUndefined(ctx),
-        jsvalue_text(ctx, json_text_member(m->compiled, "map")),
+        JSValueMakeNumber(ctx, (double)u->code->version),
         imports_of(ctx, m->compiled),
         jsvalue_text(ctx, json_text_member(m->compiled, "flavour")),
         JSValueMakeBoolean(ctx, compiled_flag(m, "readsResponseBody")),
-        JSValueMakeBoolean(ctx, waits),
+        JSValueMakeBoolean(ctx, compiled_flag(m, "waits")),
         jsvalue_text(ctx, str_of(m->version_of)),
-        jsvalue_text(ctx, str_of(options)),
+        JSValueMakeBoolean(ctx, u->is_shared),
+        jsvalue_text(ctx, str_of(u->options)),
     };
+    return vm_entry_call(e, REALM_ADD_MODULE, ARRAY_LEN(argv), argv) != NULL;
+}
+
+static bool add_code(struct script_program *p, struct vm_entry *e, const struct model_module *m,
+                     unsigned index)
+{
+    JSContextRef ctx = p->realm->ctx;
+    char url[512];
+    (void)snprintf(url, sizeof(url), "dgate:%llu/%s", (unsigned long long)p->number, m->name);
+    e->exception = NULL;
+    const JSValueRef wrapper = wrap(ctx, json_text_member(m->compiled, "js"),
+                                    compiled_flag(m, "waits"), str_of(url), &e->exception);
     if (e->exception != NULL)
         return false;
-    (void)vm_entry_call(e, REALM_ADD_MODULE, ARRAY_LEN(argv), argv);
-    return e->exception == NULL;
+    const JSValueRef argv[] = {
+        p->object,
+        JSValueMakeNumber(ctx, index),
+        jsvalue_text(ctx, str_of(url)),
+        wrapper,
+        jsvalue_text(ctx, json_text_member(m->compiled, "map")),
+    };
+    return vm_entry_call(e, REALM_ADD_CODE, ARRAY_LEN(argv), argv) != NULL;
 }
 
 static uint32_t number_at(JSContextRef ctx, JSObjectRef list, unsigned at)
 {
     const double n = JSValueToNumber(ctx, JSObjectGetPropertyAtIndex(ctx, list, at, NULL), NULL);
     return n > 0 && n < UINT32_MAX ? (uint32_t)n : 0;
+}
+
+/* Evaluates the code of each module that has no shared instance yet. */
+static bool add_codes(struct script_program *p, struct vm_entry *e,
+                      const struct model_module *const *modules, size_t count)
+{
+    JSContextRef ctx = p->realm->ctx;
+    const JSValueRef object = p->object;
+    const JSValueRef needs = vm_entry_call(e, REALM_BIND_PROGRAM, 1, &object);
+    bool ok = needs != NULL && JSValueIsObject(ctx, needs);
+    for (unsigned i = 0; ok && i < count; i++)
+        if (number_at(ctx, JSValueToObject(ctx, needs, NULL), i) != 0)
+            ok = add_code(p, e, modules[i], i);
+    return ok;
 }
 
 /* Reads [function bits, first module of each function..., has fetch handlers, has functions that
@@ -205,17 +232,18 @@ static bool load_modules(struct script_program *p, const struct model_module *co
                          size_t count, struct err *error)
 {
     struct vm_entry e;
-    const uint64_t number = ++p->vm->programs_created;
     vm_entry_begin(&e, p->realm, p, NULL, script_function_name(SCRIPT_TOP_LEVEL));
-    const JSValueRef is_tracked = JSValueMakeBoolean(p->realm->ctx, p->is_tracked);
-    const JSValueRef object = vm_entry_call(&e, REALM_CREATE_PROGRAM, 1, &is_tracked);
+    const JSValueRef argv[] = {JSValueMakeBoolean(p->realm->ctx, p->is_tracked),
+                               JSValueMakeNumber(p->realm->ctx, (double)p->number)};
+    const JSValueRef object = vm_entry_call(&e, REALM_CREATE_PROGRAM, ARRAY_LEN(argv), argv);
     bool ok = object != NULL;
     if (ok) {
         JSValueProtect(p->realm->ctx, object);
         p->object = JSValueToObject(p->realm->ctx, object, NULL);
     }
     for (size_t i = 0; ok && i < count; i++)
-        ok = add_module(p, &e, number, modules[i], p->modules[i].options);
+        ok = add_module(p, &e, modules[i], &p->modules[i]);
+    ok = ok && add_codes(p, &e, modules, count);
     ok = ok && (first_awaiting_module(p, modules, count) != NULL || link_modules(p, &e, error));
     return end_entry(p, &e, ok, error);
 }
@@ -266,6 +294,31 @@ static bool reads_response(const struct model_module *const *modules, size_t cou
     return false;
 }
 
+static bool imports_library(const struct model_module *m)
+{
+    const json_t *names = json_object_get(m->compiled, "imports");
+    for (size_t i = 0; i < json_array_size(names); i++)
+        if (!module_source_is_reserved(json_text_str(json_array_get(names, i))))
+            return true;
+    return false;
+}
+
+/* A scheduled run has no route, and shares no instance. */
+static void init_sharing(struct script_program *p, const struct model_module *const *modules)
+{
+    bool shares_libraries = false;
+    for (size_t i = 0; i < p->module_count; i++) {
+        struct script_module *u = &p->modules[i];
+        u->code = script_code_acquire(p->realm, modules[i]);
+        u->is_shared = modules[i]->scope == MODEL_MODULE_SCOPE_NAMESPACE && p->route[0] != '\0';
+        shares_libraries |= u->is_shared && imports_library(modules[i]);
+    }
+    for (size_t i = 0; i < p->module_count; i++) {
+        struct script_module *u = &p->modules[i];
+        u->starts_once = compiled_flag(modules[i], "waits") && (u->is_shared || shares_libraries);
+    }
+}
+
 static void init_modules(struct script_program *p, const struct model_route *route,
                          const struct model_module *const *modules, size_t count)
 {
@@ -287,6 +340,7 @@ static void init_modules(struct script_program *p, const struct model_route *rou
         p->is_tracked &= is_tracked(modules[i]);
         p->reads_request |= compiled_flag(modules[i], "readsRequestBody");
     }
+    init_sharing(p, modules);
     p->reads_response = reads_response(modules, count);
     const struct script_limits *l = &p->vm->limits;
     const bool is_capped = l->cpu_ceiling_ms > 0 && l->startup_ms > l->cpu_ceiling_ms;
@@ -329,6 +383,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
         .refs = 1,
         .vm = vm,
         .realm = realm,
+        .number = ++vm->programs_created,
         .route = mem_strdup(route->name),
         .window_ms = loop_now_ms(vm->loop),
         .has_service = backends_has_service(route),
@@ -343,7 +398,7 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
     realm->programs++;
     init_modules(p, route, modules, count);
     struct err error;
-    if (is_queued) {
+    if (is_queued || script_start_must_follow(p)) {
         script_start_queue(p, modules, count);
     } else if (script_program_load(p, modules, count, &error) != ERR_OK) {
         script_program_unref(p);
@@ -366,6 +421,11 @@ static void leave_realm(struct script_program *p)
     if (p->object != NULL)
         JSValueUnprotect(p->realm->ctx, p->object);
     p->object = NULL;
+    script_start_give_way(p);
+    for (size_t i = 0; i < p->module_count; i++) {
+        script_code_release(p->realm, p->modules[i].code);
+        p->modules[i].code = NULL;
+    }
     realm_program_removed(p->realm);
     p->realm = NULL;
     p->site.ns = (struct str){0};
@@ -433,7 +493,7 @@ uint64_t script_program_fingerprint(const struct model_route *route,
         h = hash_bytes(h, m->payload != NULL ? str_of(m->payload)
                                              : json_text_member(m->compiled, "js"));
         h = hash_bytes(h, limits);
-        h = hash_bytes(h + (uint64_t)m->api, STR(""));
+        h = hash_bytes(h + (uint64_t)m->api + ((uint64_t)m->scope << 8), STR(""));
     }
     return hash_owner_set(h, str_of(route->ns));
 }

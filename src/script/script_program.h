@@ -17,6 +17,7 @@ struct script_program {
     struct ilist_node node; /* in the programs of its struct js_engine */
     struct ilist runs;      /* of struct script_run */
     struct realm *realm;    /* NULL: its JavaScript engine instance was destroyed */
+    uint64_t number;        /* unique in the VM */
     char *route;
     /* template for VM entries; ns points into the realm, route into this program */
     struct script_call_site site;

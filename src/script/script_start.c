@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/now.h"
 #include "codec/json/json.h"
+#include "script/script_code.h"
 #include "script/script_job.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
@@ -21,6 +22,8 @@ struct script_start {
     struct ilist waiting;        /* of struct script_waiter */
     struct model_module *queued; /* partial copies, for a queued load; NULL: none */
     size_t queued_count;
+    struct script_program *leader; /* whose start it waits for; a reference; NULL: none */
+    struct script_waiter follower;
 };
 
 bool script_start_is_pending(const struct script_program *p)
@@ -111,15 +114,70 @@ static struct script_start *create(struct script_program *p)
     return s;
 }
 
+static struct script_program *find_leader(const struct script_program *p)
+{
+    for (size_t i = 0; i < p->module_count; i++)
+        if (p->modules[i].starts_once && p->modules[i].code->starter != NULL)
+            return p->modules[i].code->starter;
+    return NULL;
+}
+
+bool script_start_must_follow(const struct script_program *p)
+{
+    return find_leader(p) != NULL;
+}
+
+void script_start_give_way(const struct script_program *p)
+{
+    for (size_t i = 0; i < p->module_count; i++)
+        if (p->modules[i].code != NULL && p->modules[i].code->starter == p)
+            p->modules[i].code->starter = NULL;
+}
+
 void script_start_begin(struct script_program *p, struct script_module *module)
 {
     struct script_start *s = p->start != NULL ? p->start : create(p);
+    for (size_t i = 0; i < p->module_count; i++)
+        if (p->modules[i].starts_once)
+            p->modules[i].code->starter = p;
     script_run_start(s->run, module, on_done, s);
+}
+
+static void load_queued(void *user);
+
+static void stop_following(struct script_start *s)
+{
+    struct script_program *leader = s->leader;
+    s->leader = NULL;
+    ilist_remove(&s->follower.node);
+    script_program_unref(leader);
+}
+
+static void on_leader_started(struct script_waiter *w)
+{
+    struct script_start *s = container_of(w, struct script_start, follower);
+    stop_following(s);
+    if (s->program->realm != NULL)
+        script_job_load(s->run, load_queued);
+}
+
+static void follow(struct script_start *s, struct script_program *leader)
+{
+    s->leader = script_program_ref(leader);
+    s->follower.started = on_leader_started;
+    script_start_wait(leader, &s->follower);
+    if (!timeout_is_set(&s->run->wall))
+        timeout_set(&s->run->wall, s->run->module->limits.wall_ms);
 }
 
 static void load_queued(void *user)
 {
     struct script_start *s = user;
+    struct script_program *leader = find_leader(s->program);
+    if (leader != NULL) {
+        follow(s, leader);
+        return;
+    }
     struct script_program *p = script_program_ref(s->program);
     const struct model_module **list = mem_calloc(s->queued_count, sizeof(*list));
     struct err error = {0};
@@ -154,6 +212,8 @@ void script_start_queue(struct script_program *p, const struct model_module *con
 
 void script_start_destroy(struct script_start *s)
 {
+    script_start_give_way(s->program);
+    stop_following(s);
     script_run_destroy(s->run);
     buf_finish(&s->x.response_body);
     arena_finish(&s->arena);

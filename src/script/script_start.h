@@ -20,4 +20,11 @@ void script_start_destroy(struct script_start *s);
 void script_start_queue(struct script_program *p, const struct model_module *const *modules,
                         size_t count);
 
+/* Returns true if another program is running top-level code with "await" whose instance p may share.
+ * script_start_queue() then waits for it, within the wall limit. */
+bool script_start_must_follow(const struct script_program *p);
+
+/* Lets other programs run the top-level code that p was running for them. */
+void script_start_give_way(const struct script_program *p);
+
 #endif

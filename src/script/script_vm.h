@@ -35,6 +35,7 @@ struct script_vm {
     struct js_engine *current; /* NULL until the first program */
     struct js_engine *old;     /* draining after a recycle; NULL: none */
     uint64_t programs_created; /* source of program numbers */
+    uint64_t codes_created;    /* source of script_code.version */
     struct fetch_pool *fetches;
     uint64_t limit_hits[SCRIPT_LIMIT_COUNT];
     uint64_t resets[SCRIPT_RESET_COUNT];

@@ -91,6 +91,11 @@ export const FILTERS = {
         async requestModifier(c) { this.path = c.request().path; await nap(); }
         responseModifier() { if (this.path === "") throw new Error("no path"); }
     }`,
+    // Its scope is always the namespace; that of the others is random. Routes wait for one start.
+    shared: `await nap();
+        const seen = new WeakSet();
+        export function requestModifier(c) { seen.add(c); }
+        export function responseModifier(c) { c.upstream().headers.set("x-shared", String(seen.has(c))); }`,
     throwSometimes: `const fail = () => { if (Math.random() < 0.1) throw new Error("planned"); };
         export function requestModifier() { fail(); }
         export function responseModifier() { fail(); }`,

@@ -201,7 +201,7 @@ export class World {
 
     // The comment makes it a new version.
     putModule(r, name, source = MODULES[name], fields = {}) {
-        return this.put(`module/${name}`, { moduleType: 'javascript', payloadRaw: `${prelude(this.upstreams.http)}\n${source}\n// ${r.below(1e9)}`, ...fields });
+        return this.put(`module/${name}`, { moduleType: 'javascript', scope: name === 'shared' ? 'namespace' : r.pick(['route', 'namespace']), payloadRaw: `${prelude(this.upstreams.http)}\n${source}\n// ${r.below(1e9)}`, ...fields });
     }
 
     putNamespace(policies = {}) {

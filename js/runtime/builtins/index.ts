@@ -1,6 +1,6 @@
 // The modules that import finds without a route's help. Each is made for the module that imports it.
 
-import { makeConsole, type Console } from "../console";
+import { makeConsole } from "../console";
 import { once } from "../once";
 import { makeCrypto } from "./crypto";
 import { dgateFunctions } from "./dgate";
@@ -13,7 +13,7 @@ import { tool } from "./tool";
 
 declare function require(name: string): unknown;
 
-export type MakeBuiltin = (module: string, console: Console) => object;
+export type MakeBuiltin = (module: string) => object;
 
 // An ES module whose default export is itself.
 function esModule(members: Record<string, unknown>): object {

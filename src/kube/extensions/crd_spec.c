@@ -6,7 +6,7 @@
 const struct crd_spec_part crd_spec_module = {
     .name = "spec",
     .kind = MODEL_MODULE,
-    .fields = (const char *const[]){"moduleType", "moduleApi", "limits", NULL},
+    .fields = (const char *const[]){"moduleType", "moduleApi", "scope", "limits", NULL},
     .doc = "a TypeScript or JavaScript module, which ExtensionRef filters attach to rules",
 };
 

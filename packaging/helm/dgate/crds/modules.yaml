@@ -54,6 +54,12 @@ spec:
                 - auto
                 - dgate1
                 - dgate2
+              scope:
+                description: 'route: each route has its own instance of the module, with its own top-level variables; namespace: all routes share one'
+                type: string
+                enum:
+                - route
+                - namespace
               limits:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true

@@ -1,0 +1,151 @@
+// Module instance: a module's code and top-level variables, CommonJS inside. It belongs to one route,
+// or to all routes that share it (shared_instances.ts).
+
+import { builtins, type MakeBuiltin } from "./builtins";
+import { makeConsole, type Console } from "./console";
+import { visitNumber } from "./current";
+import { addSource, GatewayError, removeSource } from "./errors";
+
+export type Wrapper = (
+    this: unknown,
+    exports: unknown,
+    require: (name: string, wanted?: unknown) => unknown,
+    module: { exports: unknown },
+    console: Console,
+) => unknown;
+
+export interface Import {
+    name: string;
+    line: number;
+    column: number;
+}
+
+// What the host knows of a module before it evaluates the code.
+export interface Definition {
+    readonly name: string;
+    readonly version: number; // src/script/script_code.h
+    readonly imports: readonly Import[];
+    readonly isScript: boolean;
+    readonly readsBody: boolean; // the upstream's, maybe
+    readonly waits: boolean; // its top-level code has "await"
+    readonly versionOf: string; // a module that others import by its name, in whose place it is; "": none
+    readonly isShared: boolean; // its scope is the namespace
+}
+
+// The program whose top-level code runs.
+export interface Loader {
+    // Returns the instance whose code ran until now.
+    enter(instance: Instance | undefined): Instance | undefined;
+    want(by: Instance, from: string, names: string[]): void;
+}
+
+let loader: Loader | undefined;
+let loaderEntry = 0; // a limit may end the VM entry before it resets loader
+
+export function setLoader(next: Loader | undefined): void {
+    loader = next;
+    loaderEntry = visitNumber();
+}
+
+const currentLoader = (): Loader | undefined => (loaderEntry === visitNumber() ? loader : undefined);
+
+// "./b" seen from "lib/a" is "lib/b"; anything else is a name as it stands.
+function resolveName(from: string, name: string): string {
+    if (!/^\.\.?\//.test(name)) return name;
+    const out = from.split("/").slice(0, -1);
+    for (const part of name.split("/"))
+        if (part === "..") {
+            if (out.length === 0 || out[out.length - 1] === "..") out.push("..");
+            else out.pop();
+        } else if (part !== "." && part !== "") out.push(part);
+    return out.join("/");
+}
+
+// Names that no module of a route stands in for.
+export function isOurs(name: string): boolean {
+    return name === "dgate" || name.startsWith("dgate/") || name.startsWith("node:");
+}
+
+export class Instance {
+    peers: readonly Instance[] = []; // the modules that it can import
+    key = ""; // under which routes share it; "": it belongs to one route
+    module: { exports: Record<string, unknown> } | undefined;
+    isStarted = false; // its top-level code with "await" has succeeded
+    #url = "";
+    #wrapper: Wrapper | undefined;
+    #entry = 0; // the VM entry in which its top-level code is on the stack
+
+    constructor(readonly definition: Definition) {}
+
+    get hasCode(): boolean {
+        return this.#wrapper !== undefined;
+    }
+
+    setCode(url: string, wrapper: Wrapper, mappings: string): void {
+        addSource(url, { name: this.definition.name, mappings });
+        this.#url = url;
+        this.#wrapper = wrapper;
+    }
+
+    drop(): void {
+        removeSource(this.#url);
+    }
+
+    #find(name: string): Instance | undefined {
+        const wanted = resolveName(this.definition.name, name);
+        const bare = wanted.replace(/\.[jt]s$/, "");
+        for (const candidate of [wanted, bare, `${bare}.ts`, `${bare}.js`]) {
+            const found =
+                this.peers.find((p) => p.definition.name === candidate) ??
+                this.peers.find((p) => p.definition.versionOf === candidate && p !== this);
+            if (found !== undefined) return found;
+        }
+        return undefined;
+    }
+
+    resolve(name: string): Instance | MakeBuiltin | undefined {
+        const found = this.#find(name);
+        return found !== undefined && !isOurs(name) ? found : (builtins[name.replace(/^node:/, "")] ?? found);
+    }
+
+    // The modules of the route that it imports.
+    imported(): Instance[] {
+        return this.definition.imports.map((i) => this.resolve(i.name)).filter((found) => found instanceof Instance);
+    }
+
+    require(name: string): unknown {
+        const found = this.resolve(name);
+        if (found instanceof Instance) return found.load();
+        if (found !== undefined) return found(this.definition.name);
+        const rule = this.key === "" ? "is not a module of this route" : "is not a static import, which a module with the scope namespace needs";
+        throw new GatewayError(`"${name}" ${rule}`);
+    }
+
+    // Runs the top-level code. Returns its promise if it has "await".
+    evaluate(): unknown {
+        const module = (this.module = { exports: {} });
+        const require = (name: string, names?: unknown) => {
+            if (Array.isArray(names)) currentLoader()?.want(this, name, names as string[]);
+            return this.require(String(name));
+        };
+        return (this.#wrapper as Wrapper).call(globalThis, module.exports, require, module, makeConsole(this.definition.name));
+    }
+
+    // Returns the exports. Runs the top-level code unless it has run; again if a limit terminated it.
+    load(): Record<string, unknown> {
+        const wasTerminated = this.#entry !== 0 && this.#entry !== visitNumber();
+        if (this.module !== undefined && !wasTerminated) return this.module.exports;
+        const outer = currentLoader()?.enter(this);
+        this.#entry = visitNumber();
+        try {
+            this.evaluate();
+        } catch (error) {
+            this.module = undefined;
+            throw error;
+        } finally {
+            this.#entry = 0;
+            currentLoader()?.enter(outer);
+        }
+        return (this.module as { exports: Record<string, unknown> }).exports;
+    }
+}
