@@ -4,6 +4,7 @@ struct script_limits script_setup_limits(const struct config_limits *l)
 {
     return (struct script_limits){
         .cpu_ms = (uint64_t)l->module_cpu_ms,
+        .burst_ms = (uint64_t)l->module_cpu_burst_ms,
         .startup_ms = (uint64_t)l->module_startup_ms,
         .wall_ms = (uint64_t)l->module_wall_ms,
         .idle_ms = (uint64_t)l->module_idle_ms,

@@ -93,6 +93,7 @@ struct config_limits {
     int64_t module_body_max;       /* body buffered for a module */
     int64_t module_request_memory; /* what modules add to a request, excluding bodies */
     int64_t module_cpu_ms;         /* per call */
+    int64_t module_cpu_burst_ms;   /* per namespace and worker */
     int64_t module_startup_ms;
     int64_t module_wall_ms;
     int64_t module_idle_ms;

@@ -637,6 +637,9 @@ const struct keys_key keys_all[] = {
            "maximum size of the headers, path and query that modules set on a request "
            "and its response, including overwritten values"),
     TIME(module_cpu_ms, 100, 1, HOUR, "CPU time limit of one module call"),
+    TIME(module_cpu_burst_ms, SECOND, 0, HOUR,
+         "CPU time per namespace and worker that calls may use above module_cpu_ms; refills "
+         "within 100 s; 0: none"),
     TIME(module_startup_ms, SECOND, 1, HOUR,
          "CPU time limit of the top-level code of a route's modules"),
     TIME(module_wall_ms, 30 * SECOND, 1, HOUR, "wall time limit of one module call"),

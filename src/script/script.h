@@ -69,6 +69,7 @@ struct script_limits {
     uint32_t raise_max;      /* factor by which a module may raise the limits above; 0 means 1 */
     uint64_t cpu_ceiling_ms; /* upper bound for any module's cpu_ms; 0: none */
     uint64_t startup_ms;     /* CPU time of top-level code, if that is more than cpu_ms */
+    uint64_t burst_ms;       /* burst allowance of a namespace (cpu_burst.h) */
     uint32_t stops_max;      /* cpu or heap terminations that trip the circuit breaker; 0: never */
     uint64_t stops_window_ms;
     uint32_t contexts_max; /* realms, above which idle ones are evicted; 0: unlimited */
@@ -173,6 +174,8 @@ struct script_host {
     enum log_level log_level;
     /* Called before JavaScript runs, and with NULL afterwards. Used for the scoreboard. */
     void (*running)(void *user, const struct script_call_site *what);
+    /* A long run of JavaScript has ended, so the thread does not hang. May be NULL. */
+    void (*progressed)(void *user);
     /* Records statistics. May be called while JavaScript runs. May be NULL. */
     void (*called)(void *user, const struct script_call *call);
     /* Trips the circuit breaker: limits terminated too many calls of a program. */
@@ -299,6 +302,7 @@ struct script_exchange {
     struct str certificate; /* mTLS client certificate (DER); empty: none */
     struct str proto;       /* "HTTP/1.1" */
     struct str remote_address;
+    struct str client; /* who pays for exceeded limits: the caller's ID, else the address */
     struct str caller; /* {"id", "by", "name", "groups", "claims"} as JSON; "": anonymous */
     struct script_quotas *quotas;              /* for dgate/quota; NULL: none */
     int64_t content_length;                    /* of the request as received; -1: unknown */

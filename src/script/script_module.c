@@ -52,6 +52,7 @@ void script_module_init(struct script_module *u, const struct model_module *m,
         .name = mem_strdup(m->name),
         .name_len = strlen(m->name),
         .limits = l,
+        .has_own_cpu = overrides->cpu_ns > 0,
         .credit = (uint64_t)l.log_rate * BURST_SECONDS * LINE,
         .refilled_ms = now_ms,
     };

@@ -14,6 +14,7 @@ struct script_module {
     bool starts_once;         /* its top-level code awaits, and other routes may share the result */
     char *options;            /* on this route, as JSON; NULL: none */
     struct script_limits limits; /* the server's limits with the module's overrides */
+    bool has_own_cpu;            /* it sets limits.cpu, and so gets no burst allowance */
     uint64_t credit;             /* log budget, in thousandths of a line */
     uint64_t refilled_ms;
     uint64_t dropped; /* lines dropped since the last report */

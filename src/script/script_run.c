@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "http/client/http_client.h"
@@ -38,6 +39,13 @@ struct str script_run_request_id(const struct script_run *r)
 struct str script_run_trace_id(const struct script_run *r)
 {
     return r->x != NULL ? r->x->trace : str_of(r->trace_id);
+}
+
+uint64_t script_run_client(const struct script_run *r)
+{
+    if (r->x == NULL)
+        return r->client;
+    return r->x->client.len > 0 ? hash_bytes(0, r->x->client) : 0;
 }
 
 struct script_routes *script_run_routes(struct script_run *r)
@@ -614,6 +622,7 @@ void script_run_detach(struct script_run *r)
         script_run_destroy(r);
         return;
     }
+    r->client = script_run_client(r);
     r->request_id = mem_dup(r->x->id.p, r->x->id.len);
     r->trace_id = mem_dup(r->x->trace.p, r->x->trace.len);
     if (r->x->traceparent.len > 0)

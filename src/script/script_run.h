@@ -43,6 +43,7 @@ struct script_run {
     char *traceparent; /* the same for the trace headers; NULL: none */
     char *tracestate;
     char *caller;      /* the same for the caller; NULL: anonymous */
+    uint64_t client;   /* the same for script_run_client() */
     int unsettled;     /* unsettled promises of ctx.waitUntil() and of a cancelled call */
     bool is_cancelled; /* set by script_run_cancel() */
     bool is_dropped;   /* destroy it even if promises are unsettled */
@@ -132,6 +133,9 @@ void script_run_stop_if_waiting(struct script_run *r);
 /* Return the request ID and the trace ID. */
 struct str script_run_request_id(const struct script_run *r);
 struct str script_run_trace_id(const struct script_run *r);
+
+/* Returns a hash that identifies the client of the request; 0: there is none. */
+uint64_t script_run_client(const struct script_run *r);
 
 /* Returns the transport of ctx.fetchRoute(), creating it on first use, or NULL. */
 struct script_routes *script_run_routes(struct script_run *r);

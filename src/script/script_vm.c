@@ -191,6 +191,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     vm->eviction.run = on_eviction;
     script_clock_init(&vm->clock);
     script_queue_init(&vm->queue, loop);
+    cpu_burst_init(&vm->burst, limits->burst_ms);
     leak_guard_init(vm);
     ilist_init(&vm->finished);
     ilist_init(&vm->spare);
@@ -229,6 +230,7 @@ void script_vm_destroy(struct script_vm *vm)
     loop_unschedule(&vm->eviction);
     leak_guard_finish(vm);
     script_queue_finish(&vm->queue);
+    cpu_burst_finish(&vm->burst);
     free(vm->outbox);
     script_run_free_spare(vm);
     free(vm->slots);

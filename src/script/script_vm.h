@@ -8,6 +8,7 @@
 #include "base/ilist.h"
 #include "io/loop.h"
 #include "io/timeout.h"
+#include "script/cpu_burst.h"
 #include "script/js_engine.h"
 #include "script/leak_guard.h"
 #include "script/outbox.h"
@@ -41,6 +42,7 @@ struct script_vm {
     uint64_t resets[SCRIPT_RESET_COUNT];
     struct script_clock clock;
     struct script_queue queue;
+    struct cpu_burst burst;
     struct leak_guard leaks;
     uint64_t uses;                     /* source of realm.last_use */
     struct loop_task eviction;         /* calls realm_eviction_run() */

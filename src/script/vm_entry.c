@@ -1,6 +1,6 @@
 /* CPU limit: JavaScriptCore's watchdog calls on_slice() after SLICE_MS of CPU time in one entry,
- * and is rearmed each time. So the clock is read only when a slice ends, not when an entry begins:
- * the entry began one slice earlier.
+ * and is rearmed each time. Code that has exhausted its limit may get one extension, which
+ * settle_extension() debits when that code ends.
  *
  * The watchdog restarts for each microtask that runs after the entry's JavaScript has returned, so
  * an endless chain of short microtasks would never trigger it. vm_entry_drain() therefore runs them
@@ -49,22 +49,67 @@ static uint64_t remaining_ns(const struct vm_entry *e)
     if (e->shared_ns > 0 && ceiling_ms > 0 && now - e->shared_ns > ceiling_ms * NS_PER_MS &&
         now - e->shared_ns > limit)
         return 0;
-    return used < limit ? limit - used : 0;
+    return used < limit + e->extra_ns ? limit + e->extra_ns - used : 0;
 }
 
-/* Like remaining_ns(), but may extend an exhausted limit once. A garbage collection is charged to
- * the code that happens to run, and with a large heap it alone can exceed the limit. JavaScriptCore
- * does not report its pauses. Without this, one namespace's garbage fails another's request. */
-static uint64_t remaining_with_grace_ns(struct vm_entry *e)
+static struct cpu_burst_user burst_user(const struct vm_entry *e)
+{
+    const uint64_t client = e->blamed != NULL ? script_run_client(e->blamed) : 0;
+    return (struct cpu_burst_user){str_of(e->realm->ns), e->site.program, client};
+}
+
+/* Returns the burst allowance that fits below the ceiling of the whole entry. */
+static uint64_t burst_ns(const struct vm_entry *e)
+{
+    const struct cpu_burst_user user = burst_user(e);
+    const uint64_t available = cpu_burst_available_ns(&e->vm->burst, &user, now_mono_ns() / NS_PER_MS);
+    const uint64_t ceiling = e->vm->limits.cpu_ceiling_ms * NS_PER_MS;
+    if (ceiling == 0)
+        return available;
+    const uint64_t before = e->started_ns > e->entered_ns ? e->started_ns - e->entered_ns : 0;
+    const uint64_t taken = before + (e->cpu_ms * NS_PER_MS);
+    const uint64_t room = taken < ceiling ? ceiling - taken : 0;
+    return available < room ? available : room;
+}
+
+/* A garbage collection is charged to the code that happens to run, and JavaScriptCore does not
+ * report its pauses. So beside the large heap of other namespaces, code without a burst allowance
+ * still gets a part of its limit after it has exhausted it. */
+static uint64_t grace_ns(const struct vm_entry *e)
+{
+    if (e->realm->engine->realms.count < 2 || script_vm_growth(e->vm) < SCRIPT_VM_LARGE_HEAP)
+        return 0;
+    const uint64_t limit = e->cpu_ms * NS_PER_MS;
+    const uint64_t used = clock_gettime_thread_ns() - e->started_ns;
+    return (used > limit ? used - limit : 0) + (limit / GRACE_DIVISOR);
+}
+
+/* Like remaining_ns(), but may extend an exhausted limit once. */
+static uint64_t remaining_extended_ns(struct vm_entry *e)
 {
     const uint64_t left = remaining_ns(e);
-    if (left > 0 || e->has_had_grace || e->realm->engine->realms.count < 2 ||
-        script_vm_growth(e->vm) < SCRIPT_VM_LARGE_HEAP)
+    if (left > 0 || e->extra_ns > 0)
         return left;
-    const uint64_t limit = e->cpu_ms * NS_PER_MS;
-    e->has_had_grace = true;
-    e->started_ns = clock_gettime_thread_ns() - (limit - (limit / GRACE_DIVISOR));
+    e->extra_ns = e->may_burst ? burst_ns(e) : 0;
+    if (e->extra_ns == 0)
+        e->extra_ns = grace_ns(e);
     return remaining_ns(e);
+}
+
+/* Ends the extension, and debits the part that was used. */
+static void settle_extension(struct vm_entry *e)
+{
+    if (e->extra_ns == 0)
+        return;
+    const uint64_t now = clock_gettime_thread_ns();
+    const uint64_t limit = e->cpu_ms * NS_PER_MS;
+    const uint64_t used = now - e->started_ns;
+    e->extra_ns = 0;
+    if (used <= limit)
+        return;
+    e->started_ns = now - limit;
+    if (e->may_burst)
+        cpu_burst_debit(&e->vm->burst, str_of(e->realm->ns), used - limit, now_mono_ns() / NS_PER_MS);
 }
 
 /* Handles a process over the heap limit. Collects once before terminating: it may be garbage. */
@@ -85,9 +130,8 @@ static bool on_slice(JSContextRef ctx, void *user)
         set_slice(engine, default_slice(vm->limits.cpu_ms));
         return false;
     }
-    if (e->started_ns == 0)
-        e->started_ns = clock_gettime_thread_ns() - (uint64_t)engine->slice_us * NS_PER_US;
-    const uint64_t left = remaining_with_grace_ns(e);
+    e->is_long = true;
+    const uint64_t left = remaining_extended_ns(e);
     if (e->stopped == SCRIPT_OK && left == 0)
         e->stopped = SCRIPT_CPU;
     else if (e->stopped == SCRIPT_OK && script_vm_exceeds_heap(vm))
@@ -112,9 +156,7 @@ bool vm_entry_tick(void)
     struct vm_entry *e = current != NULL ? current->entry : NULL;
     if (e == NULL)
         return false;
-    if (e->started_ns == 0)
-        e->started_ns = clock_gettime_thread_ns();
-    if (e->stopped == SCRIPT_OK && remaining_with_grace_ns(e) == 0)
+    if (e->stopped == SCRIPT_OK && remaining_extended_ns(e) == 0)
         e->stopped = SCRIPT_CPU;
     return e->stopped != SCRIPT_OK;
 }
@@ -136,6 +178,7 @@ static void set_module(struct vm_entry *e, const struct script_module *module)
     e->site.module = script_module_name(module);
     const bool is_starting = e->program != NULL && e->program->startup_ms > 0;
     e->cpu_ms = is_starting ? e->program->startup_ms : module->limits.cpu_ms;
+    e->may_burst = !is_starting && !module->has_own_cpu;
     outbox_set_body_max(e->vm->outbox, module->limits.body_max);
 }
 
@@ -169,17 +212,24 @@ static void begin(struct vm_entry *e, struct realm *realm, struct script_program
     report_running(e);
 }
 
+static void start_clocks(struct vm_entry *e, uint64_t mono_ns)
+{
+    e->began_ns = mono_ns;
+    e->entered_ns = clock_gettime_thread_at_ns(mono_ns);
+    e->started_ns = e->entered_ns;
+}
+
 void vm_entry_begin(struct vm_entry *e, struct realm *realm, struct script_program *p,
                     const struct script_module *module, struct str function)
 {
     begin(e, realm, p, module, function);
-    e->began_ns = now_mono_ns();
+    start_clocks(e, now_mono_ns());
 }
 
 void vm_entry_begin_run(struct vm_entry *e, struct script_run *r)
 {
     begin(e, r->program->realm, r->program, r->module, script_function_name(r->function));
-    e->began_ns = r->meter.resumed_ns;
+    start_clocks(e, r->meter.resumed_ns);
     e->site.request = script_run_request_id(r);
     e->site.trace = script_run_trace_id(r);
     e->run = r;
@@ -200,10 +250,11 @@ static uint64_t *used_by(struct vm_entry *e, struct script_run *r)
 
 static void switch_budget(struct vm_entry *e, struct script_run *r)
 {
+    settle_extension(e);
     const uint64_t now = clock_gettime_thread_ns();
     if (e->shared_ns == 0)
         e->shared_ns = now;
-    *used_by(e, e->blamed) = e->started_ns > 0 ? now - e->started_ns : 0;
+    *used_by(e, e->blamed) = now - e->started_ns;
     e->started_ns = now - *used_by(e, r);
     e->blamed = r;
 }
@@ -231,10 +282,11 @@ void vm_entry_switch(struct vm_entry *e, struct script_run *r)
     report_running(e);
 }
 
-void vm_entry_enter(struct vm_entry *e, const struct script_module *module)
+void vm_entry_enter(struct vm_entry *e, const struct script_run *r)
 {
-    set_module(e, module);
-    e->started_ns = e->shared_ns > 0 ? clock_gettime_thread_ns() : 0;
+    settle_extension(e);
+    set_module(e, r->module);
+    e->started_ns = clock_gettime_thread_at_ns(r->meter.resumed_ns);
     report_running(e);
 }
 
@@ -306,12 +358,25 @@ static void collect_after_failure(const struct vm_entry *e)
         js_engine_reclaim_memory(vm);
 }
 
+static void end_budget(struct vm_entry *e)
+{
+    struct script_vm *vm = e->vm;
+    settle_extension(e);
+    if (e->stopped == SCRIPT_CPU && e->may_burst) {
+        const struct cpu_burst_user user = burst_user(e);
+        cpu_burst_exclude(&vm->burst, &user, now_mono_ns() / NS_PER_MS);
+    }
+    if ((e->is_long || e->stopped != SCRIPT_OK) && vm->host.progressed != NULL)
+        vm->host.progressed(vm->host.user);
+}
+
 enum script_status vm_entry_end(struct vm_entry *e)
 {
     struct script_vm *vm = e->vm;
     assert(vm->entry == e);
     vm->entry = NULL;
     loop_invalidate_clock(vm->loop);
+    end_budget(e);
     if (vm->host.running != NULL)
         vm->host.running(vm->host.user, NULL);
     if (e->stopped != SCRIPT_OK)

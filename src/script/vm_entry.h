@@ -17,9 +17,12 @@ struct vm_entry {
     struct script_call_site site;
     uint64_t cpu_ms;            /* CPU limit */
     uint64_t began_ns;          /* monotonic clock at the start */
-    uint64_t started_ns;        /* thread CPU clock at the start; 0: not read yet */
+    uint64_t entered_ns;        /* thread CPU clock at the start */
+    uint64_t started_ns;        /* the same for the start of what cpu_ms limits */
+    uint64_t extra_ns;          /* extension of cpu_ms */
     enum script_status stopped; /* SCRIPT_OK: not terminated */
-    bool has_had_grace;         /* the CPU limit was extended */
+    bool may_burst;             /* the running code may use the burst allowance */
+    bool is_long;               /* a slice of the watchdog has ended */
     bool collected;             /* a garbage collection was requested */
     JSValueRef exception;       /* of the last vm_entry_call() */
     uint64_t denials;           /* mmap_denials() at the start */
@@ -47,8 +50,8 @@ void vm_entry_begin_run(struct vm_entry *e, struct script_run *r);
  * entry, and all together have limits.cpu_ceiling_ms. */
 void vm_entry_switch(struct vm_entry *e, struct script_run *r);
 
-/* Switches to a function of that module, with its own CPU limit. */
-void vm_entry_enter(struct vm_entry *e, const struct script_module *module);
+/* Switches to a function of r's module, with its own CPU limit. r's meter has just been read. */
+void vm_entry_enter(struct vm_entry *e, const struct script_run *r);
 
 /* Switches to the top-level code of that module. */
 void vm_entry_load(struct vm_entry *e, const struct script_module *module);

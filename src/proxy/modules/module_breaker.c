@@ -1,14 +1,32 @@
 #include "proxy/modules/module_breaker.h"
 
+#include <string.h>
+
 #include "base/now.h"
 #include "catalog/catalog_route.h"
+#include "codec/ip_prefix.h"
 #include "model/model.h"
 #include "node/node_breakers.h"
 #include "node/node_segment.h"
+#include "policy/policy_caller.h"
+#include "proxy/client_ip.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/proxy_error.h"
 
 enum { TEXT_MAX = 640 };
+
+struct str module_breaker_client(struct proxy_request *r)
+{
+    if (r->caller != NULL)
+        return r->caller->id;
+    char space[IP_ADDRESS_TEXT_SIZE];
+    const struct str address = client_ip_address(r);
+    if (address.len == 0 || memchr(address.p, ':', address.len) == NULL)
+        return address;
+    const struct str network = ip_prefix_of(address, r->proxy->options.limit_ipv6_prefix, space);
+    struct str copy = {0};
+    return network.p == space && arena_copy(&r->down->arena, network, &copy) ? copy : address;
+}
 
 /* Replaces the characters that need JSON escaping. Names may contain them, and the message is not
  * escaped later. */

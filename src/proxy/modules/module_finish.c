@@ -69,6 +69,7 @@ void module_finish_prepare(struct proxy_request *r, struct script_run *run)
         .certificate = copy(f, x->certificate),
         .proto = x->proto,
         .remote_address = copy(f, x->remote_address),
+        .client = copy(f, x->client),
         .caller = copy(f, x->caller),
         .content_length = x->content_length,
         .route = x->route,

@@ -10,6 +10,7 @@
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_mtls.h"
 #include "proxy/modules/module_bodies.h"
+#include "proxy/modules/module_breaker.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_events.h"
 #include "proxy/modules/module_finish.h"
@@ -116,6 +117,7 @@ static bool fill_exchange(struct proxy_request *r)
     x->certificate = proxy_mtls_certificate(r);
     x->proto = module_call_proto(head->version);
     x->remote_address = client_ip_address(r);
+    x->client = module_breaker_client(r);
     if (r->caller != NULL)
         x->caller = policy_caller_to_json(r->caller, &r->down->arena);
     x->content_length = head->content_length;

@@ -189,7 +189,7 @@ static JSValueRef enter(JSContextRef ctx, JSObjectRef function, JSObjectRef this
         r->x->module_done(r->x->stream_user, script_module_name(r->module));
     }
     r->module = &r->program->modules[(size_t)index];
-    vm_entry_enter(r->vm->entry, r->module);
+    vm_entry_enter(r->vm->entry, r);
     return JSValueMakeUndefined(ctx);
 }
 

@@ -34,13 +34,13 @@ static int64_t read_ns(clockid_t id)
     return (int64_t)t.tv_sec * NS_PER_S + t.tv_nsec;
 }
 
-uint64_t clock_gettime_thread_ns(void)
+uint64_t clock_gettime_thread_at_ns(uint64_t mono_ns)
 {
     static _Thread_local int64_t
         used_ns; /* CPU time at monotonic time at_ns, which is 0 before the first call */
     static _Thread_local int64_t at_ns;
     static _Thread_local int64_t last_ns;
-    const int64_t now = read_ns(CLOCK_MONOTONIC);
+    const int64_t now = (int64_t)mono_ns;
     if (at_ns == 0 || now - at_ns >= REFRESH_NS) {
         used_ns = read_ns(CLOCK_THREAD_CPUTIME_ID);
         at_ns = now;
@@ -48,6 +48,11 @@ uint64_t clock_gettime_thread_ns(void)
     const int64_t ns = used_ns + (now - at_ns);
     last_ns = last_ns > ns ? last_ns : ns;
     return (uint64_t)last_ns;
+}
+
+uint64_t clock_gettime_thread_ns(void)
+{
+    return clock_gettime_thread_at_ns((uint64_t)read_ns(CLOCK_MONOTONIC));
 }
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */

@@ -9,4 +9,7 @@
  * The result is never 0 and never decreases. */
 uint64_t clock_gettime_thread_ns(void);
 
+/* The same, for a caller that has just read the monotonic clock. */
+uint64_t clock_gettime_thread_at_ns(uint64_t mono_ns);
+
 #endif

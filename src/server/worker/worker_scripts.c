@@ -39,6 +39,14 @@ static void script_running(void *user, const struct script_call_site *location)
     scoreboard_running_set(w->page, &running);
 }
 
+/* Long runs of several namespaces can follow each other in one turn of the loop. */
+static void script_progressed(void *user)
+{
+    const struct worker *w = user;
+    if (!timeout_is_set(&w->recycle_timer) && atomic_load(&w->page->heartbeat_ns) != 0)
+        atomic_store(&w->page->heartbeat_ns, now_mono_ns());
+}
+
 /* Each module function has its own series. The handle is cached with the function. */
 static void script_called(void *user, const struct script_call *call)
 {
@@ -149,6 +157,7 @@ void worker_scripts_open(struct worker *w)
                                .log = script_log,
                                .log_level = w->launch->config->proxy.console_log_level,
                                .running = script_running,
+                               .progressed = script_progressed,
                                .called = script_called,
                                .trip_breaker = script_trip_breaker,
                                .recycled = script_vm_recreated,
