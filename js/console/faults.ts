@@ -56,7 +56,9 @@ export async function refreshFaults(): Promise<void> {
         if (line.module) found.modules.set(keyOf(line.namespace, line.module), fault);
     }
     for (const o of disabled.data) {
-        const fault: Fault = { level: 'bad', disabled: true, text: `module ${o.module} is disabled: it ${o.reason === 'kills' ? 'caused worker restarts' : 'repeatedly exceeded its limits'}` };
+        const fault: Fault = o.reason === 'kills'
+            ? { level: 'bad', disabled: true, text: `module ${o.module} is disabled: it caused worker restarts` }
+            : { level: 'poor', disabled: true, text: `module ${o.module} is disabled for some clients: their calls repeatedly exceeded its limits` };
         found.routes.set(keyOf(o.namespace, o.route), fault);
         found.modules.set(keyOf(o.namespace, o.module), fault);
     }

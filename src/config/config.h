@@ -119,6 +119,7 @@ struct config_limits {
     int64_t module_kills_window_ms;
     int64_t module_stops_max; /* calls stopped by a limit, likewise; 0: never */
     int64_t module_stops_window_ms;
+    int64_t module_backoff_ms; /* first pause of the circuit breaker; 0: unlimited */
     int64_t module_source_max;
     int64_t module_compiled_max;
     int64_t compile_timeout_ms;

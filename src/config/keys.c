@@ -686,10 +686,13 @@ const struct keys_key keys_all[] = {
     TIME(module_kills_window_ms, 10 * MINUTE, SECOND, 24 * HOUR,
          "time window for module_kills_max"),
     NUMBER(module_stops_max, 100, 0, 1000 * 1000,
-           "module circuit breaker: calls stopped by CPU or memory limits in one worker "
-           "after which a route's modules are disabled, if they are at least half of all "
-           "calls; 0: never"),
+           "module circuit breaker: calls of one client stopped by CPU or memory limits in one "
+           "worker after which a route's modules are disabled for that client, if they are at "
+           "least half of its calls; 0: never"),
     TIME(module_stops_window_ms, MINUTE, SECOND, 24 * HOUR, "time window for module_stops_max"),
+    TIME(module_backoff_ms, 10 * SECOND, 0, HOUR,
+         "module circuit breaker: pause until a disabled route is tried again; doubles with each "
+         "failure, up to 64 times; 0: it stays disabled"),
     NUMBER(module_source_max, MODULE_SOURCE_CODE_MAX, KIB, MODULE_SOURCE_CODE_MAX,
            "maximum source size of a module, without its inline source map"),
     NUMBER(module_compiled_max, 16 * MIB, KIB, 16 * MIB, "maximum compiled size of a module"),

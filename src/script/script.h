@@ -178,8 +178,9 @@ struct script_host {
     void (*progressed)(void *user);
     /* Records statistics. May be called while JavaScript runs. May be NULL. */
     void (*called)(void *user, const struct script_call *call);
-    /* Trips the circuit breaker: limits terminated too many calls of a program. */
-    void (*trip_breaker)(void *user, const struct script_call_site *site, uint32_t stops);
+    /* Trips the circuit breaker: limits terminated too many of a client's calls in a program. */
+    void (*trip_breaker)(void *user, const struct script_call_site *site, struct str client,
+                         uint32_t stops);
     /* The JavaScript engine was recycled. The host must release existing programs and recreate them
      * on demand. */
     void (*recycled)(void *user);

@@ -385,7 +385,6 @@ enum err_code script_program_create(struct script_vm *vm, const struct model_rou
         .realm = realm,
         .number = ++vm->programs_created,
         .route = mem_strdup(route->name),
-        .window_ms = loop_now_ms(vm->loop),
         .has_service = backends_has_service(route),
     };
     p->site =
@@ -513,34 +512,6 @@ static struct script_call_site site_of(const struct script_program *p,
     if (module != NULL)
         site.module = script_module_name(module);
     return site;
-}
-
-void script_program_count_call(struct script_program *p, const struct script_module *module,
-                               enum script_function f, enum script_status status)
-{
-    const struct script_limits *l = &p->vm->limits;
-    const uint64_t now = loop_now_ms(p->vm->loop);
-    /* A successful requestFinished would dilute the terminations of the other functions. */
-    if (status == SCRIPT_SHED || f == SCRIPT_SCHEDULED ||
-        (f == SCRIPT_REQUEST_FINISHED && status == SCRIPT_OK))
-        return;
-    if (now - p->window_ms > l->stops_window_ms) {
-        p->window_ms = now;
-        p->calls = 0;
-        p->stops = 0;
-    }
-    p->calls++;
-    if (status != SCRIPT_CPU && status != SCRIPT_HEAP)
-        return;
-    p->stops++;
-    if (l->stops_max == 0 || p->stops < l->stops_max || (uint64_t)p->stops * 2 < p->calls ||
-        p->vm->host.trip_breaker == NULL)
-        return;
-    struct script_call_site site = site_of(p, module);
-    site.function = script_function_name(f);
-    p->vm->host.trip_breaker(p->vm->host.user, &site, p->stops);
-    p->stops = 0;
-    p->calls = 0;
 }
 
 static void report_dropped_lines(const struct script_program *p, struct script_module *module)

@@ -40,18 +40,11 @@ struct script_program {
     bool may_fetch_route;    /* the code of a module mentions ctx.fetchRoute() */
     bool may_retry;          /* the same for ctx.retry() */
     uint32_t finisher_count; /* modules with a requestFinished function */
-    uint64_t window_ms;      /* start of the circuit breaker's window */
-    uint32_t calls;          /* calls in the window */
-    uint32_t stops;          /* calls in the window that the CPU or heap limit terminated */
 };
 
 /* Removes the program from a JavaScript engine instance that is being destroyed. Its runs fail with
  * SCRIPT_HEAP; the caller must report them. */
 void script_program_abandon(struct script_program *p);
-
-/* Counts a finished call for the circuit breaker. */
-void script_program_count_call(struct script_program *p, const struct script_module *module,
-                               enum script_function f, enum script_status status);
 
 /* Evaluates the modules. Links them too, unless their top-level code awaits. */
 enum err_code script_program_load(struct script_program *p,

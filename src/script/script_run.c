@@ -22,6 +22,7 @@
 #include "script/script_program.h"
 #include "script/script_quotas.h"
 #include "script/script_wait_until.h"
+#include "script/stop_counts.h"
 #include "script/vm_entry.h"
 
 enum { LIMIT_TEXT_MAX = 320, SPARE_MAX = MEM_RECYCLE ? 256 : 0 };
@@ -194,7 +195,7 @@ static void report(struct script_run *r)
         .module = r->module != NULL ? script_module_name(r->module) : (struct str){0},
         .function = script_function_name(r->function),
     };
-    script_program_count_call(r->program, r->module, r->function, r->status);
+    stop_counts_add_call(r);
     if (r->status != SCRIPT_SHED)
         script_timing_end(r, r->status != SCRIPT_OK);
     r->text = NULL;
@@ -315,6 +316,8 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
     realm_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns());
     if (stopped == SCRIPT_OK)
         return;
+    if (e->blamed != NULL)
+        stop_counts_add_stop(e->blamed);
     if (e->blamed != NULL && e->blamed != r)
         stop(e->blamed, stopped);
     if (e->blamed == r || !r->ended || r->status != SCRIPT_OK)

@@ -16,6 +16,7 @@
 #include "script/script_bindings.h"
 #include "script/script_clock.h"
 #include "script/script_queue.h"
+#include "script/stop_counts.h"
 
 struct vm_entry;
 struct fetch_pool;
@@ -43,6 +44,7 @@ struct script_vm {
     struct script_clock clock;
     struct script_queue queue;
     struct cpu_burst burst;
+    struct stop_counts stops;
     struct leak_guard leaks;
     uint64_t uses;                     /* source of realm.last_use */
     struct loop_task eviction;         /* calls realm_eviction_run() */

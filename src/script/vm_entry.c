@@ -62,7 +62,8 @@ static struct cpu_burst_user burst_user(const struct vm_entry *e)
 static uint64_t burst_ns(const struct vm_entry *e)
 {
     const struct cpu_burst_user user = burst_user(e);
-    const uint64_t available = cpu_burst_available_ns(&e->vm->burst, &user, now_mono_ns() / NS_PER_MS);
+    const uint64_t available =
+        cpu_burst_available_ns(&e->vm->burst, &user, now_mono_ns() / NS_PER_MS);
     const uint64_t ceiling = e->vm->limits.cpu_ceiling_ms * NS_PER_MS;
     if (ceiling == 0)
         return available;
@@ -109,7 +110,8 @@ static void settle_extension(struct vm_entry *e)
         return;
     e->started_ns = now - limit;
     if (e->may_burst)
-        cpu_burst_debit(&e->vm->burst, str_of(e->realm->ns), used - limit, now_mono_ns() / NS_PER_MS);
+        cpu_burst_debit(&e->vm->burst, str_of(e->realm->ns), used - limit,
+                        now_mono_ns() / NS_PER_MS);
 }
 
 /* Handles a process over the heap limit. Collects once before terminating: it may be garbage. */

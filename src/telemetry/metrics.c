@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/now.h"
 #include "base/time_units.h"
 #include "codec/prometheus.h"
 #include "io/child.h"
@@ -267,31 +268,42 @@ static bool write_http_cache(struct buf *b, struct node_segment *node)
     return write_families(b, families, ARRAY_LEN(families));
 }
 
-/* Writes one sample per disabled route. Cardinality stays low: each one needs an operator. */
+/* Writes one sample per route that is disabled for that reason, and counts them. The size of the
+ * breaker table bounds the cardinality. */
+static bool write_tripped(struct buf *b, const struct node_breakers *s,
+                          enum node_breakers_reason reason, uint64_t *count)
+{
+    const bool is_for_all = reason == NODE_BREAKERS_KILLS;
+    const char *name = is_for_all ? "dgate_module_switched_off" : "dgate_module_blocked_clients";
+    const char *help =
+        is_for_all
+            ? "Time at which the circuit breaker disabled the route's modules, in Unix seconds."
+            : "Clients for which the circuit breaker has disabled the route's modules.";
+    const uint64_t now = (uint64_t)now_wall_ms();
+    bool ok = true;
+    for (uint32_t i = 0; ok && s != NULL && i < node_breakers_slots(s); i++) {
+        struct node_breakers_info info;
+        if (!node_breakers_at(s, i, now, &info) || info.reason != reason)
+            continue;
+        const struct prometheus_label label = {"route", str_of(info.route)};
+        ok = ((*count)++ > 0 || prometheus_family(b, name, PROMETHEUS_GAUGE, help)) &&
+             prometheus_sample(b, name, &label,
+                               is_for_all ? info.since_ms / MS_PER_S : info.clients);
+    }
+    return ok;
+}
+
 static bool write_breakers(struct buf *b, struct node_segment *node)
 {
-    static const char name[] = "dgate_module_switched_off";
-    bool ok = true;
-    uint64_t count = 0;
+    uint64_t for_all = 0;
+    uint64_t for_some = 0;
     const struct node_breakers *s = node != NULL ? node_segment_breakers(node) : NULL;
-    for (uint32_t i = 0; s != NULL && i < node_breakers_slots(s); i++) {
-        struct node_breakers_info info;
-        if (!node_breakers_at(s, i, &info))
-            continue;
-        if (count++ == 0) {
-            ok =
-                ok && prometheus_family(
-                          b, name, PROMETHEUS_GAUGE,
-                          "Time at which the circuit breaker disabled the route's modules, in Unix "
-                          "seconds.");
-        }
-        const struct prometheus_label label = {"route", str_of(info.route)};
-        ok = ok && prometheus_sample(b, name, &label, info.since_ms / MS_PER_S);
-    }
-    return ok &&
-           prometheus_family(b, "dgate_routes_switched_off", PROMETHEUS_GAUGE,
-                             "Routes whose modules the circuit breaker has disabled.") &&
-           prometheus_sample(b, "dgate_routes_switched_off", NULL, count);
+    return write_tripped(b, s, NODE_BREAKERS_STOPS, &for_some) &&
+           write_tripped(b, s, NODE_BREAKERS_KILLS, &for_all) &&
+           prometheus_family(
+               b, "dgate_routes_switched_off", PROMETHEUS_GAUGE,
+               "Routes whose modules the circuit breaker has disabled for all clients.") &&
+           prometheus_sample(b, "dgate_routes_switched_off", NULL, for_all);
 }
 
 bool metrics_write(struct buf *b, const struct scoreboard *scoreboard, struct node_segment *node,

@@ -13,6 +13,12 @@ export const prelude = (upstream) => `
 export const FILTERS = {
     wait: `export async function requestModifier() { await nap(); }
         export async function responseModifier() { await nap(); }`,
+    // Its first call may draw on the CPU burst allowance.
+    slowFirstCall: `let isWarm = false;
+        export function requestModifier() {
+            for (const end = Date.now() + 105; !isWarm && Date.now() < end; );
+            isWarm = true;
+        }`,
     identify: 'export function requestModifier(c) { c.request().headers.set("X-User", "module"); }',
     readRequest: `export async function requestModifier(c) {
         const body = c.request().readBody();

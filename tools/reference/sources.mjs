@@ -51,25 +51,27 @@ function parseMetrics(text) {
 
 // Some metrics exist only once there is something to report. So this node is in a cluster, has a
 // certificate and a listener, proxies a request through a module, and has the circuit breaker
-// disable a route.
+// disable one route for a client, and another for all.
 async function runNode(servers) {
     const port = await freePort();
     const node = await servers.node('a', undefined, {
         proxy: { tls: { port: 0, auto_generate: true }, listener_ports: [String(port)] },
         test_server: { port: 0 },
-        limits: { module_stops_max: 1 },
+        limits: { module_stops_max: 1, module_kills_max: 1, module_backoff_ms: 0, module_cpu_ms: 60000, hang_cpu_ms: 1000 },
     });
     await node.put('listener', { name: 'more', port, namespaces: ['default'] });
     await node.put('service', { name: 'echo', urls: [`http://127.0.0.1:${node.testPort}`] });
     await node.module('pass', 'export const requestModifier = () => {};');
-    await node.module('spin', 'export const requestModifier = () => { for (;;); };');
-    for (const name of ['pass', 'spin'])
+    await node.module('spin', 'export const requestModifier = () => { for (;;); };', { limits: { cpu: '50ms' } });
+    await node.module('hang', 'export const requestModifier = () => { for (;;); };');
+    for (const name of ['pass', 'spin', 'hang'])
         await node.put('route', { name, paths: [`/${name}`], methods: ['GET'], service: 'echo', modules: [name] });
+    await node.proxy('/hang', { timeout: 60000 }).catch(() => {}); // its worker is killed
     const text = await until('all metrics are reported', async () => {
         await node.proxy('/pass');
         await node.proxy('/spin');
         const { text } = await node.admin('GET', '/metrics');
-        const late = ['module_switched_off', 'certificate_expiry_seconds', 'module_errors_total', 'service_responses_total'];
+        const late = ['module_switched_off', 'module_blocked_clients', 'certificate_expiry_seconds', 'module_errors_total', 'service_responses_total'];
         return late.every((name) => text.includes(`\ndgate_${name}{`)) && text;
     }, 60000, 100);
     return { metrics: parseMetrics(text), openapi: (await node.admin('GET', '/api/v1/openapi.json')).json };

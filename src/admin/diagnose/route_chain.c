@@ -5,6 +5,7 @@
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/route_guards.h"
 #include "admin/status/admin_health.h"
+#include "base/now.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
 #include "model/policies.h"
@@ -138,10 +139,12 @@ static bool is_disabled(const struct chain *c)
 {
     char route[NODE_BREAKERS_ROUTE_SIZE];
     const struct node_breakers *b = node_segment_breakers(c->rq->admin->options.node);
+    const uint64_t now = (uint64_t)now_wall_ms();
     (void)node_breakers_format_route(str_of(c->route->ns), str_of(c->route->name), route);
     for (uint32_t i = 0; node_breakers_any_tripped(b) && i < node_breakers_slots(b); i++) {
         struct node_breakers_info info;
-        if (node_breakers_at(b, i, &info) && strcmp(info.route, route) == 0)
+        if (node_breakers_at(b, i, now, &info) && info.clients == 0 &&
+            strcmp(info.route, route) == 0)
             return true;
     }
     return false;

@@ -55,14 +55,29 @@ static void check_routes(struct job *j)
     json_decref(items);
 }
 
+static json_t *add_breaker_finding(struct job *j, const struct model_ref *ref,
+                                   const struct node_breakers_info *info)
+{
+    if (info->clients > 0) {
+        return findings_add(&j->findings, FINDINGS_MODULE_CLIENTS_BLOCKED, findings_subject_of(ref),
+                            "module %s is disabled for %u of its clients: their calls keep "
+                            "exceeding a limit",
+                            info->module, (unsigned)info->clients);
+    }
+    return findings_add(&j->findings, FINDINGS_MODULE_DISABLED, findings_subject_of(ref),
+                        "module %s is disabled: it hung or crashed a worker %u times", info->module,
+                        (unsigned)info->count);
+}
+
 static void check_breakers(struct job *j)
 {
     const struct node_breakers *b = node_segment_breakers(j->node);
+    const uint64_t now = (uint64_t)now_wall_ms();
     for (uint32_t i = 0; node_breakers_any_tripped(b) && i < node_breakers_slots(b); i++) {
         struct node_breakers_info info;
         struct model_ref ref = {.kind = MODEL_ROUTE};
         struct str value = {0};
-        if (!node_breakers_at(b, i, &info))
+        if (!node_breakers_at(b, i, now, &info))
             continue;
         node_breakers_split_route(info.route, &ref.ns, &ref.name);
         if (!admin_lookup_find(j->read, &ref, &value) &&
@@ -72,11 +87,7 @@ static void check_breakers(struct job *j)
         }
         if (!node_gather_covers(j->args, ref.ns) || !admin_lookup_find(j->read, &ref, &value))
             continue;
-        json_t *finding = findings_add(
-            &j->findings, FINDINGS_MODULE_DISABLED, findings_subject_of(&ref),
-            "module %s is disabled: it %s %u times", info.module,
-            info.reason == NODE_BREAKERS_KILLS ? "hung or crashed a worker" : "exceeded a limit",
-            (unsigned)info.count);
+        json_t *finding = add_breaker_finding(j, &ref, &info);
         (void)json_object_set_new(finding, "module", json_text_string(str_of(info.module)));
     }
 }

@@ -43,10 +43,18 @@ static json_t *describe(const struct node_breakers_info *info, const struct mode
 {
     char since[NOW_RFC3339_SIZE];
     now_rfc3339((int64_t)info->since_ms, since);
-    return json_pack("{s:o, s:o, s:o, s:s, s:s, s:I}", "namespace", json_text_string(ref->ns),
-                     "route", json_text_string(ref->name), "module",
-                     json_text_string(str_of(info->module)), "since", since, "reason",
-                     reasons[info->reason], "count", (json_int_t)info->count);
+    json_t *entry = json_pack("{s:o, s:o, s:o, s:s, s:s, s:I}", "namespace",
+                              json_text_string(ref->ns), "route", json_text_string(ref->name),
+                              "module", json_text_string(str_of(info->module)), "since", since,
+                              "reason", reasons[info->reason], "count", (json_int_t)info->count);
+    if (info->clients > 0) {
+        (void)json_object_set_new(entry, "clients", json_integer(info->clients));
+    } else if (info->until_ms > 0) {
+        char until[NOW_RFC3339_SIZE];
+        now_rfc3339((int64_t)info->until_ms, until);
+        (void)json_object_set_new(entry, "nextProbe", json_string(until));
+    }
+    return entry;
 }
 
 void admin_disabled_routes_list(struct admin_request *rq)
@@ -56,6 +64,7 @@ void admin_disabled_routes_list(struct admin_request *rq)
     if (read == NULL)
         return;
     const struct node_breakers *s = breakers(rq);
+    const uint64_t now = (uint64_t)now_wall_ms();
     const struct str ns = admin_request_param(rq, ADMIN_REQUEST_NAMESPACE);
     const bool is_unpaged = !admin_request_is_page(rq);
     json_t *list = json_array();
@@ -63,7 +72,7 @@ void admin_disabled_routes_list(struct admin_request *rq)
     for (uint32_t i = 0; i < node_breakers_slots(s); i++) {
         struct node_breakers_info info;
         struct model_ref ref;
-        if (!node_breakers_at(s, i, &info) || !find_route(read, &info, &ref) ||
+        if (!node_breakers_at(s, i, now, &info) || !find_route(read, &info, &ref) ||
             (ns.len > 0 && !str_eq(ns, STR("*")) && !str_eq(ns, ref.ns)) ||
             !roles_allow(rq->roles, &ref, ROLES_READ))
             continue;
@@ -103,9 +112,10 @@ void admin_disabled_routes_get(struct admin_request *rq)
     if (!read_route(rq, ROLES_READ, &ref, route))
         return;
     const struct node_breakers *s = breakers(rq);
+    const uint64_t now = (uint64_t)now_wall_ms();
     for (uint32_t i = 0; i < node_breakers_slots(s); i++) {
         struct node_breakers_info info;
-        if (node_breakers_at(s, i, &info) && str_eq(str_of(info.route), str_of(route))) {
+        if (node_breakers_at(s, i, now, &info) && str_eq(str_of(info.route), str_of(route))) {
             admin_response_data(rq, 200, describe(&info, &ref));
             return;
         }

@@ -11,6 +11,7 @@
 #include "proxy/forward/proxy_sticky.h"
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/module_breaker.h"
 #include "proxy/modules/module_canary.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_error_format.h"
@@ -82,6 +83,7 @@ enum proxy_action proxy_response_send_head(struct proxy_request *r)
     if (!proxy_sticky_add_cookie(r) || !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = response->head.status;
+    module_breaker_on_response(r);
     if (response->status == 101) {
         if (str_eq_nocase(response->head.upgrade, STR("websocket")))
             proxy_request_count(r, PROXY_COUNTER_WEBSOCKETS);
@@ -150,6 +152,7 @@ enum proxy_action proxy_response_from_module(struct proxy_request *r)
     if (!proxy_sticky_add_cookie(r) || !proxy_policy_send_head(r, &response->head))
         return proxy_error_out_of_memory(r);
     response->status = response->head.status;
+    module_breaker_on_response(r);
     if (r->canary != NULL)
         module_canary_on_response(r);
     return proxy_request_jump(r, response->is_module_stream ? PROXY_STREAM : PROXY_SEND_BODY);

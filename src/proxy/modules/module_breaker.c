@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "base/log.h"
 #include "base/now.h"
+#include "base/time_units.h"
 #include "catalog/catalog_route.h"
 #include "codec/ip_prefix.h"
 #include "model/model.h"
@@ -39,15 +41,15 @@ static void sanitize(char *text)
 
 static const char *format_message(struct proxy_request *r, const struct node_breakers_info *info)
 {
+    const bool is_for_all = info->reason == NODE_BREAKERS_KILLS;
     char since[NOW_RFC3339_SIZE];
     char text[TEXT_MAX];
     now_rfc3339((int64_t)info->since_ms, since);
-    (void)snprintf(text, sizeof(text),
-                   "module %s of route %s is disabled since %s: %u %s; update the module or the "
-                   "route, or enable the route again",
+    (void)snprintf(text, sizeof(text), "module %s of route %s is disabled since %s: %u %s",
                    info->module, info->route, since, (unsigned)info->count,
-                   info->reason == NODE_BREAKERS_KILLS ? "workers hung in it and were killed"
-                                                       : "of its calls exceeded a limit");
+                   is_for_all ? "workers hung in it and were killed"
+                              : "of its calls exceeded a limit for this client; other clients are "
+                                "not affected");
     sanitize(text);
     struct str copy = {0};
     return arena_printf(&r->down->arena, &copy, "%s", text) ? copy.p : NULL;
@@ -67,21 +69,55 @@ static uint64_t key_of(struct catalog_route *route, struct node_breakers *s)
     return key;
 }
 
-bool module_breaker_reject(struct proxy_request *r, enum proxy_action *action)
+static enum proxy_action reject(struct proxy_request *r, const struct node_breakers_info *info,
+                                uint64_t now_ms)
 {
-    if (r->proxy->options.node == NULL)
-        return false;
-    struct node_breakers *s = node_segment_breakers(r->proxy->options.node);
-    if (!node_breakers_any_tripped(s))
-        return false;
-    struct node_breakers_info info = {0};
-    if (!node_breakers_get(s, key_of(r->route, s), &info))
-        return false;
     struct proxy_failure f = {.code = PROXY_CODE_MODULE_DISABLED,
-                              .message = format_message(r, &info),
+                              .message = format_message(r, info),
                               .skip_error_handler = true};
-    if (!arena_copy(&r->down->arena, str_of(info.module), &f.module))
+    if (info->until_ms > now_ms)
+        f.retry_after_s = (uint32_t)((info->until_ms - now_ms + MS_PER_S - 1) / MS_PER_S);
+    if (!arena_copy(&r->down->arena, str_of(info->module), &f.module))
         f.module.len = 0;
-    *action = f.message != NULL ? module_error_fail(r, &f) : proxy_error_out_of_memory(r);
+    return f.message != NULL ? module_error_fail(r, &f) : proxy_error_out_of_memory(r);
+}
+
+bool module_breaker_reject(struct proxy_request *r, uint64_t *probe, enum proxy_action *action)
+{
+    struct node_segment *node = r->proxy->options.node;
+    if (node == NULL || !node_breakers_any_tripped(node_segment_breakers(node)))
+        return false;
+    struct node_breakers *s = node_segment_breakers(node);
+    struct node_breakers_info info;
+    const uint64_t now = (uint64_t)now_wall_ms();
+    const uint64_t key = key_of(r->route, s);
+    const uint64_t client =
+        node_segment_key(node, NODE_BREAKERS_CLIENT, module_breaker_client(r), (struct str){0});
+    if (!node_breakers_get(s, node_breakers_client_key(key, client), now, &info)) {
+        if (!node_breakers_get(s, key, now, &info))
+            return false;
+        if (node_breakers_begin_probe(s, key, now)) {
+            *probe = key;
+            return false;
+        }
+    }
+    *action = reject(r, &info, now);
     return true;
+}
+
+/* A probe that ends before its modules have run, or at their CPU limit, proves nothing. */
+void module_breaker_end_probe(struct proxy_request *r)
+{
+    const uint64_t key = r->modules->probe;
+    const bool is_stopped =
+        r->failure.status != 0 && (r->failure.code == PROXY_CODE_MODULE_CPU_LIMIT ||
+                                   r->failure.code == PROXY_CODE_MODULE_OVERLOADED);
+    r->modules->probe = 0;
+    if (r->script == NULL || r->response.status == 0 || is_stopped)
+        return;
+    if (node_breakers_end_probe(node_segment_breakers(r->proxy->options.node), key,
+                                (uint64_t)now_wall_ms())) {
+        log_info("proxy", "the modules of route %s/%s are enabled again: a probe succeeded",
+                 r->route->model->ns, r->route->model->name);
+    }
 }

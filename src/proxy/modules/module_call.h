@@ -11,6 +11,7 @@ struct module_retry;
 
 struct proxy_modules {
     struct proxy_request *request;
+    uint64_t probe;              /* key of the circuit breaker that this request probes; 0: none */
     struct script_waiter waiter; /* waits for the program's top-level code */
     struct arena arena;          /* for what modules add, except bodies */
     struct script_exchange x;

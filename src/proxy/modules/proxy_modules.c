@@ -366,6 +366,7 @@ void proxy_modules_finish(struct proxy_request *r)
         r->program = NULL;
         return;
     }
+    module_breaker_on_response(r);
     ilist_remove(&m->waiter.node);
     proxy_modules_end(r);
     if (m->x.successor != NULL)

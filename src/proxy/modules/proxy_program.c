@@ -96,12 +96,13 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
         return wait_for_start(r);
     struct script_program *retained = r->program; /* released with the request if it fails here */
     struct script_program *program = retained;
+    uint64_t probe = 0;
     /* The route may have lost its program: its only module was a namespace validator that has been
      * removed. */
     if (catalog_route_is_current(r->route) && catalog_route_has_program(r->route)) {
         enum proxy_action action;
         struct err e __attribute__((uninitialized));
-        if (module_breaker_reject(r, &action))
+        if (module_breaker_reject(r, &probe, &action))
             return action;
         program = find_program(r, &e);
         if (program == NULL)
@@ -117,6 +118,7 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
     if (r->modules == NULL)
         return proxy_error_out_of_memory(r);
     r->modules->request = r;
+    r->modules->probe = probe;
     r->program = script_program_ref(program);
     script_program_unref(retained);
     return wait_for_start(r);

@@ -341,14 +341,14 @@ static void record_kill(const struct process_slot_shared *s,
                         const struct scoreboard_running *running)
 {
     const struct node_breakers_target target = {running->program, str_of(running->route),
-                                                str_of(running->module)};
+                                                str_of(running->module), s->backoff_ms};
     if (running->program == 0 || s->breakers == NULL ||
         !node_breakers_record_kill(s->breakers, &target, s->kills_max, s->kills_window_ms,
                                    (uint64_t)now_wall_ms()))
         return;
     log_error("server",
               "the modules of route %s are disabled: %u workers hung in module %s within %" PRIu64
-              " s; change the module or the route to enable them",
+              " s; see limits.module_backoff_ms for the next attempt",
               running->route, (unsigned)s->kills_max, running->module,
               s->kills_window_ms / MS_PER_S);
 }

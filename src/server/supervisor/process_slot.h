@@ -42,8 +42,9 @@ struct process_slot_shared {
     struct node_segment *node;      /* holds in-flight counts; may be NULL */
     uint32_t kills_max;             /* worker kills that trip a breaker; 0: never */
     uint64_t kills_window_ms;
-    uint64_t drain_ms; /* drain timeout of a replaced worker */
-    bool stopping;     /* start no more processes */
+    uint64_t backoff_ms; /* first pause of a tripped breaker */
+    uint64_t drain_ms;   /* drain timeout of a replaced worker */
+    bool stopping;       /* start no more processes */
     /* Called when an exit leaves the slot empty. Returns true to restart the process, or false if
      * the owner handles it. */
     bool (*on_empty)(void *user, struct process_slot *k, int64_t status, int signum);

@@ -28,6 +28,7 @@ void reconfigure_apply(struct process_slot_shared *shared, const struct config *
 {
     shared->hang_cpu_ms = (uint64_t)c->limits.hang_cpu_ms;
     shared->kills_max = (uint32_t)c->limits.module_kills_max;
+    shared->backoff_ms = (uint64_t)c->limits.module_backoff_ms;
     shared->kills_window_ms = (uint64_t)c->limits.module_kills_window_ms;
     shared->drain_ms = (uint64_t)c->limits.replace_grace_ms;
     log_configure(

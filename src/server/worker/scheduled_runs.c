@@ -40,6 +40,7 @@ struct run {
     char route[NODE_BREAKERS_ROUTE_SIZE]; /* its name for the circuit breaker */
     unsigned reports;
     bool is_reporting;
+    bool is_probe; /* of the circuit breaker */
 };
 
 /* A module and all that it imports from its namespace. */
@@ -194,6 +195,8 @@ static void on_ended(void *user, const char *error)
         (void)json_object_set_new(r->message, "error",
                                   json_text_string(utf8_cut(str_of(error), ERROR_MAX)));
     }
+    if (r->is_probe)
+        (void)node_breakers_end_probe(r->owner->breakers, r->program, (uint64_t)now_wall_ms());
     script_scheduled_destroy(r->call);
     r->call = NULL;
     timeout_clear(&r->timer);
@@ -213,7 +216,7 @@ static void on_timer(struct timeout *t)
 }
 
 /* Checks the circuit breaker, and clears the entries of the module's earlier code. */
-static bool is_disabled(const struct run *r)
+static bool is_disabled(struct run *r)
 {
     struct node_breakers *breakers = r->owner->breakers;
     struct node_breakers_info info;
@@ -222,8 +225,10 @@ static bool is_disabled(const struct run *r)
         return false;
     const struct str label =
         node_breakers_format_route(member(r, "namespace"), str_of(r->route), route);
-    (void)node_breakers_enable(breakers, label, r->program, (uint64_t)now_wall_ms());
-    return node_breakers_get(breakers, r->program, &info);
+    const uint64_t now = (uint64_t)now_wall_ms();
+    (void)node_breakers_enable(breakers, label, r->program, now);
+    r->is_probe = node_breakers_begin_probe(breakers, r->program, now);
+    return !r->is_probe && node_breakers_get(breakers, r->program, now, &info);
 }
 
 static void start_call(struct run *r, const struct modules *m)
@@ -242,7 +247,7 @@ static void start_call(struct run *r, const struct modules *m)
     (void)node_breakers_format_cron(member(r, "module"), r->route);
     if (is_disabled(r)) {
         on_ended(r, "the circuit breaker has disabled the module's runs, because workers hung in "
-                    "them; update the module, or enable it again");
+                    "them; wait, update the module, or enable it again");
     } else {
         r->call = script_scheduled_start(r->owner->vm, &call, on_ended, r);
     }

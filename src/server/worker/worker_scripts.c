@@ -73,20 +73,25 @@ static void script_called(void *user, const struct script_call *call)
     node_series_add(s, slot, &sample);
 }
 
-/* Trips the circuit breaker of a route whose modules repeatedly exceed their limits. */
-static void script_trip_breaker(void *user, const struct script_call_site *culprit, uint32_t stops)
+/* Trips the circuit breaker of a client whose calls repeatedly exceed a route's limits. */
+static void script_trip_breaker(void *user, const struct script_call_site *culprit,
+                                struct str client, uint32_t stops)
 {
     struct worker *w = user;
     char route[NODE_BREAKERS_ROUTE_SIZE];
+    const uint64_t hash = node_segment_key(w->node, NODE_BREAKERS_CLIENT, client, (struct str){0});
     const struct node_breakers_target target = {
-        culprit->program, node_breakers_format_route(culprit->ns, culprit->route, route),
-        culprit->module};
+        .key = node_breakers_client_key(culprit->program, hash),
+        .route = node_breakers_format_route(culprit->ns, culprit->route, route),
+        .module = culprit->module,
+        .backoff_ms = (uint64_t)w->launch->config->limits.module_backoff_ms,
+    };
     if (node_breakers_disable(node_segment_breakers(w->node), &target, NODE_BREAKERS_STOPS, stops,
                               (uint64_t)now_wall_ms())) {
-        log_error("worker",
-                  "the modules of route %s are disabled: %u calls of module %.*s exceeded a limit, "
-                  "at least half of all; change the module or the route to enable them",
-                  route, (unsigned)stops, STR_ARG(culprit->module));
+        log_warn("worker",
+                 "the modules of route %s are disabled for the client of request %.*s: %u of its "
+                 "calls exceeded a limit in module %.*s",
+                 route, STR_ARG(culprit->request), (unsigned)stops, STR_ARG(culprit->module));
     }
 }
 

@@ -17,7 +17,7 @@ before(async () => {
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
     url = `http://127.0.0.1:${upstream.address().port}`;
     ca = new TestCa();
-    gateway = await new Gateway({ workers: 1, proxy: { listener_ports: LISTENER_PORTS }, limits: { module_stops_max: 1 } }).start();
+    gateway = await new Gateway({ workers: 1, proxy: { listener_ports: LISTENER_PORTS }, limits: { module_stops_max: 1, module_backoff_ms: 0 } }).start();
 });
 after(async () => {
     upstream.close().closeAllConnections();
@@ -125,8 +125,8 @@ test('disabled modules and listeners without a port need attention', async () =>
         routes: [route('r', '/r', { service: '', modules: ['spin'] }), route('s', '/s')],
     });
     await until('the module is disabled', async () => (await gateway.proxy('/r', { headers: { Host: 'stuck.test' } })).json.code === 'module_disabled');
-    assert.deepEqual(names(await get('attention?namespace=stuck')), ['route_failing r', 'module_disabled r']);
-    assert.deepEqual((await get('route-status/stuck/r')).chain.steps, [{ type: 'module', name: 'spin', disabled: true }]);
+    assert.deepEqual(names(await get('attention?namespace=stuck')), ['route_failing r', 'module_clients_blocked r']);
+    assert.deepEqual((await get('route-status/stuck/r')).chain.steps, [{ type: 'module', name: 'spin' }]);
     const port = await freePort();
     const squatter = http.createServer();
     await new Promise((done) => squatter.listen(port, '127.0.0.1', done));

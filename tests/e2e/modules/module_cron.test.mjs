@@ -11,7 +11,7 @@ import { afterRuns, scheduleOf, withTimetable } from '../lib/schedules.mjs';
 const EVERY = '* * * * *';
 const iso = (ms) => new Date(ms).toISOString();
 
-const withCron = (fn) => withTimetable((table) => withGateway({ workers: 1, limits: { module_cpu_ms: 1000 } }, async (gateway) => {
+const withCron = (fn) => withTimetable((table) => withGateway({ workers: 1 }, async (gateway) => {
     table.skip();
     try {
         await fn(gateway, table);
@@ -112,7 +112,7 @@ test('a namespace with many long runs delays no other', () => withCron(async (ga
 }));
 
 test('the circuit breaker disables the runs of a module that hangs workers', () =>
-    withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 600, module_kills_max: 1 } }, async (gateway) => {
+    withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 600, module_kills_max: 1, module_backoff_ms: 0 } }, async (gateway) => {
         const disabled = async () => (await gateway.admin('GET', '/api/v1/disabled-routes')).json.data.map(({ route, module }) => [route, module]);
         const run = async (name) => JSON.parse((await cli(gateway.adminUrl, `module run ${name}`)).stdout);
         const hanging = 'export function scheduled() { for (;;); }';
@@ -132,7 +132,18 @@ test('the circuit breaker disables the runs of a module that hangs workers', () 
         assert.deepEqual(await disabled(), []);
     }));
 
-test('dgate-cli module run reports the result; invalid schedules are rejected', () => withGateway({ workers: 1, limits: { module_cpu_ms: 500 } }, async (gateway) => {
+test('a run probes the circuit breaker after its pause', () =>
+    withGateway({ workers: 1, limits: { module_cpu_ms: 60000, hang_cpu_ms: 600, module_kills_max: 1, module_backoff_ms: 500 } }, async (gateway) => {
+        const run = () => cli(gateway.adminUrl, 'module run job');
+        await gateway.module('job', `import { getCache, setCache } from 'dgate/storage';
+            export function scheduled() { if (getCache('hung')) return; setCache('hung', true); for (;;); }`, { limits: { wall: '2s' } });
+        assert.equal(JSON.parse((await run()).stdout).status, 'lost');
+        assert.equal((await gateway.admin('GET', '/api/v1/disabled-routes')).json.count, 1);
+        await until('a run succeeds', async () => (await run()).status === 0, 50000);
+        assert.equal((await gateway.admin('GET', '/api/v1/disabled-routes')).json.count, 0);
+    }));
+
+test('dgate-cli module run reports the result; invalid schedules are rejected', () => withGateway({ workers: 1 }, async (gateway) => {
     await gateway.put('secret', { name: 'TOKEN', data: 'abc' });
     await gateway.module('lib/text', 'export const greet = (name) => `hello ${name}`;');
     await gateway.module('job', `import { greet } from "./lib/text";

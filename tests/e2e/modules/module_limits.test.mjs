@@ -20,7 +20,7 @@ const MEMORY_ALLOWANCE_MS = 200;
 const LARGE_ALLOWANCE_MS = 600;
 // A deadline besides: on a busy machine processor time takes much longer to pass.
 const WAIT_MAX_MS = 20000;
-const LIMITS = { module_cpu_ms: CPU_MS, module_startup_ms: CPU_MS, module_wall_ms: 2000, module_stops_max: 0, module_body_max: 1024 * 1024 };
+const LIMITS = { module_cpu_ms: CPU_MS, module_cpu_burst_ms: 0, module_backoff_ms: 0, module_startup_ms: CPU_MS, module_wall_ms: 2000, module_stops_max: 0, module_body_max: 1024 * 1024 };
 
 let gateway;
 let upstream;
@@ -540,7 +540,7 @@ test('of several modules on a route each has its own limits', async () => {
     await until('the module is named', () => /quick: requestModifier used more than its 30 ms/.test(gateway.log));
 });
 
-test('a route whose modules keep hitting limits is switched off until it is changed', async () => {
+test('a client whose calls keep hitting limits is blocked until the module is changed', async () => {
     await withGateway({ workers: 1, limits: { ...LIMITS, module_cpu_ms: 20, module_stops_max: 5 } }, async (g) => {
         await setUp(g);
         const path = await route(g, handler('if (ctx.query().get("spin")) for (;;) {} ctx.response().send("ok");'));
@@ -549,8 +549,8 @@ test('a route whose modules keep hitting limits is switched off until it is chan
         assert.equal(off.status, 503);
         assert.match(off.json.error, new RegExp(`^module bad${count} of route default/r${count} is disabled since 20\\d\\d-.*: 5 of its calls exceeded a limit`));
         assert.equal((await g.proxy('/fine')).text, 'fine');
-        await g.logged(new RegExp(`error .*the modules of route default/r${count} are disabled`));
-        assert.ok((await scrape(g)).value('dgate_module_switched_off', { route: `default/r${count}` }) > 1e9);
+        await g.logged(new RegExp(`warn.*the modules of route default/r${count} are disabled for the client`));
+        assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/r${count}` }), 1);
         await g.module(`bad${count}`, handler('ctx.response().send("better");'));
         assert.equal((await g.proxy(path)).text, 'better');
     });
@@ -568,15 +568,15 @@ test('what is switched off is listed, and can be switched on again without a cha
         const spinUntilOff = () => until('it is switched off', async () => (await g.proxy(`${path}?spin=1`)).json.limit === undefined);
 
         assert.deepEqual(await list(), { data: [], count: 0, status_code: 200, success: true });
-        assert.equal((await scrape(g)).value('dgate_routes_switched_off', {}), 0);
+        assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 0);
         await spinUntilOff();
         const { data, count: listed } = await list();
         assert.equal(listed, 1);
         assert.match(data[0].since, /^20\d\d-\d\d-\d\dT.*Z$/);
         const { since, ...rest } = data[0];
-        assert.deepEqual(rest, { namespace: 'default', route: name, module: `bad${count}`, reason: 'stops', count: 2 });
+        assert.deepEqual(rest, { namespace: 'default', route: name, module: `bad${count}`, reason: 'stops', count: 2, clients: 1 });
         assert.ok(Math.abs(Date.now() - Date.parse(since)) < 60000);
-        assert.equal((await scrape(g)).value('dgate_routes_switched_off', {}), 1);
+        assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 1);
         assert.deepEqual((await list('?namespace=default&limit=5')).data, data);
         assert.deepEqual((await list('?namespace=other')).data, []);
         assert.deepEqual(await list('?offset=1'), { data: [], count: 1, status_code: 200, success: true });
@@ -611,14 +611,14 @@ test('what is switched off is listed, and can be switched on again without a cha
         await g.module(`bad${count}`, handler('ctx.response().send("better");'));
         assert.equal((await g.proxy(path)).text, 'better');
         assert.equal((await list()).count, 0);
-        assert.equal((await scrape(g)).value('dgate_routes_switched_off', {}), 0);
+        assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 0);
 
         await g.module(`bad${count}`, spin);
         await spinUntilOff();
-        assert.equal((await scrape(g)).value('dgate_routes_switched_off', {}), 1);
+        assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 1);
         assert.equal((await g.admin('DELETE', `/api/v1/route/${name}`)).status, 200);
         assert.equal((await list()).count, 0);
-        assert.equal((await scrape(g)).value('dgate_routes_switched_off', {}), 0);
+        assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 0);
     });
 });
 
@@ -640,6 +640,7 @@ test('a route whose modules cost workers is switched off on the whole node', asy
             assert.match(off.json.error, new RegExp(`^module bad${count} of route default/r${count} is disabled since .*: 2 workers hung in it`));
         }
         const all = await scrape(g);
+        assert.ok(all.value('dgate_module_switched_off', { route: `default/r${count}` }) > 1e9);
         assert.equal(all.value('dgate_worker_kills_total', { worker: '0' }) + all.value('dgate_worker_kills_total', { worker: '1' }), 2);
         await g.put('route', { name: `r${count}`, paths: [path], methods: ['GET'], modules: ['fine'] });
         assert.equal((await g.proxy(path)).text, 'fine');

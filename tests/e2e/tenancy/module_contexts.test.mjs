@@ -104,7 +104,7 @@ test('the engine is recycled when three releases free too little', () => {
 });
 
 // The spin stands for a pause of the garbage collector, which a test cannot place.
-test("beside another namespace's large heap, a run may exceed its CPU limit by a quarter", () => withCounters(['large'], { module_heap_mb: 1024, hang_cpu_ms: 60000 }, async (gateway) => {
+test("beside another namespace's large heap, a run may exceed its CPU limit by a quarter", () => withCounters(['large'], { module_heap_mb: 1024, module_cpu_burst_ms: 0, hang_cpu_ms: 60000 }, async (gateway) => {
     await addNamespace(gateway, 'small', `export function requestHandler(ctx) {
         for (const end = Date.now() + Number(ctx.query().get("ms")); Date.now() < end; );
         ctx.response().json("done");

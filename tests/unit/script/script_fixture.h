@@ -192,8 +192,10 @@ static void fixture_running(void *user, const struct script_call_site *what)
     (void)snprintf(f->running, sizeof(f->running), "%.*s", STR_ARG(what->function));
 }
 
-static void fixture_trip_breaker(void *user, const struct script_call_site *site, uint32_t stops)
+static void fixture_trip_breaker(void *user, const struct script_call_site *site, struct str client,
+                                 uint32_t stops)
 {
+    (void)client;
     struct fixture *f = user;
     f->breaker_trips++;
     f->tripped_program = site->program;

@@ -178,7 +178,18 @@ static void per_request_limits_apply(void **state)
     fixture_destroy(f);
 }
 
-/* Repeated terminations trip the circuit breaker, unless most calls succeed. */
+static void call_as(struct fixture *f, const char *client, const char *method, int times)
+{
+    for (int i = 0; i < times; i++) {
+        fixture_begin(f);
+        f->x.client = str_of(client);
+        f->x.method = str_of(method);
+        fixture_call(f, SCRIPT_REQUEST_HANDLER);
+    }
+}
+
+/* Repeated terminations trip the circuit breaker of their client, unless most of its calls
+ * succeed. */
 static void terminations_trip_the_breaker(void **state)
 {
     (void)state;
@@ -188,17 +199,15 @@ static void terminations_trip_the_breaker(void **state)
     limits.stops_window_ms = 600000;
     struct fixture *f = fixture_create(&limits);
     fixture_module(f, HANDLER "{ if (ctx.request().method === 'GET') for (;;) {} }");
-    for (int i = 0; i < 8; i++) {
-        fixture_begin(f);
-        f->x.method = STR("POST");
-        fixture_call(f, SCRIPT_REQUEST_HANDLER);
-    }
-    for (int i = 0; i < 7; i++)
-        (void)fixture_handle(f);
+    call_as(f, "a", "GET", 1);
+    call_as(f, "b", "GET", 2);
+    call_as(f, "b", "POST", 20);
+    call_as(f, "a", "POST", 5);
+    call_as(f, "a", "GET", 3);
     assert_int_equal(f->breaker_trips, 0);
-    (void)fixture_handle(f);
+    call_as(f, "a", "GET", 1);
     assert_int_equal(f->breaker_trips, 1);
-    assert_string_equal(f->tripped_text, "default api m requestHandler 8");
+    assert_string_equal(f->tripped_text, "default api m requestHandler 5");
     assert_true(f->tripped_program == script_program_fingerprint(&f->route, f->list, 1));
     fixture_destroy(f);
 }

@@ -45,15 +45,14 @@ static void test_disabled_route_reports_reason(void **state)
     setup(&f);
     assert_int_equal(fixture_status(client_request(&f, "/r")), 200);
     /* 3 is the route's fingerprint in fake_script.h. */
-    const struct node_breakers_target target_route = {3, STR("default/r"), STR("a \"m\"")};
+    const struct node_breakers_target target_route = {3, STR("default/r"), STR("a \"m\""), 0};
     assert_true(node_breakers_disable(node_segment_breakers(node), &target_route,
                                       NODE_BREAKERS_KILLS, 3, 1700000000000));
     struct exchange *x = client_request(&f, "/r");
     assert_error(x, 503, "module_disabled");
     const char *text =
         "module a ?m? of route default/r is disabled since 2023-11-14T22:13:20.000Z: 3 "
-        "workers hung in it and were killed; update the module or the route, "
-        "or enable the route again";
+        "workers hung in it and were killed";
     assert_true(str_contains(buf_str(&fixture_sent(x)->data), str_of(text)));
     assert_int_equal(fixture_status(client_request(&f, "/other")), 200);
     fixture_finish(&f);
