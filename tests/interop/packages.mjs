@@ -119,27 +119,17 @@ install();
 const server = createServer(mockHandler(keys.rsa.publicKey)).listen(0, '127.0.0.1');
 await once(server, 'listening');
 
-/** Compares the programs on one gateway. Returns those that hit a CPU limit, if they may be retried. */
-const compareAll = (names, mayRetry) => withGateway({ workers: 1 }, async (gateway) => {
-    const retries = [];
-    for (const name of names) {
+await withGateway({ workers: 1 }, async (gateway) => {
+    for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PROGRAMS)) {
         const logged = gateway.log.length;
         try {
             const size = await compare(gateway, name, `http://127.0.0.1:${server.address().port}`);
             console.log(`ok ${name} (${Math.round(size / 1024)} KiB)`);
         } catch (error) {
-            const log = gateway.log.slice(logged);
-            const isRetried = mayRetry && /module_cpu_limit|ms of CPU time/.test(error.message + log);
-            console.log(`${isRetried ? 'FLAKY' : 'FAILED'} ${name}: ${error.message}\n${log}`);
-            if (isRetried) retries.push(name);
-            else process.exitCode = 1;
+            console.log(`FAILED ${name}: ${error.message}\n${gateway.log.slice(logged)}`);
+            process.exitCode = 1;
         }
     }
-    return retries;
 });
-
-// A busy virtual machine charges a process for CPU time that it did not get.
-const retries = await compareAll(process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PROGRAMS), true);
-if (retries.length > 0) await compareAll(retries, false);
 server.close();
 server.closeAllConnections();

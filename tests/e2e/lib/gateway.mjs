@@ -93,13 +93,9 @@ export function childrenOf(pid) {
     return found;
 }
 
-// A busy virtual machine can charge a cold module call more than the default 100 ms of CPU time. Test files get a
-// higher limit unless they set one. Benchmarks and interop suites keep the default.
-const TEST_LIMITS = process.argv[1]?.endsWith('.test.mjs') ? { module_cpu_ms: 500 } : {};
-
 // Under tools/sanitized, the same work takes several times the CPU time and the memory.
 export const SANITIZED = process.env.DGATE_SANITIZED !== undefined;
-const SANITIZED_LIMITS = SANITIZED ? { module_cpu_ms: 2000, module_startup_ms: 10000, module_heap_mb: 1024, hang_cpu_ms: 20000, compile_timeout_ms: 60000 } : {};
+const SANITIZED_LIMITS = SANITIZED ? { module_cpu_ms: 2000, module_cpu_burst_ms: 5000, module_startup_ms: 10000, module_heap_mb: 1024, hang_cpu_ms: 20000, compile_timeout_ms: 60000 } : {};
 
 export class Gateway {
     constructor(config, options = {}) {
@@ -110,7 +106,7 @@ export class Gateway {
             workers: 2,
             storage: { type: 'file', dir: join(this.dir, 'data') },
             ...config,
-            limits: { ...TEST_LIMITS, ...SANITIZED_LIMITS, ...config?.limits },
+            limits: { ...SANITIZED_LIMITS, ...config?.limits },
             proxy: { host: '127.0.0.1', port: 0, ...config?.proxy },
             admin: { host: '127.0.0.1', port: 0, ...config?.admin },
         };

@@ -1,4 +1,4 @@
-// The APIs that the programs call: OpenAI, Anthropic, a JWKS, Sentry and PostgREST.
+// The APIs that the programs call: OpenAI, Anthropic, a JWKS, Sentry, PostgREST, S3 and a web page.
 import { createPublicKey } from 'node:crypto';
 
 const json = (response, value, status = 200) => response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(value));
@@ -34,6 +34,7 @@ function message(response, { stream }) {
 /** Returns a request handler for node:http. publicKey is the PEM text of the key in the JWKS. */
 export function mockHandler(publicKey) {
     let lastEvent = null;
+    let object = '';
     return async (request, response) => {
         let body = '';
         for await (const chunk of request) body += chunk;
@@ -57,6 +58,11 @@ export function mockHandler(publicKey) {
                 return (lastEvent = null);
             case '/rest/v1/users':
                 return json(response, [{ name: 'ada', search }]);
+            case '/bucket/key':
+                if (request.method === 'PUT') object = body;
+                return response.end(request.method === 'GET' ? object : '');
+            case '/page':
+                return response.end(`<html><body>${'<div class="a"><p>some text in a paragraph</p><a href="/o">link</a></div>'.repeat(500)}`);
             default:
                 return json(response, { error: { message: 'not found' } }, 404);
         }
