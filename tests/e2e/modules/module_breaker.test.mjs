@@ -14,7 +14,7 @@ async function serve(gateway, limits, route) {
 
 const from = (address) => ({ headers: { 'X-Forwarded-For': address } });
 const listed = async (gateway) => (await gateway.admin('GET', '/api/v1/disabled-routes')).json.data;
-const findings = async (gateway) => (await gateway.admin('GET', '/api/v1/attention')).json.data.findings.map((finding) => finding.check);
+const findings = async (gateway) => (await gateway.admin('GET', '/api/v1/attention')).json.data.map((finding) => finding.check);
 const samples = async (gateway, name) => parse((await gateway.admin('GET', '/metrics')).text).get(name)?.samples;
 const loopUntilDisabled = (gateway, client) => until('the client is blocked', async () => {
     const response = await gateway.proxy('/r?loop=1', client);

@@ -58,9 +58,7 @@ function results(tap) {
 const names = (found, ok) => Object.keys(found).filter((name) => found[name].ok === ok);
 
 test('the tests of the examples pass', async () => {
-    // On a busy virtual machine, a cold call of 10 ms is sometimes charged more than the default 100 ms.
-    const files = { 'limits.yaml': 'version: v1\nlimits: { module_cpu_ms: 2000 }\n' };
-    const { stdout, status } = await withFiles(files, (folder) => run(['test', '-c', join(folder, 'limits.yaml'), 'examples']));
+    const { stdout, status } = await run(['test', 'examples']);
     const found = results(stdout);
     assert.deepEqual(names(found, false), [], stdout);
     assert.ok(names(found, true).length >= 16, stdout);
@@ -130,7 +128,7 @@ test('a route runs the whole chain against fakes', async () => {
             const y = await r.get("/things/7?spin=1");
             expect(y.status).toBe(503);
             expect(y.json().error).toBe("module exceeded its CPU time limit");
-        });
+        }, 60_000);
         it("runs modules in the order of a route", async () => {
             const chain = route(["./first", "./second"], { upstream: (q) => q.headers.get("x-order") ?? "" });
             expect((await chain.get("/")).text()).toBe("first second");
@@ -301,7 +299,7 @@ it("breaks off", async () => {
 
 test('limits come from a configuration', async () => {
     const files = {
-        'c.yaml': 'version: v1\nlimits:\n  module_cpu_ms: 300\n  module_wall_ms: 1000\n',
+        'c.yaml': 'version: v1\nlimits:\n  module_cpu_ms: 300\n  module_cpu_burst_ms: 0\n  module_wall_ms: 1000\n',
         'a.test.ts': 'import { it } from "dgate/test"; it("loops", () => { for (;;); });',
     };
     await withFiles(files, async (folder) => {
@@ -644,9 +642,9 @@ test('fake timers', async () => {
             await advanceTimersByTime(5);
         });
     });`;
-    const files = { 'poller.ts': POLLER, 'pass.ts': 'export const requestModifier = async () => { await null; };', 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits: { module_cpu_ms: 2000 }\n' };
+    const files = { 'poller.ts': POLLER, 'pass.ts': 'export const requestModifier = async () => { await null; };', 'a.test.ts': source };
     await withFiles(files, async (folder) => {
-        const { stdout, stderr, status } = await run(['test', '-c', 'c.yaml'], folder);
+        const { stdout, stderr, status } = await run(['test'], folder);
         assert.deepEqual(names(results(stdout), false), [], stdout + stderr);
         assert.equal(names(results(stdout), true).length, 9);
         assert.equal(status, 0);
@@ -678,7 +676,7 @@ test('limits hold with fake timers', async () => {
         await advanceTimersByTime(1e12);
     }, 60_000);
     it("is after them", async () => { expect(Date.now()).toBeGreaterThan(1e12); await new Promise((done) => setTimeout(done, 1)); }, 60_000);`;
-    const files = { 'poller.ts': POLLER, 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits:\n  module_wall_ms: 3000\n' };
+    const files = { 'poller.ts': POLLER, 'a.test.ts': source, 'c.yaml': 'version: v1\nlimits:\n  module_wall_ms: 3000\n  module_cpu_burst_ms: 0\n' };
     const { stdout } = await runIn(files, 'test', '-c', 'c.yaml', '--timeout', '1000');
     const found = results(stdout);
     assert.deepEqual(names(found, true), ['stops a timer of a module that spins', 'is after them'], stdout);
