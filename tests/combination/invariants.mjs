@@ -2,7 +2,7 @@
 //
 // No feature changes a body, so the file NAME always has content(NAME). The header X-Id is
 // "SERIAL.CALLER", with the caller "none" if the request has no valid credential. A guarded route
-// names its caller in X-Who to the upstream, and in X-Guarded to the client.
+// names its caller in X-Guarded to the client, and in X-Who to the upstream unless that is UNNAMED.
 import { posix } from 'node:path';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { FIXED, PROVIDER_KEY } from './features.mjs';
@@ -11,13 +11,14 @@ import { content } from './random.mjs';
 import { slotNamed } from './slots.mjs';
 
 export const RANGE = { header: 'bytes=3-600', start: 3, end: 601 };
+export const UNNAMED = 'unnamed';
 
 const DECODERS = { gzip: gunzipSync, br: brotliDecompressSync };
 const callerIn = (text) => /u\d/.exec(text ?? '')?.[0];
 
 // The caller that an upstream can tell from a request. Its response is for that caller alone.
 export function senderOf({ headers }) {
-    const hasCredential = ['authorization', 'x-api-key', 'x-auth-token'].some((name) => name in headers);
+    const hasCredential = headers['x-who'] === UNNAMED || ['authorization', 'x-api-key', 'x-auth-token'].some((name) => name in headers);
     return callerIn(headers['x-who']) ?? (hasCredential ? callerIn(headers['x-id']) : undefined);
 }
 
@@ -29,8 +30,8 @@ export function checkUpstreamRequest(upstream, { url, headers }) {
     const route = headers['x-dgate-route'];
     const who = callerIn(headers['x-who']);
     if (slotNamed(route)?.guarded) {
-        if (!who || headers['x-id']?.endsWith('.none')) broken('a request without a credential reaches the upstream');
-        else if (headers['x-id'] && who !== callerIn(headers['x-id'])) broken('the upstream is told another caller');
+        if ((!who && headers['x-who'] !== UNNAMED) || headers['x-id']?.endsWith('.none')) broken('a request without a credential reaches the upstream');
+        else if (who && headers['x-id'] && who !== callerIn(headers['x-id'])) broken('the upstream is told another caller');
         if ('x_who' in headers) broken('a client supplies a header that the gateway sets');
     }
     if (headers['x-user'] === 'module' && 'x_user' in headers) broken('a client supplies a header that a module sets');

@@ -6,6 +6,7 @@ import { TestCa } from '../e2e/lib/certificates.mjs';
 import { Gateway, freePort, request, temporaryDirectory } from '../e2e/lib/gateway.mjs';
 import { MockProvider, logIn } from '../e2e/lib/mock_provider.mjs';
 import { FEATURES, GUARDS, PROVIDER_KEY, ROUTE_OPTIONS, SERVICE_OPTIONS, TARGETS } from './features.mjs';
+import { UNNAMED } from './invariants.mjs';
 import { count, fault } from './ledger.mjs';
 import { MODULES, prelude } from './modules.mjs';
 import { SIZES, content } from './random.mjs';
@@ -185,7 +186,9 @@ export class World {
     async putRoute(r, slot, features = this.chooseFeatures(r, slot), fields = {}) {
         const { name } = slot;
         const resource = { paths: [`${slot.prefix}/**`], methods: ['*'], stripPath: true, listeners: slot.onListeners ? ['http', 'https'] : [], modules: [], policies: {}, ...CLEARED };
-        if (slot.guarded) resource.policies.headers = { request: { set: { 'x-who': WHO } }, response: { set: { 'x-guarded': WHO } } };
+        // A header that names the caller is part of the cache key, and would hide a key without the caller.
+        const who = features.includes('cache') && slot.target !== 'mcpServer' && r.odds(0.7) ? UNNAMED : WHO;
+        if (slot.guarded) resource.policies.headers = { request: { set: { 'x-who': who } }, response: { set: { 'x-guarded': WHO } } };
         for (const feature of features) FEATURES[feature].add(resource, r, this);
         Object.assign(resource, fields);
         this.#writing.add(name);
