@@ -178,7 +178,6 @@ static void on_exited(void *user, int64_t status, int signum)
         return;
     }
     if (is_removed) {
-        log_error("cluster", "this node was removed from the cluster");
         p->options.removed(p->options.user);
         return;
     }

@@ -105,13 +105,9 @@ static enum err_code get_certificate(struct cluster *c, struct err *e)
 
 /* Joining, step 2: etcd */
 
-static void on_removed(void *user)
+static void leave(struct cluster *c)
 {
-    struct cluster *c = user;
-    if (c->identity.is_learner && !c->files.is_revoked) { /* see learner_sweep.h */
-        cluster_rejoin_start(c, str_of(cluster_stored_voters(c)));
-        return;
-    }
+    log_error("cluster", "this node was removed from the cluster");
     if (!c->files.is_revoked) /* after the CA rotation, no member may be able to tell it again */
         cluster_files_revoke(&c->files);
     c->is_removed = true;
@@ -124,24 +120,36 @@ static void on_removed(void *user)
               c->files.dir);
 }
 
+static void on_removed(void *user)
+{
+    struct cluster *c = user;
+    if (c->files.is_revoked) {
+        leave(c);
+    } else if (c->identity.is_learner) { /* see learner_sweep.h */
+        log_warn("cluster", "this node was dropped before it could vote: it joins again");
+        cluster_rejoin_start(c, str_of(cluster_stored_voters(c)));
+    } else {
+        cluster_rejoin_if_replaced(c, leave);
+    }
+}
+
 /* The registry, or a member, says that an operator removed this node. */
 static void on_revoked(struct cluster *c)
 {
-    etcd_join_cancel(c->join);
-    c->join = NULL;
+    cluster_rejoin_cancel(c);
     if (c->force_new == NULL) {
         etcd_process_destroy(c->process);
         c->process = NULL;
     }
-    if (!c->is_removed && c->members != NULL) {
-        log_error("cluster", "this node was removed from the cluster");
-        on_removed(c);
-    }
+    if (!c->is_removed && c->members != NULL)
+        leave(c);
     cluster_wake(c);
 }
 
 static enum err_code start_etcd(struct cluster *c, const char *members, bool joins, struct err *e)
 {
+    enum { HEX = 16 };
+    c->resumed_id = c->files.has_data ? strtoull(c->identity.member_id, NULL, HEX) : 0;
     if (!c->files.has_data)
         cluster_rejoin_on_new_member(c, joins);
     return etcd_process_start(
@@ -375,7 +383,7 @@ const char *cluster_node_id(const struct cluster *c)
 static void finish(struct cluster *c)
 {
     join_client_cancel(c->admission);
-    etcd_join_cancel(c->join);
+    cluster_rejoin_cancel(c);
     etcd_move_leader_cancel(c->move_leader);
     etcd_force_new_cancel(c->force_new);
     node_certs_destroy(c->certs);
@@ -414,8 +422,7 @@ void cluster_close(struct cluster *c, void (*closed)(void *user), void *user)
     c->closed_user = user;
     join_client_cancel(c->admission);
     c->admission = NULL;
-    etcd_join_cancel(c->join);
-    c->join = NULL;
+    cluster_rejoin_cancel(c);
     etcd_force_new_cancel(c->force_new);
     c->force_new = NULL;
     node_certs_destroy(c->certs);

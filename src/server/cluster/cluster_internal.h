@@ -30,7 +30,10 @@ struct cluster {
 
     struct node_identity identity;
     bool is_identity_unsaved;
-    bool is_rejoining; /* a former member, whose new etcd member has not started yet */
+    bool is_rejoining;   /* a former member, whose new etcd member has not started yet */
+    uint64_t resumed_id; /* the member whose data etcd was started from; 0: a new one, or unknown */
+    struct etcd_request *successor_check;
+    void (*on_no_successor)(struct cluster *c);
     struct bootstrap_election election;
     bool is_elected;
     struct etcd_twin *twin;

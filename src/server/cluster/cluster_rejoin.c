@@ -7,13 +7,25 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "etcd/etcd_client.h"
+#include "etcd/managed/etcd_join.h"
 #include "etcd/managed/etcd_members.h"
 #include "etcd/managed/etcd_process.h"
 #include "server/cluster/cluster_internal.h"
 
+enum { MEMBERS_TIMEOUT_MS = 5000 };
+
+void cluster_rejoin_cancel(struct cluster *c)
+{
+    etcd_join_cancel(c->join);
+    c->join = NULL;
+    etcd_client_cancel(c->successor_check);
+    c->successor_check = NULL;
+}
+
 static bool set_data_aside(struct cluster *c)
 {
     struct err e = {0};
+    cluster_rejoin_cancel(c);
     etcd_process_destroy(c->process);
     c->process = NULL;
     c->is_rejoining = true;
@@ -49,6 +61,39 @@ void cluster_rejoin_on_damaged(void *user)
         cluster_rejoin_start(c, str_of(cluster_stored_voters(c)));
     else if (set_data_aside(c))
         c->options.on_cluster_changed(c->options.user);
+}
+
+static bool lists_successor(const struct cluster *c, struct str members)
+{
+    struct etcd_member m;
+    while (etcd_message_next_member(&members, &m)) {
+        if (m.id != c->resumed_id && str_eq(m.peer_url, str_of(c->peer_url)) &&
+            (m.name.len == 0 || str_eq(m.name, str_of(c->node))))
+            return true;
+    }
+    return false;
+}
+
+static void on_successor_checked(void *user, const struct etcd_response *a)
+{
+    struct cluster *c = user;
+    c->successor_check = NULL;
+    if (a->error.code == ERR_OK && lists_successor(c, a->message))
+        cluster_rejoin_on_damaged(c);
+    else
+        c->on_no_successor(c);
+}
+
+void cluster_rejoin_if_replaced(struct cluster *c, void (*removed)(struct cluster *c))
+{
+    const struct etcd_request_spec q = {.method = ETCD_MEMBERS, .timeout_ms = MEMBERS_TIMEOUT_MS};
+    if (c->resumed_id == 0) {
+        removed(c);
+        return;
+    }
+    c->on_no_successor = removed;
+    etcd_client_cancel(c->successor_check);
+    c->successor_check = etcd_client_send(c->client, &q, on_successor_checked, c);
 }
 
 static void adopt_configured(struct cluster *c, bool is_learner)

@@ -13,6 +13,14 @@ void cluster_rejoin_start(struct cluster *c, struct str voters);
 /* Handles an etcd that has exited because its data is damaged or outdated; user is the cluster. */
 void cluster_rejoin_on_damaged(void *user);
 
+/* Handles an etcd that has exited because its member was removed. A disk snapshot from before a
+ * rejoin names such a member too. The node rejoins if the cluster lists a later member at its
+ * address, and otherwise calls removed. */
+void cluster_rejoin_if_replaced(struct cluster *c, void (*removed)(struct cluster *c));
+
+/* Stops a join, or the check of cluster_rejoin_if_replaced(), without a callback. */
+void cluster_rejoin_cancel(struct cluster *c);
+
 /* Records that the local member starts without data, as a learner or as the first voter. */
 void cluster_rejoin_on_new_member(struct cluster *c, bool is_learner);
 

@@ -7,7 +7,6 @@
 #include "cluster/replicated_engine.h"
 #include "codec/json/json.h"
 #include "etcd/etcd_client.h"
-#include "etcd/managed/etcd_join.h"
 #include "etcd/managed/etcd_members.h"
 #include "etcd/managed/etcd_process.h"
 #include "io/loop.h"
@@ -223,8 +222,7 @@ static bool check_twin(void *user, const struct shared_log_node *n)
 /* This node and a copy of it could not reach each other at the start. Only one may vote. */
 static void stop_clone(struct cluster *c)
 {
-    etcd_join_cancel(c->join);
-    c->join = NULL;
+    cluster_rejoin_cancel(c);
     if (c->force_new != NULL)
         return;
     etcd_process_destroy(c->process);

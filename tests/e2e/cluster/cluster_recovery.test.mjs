@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { status } from '../lib/cluster.mjs';
 import { allVote, withFleet } from '../lib/fleet.mjs';
-import { changeHost, restoreDiskSnapshot, takeDiskSnapshot } from '../lib/operator_actions.mjs';
+import { changeHost, restoreDiskSnapshot, takeDiskSnapshot, wipeEtcdData } from '../lib/operator_actions.mjs';
 
 test('after a recovery, a member gets a snapshot, and rejoins from a disk that knows no current address', () => withFleet(async (fleet) => {
     const nodes = await fleet.cluster('abc');
@@ -27,6 +27,32 @@ test('after a recovery, a member gets a snapshot, and rejoins from a disk that k
     await allVote(nodes);
     await c.route('rejoined');
     await Promise.all([c.serves('missed'), a.serves('rejoined')]);
+}));
+
+test('a node rejoins from a disk snapshot that is older than its last rejoin', () => withFleet(async (fleet) => {
+    const nodes = await fleet.cluster('abc');
+    const [a, , c] = nodes;
+    await c.stop();
+    takeDiskSnapshot(c);
+    wipeEtcdData(c);
+    await c.start();
+    await allVote(nodes);
+    await c.stop();
+    await a.route('missed');
+    restoreDiskSnapshot(c);
+    await c.start();
+    await allVote(nodes);
+    await c.serves('missed');
+    assert.doesNotMatch(c.log, /this node was removed/);
+}));
+
+test('a node that was removed while it was down stays removed', () => withFleet(async (fleet) => {
+    const [a, , c] = await fleet.cluster('abc');
+    await c.stop();
+    await a.cluster('remove c');
+    await c.start();
+    await c.reports('this node was removed from the cluster');
+    assert.equal((await status(c)).state, 'removed');
 }));
 
 test('a removed founder without join remembers its removal', () => withFleet(async (fleet) => {
