@@ -253,6 +253,12 @@ test('documents, their list and the history keep numbers as they are', { skip },
     await page.locator('ins', { hasText: '9007199254740993' }).first().waitFor({ state: 'attached' });
 });
 
+test('the chain of a route shows numbers as they are', { skip }, async () => {
+    await api('PUT', 'route/default/id', { paths: ['/id'], methods: ['GET'], policies: { respond: { json: { id: '9007199254740993n' } } } });
+    await page.evaluate('location.hash = "#/route/default/id"');
+    await page.getByLabel('Chain').getByText('9007199254740993').waitFor();
+});
+
 test('input without a value blocks saving, and stays in its field', { skip }, async () => {
     const route = { paths: ['/r'], methods: ['GET'], when: { query: { a: ['x', ''] } }, policies: { respond: { json: '' }, headers: { response: { set: { A: '1' } } } } };
     const { data } = await api('PUT', 'route/default/r', route);
