@@ -25,7 +25,7 @@ release:
 # Ninja configures again by itself when a CMake file changes.
 fast: ## build the programs without LTO into build/fast/bin: seconds after an edit
 	@[ -e $(BUILD)/fast/build.ninja ] || cmake --preset fast -B $(BUILD)/fast --log-level=WARNING >/dev/null
-	@cmake --build $(BUILD)/fast -j "$$(nproc)"
+	@cmake --build $(BUILD)/fast -j "$$(nproc)" --target dgate-server dgate-cli dgate-runtime
 
 dev: ## build unit tests and fuzz targets with ASan and UBSan into build/dev
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null

@@ -7,7 +7,9 @@ set(DGATE_JS_OBJECTS "")
 set(DGATE_JS_TOOL_OBJECTS "")
 file(MAKE_DIRECTORY ${DGATE_JS_DIR})
 file(GLOB_RECURSE DGATE_JS_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/js/*.ts)
-list(FILTER DGATE_JS_SOURCES EXCLUDE REGEX "/js/console/")
+set(runtime_sources ${DGATE_JS_SOURCES})
+list(FILTER runtime_sources INCLUDE REGEX "/js/(runtime|shared)/")
+list(FILTER DGATE_JS_SOURCES EXCLUDE REGEX "/js/(console|runtime)/") # no other bundle imports them
 
 # Embeds a file as js_NAME and appends the object to the list.
 function(dgate_js_embed list name file)
@@ -72,8 +74,6 @@ endfunction()
 
 set(script --format=iife --target=safari16.4)
 # The runtime library, whose files run on first use.
-set(runtime_sources ${DGATE_JS_SOURCES})
-list(FILTER runtime_sources INCLUDE REGEX "/js/(runtime|shared)/")
 add_custom_command(
     OUTPUT ${DGATE_JS_DIR}/runtime.js
     COMMAND node tools/lazy-bundle.mjs ${DGATE_JS_DIR}/runtime.js ${DGATE_JS_DIR}/runtime.meta.json

@@ -6,14 +6,27 @@
 // TypeScript compiles each file to CommonJS. The variables that hold a file's imports are then
 // replaced by expressions that load the imported file. `import "./file"` and require() load at once.
 // npm packages are bundled together by esbuild, so that they share their dependencies.
-import { writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import esbuild from 'esbuild';
-import ts from 'typescript';
+
+const ts = createRequire(import.meta.url)('typescript'); // "import" would scan it for a second first
 
 const ROOT = resolve('js/runtime');
 const MAIN = `${ROOT}/main`;
 const TARGET = 'safari16.4';
+const CACHE = `${process.argv[2]}.cache.json`; // the last run's output for each file, by the hash of its inputs
+
+function readCache() {
+    try {
+        return JSON.parse(readFileSync(CACHE, 'utf8'));
+    } catch {
+        return {};
+    }
+}
 
 /** Returns the CommonJS form of each file, by its path without the extension. */
 function compile() {
@@ -30,7 +43,20 @@ function compile() {
     const errors = program.getSyntacticDiagnostics();
     if (errors.length > 0)
         throw new Error(ts.formatDiagnostics(errors, ts.createCompilerHost({})));
-    program.emit(undefined, (name, text) => texts.set(resolve(name).replace(/\.js$/, ''), text));
+    // With isolatedModules in js/tsconfig.json, a file's output depends on other files only through their const enums.
+    const files = program.getSourceFiles().filter(file => !file.isDeclarationFile && !program.isSourceFileFromExternalLibrary(file));
+    const enums = files.filter(file => /\bconst\s+enum\b/.test(file.text)).map(file => file.text);
+    const common = createHash('sha256').update([ts.version, readFileSync(fileURLToPath(import.meta.url)), ...enums].join('\0'));
+    const cached = readCache();
+    const outputs = {};
+    for (const file of files) {
+        const key = common.copy().update(file.text).digest('hex');
+        outputs[key] = cached[key];
+        if (outputs[key] === undefined)
+            program.emit(file, (_, text) => outputs[key] = text);
+        texts.set(resolve(file.fileName).replace(/\.ts$/, ''), outputs[key]);
+    }
+    writeFileSync(CACHE, JSON.stringify(outputs));
     return texts;
 }
 
