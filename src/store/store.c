@@ -23,7 +23,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -38,7 +37,6 @@
 enum {
     BEGIN_ATTEMPTS = 3,
     OPEN_ATTEMPTS = 10,
-    FULL_DISK_BYTES = 1024 * 1024,
     LARGE_WRITE_KEYS = 20 * 1000, /* see release_page_buffers() */
 };
 
@@ -111,13 +109,6 @@ static struct str str_of_val(MDB_val v)
     return (struct str){.p = v.mv_data, .len = v.mv_size};
 }
 
-/* A disk that fills up first causes a short write, which LMDB reports as EIO. */
-static bool disk_full(const struct store *s)
-{
-    struct statvfs st;
-    return statvfs(s->dir, &st) == 0 && st.f_bavail * st.f_frsize < FULL_DISK_BYTES;
-}
-
 static enum err_code code_of(const struct store *s, int rc)
 {
     switch (rc) {
@@ -126,8 +117,8 @@ static enum err_code code_of(const struct store *s, int rc)
     case EFBIG:
     case MDB_MAP_FULL:
         return ERR_NO_SPACE;
-    case EIO:
-        return disk_full(s) ? ERR_NO_SPACE : ERR_IO;
+    case EIO: /* a disk that fills up first causes a short write, which LMDB reports so */
+        return store_disk_is_exhausted(s->dir) ? ERR_NO_SPACE : ERR_IO;
     case ENOENT:
         return ERR_NOT_FOUND;
     case MDB_BAD_VALSIZE:

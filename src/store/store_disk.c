@@ -11,15 +11,25 @@ enum {
     SMALL_WRITE = 256 * 1024,
 };
 
+/* A file system that reports no size, such as ramfs, has no limit. */
+static uint64_t free_bytes(const struct statvfs *fs)
+{
+    return fs->f_blocks > 0 ? (geteuid() == 0 ? fs->f_bfree : fs->f_bavail) * fs->f_frsize
+                            : INT64_MAX;
+}
+
+bool store_disk_is_exhausted(const char *dir)
+{
+    struct statvfs fs;
+    return statvfs(dir, &fs) == 0 && free_bytes(&fs) < STEP;
+}
+
 struct store_disk store_disk_measure(int fd, uint64_t end)
 {
     struct stat file = {0};
     struct statvfs fs = {0};
-    /* A file system that reports no size, such as ramfs, has no limit. */
-    const bool is_limited = fstatvfs(fd, &fs) == 0 && fs.f_blocks > 0;
-    const uint64_t blocks = geteuid() == 0 ? fs.f_bfree : fs.f_bavail;
     const uint64_t allocated = fstat(fd, &file) == 0 ? (uint64_t)file.st_blocks * 512 : 0;
-    return (struct store_disk){.free = is_limited ? blocks * fs.f_frsize : INT64_MAX,
+    return (struct store_disk){.free = fstatvfs(fd, &fs) == 0 ? free_bytes(&fs) : INT64_MAX,
                                .reserved = allocated > end ? allocated - end : 0};
 }
 

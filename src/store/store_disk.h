@@ -20,6 +20,9 @@ struct store_disk {
     uint64_t reserved; /* bytes allocated beyond the last page */
 };
 
+/* Returns true if less than 1 MiB is free on the file system of dir. */
+bool store_disk_is_exhausted(const char *dir);
+
 /* fd is the store's file, and end the offset after its last page. */
 struct store_disk store_disk_measure(int fd, uint64_t end);
 
