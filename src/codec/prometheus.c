@@ -48,6 +48,16 @@ bool prometheus_sample(struct buf *b, const char *name, const struct prometheus_
     return ok && buf_addf(b, " %" PRIu64 "\n", value);
 }
 
+bool prometheus_gauges(struct buf *b, const struct prometheus_gauge *gauges, size_t n)
+{
+    bool ok = true;
+    for (const struct prometheus_gauge *g = gauges; ok && g < gauges + n; g++) {
+        ok = prometheus_family(b, g->name, PROMETHEUS_GAUGE, g->help) &&
+             prometheus_sample(b, g->name, NULL, g->value);
+    }
+    return ok;
+}
+
 bool prometheus_decimal(struct buf *b, const char *name, uint64_t thousandths)
 {
     return buf_addf(b, "%s %" PRIu64 ".%03" PRIu64 "\n", name, thousandths / 1000,

@@ -28,6 +28,16 @@ bool prometheus_family(struct buf *b, const char *name, enum prometheus_kind kin
 bool prometheus_sample(struct buf *b, const char *name, const struct prometheus_label *label,
                        uint64_t value) __attribute__((warn_unused_result));
 
+struct prometheus_gauge {
+    const char *name;
+    const char *help;
+    uint64_t value;
+};
+
+/* Appends n families, each with one sample. */
+bool prometheus_gauges(struct buf *b, const struct prometheus_gauge *gauges, size_t n)
+    __attribute__((warn_unused_result));
+
 /* Appends one sample with three decimals: thousandths is 1234 for 1.234. */
 bool prometheus_decimal(struct buf *b, const char *name, uint64_t thousandths)
     __attribute__((warn_unused_result));

@@ -163,11 +163,7 @@ bool cluster_status_write(const struct cluster *c, const struct engine *g, struc
 {
     struct replicated_engine_status r = {0};
     replicated_engine_status_get(g, &r);
-    const struct {
-        const char *name;
-        const char *help;
-        uint64_t value;
-    } all[] = {
+    const struct prometheus_gauge all[] = {
         {"dgate_cluster_writable", "1 if this node accepts changes.",
          r.is_following && r.log.writable && !r.is_outnumbered &&
              cluster_rejection_reason(c) == NULL},
@@ -178,10 +174,5 @@ bool cluster_status_write(const struct cluster *c, const struct engine *g, struc
         {"dgate_cluster_behind_batches", "Batches of changes that this node has not applied yet.",
          r.log.last.count > r.position.count ? r.log.last.count - r.position.count : 0},
     };
-    bool ok = revocation_write_metrics(c, out);
-    for (size_t i = 0; ok && i < ARRAY_LEN(all); i++) {
-        ok = prometheus_family(out, all[i].name, PROMETHEUS_GAUGE, all[i].help) &&
-             prometheus_sample(out, all[i].name, NULL, all[i].value);
-    }
-    return ok;
+    return revocation_write_metrics(c, out) && prometheus_gauges(out, all, ARRAY_LEN(all));
 }

@@ -24,22 +24,13 @@ static bool write_metrics(const void *job, struct buf *out)
     struct store_disk d = {0};
     if (!store_measure_disk(m->store, &d))
         return true;
-    const struct {
-        const char *name;
-        const char *help;
-        uint64_t value;
-    } all[] = {
+    const struct prometheus_gauge all[] = {
         {"dgate_storage_full", "1 if the disk of storage.dir is full.", store_disk_is_full(&d)},
         {"dgate_storage_free_bytes", "Free space on the disk of storage.dir.", d.free},
         {"dgate_storage_reserve_bytes", "What is left of the disk reserve for revocations.",
          d.reserved < STORE_DISK_RESERVE ? d.reserved : STORE_DISK_RESERVE},
     };
-    bool ok = true;
-    for (size_t i = 0; ok && i < ARRAY_LEN(all); i++) {
-        ok = prometheus_family(out, all[i].name, PROMETHEUS_GAUGE, all[i].help) &&
-             prometheus_sample(out, all[i].name, NULL, all[i].value);
-    }
-    return ok;
+    return prometheus_gauges(out, all, ARRAY_LEN(all));
 }
 
 const struct job_type disk_metrics_job = {
