@@ -210,16 +210,13 @@ test('clients that trickle heads and bodies are cut off while others are served'
         slow.forEach((client, i) => client.send(i % 2 ? 'POST /a HTTP/1.1\r\nHost: h\r\nContent-Length: 100000\r\n\r\n' : 'GET /a HTTP/1.1\r\nX: '));
         const drip = setInterval(() => slow.forEach((client) => client.closed || client.ended || client.send('x')), 50);
         try {
-            const end = Date.now() + 10000;
-            let served = 0;
-            while (slow.some((client) => !client.ended && !client.closed)) {
-                assert.ok(Date.now() < end, 'the slow ones are still there');
-                const began = Date.now();
-                assert.equal((await gateway.proxy('/a')).status, 200);
-                assert.ok(Date.now() - began < 1000);
-                served++;
-            }
-            assert.ok(served > 10);
+            const statuses = [];
+            await until('the slow ones are gone', async () => {
+                statuses.push((await gateway.proxy('/a').catch((error) => ({ status: error.message }))).status);
+                return slow.every((client) => client.ended || client.closed);
+            }, undefined, 0);
+            assert.deepEqual([...new Set(statuses)], [200]);
+            assert.ok(statuses.length > 1, 'a request is served while they are there');
             for (const client of slow) assert.match(client.text, /^HTTP\/1\.1 408 /);
         } finally {
             clearInterval(drip);

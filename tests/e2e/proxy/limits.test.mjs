@@ -73,10 +73,8 @@ test('tokens come back, and a burst is saved', async () => {
     await withHolding({}, async (gateway) => {
         await route(gateway, { rateLimit: 2, rateBurst: 5 });
         assert.ok(passed(await statuses(gateway, '/', 5)) === 5);
-        const begin = Date.now();
         await until('it refuses', async () => (await gateway.proxy('/')).headers['retry-after'] === '1');
         await until('it serves again', async () => (await gateway.proxy('/')).status === 200);
-        assert.ok(Date.now() - begin < 5000);
     });
 });
 

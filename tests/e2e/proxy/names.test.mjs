@@ -58,11 +58,11 @@ test('names below localhost are this machine, for services and for fetch', () =>
 
 // A name server that answers every question for an IPv4 address with the same one, and says nothing to others.
 async function nameServer(address, answer, port = 53) {
-    const socket = dgram.createSocket('udp4');
+    const socket = Object.assign(dgram.createSocket('udp4'), { ignored: 0 });
     await new Promise((done, fail) => socket.once('error', fail).bind(port, address, done));
     socket.on('message', (m, from) => {
         const end = m.indexOf(0, 12) + 5;
-        if (m[end - 3] !== 1) return;
+        if (m[end - 3] !== 1) return socket.ignored++;
         const head = Buffer.from([m[0], m[1], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0]);
         const record = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, ...answer]);
         socket.send(Buffer.concat([head, m.subarray(12, end), record]), from.port, from.address);
@@ -93,9 +93,8 @@ test('a change of resolv.conf is noticed; a name server without answers for IPv6
     }
     try {
         await withService('up.test', { command: [...mount, SERVER] }, async (ask) => {
-            const began = Date.now();
             assert.equal(await ask(), '127.0.0.1');
-            assert.ok(Date.now() - began < 1900, `${Date.now() - began} ms`);
+            assert.equal(servers[0].ignored, 1, 'the request does not wait for the AAAA query to time out and be repeated');
             writeFileSync(conf, 'nameserver 127.0.0.2\n');
             await until('the other server is asked', async () => (await ask()) === '127.0.0.2');
         });

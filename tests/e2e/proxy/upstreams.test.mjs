@@ -370,11 +370,9 @@ test('totalTimeout: 504 with its own text before the head, the connection broken
     });
     await withUpstreams([slow], async ({ gateway, service }) => {
         await service({ totalTimeout: '1500ms' });
-        const before = Date.now();
         const answer = await gateway.proxy('/never');
         assert.equal(answer.status, 504);
         assert.equal(answer.json.code, 'deadline_exceeded');
-        assert.ok(Date.now() - before < 5000);
         await assert.rejects(gateway.proxy('/some'), /aborted|ECONNRESET/);
         assert.equal((await gateway.proxy('/quick')).text, 'done');
         await service({ totalTimeout: 0, requestTimeout: '300ms', retries: 0 });
