@@ -6,6 +6,11 @@ version: v1
 log_level: ${LOG_LEVEL:-info}
 tags: [example]
 
+# auto: from the CPUs and the memory limit of the container or service.
+workers: auto
+limits:
+  module_heap_mb: auto
+
 storage:
   type: file # or memory, which loses all data when the server stops
   dir: .dgate/data # relative to the working directory

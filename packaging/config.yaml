@@ -2,6 +2,11 @@
 # After a change: dgate-server --check -c /etc/dgate/config.yaml && systemctl reload dgate
 version: v1
 
+# auto: from the CPUs and the memory limit of the container or service.
+workers: auto
+limits:
+  module_heap_mb: auto
+
 storage:
   type: file
   dir: /var/lib/dgate/data

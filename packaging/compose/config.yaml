@@ -1,5 +1,8 @@
 # The configuration of all nodes in compose.yaml.
 node_id: ${NODE}
+workers: auto
+limits:
+  module_heap_mb: auto
 storage:
   dir: /var/lib/dgate/data
 proxy:

@@ -79,8 +79,9 @@ struct admin_node_env {
     const char *name; /* NULL: standalone */
     struct store *store;
     struct node_segment *node;
-    struct journal *journal; /* may be NULL */
-    const char *wanted_key;  /* id of the configured encryption key; "": none */
+    struct journal *journal;    /* may be NULL */
+    const char *wanted_key;     /* id of the configured encryption key; "": none */
+    const char *memory_problem; /* from sizing_check(); NULL: none */
     /* Returns true if all processes of this node have the same encryption keys. */
     bool (*are_keys_settled)(void *user);
     void *user;

@@ -93,6 +93,7 @@ struct proxy_options http_setup_proxy(const struct config *c)
         .tunnel_idle_ms = (uint64_t)c->limits.tunnel_idle_timeout_ms,
         .module_memory = (size_t)c->limits.module_request_memory,
         .module_buffer_max = (size_t)c->limits.module_body_max,
+        .body_wait_ms = (uint64_t)c->limits.body_wait_ms,
         .replay_max = (size_t)c->limits.exchange_buffer,
         .request_body_timeout_ms = (uint64_t)c->limits.client_idle_timeout_ms,
     };

@@ -90,6 +90,8 @@ struct config_limits {
     int64_t accept_burst;
     int64_t admin_body_max;
     int64_t document_max;
+    int64_t body_memory; /* all buffered bodies of a worker */
+    int64_t body_wait_ms;
     int64_t module_body_max;       /* body buffered for a module */
     int64_t module_request_memory; /* what modules add to a request, excluding bodies */
     int64_t module_cpu_ms;         /* per call */
@@ -217,6 +219,15 @@ struct config_kubernetes {
     int64_t watch_timeout_ms;
 };
 
+/* The keys that are "auto". They have their largest automatic value until config/sizing.h fits them
+ * to the memory limit. The serialized configuration has only the numbers. */
+struct config_automatic {
+    bool workers;
+    bool module_heap_mb;
+    bool body_memory;
+    bool http2_window_memory;
+};
+
 struct config {
     char *file; /* NULL: built-in defaults */
     char *version;
@@ -335,6 +346,7 @@ struct config {
     struct config_cluster cluster;
     struct config_kubernetes kubernetes;
     struct config_limits limits;
+    struct config_automatic automatic;
 
     /* {"namespaces": [...], ...} with payload and certificate files inlined. Entries are in the
      * MODEL_FROM_CONFIG form. JSON null if there are none. */

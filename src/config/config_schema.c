@@ -72,6 +72,13 @@ static json_t *of_key_words(const struct keys_key *k)
     return json_pack("{s:o}", "enum", words);
 }
 
+static json_t *of_key_numbers(const struct keys_key *k)
+{
+    json_t *numbers = of_numbers(k->min, k->max);
+    return k->auto_offset != 0 ? json_pack("{s:[o, {s:[s]}]}", "anyOf", numbers, "enum", "auto")
+                               : numbers;
+}
+
 static json_t *lists_of_resources(enum dialect dialect);
 
 static json_t *of_key(const struct keys_key *k, enum dialect dialect)
@@ -87,7 +94,7 @@ static json_t *of_key(const struct keys_key *k, enum dialect dialect)
     case KEYS_IGNORED:
         return of_type("boolean");
     case KEYS_INT:
-        return of_numbers(k->min, k->max);
+        return of_key_numbers(k);
     case KEYS_MS:
         return of_duration(k->min, k->max);
     case KEYS_WORD:
@@ -242,6 +249,8 @@ static json_t *default_of(const struct keys_key *k)
 {
     if (k->type == KEYS_BOOL)
         return json_boolean(k->default_int != 0);
+    if (k->is_auto_by_default)
+        return json_string("auto");
     if (k->type == KEYS_INT || k->type == KEYS_MS)
         return json_integer(k->default_int);
     if (k->type == KEYS_WORD && k->default_int != KEYS_AS_LOG_LEVEL)

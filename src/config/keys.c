@@ -43,6 +43,11 @@
 #define NUMBER(name, value, min_value, max_value, text)                                            \
     KEY("limits." #name, KEYS_INT, limits.name, .default_int = (value), .min = (min_value),        \
         .max = (max_value), .doc = (text), .guards = true)
+#define AUTO(name) .auto_offset = offsetof(struct config, automatic.name)
+#define SIZED(name, is_auto, value, min_value, max_value, text)                                    \
+    KEY("limits." #name, KEYS_INT, limits.name, AUTO(name), .is_auto_by_default = (is_auto),       \
+        .default_int = (value), .min = (min_value), .max = (max_value), .doc = (text),             \
+        .guards = true)
 #define TIME(name, value, min_value, max_value, text)                                              \
     KEY("limits." #name, KEYS_MS, limits.name, .default_int = (value), .min = (min_value),         \
         .max = (max_value), .doc = (text), .guards = true)
@@ -149,8 +154,9 @@ const struct keys_key keys_all[] = {
         .doc = "do not create the namespace \"default\", assume it where none is named, or "
                "use it for hosts that no domain matches"),
     KEY("disable_metrics", KEYS_BOOL, disable_metrics, .doc = "disable /metrics on the admin API"),
-    KEY("workers", KEYS_INT, workers, .max = 256,
-        .doc = "number of worker processes; 0: one per available CPU"),
+    KEY("workers", KEYS_INT, workers, .max = 256, AUTO(workers),
+        .doc = "number of worker processes; 0: one per available CPU; auto: fewer if the memory "
+               "limit cannot hold them"),
 
     MAP("sandbox", "sandbox of workers and the compiler: Landlock and seccomp"),
     KEY("sandbox.mode", KEYS_WORD, sandbox.mode, .default_int = CONFIG_SANDBOX_AUTO,
@@ -619,8 +625,9 @@ const struct keys_key keys_all[] = {
     NUMBER(http2_streams, 128, 1, 4096, "maximum concurrent requests per HTTP/2 client connection"),
     NUMBER(http2_window_max, 16 * MIB, 512 * KIB, 256 * MIB,
            "maximum flow control window of an HTTP/2 upload"),
-    NUMBER(http2_window_memory, 128 * MIB, 0, INT64_C(1) << 36,
-           "memory per worker for HTTP/2 upload windows above 512 KiB"),
+    SIZED(http2_window_memory, true, 128 * MIB, 0, INT64_C(1) << 36,
+          "memory per worker for HTTP/2 upload windows above 512 KiB; auto: from the memory "
+          "limit, at most 128 MiB"),
     NUMBER(client_connections, 16384, 1, MIB, "maximum client connections per worker"),
     NUMBER(exchange_buffer, 64 * KIB, 4 * KIB, 16 * MIB, "body buffer per request and direction"),
     NUMBER(request_memory, MIB, 64 * KIB, 256 * MIB,
@@ -631,6 +638,11 @@ const struct keys_key keys_all[] = {
     NUMBER(admin_body_max, 16 * MIB, KIB, 256 * MIB, "maximum body size of an admin request"),
     NUMBER(event_streams, 64, 1, 1000, "maximum open event streams of the admin API"),
     NUMBER(document_max, MIB, 64, MIB, "maximum document size"),
+    SIZED(
+        body_memory, true, 512 * MIB, MIB, INT64_C(1) << 40,
+        "memory per worker for all buffered bodies; auto: from the memory limit, at most 512 MiB"),
+    TIME(body_wait_ms, 10 * SECOND, 0, HOUR,
+         "how long a body waits for body_memory before its request gets 503; 0: it does not wait"),
     NUMBER(module_body_max, 8 * MIB, 0, 256 * MIB,
            "maximum body size that is buffered for a module"),
     NUMBER(module_request_memory, 8 * MIB, 64 * KIB, 256 * MIB,
@@ -645,7 +657,8 @@ const struct keys_key keys_all[] = {
     TIME(module_wall_ms, 30 * SECOND, 1, HOUR, "wall time limit of one module call"),
     TIME(module_idle_ms, 60 * SECOND, 1, HOUR,
          "timeout between two chunks of a body that a module streams"),
-    NUMBER(module_heap_mb, 256, 16, 65536, "JavaScript heap limit per worker, in MiB"),
+    SIZED(module_heap_mb, false, 256, 16, 65536,
+          "JavaScript heap limit per worker, in MiB; auto: from the memory limit, at most 256"),
     NUMBER(module_contexts, 512, 1, 65536,
            "namespaces per worker that keep their JavaScript context; above that, idle ones are "
            "evicted and their top-level variables are reset"),

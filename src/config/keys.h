@@ -46,6 +46,9 @@ struct keys_key {
     const char *default_text; /* STRING; NULL: "" */
     int64_t min;              /* INT, MS; MAP: with fewer keys it counts as absent */
     int64_t max;              /* for strings and list elements: bytes */
+    /* INT: the offset of a bool that "auto" sets; the value is then default_int. 0: no "auto". */
+    size_t auto_offset;
+    bool is_auto_by_default;
     const char *note;
     /* RENAMED, SET_ZERO: the key that it sets. UNUSED: a key that must also be set, or NULL. */
     const char *replacement;

@@ -35,7 +35,8 @@ static bool add_type(struct buf *b, const struct keys_key *k)
     if (k->type == KEYS_WORD)
         return add_words(b, k);
     if (k->type == KEYS_INT)
-        return buf_addf(b, "%lld to %lld", (long long)k->min, (long long)k->max);
+        return buf_addf(b, "%lld to %lld%s", (long long)k->min, (long long)k->max,
+                        k->auto_offset != 0 ? ", or `auto`" : "");
     if (k->type == KEYS_MS)
         return buf_addf(b, "duration, %lld to %lld ms", (long long)k->min, (long long)k->max);
     return buf_addf(b, "%s", names[k->type]);
@@ -47,6 +48,8 @@ static bool add_default(struct buf *b, const struct keys_key *k)
         return buf_add(b, STR("`log_level`"));
     if (k->type == KEYS_WORD)
         return buf_addf(b, "`%s`", keys_word_text(k, (unsigned)k->default_int));
+    if (k->is_auto_by_default)
+        return buf_add(b, STR("`auto`"));
     if (k->type == KEYS_INT || k->type == KEYS_MS)
         return buf_addf(b, "`%lld`", (long long)k->default_int);
     if (k->type == KEYS_BOOL || k->type == KEYS_IGNORED)

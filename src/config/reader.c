@@ -175,8 +175,13 @@ static void read_bool(struct reader *d, const struct keys_key *k, const json_t *
 static void read_int(struct reader *d, const struct keys_key *k, const json_t *value)
 {
     int64_t n = k->default_int;
-    if (value != NULL && !scalar_int(value, true, &n))
-        report_type(d, k->path, "an integer", value);
+    const bool allows_auto = k->auto_offset != 0;
+    const bool is_auto = value != NULL ? str_eq_nocase(str_trim(json_text_str(value)), STR("auto"))
+                                       : k->is_auto_by_default;
+    if (allows_auto && is_auto)
+        *((bool *)d->c + k->auto_offset) = true;
+    else if (value != NULL && !scalar_int(value, true, &n))
+        report_type(d, k->path, allows_auto ? "an integer or auto" : "an integer", value);
     if (n < k->min || n > k->max) {
         report_problem(d->r, k->path, "must be %lld to %lld", (long long)k->min, (long long)k->max);
         n = k->default_int;

@@ -61,6 +61,12 @@
     X(LIMITED_SHARED_RATE, "dgate_limit_hits_total", "limit", "shared_rate", NULL)                 \
     X(LIMITED_ROUTE_REQUESTS, "dgate_limit_hits_total", "limit", "route_requests", NULL)           \
     X(LIMITED_QUOTA, "dgate_limit_hits_total", "limit", "quota", NULL)                             \
+    X(BODY_MEMORY_WAITED, "dgate_body_memory_shortages_total", "result", "waited",                 \
+      "Bodies that did not fit into limits.body_memory, by result; evicted: a slow upload; "       \
+      "skipped: a copy for a retry, a mirror or the cache.")                                       \
+    X(BODY_MEMORY_REJECTED, "dgate_body_memory_shortages_total", "result", "rejected", NULL)       \
+    X(BODY_MEMORY_EVICTED, "dgate_body_memory_shortages_total", "result", "evicted", NULL)         \
+    X(BODY_MEMORY_SKIPPED, "dgate_body_memory_shortages_total", "result", "skipped", NULL)         \
     X(MODULE_LIMIT_CPU, "dgate_module_limit_hits_total", "limit", "cpu",                           \
       "Module limit violations; log: dropped log lines; queue: shed requests.")                    \
     X(MODULE_LIMIT_WALL, "dgate_module_limit_hits_total", "limit", "wall", NULL)                   \
@@ -172,7 +178,8 @@ struct proxy_histogram {
 struct proxy_stats {
     uint64_t counts[PROXY_COUNTER_COUNT]; /* monotonic */
     struct proxy_histogram histograms[PROXY_HISTOGRAM_COUNT];
-    uint32_t active; /* requests in flight */
+    uint32_t active;      /* requests in flight */
+    uint64_t body_memory; /* bytes of the body budget in use */
 };
 
 static inline void proxy_stats_observe(struct proxy_stats *s, enum proxy_histogram_id id,

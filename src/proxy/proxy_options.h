@@ -9,6 +9,7 @@
 #include "proxy/proxy_spans.h"
 #include "script/script.h"
 
+struct body_budget;
 struct catalog_route;
 struct config;
 struct fetch_options;
@@ -72,6 +73,8 @@ struct proxy_options {
     size_t replay_max; /* limit on the request body that is buffered for retries */
     /* idle timeout while a body is buffered for modules; 0: none */
     uint64_t request_body_timeout_ms;
+    struct body_budget *bodies; /* borrowed; NULL: no limit on the sum of buffered bodies */
+    uint64_t body_wait_ms;      /* timeout of a wait for its memory; 0: no waiting */
     /* Per-client limits. They require node. */
     struct node_rate_limit client_rate; /* period_ns is 0: no limit */
     uint32_t client_block;              /* lease size if client_rate is cluster-wide; otherwise 0 */

@@ -22,6 +22,7 @@
 #include "upstream/balance.h"
 #include "upstream/upstream_url.h"
 
+struct body_claim;
 struct catalog_route;
 struct catalog_service;
 struct catalog_namespace;
@@ -120,7 +121,8 @@ enum { PROXY_WINDOW = 64 * 1024 };
 
 /* The request body. */
 struct proxy_upload {
-    struct buf buffer; /* the whole body so far, while replayable */
+    struct buf buffer;        /* the whole body so far, while replayable */
+    struct body_claim *claim; /* for buffer, while it is kept only for retries; may be NULL */
     uint64_t received;
     uint64_t max;    /* limit on received; UINT64_MAX: none */
     size_t sent;     /* bytes of buffer or replacement sent in the current attempt */

@@ -161,6 +161,8 @@ struct script_call {
 };
 enum { SCRIPT_CALL_SCRATCH = 2 };
 
+struct body_budget;
+
 struct script_host {
     void *user;
     /* Executes a state request. Calls done exactly once, on the loop, possibly before returning. */
@@ -201,6 +203,7 @@ struct script_host {
     struct script_metrics *metrics; /* for dgate/metrics; borrowed; NULL: nothing is recorded */
     /* Names of the environment variables that modules may read. Borrowed; NULL: none. */
     const struct model_strings *environment;
+    struct body_budget *bodies; /* for the request bodies of fetch(); borrowed; may be NULL */
     const struct fetch_options *fetch; /* read when the VM is created; NULL: modules cannot fetch */
 };
 
@@ -268,6 +271,9 @@ struct script_stream_ops {
     /* A module sets or deletes that request header: removes the client's other spellings and
      * trailers of it. Returns false at the arena's limit. May be NULL. */
     bool (*claim_header)(void *user, struct str name);
+    /* Returns false if there is no memory for the exchange's bodies and extra more bytes. May be
+     * NULL. */
+    bool (*hold_body)(void *user, size_t extra);
 };
 
 /* The arguments of upstream().watchEvents(). The lists are JSON arrays of member names. */
@@ -352,6 +358,7 @@ struct script_exchange {
     bool streams_body;
     /* a module listens to request.signal: the run lasts as long as the response */
     bool watches_client;
+    bool lacks_body_memory; /* the body budget has rejected a write or a fetch() of this call */
     /* For a program with SCRIPT_REQUEST_FINISHED, or if script_run_must_queue_cancel(): set before
      * the run is detached or cancelled. The run then switches to this copy, and waits for
      * script_finish_begin(). */

@@ -118,6 +118,8 @@ static const struct worker_family {
      OF(connections_active), true, false},
     {"dgate_requests_active", PROMETHEUS_GAUGE, "Requests in flight.", OF(requests_active), true,
      false},
+    {"dgate_body_memory_bytes", PROMETHEUS_GAUGE, "Part of limits.body_memory that is in use.",
+     OF(body_memory), true, false},
     {"dgate_worker_state_revision", PROMETHEUS_GAUGE,
      "State revision that the worker serves; 0: none yet.", OF(applied), true, true},
     {"dgate_worker_kills_total", PROMETHEUS_COUNTER, "Times the worker was killed because it hung.",

@@ -8,7 +8,7 @@ image:
 
 fullnameOverride: ""
 replicas: 2
-workers: 2
+workers: auto # from resources.limits; 2 without any
 logLevel: info
 listenAddresses: [0.0.0.0]
 

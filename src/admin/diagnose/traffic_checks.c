@@ -4,6 +4,7 @@
 #include "admin/diagnose/admin_failures.h"
 #include "admin/diagnose/endpoint_probe.h"
 #include "admin/diagnose/findings.h"
+#include "admin/diagnose/memory_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/route_health.h"
 #include "admin/status/admin_health.h"
@@ -231,6 +232,7 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
     j.findings.items = json_array();
     check_routes(&j);
     check_breakers(&j);
+    memory_checks_run(env, j.read, args, &j.findings);
     node_gather_each(j.read, args, MODEL_SERVICE, on_service, &j);
     node_gather_each(j.read, args, MODEL_NAMESPACE, on_namespace, &j);
     if (node_gather_covers(args, STR(""))) {

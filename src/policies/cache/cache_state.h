@@ -36,9 +36,9 @@ struct cache_request {
     uint64_t waits_since_ms;
     uint32_t wait_ms;
     struct cache_key key;
-    struct str lock_key; /* key of the cache lock */
-    size_t held;         /* this request's part of cache_worker.held */
-    struct buf bytes;    /* backing memory of entry */
+    struct str lock_key;      /* key of the cache lock */
+    struct body_claim *claim; /* for bytes and record; may be NULL */
+    struct buf bytes;         /* backing memory of entry */
     struct cache_entry entry;
     struct buf record;        /* the entry being stored; empty: none */
     struct str if_none_match; /* the client's preconditions and range; empty if absent */
@@ -50,7 +50,6 @@ struct cache_request {
 struct cache_worker {
     struct ilist revalidations; /* in the background: cache_revalidate.c */
     struct fair_pool revalidation_shares;
-    size_t held; /* bytes of the response copies that requests hold: cache_storage.c */
 };
 
 /* NULL if the request has not reached the cache. */

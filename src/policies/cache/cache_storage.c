@@ -7,6 +7,7 @@
 
 #include <assert.h>
 
+#include "base/body_budget.h"
 #include "base/container.h"
 #include "base/now.h"
 #include "base/time_units.h"
@@ -25,10 +26,6 @@ enum {
     STALE_RETENTION_S = 24 * 60 * 60, /* retention of a stale response that has a validator */
 };
 
-/* Limit for a worker's response copies, both served and being stored. Beyond it, requests bypass
- * the cache. */
-#define HELD_MAX ((size_t)128 * 1024 * 1024)
-
 static struct node_cache *memory_of(const struct proxy_request *r)
 {
     return &node_segment_http_cache(r->proxy->options.node)->cache;
@@ -43,27 +40,24 @@ static uint64_t hash_of(const struct proxy_request *r, char kind, struct str key
 
 /* --- copies --- */
 
-/* Returns the largest allowed size of another copy. */
-static size_t copy_limit(const struct proxy_request *r)
+/* Counts the request's copies in the body budget. Returns false if they do not fit; the request
+ * then bypasses the cache. */
+static bool hold(struct proxy_request *r)
 {
-    const size_t largest = node_cache_item_max(memory_of(r));
-    const size_t held = cache_state_worker(r->proxy)->held;
-    const size_t available = held < HELD_MAX ? HELD_MAX - held : 0;
-    return available < largest ? available : largest;
-}
-
-static void hold(struct proxy_request *r, size_t n)
-{
-    cache_state_of(r)->held += n;
-    cache_state_worker(r->proxy)->held += n;
+    struct cache_request *c = cache_state_of(r);
+    const size_t size = c->bytes.len + c->record.len;
+    return size <= BODY_BUDGET_FREE ||
+           body_budget_keep(r->proxy->options.bodies, &c->claim, str_of(r->route->model->ns), size);
 }
 
 static void release(struct proxy_request *r, struct buf *copy)
 {
-    const size_t n = copy->len;
+    struct cache_request *c = cache_state_of(r);
     buf_finish(copy);
-    cache_state_of(r)->held -= n;
-    cache_state_worker(r->proxy)->held -= n;
+    if (c->claim != NULL) {
+        body_budget_set(r->proxy->options.bodies, &c->claim, str_of(r->route->model->ns),
+                        c->bytes.len + c->record.len);
+    }
 }
 
 /* --- reading --- */
@@ -74,11 +68,14 @@ static bool read(struct proxy_request *r)
     const struct str key = cache_key_text(&c->key);
     struct node_cache *memory = memory_of(r);
     release(r, &c->bytes);
-    buf_init(&c->bytes, copy_limit(r));
+    buf_init(&c->bytes, node_cache_item_max(memory));
     if (node_cache_get(memory, hash_of(r, 'k', key), key, now_mono_ns(), &c->bytes) !=
         NODE_CACHE_OK)
         return false;
-    hold(r, c->bytes.len);
+    if (!hold(r)) {
+        release(r, &c->bytes);
+        return false;
+    }
     return cache_entry_read(buf_str(&c->bytes), &r->down->arena, &c->entry);
 }
 
@@ -168,7 +165,7 @@ void cache_storage_finish(struct proxy_request *r)
 {
     cache_storage_abandon(r);
     release(r, &cache_state_of(r)->bytes);
-    assert(cache_state_of(r)->held == 0);
+    assert(cache_state_of(r)->claim == NULL);
 }
 
 /* --- storing --- */
@@ -277,9 +274,7 @@ static void on_data(struct exchange *up, struct str data)
 {
     struct proxy_request *r = up->user;
     struct cache_request *c = cache_state_of(r);
-    if (c->record.len > 0 && data.len <= copy_limit(r) && buf_add(&c->record, data)) {
-        hold(r, data.len);
-    } else if (c->record.len > 0) {
+    if (c->record.len > 0 && !(buf_add(&c->record, data) && hold(r))) {
         release(r, &c->record);
         mark_pass(r);
     }
@@ -331,13 +326,11 @@ bool cache_storage_begin(struct proxy_request *r)
     if (r->attempt.up == NULL || r->attempt.ended ||
         !accept_encoding_allows(&r->headers, &head->headers) ||
         !make_entry(r, &head->headers, head->status, &k) ||
-        (length > 0 && ((uint64_t)length > max || (uint64_t)length > copy_limit(r))) ||
-        !cache_entry_write(&k, &c->record)) {
+        (length > 0 && (uint64_t)length > max) || !cache_entry_write(&k, &c->record) || !hold(r)) {
         buf_finish(&c->record);
         mark_pass(r);
         return false;
     }
-    hold(r, c->record.len);
     r->attempt.up->events = &storing_events;
     return true;
 }
@@ -394,7 +387,6 @@ bool cache_storage_freshen(struct proxy_request *r)
     c->entry.freshness = k.freshness;
     const bool is_complete =
         cache_entry_write(&k, &c->record) && buf_add(&c->record, c->entry.body);
-    hold(r, c->record.len);
     if (is_complete)
         commit(r);
     cache_storage_abandon(r);

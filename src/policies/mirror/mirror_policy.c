@@ -3,6 +3,7 @@
  */
 #include <assert.h>
 
+#include "base/body_budget.h"
 #include "base/container.h"
 #include "base/fair_pool.h"
 #include "base/hash.h"
@@ -53,6 +54,7 @@ struct copy {
     struct exchange *up; /* NULL: the exchange has ended */
     struct timeout timer;
     struct buf body;
+    struct body_claim *claim;
     size_t sent;
     bool has_body;
     bool ended; /* the response head has arrived */
@@ -74,6 +76,7 @@ static void end(struct copy *c)
     ilist_remove(&c->node);
     fair_pool_remove(&c->share);
     timeout_finish(&c->timer);
+    body_budget_release(&c->claim);
     buf_finish(&c->body);
     proxy_balancer_end_detached(c->proxy, c->in_flight);
     catalog_service_unref(c->service);
@@ -193,7 +196,7 @@ static bool build_head(const struct proxy_request *r, const struct catalog_servi
            http_head_add(&head->headers, a, STR("X-DGate-Service"), str_of(s->model->name));
 }
 
-/* Returns false if the route's namespace has used up its share of copies. */
+/* Returns false if the route's namespace has used up its share of copies or of memory. */
 static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                       const struct upstream_url *url, const struct http_head *head)
 {
@@ -208,7 +211,9 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                                     ? model_ns_to_ms(s->model->request_timeout_ns)
                                     : TIMEOUT_MS;
     const struct str ns = str_of(r->route->model->ns);
-    if (!fair_pool_admits(&worker_of(p)->shares, ns))
+    struct body_claim *claim = NULL;
+    if (!fair_pool_admits(&worker_of(p)->shares, ns) ||
+        !body_budget_keep(p->options.bodies, &claim, ns, body.len))
         return false;
     struct copy *c = mem_alloc(sizeof(*c));
     struct http_client_request request = {.head = head,
@@ -217,6 +222,7 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
                                           .events = &events,
                                           .user = c};
     c->proxy = p;
+    c->claim = claim;
     fair_pool_add(&worker_of(p)->shares, &c->share, ns, 1);
     c->service = catalog_service_ref(s);
     c->in_flight = proxy_balancer_begin_detached(p, s, url);

@@ -87,7 +87,7 @@ static const char *source_of(const struct proxy_request *r)
     if (r->failure.module.len > 0 || str_starts(name, STR("module_")))
         return "module";
     if (code == PROXY_CODE_RATE_LIMITED || code == PROXY_CODE_CONCURRENCY_LIMITED ||
-        code == PROXY_CODE_BODY_TOO_LARGE)
+        code == PROXY_CODE_BODY_TOO_LARGE || code == PROXY_CODE_BODY_MEMORY_EXHAUSTED)
         return "limits";
     if (str_contains(name, STR("upstream")) ||
         (code == PROXY_CODE_DEADLINE_EXCEEDED && r->attempt.started))

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/body_budget.h"
 #include "catalog/catalog_listeners.h"
 #include "model/model.h"
 #include "proxy/forward/proxy_attempt.h"
@@ -12,6 +13,7 @@
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_breaker.h"
+#include "proxy/modules/module_buffer.h"
 #include "proxy/modules/module_canary.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_error_format.h"
@@ -101,6 +103,8 @@ enum proxy_action proxy_response_relay(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     if (r->flow.is_watched)
         return module_events_relay(r);
+    if (r->upload.buffered && r->upload.buffer.len > BODY_BUDGET_FREE && !r->response.tunnel)
+        module_buffer_release_request(r);
     if (r->response.tunnel && r->timer_fired)
         return proxy_tunnel_expire(r);
     if (a->failed)

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/body_budget.h"
 #include "catalog/catalog_route.h"
 #include "model/model.h"
 #include "proxy/forward/proxy_attempt.h"
@@ -68,15 +69,25 @@ void proxy_upload_grant(struct proxy_request *r, size_t window)
     exchange_grant(r->down, n);
 }
 
+static bool may_keep_replay_buffer(struct proxy_request *r)
+{
+    struct proxy_upload *u = &r->upload;
+    const struct proxy_options *o = &r->proxy->options;
+    return r->attempt.head == NULL && u->buffer.len <= o->replay_max &&
+           (u->buffer.len <= BODY_BUDGET_FREE ||
+            body_budget_keep(o->bodies, &u->claim, str_of(r->route->model->ns), u->buffer.len));
+}
+
 /* Frees the replay buffer once it is fully sent and a retry is no longer possible. */
 static void release_replay_buffer(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
-    bool needed = r->attempt.head == NULL && u->buffer.len <= r->proxy->options.replay_max;
-    if (u->buffered || u->replaced || !u->replayable || needed || u->sent < u->buffer.len)
+    if (u->buffered || u->replaced || !u->replayable || u->sent < u->buffer.len ||
+        may_keep_replay_buffer(r))
         return;
     u->replayable = false;
     u->sent = 0;
+    body_budget_release(&u->claim);
     buf_finish(&u->buffer);
 }
 
@@ -222,6 +233,7 @@ void proxy_upload_tunnel(struct proxy_request *r)
     struct proxy_upload *u = &r->upload;
     if (r->attempt.up != NULL && u->sent < source(u).len)
         exchange_send_data(r->attempt.up, str_skip(source(u), u->sent));
+    body_budget_release(&u->claim);
     buf_finish(&u->buffer);
     u->sent = 0;
     u->replayable = false;

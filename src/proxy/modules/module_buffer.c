@@ -3,6 +3,7 @@
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_memory.h"
 #include "proxy/proxy_error.h"
 
 enum { RESERVE_MAX = 512 * 1024 };
@@ -31,44 +32,75 @@ bool module_buffer_wants_request(const struct proxy_request *r)
     return !r->down->request->no_body && script_program_reads_request_body(r->program);
 }
 
+static enum proxy_action read_request(struct proxy_request *r,
+                                      const struct module_memory_body *body)
+{
+    struct proxy_upload *u = &r->upload;
+    const bool is_starting = !u->buffering || r->modules->awaits_memory;
+    u->buffering = true;
+    const enum body_budget_state state = module_memory_reserve(r, body);
+    if (state == BODY_BUDGET_REJECTED)
+        return module_memory_reject(r);
+    if (state == BODY_BUDGET_EVICTED)
+        return proxy_error_reject(r, PROXY_CODE_BODY_TIMEOUT,
+                                  "request body is too slow, and others wait for its memory",
+                                  (struct str){0});
+    if (state == BODY_BUDGET_WAITING)
+        return PROXY_SUSPEND;
+    if (is_starting) {
+        u->may_send = true;
+        if (u->buffer.max < body->max + PROXY_WINDOW)
+            u->buffer.max = body->max + PROXY_WINDOW;
+        /* Growing would copy the body once more. */
+        if (body->length > 0 && body->length <= RESERVE_MAX)
+            (void)!buf_reserve(&u->buffer, (size_t)body->length);
+        restart_body_timer(r);
+    }
+    proxy_upload_grant(r, module_memory_window(r, body));
+    return PROXY_SUSPEND;
+}
+
+/* Describes a body of which buffer has the start. */
+static struct module_memory_body describe(const struct proxy_request *r, const struct buf *buffer,
+                                          int64_t length)
+{
+    const size_t max = module_memory_limit(r, buffer->len, script_program_body_max(r->program));
+    return (struct module_memory_body){.len = buffer->len, .length = length, .max = max};
+}
+
+static bool is_too_large(const struct module_memory_body *body)
+{
+    return body->len > body->max || body->length > (int64_t)body->max;
+}
+
 enum proxy_action module_buffer_request(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
-    const size_t max = script_program_body_max(r->program);
-    const int64_t length = r->down->request->content_length;
-    if (u->over_limit || (length > 0 && (uint64_t)length > max))
+    const struct module_memory_body body =
+        describe(r, &u->buffer, r->down->request->content_length);
+    if (u->over_limit || is_too_large(&body))
         return fail_too_large(r, PROXY_CODE_MODULE_BODY_TOO_LARGE,
                               "request body exceeds the size limit for modules");
-    if (r->timer_fired)
+    if (r->timer_fired && !r->modules->awaits_memory)
         return proxy_error_reject(r, PROXY_CODE_BODY_TIMEOUT, "timed out reading the request body",
                                   (struct str){0});
-    if (u->ended) {
-        u->buffering = false;
-        u->buffered = true;
-        proxy_request_timer_clear(r);
-        return PROXY_NEXT;
-    }
-    if (!u->buffering) {
-        u->buffering = true;
-        u->may_send = true;
-        if (u->buffer.max < max + PROXY_WINDOW)
-            u->buffer.max = max + PROXY_WINDOW;
-        if (length > 0 && length <= RESERVE_MAX) /* growing would copy the body once more */
-            (void)!buf_reserve(&u->buffer, (size_t)length);
-        restart_body_timer(r);
-    }
-    /* Grant one byte more than the limit, to detect an oversized body. */
-    proxy_upload_grant(r, max - u->buffer.len + 1);
-    return PROXY_SUSPEND;
+    if (!u->ended)
+        return read_request(r, &body);
+    u->buffering = false;
+    u->buffered = true;
+    module_memory_settle(r);
+    proxy_request_timer_clear(r);
+    return PROXY_NEXT;
 }
 
 void module_buffer_request_data(struct proxy_request *r, struct str data)
 {
     struct proxy_upload *u = &r->upload;
+    body_budget_progress(r->modules->claim, data.len);
     if (data.len > script_program_body_max(r->program) - u->buffer.len ||
         !buf_add(&u->buffer, data))
         u->over_limit = true;
-    else
+    else if (!r->modules->awaits_memory)
         restart_body_timer(r);
 }
 
@@ -85,6 +117,7 @@ void module_buffer_release_request(struct proxy_request *r)
     u->replacement = (struct str){0};
     u->replayable = false;
     u->sent = 0;
+    module_memory_settle(r);
 }
 
 bool module_buffer_wants_response(const struct proxy_request *r)
@@ -98,14 +131,13 @@ enum proxy_action module_buffer_response(struct proxy_request *r)
 {
     struct proxy_response *response = &r->response;
     const struct proxy_attempt *a = &r->attempt;
-    const size_t max = script_program_body_max(r->program);
     if (!response->buffering) {
         response->buffering = true;
-        buf_init(&response->buffer, max);
-        response->over_limit =
-            response->head.content_length > 0 && (uint64_t)response->head.content_length > max;
+        buf_init(&response->buffer, script_program_body_max(r->program));
     }
-    if (response->over_limit) {
+    const struct module_memory_body body =
+        describe(r, &response->buffer, response->head.content_length);
+    if (response->over_limit || is_too_large(&body)) {
         proxy_attempt_cancel(r);
         return fail_too_large(r, PROXY_CODE_UPSTREAM_RESPONSE_TOO_LARGE,
                               "upstream failed: response body exceeds the size limit for modules");
@@ -116,9 +148,14 @@ enum proxy_action module_buffer_response(struct proxy_request *r)
     }
     if (a->ended) {
         response->buffering = false;
+        module_memory_settle(r);
         return PROXY_NEXT;
     }
-    proxy_attempt_grant(r, max - response->buffer.len + 1);
+    const enum body_budget_state state = module_memory_reserve(r, &body);
+    if (state == BODY_BUDGET_REJECTED)
+        return module_memory_reject(r);
+    if (state == BODY_BUDGET_GRANTED)
+        proxy_attempt_grant(r, module_memory_window(r, &body));
     return PROXY_SUSPEND;
 }
 

@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_memory.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 
@@ -27,6 +28,7 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
     r->times.module_ns += proxy_request_now(r) - r->times.call_ns;
     proxy_trace_call_end(r, outcome->status != SCRIPT_OK);
     m->outcome = *outcome;
+    module_memory_settle(r);
     if (text.len > ERROR_TEXT_MAX)
         text.len = ERROR_TEXT_MAX;
     if (text.len == 0 || !arena_copy(&r->down->arena, text, &m->outcome.text))
@@ -41,6 +43,7 @@ enum proxy_action module_call_begin(struct proxy_request *r, enum script_functio
     assert(!m->pending);
     m->pending = true;
     m->is_retrying = false;
+    m->x.lacks_body_memory = false;
     m->outcome = (struct script_outcome){.limit = SCRIPT_LIMIT_COUNT};
     struct str error = f == SCRIPT_ERROR_HANDLER ? r->failure.detail : (struct str){0};
     r->times.call_ns = proxy_request_now(r);
@@ -94,6 +97,8 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
         return module_call_shed(r, 1);
     case SCRIPT_OK:
     case SCRIPT_THREW:
+        if (r->modules->x.lacks_body_memory)
+            return module_memory_reject(r);
         break;
     }
     return module_error_fail(r, &f);

@@ -24,6 +24,10 @@ struct proxy_modules {
     struct module_retry *saved;                /* NULL: the modules never retry */
     struct module_events *events;              /* NULL: the response is not watched */
     struct script_outcome outcome;
+    /* See module_memory.h. */
+    struct body_claim *claim; /* may be NULL */
+    size_t reserved;          /* for the body that is being read; 0: nothing */
+    bool awaits_memory;
 };
 
 #define MODULE_CALL_CPU_MESSAGE    "module exceeded its CPU time limit"

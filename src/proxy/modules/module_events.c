@@ -18,6 +18,7 @@
 #include "proxy/modules/module_buffer.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_error.h"
+#include "proxy/modules/module_memory.h"
 #include "proxy/proxy_error.h"
 
 enum {
@@ -113,6 +114,7 @@ bool module_events_begin(struct proxy_request *r)
     r->flow.is_watched = true;
     module_buffer_release_request(r);
     module_events_data(r, body);
+    module_memory_settle(r);
     return true;
 }
 
@@ -149,6 +151,10 @@ static void release_held(struct proxy_request *r, struct module_events *w, size_
     buf_consume(&w->held, n);
     if (w->held.len == 0 && w->held.cap > IDLE_BUFFER_MAX)
         buf_finish(&w->held);
+    if (w->joined.cap > IDLE_BUFFER_MAX)
+        buf_finish(&w->joined);
+    if (w->held.len <= BODY_BUDGET_FREE)
+        module_memory_settle(r);
 }
 
 static void fail(struct proxy_request *r, const struct script_outcome *outcome)
@@ -268,6 +274,17 @@ static enum proxy_action await_upstream(struct proxy_request *r, const struct mo
     return PROXY_SUSPEND;
 }
 
+/* Reserves memory before an incomplete event grows. It must not pass unseen for lack of memory,
+ * because modules count usage from it. */
+static enum body_budget_state reserve(struct proxy_request *r, const struct module_events *w)
+{
+    if (r->attempt.failed || (has_ended(r, w) && !has_coded_data(w)))
+        return BODY_BUDGET_GRANTED;
+    const struct module_memory_body event = {
+        .len = w->held.len, .length = HTTP_LENGTH_UNKNOWN, .max = w->watch.event_max};
+    return module_memory_reserve(r, &event);
+}
+
 enum proxy_action module_events_relay(struct proxy_request *r)
 {
     struct module_events *w = r->modules->events;
@@ -280,6 +297,9 @@ enum proxy_action module_events_relay(struct proxy_request *r)
         buf_finish(&w->text);
         if (scan(r, w, has_ended(r, w) && !has_coded_data(w)))
             continue;
+        const enum body_budget_state state = reserve(r, w);
+        if (state != BODY_BUDGET_GRANTED)
+            return state == BODY_BUDGET_WAITING ? PROXY_SUSPEND : module_memory_reject(r);
         if (!has_coded_data(w) || exchange_send_space(r->down) == 0)
             return await_upstream(r, w);
         if (chunks++ == DECODE_CHUNKS_PER_TURN) {
@@ -290,6 +310,11 @@ enum proxy_action module_events_relay(struct proxy_request *r)
             return abort_undecodable(r);
     }
     return PROXY_SUSPEND;
+}
+
+size_t module_events_held(const struct module_events *w)
+{
+    return w->held.len;
 }
 
 void module_events_report(const struct module_events *w, char out[MODULE_EVENTS_REPORT_SIZE])

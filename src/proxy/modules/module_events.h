@@ -22,6 +22,9 @@ enum proxy_action module_events_relay(struct proxy_request *r);
 enum { MODULE_EVENTS_REPORT_SIZE = 96 };
 void module_events_report(const struct module_events *w, char out[MODULE_EVENTS_REPORT_SIZE]);
 
+/* Returns the size of the events that have not been sent yet. */
+size_t module_events_held(const struct module_events *w);
+
 /* Releases the buffers. w may be NULL. */
 void module_events_finish(struct module_events *w);
 

@@ -16,6 +16,7 @@
 #include "proxy/modules/module_credential.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_headers.h"
+#include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_modules.h"
@@ -139,6 +140,7 @@ const struct script_stream_ops module_stream_flow = {
     .retry = module_retry_request,
     .remove_credentials = module_credential_remove,
     .claim_header = module_headers_claim,
+    .hold_body = module_memory_hold,
 };
 
 void module_stream_request_data(struct proxy_request *r, struct str data)

@@ -14,6 +14,7 @@
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_events.h"
 #include "proxy/modules/module_finish.h"
+#include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
@@ -301,6 +302,8 @@ enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
     r->flow.feeds_upstream = false;
+    if (r->modules != NULL)
+        module_memory_settle(r);
     if (r->run == NULL || !proxy_request_has_function(r, SCRIPT_ERROR_HANDLER))
         return proxy_request_jump(r, PROXY_ERROR);
     if (r->attempt.url != NULL)
@@ -376,6 +379,7 @@ void proxy_modules_finish(struct proxy_request *r)
     buf_finish(&m->x.upstream_body.written);
     for (size_t i = 0; i < ARRAY_LEN(m->sent_bodies); i++)
         buf_finish(&m->sent_bodies[i]);
+    body_budget_release(&m->claim);
     arena_finish(&m->arena);
     script_program_unref(r->program);
     r->modules = NULL;

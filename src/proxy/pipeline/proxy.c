@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/body_budget.h"
 #include "base/mem.h"
 #include "catalog/catalog.h"
 #include "http/fetch/fetch.h"
@@ -95,6 +96,12 @@ void proxy_handshake_failed(struct proxy *p, const struct tls_failures_report *r
 void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)
 {
     *ret = p->stats;
+    const struct body_budget_stats bodies = body_budget_stats(p->options.bodies);
+    ret->body_memory = bodies.used;
+    ret->counts[PROXY_COUNTER_BODY_MEMORY_WAITED] = bodies.waited;
+    ret->counts[PROXY_COUNTER_BODY_MEMORY_REJECTED] = bodies.rejected;
+    ret->counts[PROXY_COUNTER_BODY_MEMORY_EVICTED] = bodies.evicted;
+    ret->counts[PROXY_COUNTER_BODY_MEMORY_SKIPPED] = bodies.skipped;
     const struct script_vm *vm = catalog_vm(p->catalog);
 #define X(symbol, name)                                                                            \
     ret->counts[PROXY_COUNTER_MODULE_LIMIT_##symbol] =                                             \

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/body_budget.h"
 #include "base/container.h"
 #include "base/log.h"
 #include "base/time_units.h"
@@ -42,6 +43,7 @@ static void release(struct proxy_request *r)
     proxy_trace_end(r);
     if (r->policy != NULL)
         proxy_policy_finish(r);
+    body_budget_release(&r->upload.claim);
     buf_finish(&r->upload.buffer);
     buf_finish(&r->grpc.decoded);
     buf_finish(&r->response.buffer);

@@ -2,6 +2,7 @@
  * response. */
 #include "script/host/host_body.h"
 
+#include "base/body_budget.h"
 #include "codec/content_coding.h"
 #include "codec/http/http_head.h"
 #include "script/host/body_headers.h"
@@ -80,14 +81,33 @@ static JSValueRef text(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     return read(ctx, argc, argv, true, exception);
 }
 
+/* Returns false, and cuts the body back to old_len, if the body budget cannot hold it. */
+static bool hold(struct script_exchange *x, struct buf *body, size_t old_len)
+{
+    const struct script_stream_ops *ops = x->stream_ops;
+    if (body->len <= BODY_BUDGET_FREE || ops == NULL || ops->hold_body == NULL ||
+        ops->hold_body(x->stream_user, body == &x->response_body ? 0 : body->len))
+        return true;
+    x->lacks_body_memory = true;
+    body->len = old_len;
+    if (old_len == 0)
+        buf_finish(body);
+    return false;
+}
+
 /* Appends data to a body of r. Returns false and sets *exception on failure. */
 static bool add(JSContextRef ctx, struct script_run *r, struct buf *body, JSValueRef data,
                 JSValueRef *exception)
 {
-    if (jsvalue_add_data(ctx, data, body, exception))
+    const size_t old_len = body->len;
+    if (!jsvalue_add_data(ctx, data, body, exception)) {
+        if (*exception == NULL)
+            (void)throw_too_large(ctx, r, exception);
+        return false;
+    }
+    if (hold(r->x, body, old_len))
         return true;
-    if (*exception == NULL)
-        (void)throw_too_large(ctx, r, exception);
+    (void)jsvalue_throw(ctx, exception, HOST_BODY_NO_MEMORY);
     return false;
 }
 

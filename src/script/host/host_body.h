@@ -4,6 +4,8 @@
 
 #include "script/script.h"
 
+#define HOST_BODY_NO_MEMORY "too many bodies are buffered (limits.body_memory)"
+
 /* Sends the response, or appends to its body; the first call sets the status. is_json sets the
  * content type; otherwise a missing one is sniffed from the body. Returns false if the body or
  * headers exceed their limits. */

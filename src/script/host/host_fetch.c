@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/body_budget.h"
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "base/utf8.h"
 #include "http/fetch/fetch.h"
+#include "script/host/host_body.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_stream.h"
 #include "script/jsc/clock_gettime.h"
@@ -31,6 +33,7 @@ struct host_fetch {
     struct script_pending pending;
     struct script_run *run;
     struct fetch *fetch;
+    struct body_claim *claim; /* for the request body; may be NULL */
     double ticket;
     double write_ticket;     /* of a fetchWrite() that waits; 0: none */
     uint64_t first_write_ns; /* thread CPU clock; 0: no chunk yet */
@@ -48,6 +51,7 @@ static void destroy(struct host_fetch *h)
 {
     ilist_remove(&h->pending.node);
     loop_unschedule(&h->task);
+    body_budget_release(&h->claim);
     buf_finish(&h->head);
     buf_finish(&h->body);
     free(h);
@@ -251,6 +255,19 @@ static bool add_trace_headers(const struct script_run *r, struct arena *a, struc
            (add_copy(q, a, STR("traceparent"), parent) && add_copy(q, a, STR("tracestate"), state));
 }
 
+/* The body exists twice: for redirects and retries, and in the connection's send buffer. */
+static bool hold_body(struct host_fetch *h)
+{
+    const struct script_run *r = h->run;
+    const size_t len = fetch_body(h->fetch)->len;
+    if (len <= BODY_BUDGET_FREE ||
+        body_budget_take(r->vm->host.bodies, &h->claim, r->program->site.ns, 2 * len))
+        return true;
+    if (r->x != NULL)
+        r->x->lacks_body_memory = true;
+    return false;
+}
+
 /* Starts the fetch that the arguments describe. */
 static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValueRef argv[],
                            struct http_client *client, struct err *e)
@@ -277,7 +294,8 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                    ? err_set(e, ERR_INVALID, "the request body cannot be converted to a string")
                    : err_set(e, ERR_TOO_LARGE, "the request body is too large");
     }
-    return fetch_start(h->fetch, &q, e);
+    return hold_body(h) ? fetch_start(h->fetch, &q, e)
+                        : err_set(e, ERR_UNAVAILABLE, HOST_BODY_NO_MEMORY);
 }
 
 /* fetch(handle, ticket, head, redirect, body). A number as the body is the length of one that

@@ -27,6 +27,7 @@
 #include "common/http_setup.h"
 #include "engine/local_engine.h"
 #include "http/client/http_client.h"
+#include "io/cgroup.h"
 #include "io/loop.h"
 #include "io/resolver.h"
 #include "io/signals.h"
@@ -526,6 +527,9 @@ static void start_jobs(struct control *c)
     c->local.store = c->store;
     c->local.node = c->node;
     c->local.journal = c->journal;
+    if (!sizing_check(c->launch->config, c->launch->workers, cgroup_usable_memory(""),
+                      c->memory_problem))
+        c->local.memory_problem = c->memory_problem;
     c->cluster_host = cluster_admin_host(c->cluster_admin);
     c->fetch = http_setup_fetch(c->launch->config, c->resolver);
     c->slices = c->launch->config->kubernetes.enabled ? endpoint_slices_create() : NULL;

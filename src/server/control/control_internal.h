@@ -3,6 +3,7 @@
 #define SERVER_CONTROL_CONTROL_INTERNAL_H
 
 #include "admin/admin_options.h"
+#include "config/sizing.h"
 #include "encryption/keyring.h"
 #include "engine/job.h"
 #include "http/fetch/fetch.h"
@@ -26,6 +27,7 @@ struct control {
     struct cluster_admin *cluster_admin;
     struct admin_cluster_host cluster_host;
     struct admin_node_env local;
+    char memory_problem[SIZING_TEXT_SIZE];
     struct keyring_id wanted_key;
     struct init_retry *init_retry; /* NULL: proxy.init_resources was not deferred */
     struct cluster_catch_up catch_up;

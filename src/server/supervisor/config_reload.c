@@ -9,6 +9,7 @@
 #include "process/launch_store.h"
 #include "server/server_keys.h"
 #include "server/supervisor/config_file.h"
+#include "server/supervisor/memory_plan.h"
 #include "server/supervisor/self_signed.h"
 
 void config_reload_fit_fd_limit(struct config *c, uint32_t workers, const struct config *running)
@@ -61,12 +62,26 @@ static void log_restart_required(const struct reloadable_deferred_list *deferred
                  deferred->v[i].running, deferred->v[i].wanted);
 }
 
+/* The number of workers changes only with a restart. */
+static void fit_memory(struct config *wanted, const struct launch *l)
+{
+    memory_plan_fit(wanted, l->workers);
+    if (!wanted->automatic.workers)
+        return;
+    const uint32_t workers = memory_plan_workers(wanted);
+    if (workers != l->workers)
+        log_warn("config", "workers needs a restart: keeping %u, auto gives %u", l->workers,
+                 workers);
+    wanted->workers = l->config->workers;
+}
+
 enum config_reload_result config_reload_load(const char *flag, const struct launch *l,
                                              struct config **ret)
 {
     struct config *wanted = load(flag);
     if (wanted == NULL)
         return CONFIG_RELOAD_INVALID;
+    fit_memory(wanted, l);
     struct reloadable_deferred_list deferred = {0};
     struct config *merged = NULL;
     struct err e = {0};
@@ -92,6 +107,7 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
         config_destroy(merged);
         return CONFIG_RELOAD_UNCHANGED;
     }
+    memory_plan_log(merged, l->workers);
     *ret = merged;
     return CONFIG_RELOAD_CHANGED;
 }

@@ -36,9 +36,9 @@
 #include "script/script.h"
 #include "server/server_keys.h"
 #include "server/supervisor/config_reload.h"
-#include "server/supervisor/cpu_count.h"
 #include "server/supervisor/handover.h"
 #include "server/supervisor/handover_store.h"
+#include "server/supervisor/memory_plan.h"
 #include "server/supervisor/port_broker.h"
 #include "server/supervisor/readiness.h"
 #include "server/supervisor/reconfigure.h"
@@ -328,12 +328,6 @@ static void generate_token(char token[LAUNCH_TOKEN_SIZE])
         (void)snprintf(token + 2 * i, 3, "%02x", bytes[i]);
 }
 
-static uint32_t worker_count(const struct config *c)
-{
-    const uint32_t n = c->workers > 0 ? (uint32_t)c->workers : cpu_count_usable("");
-    return n > LAUNCH_WORKERS_MAX ? LAUNCH_WORKERS_MAX : n;
-}
-
 static bool create_node_segment(struct supervisor *sv, struct err *e)
 {
     const struct config_limits *limits = &sv->launch.config->limits;
@@ -393,7 +387,9 @@ static bool prepare(struct supervisor *sv, struct err *e)
         log_warn("server", "executable memory is not allowed (systemd MemoryDenyWriteExecute=yes, "
                            "or SELinux): modules run without the JIT, about ten times slower");
     }
-    l->workers = worker_count(l->config);
+    l->workers = memory_plan_workers(l->config);
+    memory_plan_fit(l->config, l->workers);
+    memory_plan_log(l->config, l->workers);
     config_reload_fit_fd_limit(l->config, l->workers, NULL);
     if (sandbox_check(l->config, e) != ERR_OK ||
         storage_dir_acquire(l->config, &sv->storage, e) != ERR_OK || !hold_store(sv, NULL, e) ||

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/body_budget.h"
 #include "base/now.h"
 #include "catalog/catalog.h"
 #include "codec/url.h"
@@ -188,6 +189,7 @@ static void note_stall(struct worker *w)
 static void on_heartbeat(struct timeout *t)
 {
     struct worker *w = container_of(t, struct worker, heartbeat);
+    body_budget_sweep(w->bodies, loop_now_ms(w->loop));
     uint64_t now = now_mono_ns();
     note_stall(w);
     publish_counters(w);
@@ -345,6 +347,7 @@ static void open_http(struct worker *w)
     w->certs = server_certs_create_for_proxy(w->launch);
     server.tls = w->launch->config->proxy.tls.enabled ? server_certs_context(w->certs) : NULL;
     server.handshakes = (struct tls_failures_observer){on_handshake_failure, w};
+    w->bodies = body_budget_create((size_t)l->body_memory);
     w->http = http_server_create(w->loop, &server, on_any_request, w);
     w->resolver = http_setup_resolver(w->loop, w->launch->config);
     struct http_client_options client = http_setup_client(l, w->resolver);
@@ -444,6 +447,7 @@ static void finish(struct worker *w)
     cluster_rates_destroy(w->rates);
     catalog_destroy(w->catalog);
     script_vm_destroy(w->vm);
+    body_budget_destroy(w->bodies);
     listener_guard_finish(&w->guard);
     resolver_destroy(w->resolver);
     free(w->global_headers);

@@ -54,5 +54,6 @@ void worker_counters_publish(const struct worker_counters *c, struct scoreboard_
     for (size_t i = 0; i < PROXY_HISTOGRAM_COUNT; i++)
         publish(&c->histograms[i], &p->histograms[i], &page->histograms[i]);
     store(&page->connections_active, h->connections);
+    store(&page->body_memory, p->body_memory);
     store(&page->requests_active, p->active);
 }

@@ -39,6 +39,7 @@ struct worker {
     struct tcp_server *tcp;
     struct server_certs *certs;
     struct proxy *proxy;
+    struct body_budget *bodies;
     struct cluster_rates *rates;    /* NULL: standalone */
     struct line_writer *access_log; /* NULL: off */
     struct otlp_batch *traces;      /* NULL: off */

@@ -136,6 +136,7 @@ void worker_proxy_open(struct worker *w)
     struct proxy_options options = http_setup_proxy(c);
     options.node = w->node;
     options.worker = w->slot;
+    options.bodies = w->bodies;
     options.may_log_module_error = may_log_module_error;
     options.may_log_module_error_user = w;
     options.read_resource = read_stored;

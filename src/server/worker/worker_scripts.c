@@ -168,6 +168,7 @@ void worker_scripts_open(struct worker *w)
                                .recycled = script_vm_recreated,
                                .retired = script_retired,
                                .is_fair = true,
+                               .bodies = w->bodies,
                                .fetch = &fetch};
     w->vm = script_vm_create(w->loop, &limits, &host, host_bindings_table());
 }

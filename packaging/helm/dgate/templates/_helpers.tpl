@@ -27,10 +27,20 @@ labels:
   {{- include "dgate.labels" . | nindent 2 }}
 {{- end -}}
 
+{{/* Without limits, auto would start a worker for each CPU of the node. */}}
+{{- define "dgate.workers" -}}
+{{- $limits := (.Values.resources | default dict).limits | default dict -}}
+{{- if and (eq (toString .Values.workers) "auto") (not $limits.cpu) (not $limits.memory) -}}
+2
+{{- else -}}
+{{- .Values.workers -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "dgate.defaultConfig" -}}
 version: v1
 node_id: ${POD_NAME}
-workers: {{ .Values.workers }}
+workers: {{ include "dgate.workers" . }}
 log_level: {{ .Values.logLevel }}
 sandbox:
   mode: "on"
@@ -46,6 +56,7 @@ admin:
   health_port: 9090
   health_metrics: true
 limits:
+  module_heap_mb: auto
   retries_max: 10
   shutdown_delay_ms: {{ mul .Values.shutdown.delaySeconds 1000 }}
   shutdown_grace_ms: {{ mul .Values.shutdown.graceSeconds 1000 }}

@@ -1,0 +1,140 @@
+#include "proxy/modules/module_memory.h"
+
+#include "catalog/catalog_route.h"
+#include "model/model.h"
+#include "proxy/modules/module_call.h"
+#include "proxy/modules/module_events.h"
+#include "proxy/proxy_error.h"
+
+enum { RETRY_AFTER_S = 2 };
+
+static struct str namespace_of(const struct proxy_request *r)
+{
+    return str_of(r->route->model->ns);
+}
+
+static size_t held(const struct proxy_request *r)
+{
+    const struct proxy_modules *m = r->modules;
+    const bool has_request = r->upload.buffering || r->upload.buffered;
+    return (has_request ? r->upload.buffer.len : 0) + r->response.buffer.len +
+           m->x.request_body.written.len + m->x.upstream_body.written.len + m->x.response_body.len +
+           m->sent_bodies[SCRIPT_REQUEST_BODY].len + m->sent_bodies[SCRIPT_UPSTREAM_BODY].len +
+           (m->events != NULL ? module_events_held(m->events) : 0);
+}
+
+size_t module_memory_limit(const struct proxy_request *r, size_t len, size_t max)
+{
+    const size_t capacity = body_budget_capacity(r->proxy->options.bodies);
+    const size_t others = held(r) - len;
+    const size_t left = others + BODY_BUDGET_FREE < capacity ? capacity - others : BODY_BUDGET_FREE;
+    return left < max ? left : max;
+}
+
+static size_t reserved(const struct proxy_modules *m)
+{
+    return m->reserved > 0 ? m->reserved : BODY_BUDGET_FREE;
+}
+
+static void wake(void *user)
+{
+    struct proxy_request *r = user;
+    if (!r->released)
+        loop_schedule(r->proxy->loop, &r->wake);
+}
+
+/* A body of unknown length gets one window, and then twice as much at each step. */
+static size_t next_size(const struct module_memory_body *body)
+{
+    if (body->length >= 0 && (uint64_t)body->length >= body->len)
+        return (size_t)body->length;
+    size_t size = PROXY_WINDOW;
+    while (size < body->len)
+        size *= 2;
+    return size < body->max || body->len > body->max ? size : body->max;
+}
+
+static enum body_budget_state grow(struct proxy_request *r, const struct module_memory_body *body)
+{
+    const struct proxy_options *o = &r->proxy->options;
+    struct proxy_modules *m = r->modules;
+    m->reserved = next_size(body);
+    const struct body_budget_request q = {
+        .ns = namespace_of(r),
+        .size = held(r) - body->len + m->reserved,
+        .is_large = body->length < 0 && m->reserved > PROXY_WINDOW,
+        .is_upload = r->step == PROXY_BUFFER_REQUEST,
+        .may_wait = o->body_wait_ms > 0,
+        .wake = wake,
+        .user = r,
+    };
+    /* A subrequest would wait for memory that its parent holds. */
+    if (r->subrequest != NULL) {
+        return body_budget_take(o->bodies, &m->claim, q.ns, q.size) ? BODY_BUDGET_GRANTED
+                                                                    : BODY_BUDGET_REJECTED;
+    }
+    const enum body_budget_state state = body_budget_reserve(o->bodies, &m->claim, &q);
+    m->awaits_memory = state == BODY_BUDGET_WAITING;
+    if (m->awaits_memory)
+        proxy_request_timer_set(r, o->body_wait_ms);
+    return state;
+}
+
+static void end_wait(struct proxy_request *r)
+{
+    if (r->modules->awaits_memory)
+        proxy_request_timer_clear(r);
+    r->modules->awaits_memory = false;
+}
+
+enum body_budget_state module_memory_reserve(struct proxy_request *r,
+                                             const struct module_memory_body *body)
+{
+    struct proxy_modules *m = r->modules;
+    const enum body_budget_state state = body_budget_state(m->claim);
+    if (state == BODY_BUDGET_WAITING && r->timer_fired) {
+        body_budget_give_up(m->claim);
+        return BODY_BUDGET_REJECTED;
+    }
+    if (state != BODY_BUDGET_GRANTED)
+        return state;
+    end_wait(r);
+    const bool fits = body->len <= reserved(m) && body->length <= (int64_t)reserved(m);
+    return fits ? BODY_BUDGET_GRANTED : grow(r, body);
+}
+
+size_t module_memory_window(const struct proxy_request *r, const struct module_memory_body *body)
+{
+    const size_t size = reserved(r->modules);
+    return (size < body->max ? size : body->max) - body->len + 1;
+}
+
+void module_memory_settle(struct proxy_request *r)
+{
+    struct proxy_modules *m = r->modules;
+    const size_t size = held(r);
+    m->reserved = 0;
+    if (m->claim == NULL && size <= BODY_BUDGET_FREE)
+        return;
+    end_wait(r);
+    body_budget_set(r->proxy->options.bodies, &m->claim, namespace_of(r), size);
+}
+
+bool module_memory_hold(void *request, size_t extra)
+{
+    struct proxy_request *r = request;
+    return body_budget_take(r->proxy->options.bodies, &r->modules->claim, namespace_of(r),
+                            held(r) + extra);
+}
+
+enum proxy_action module_memory_reject(struct proxy_request *r)
+{
+    const struct proxy_failure f = {
+        .code = PROXY_CODE_BODY_MEMORY_EXHAUSTED,
+        .message = "too many bodies are buffered; try again",
+        .detail = STR("the namespace's share of limits.body_memory is used up"),
+        .retry_after_s = RETRY_AFTER_S,
+        .skip_error_handler = true,
+    };
+    return proxy_error_fail(r, &f);
+}

@@ -1,0 +1,39 @@
+// Keys that are "auto" follow the memory limit, and limits that exceed it are reported.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { memoryCgroup } from '../lib/cgroup.mjs';
+import { withGateway } from '../lib/gateway.mjs';
+
+const MIB = 1024 * 1024;
+const AUTO = { workers: 'auto', limits: { module_heap_mb: 'auto' } };
+const overcommitted = async (g) => (await g.admin('GET', '/api/v1/doctor')).json.data.find((f) => f.check === 'memory_overcommitted');
+
+test("limits above the machine's memory give a warning and a finding", () =>
+    withGateway({ workers: 1, limits: { body_memory: 2 ** 40 } }, async (g) => {
+        await g.logged(/WARN.*the limits allow \d+ MiB of memory/i);
+        assert.equal((await overcommitted(g)).kind, 'server');
+    }));
+
+test('a word other than auto is rejected', () =>
+    assert.rejects(withGateway({ workers: 'many' }, () => {}), /workers: expected an integer or auto/));
+
+test("auto follows the limit of a parent cgroup, also at a reload; the defaults only warn", async (t) => {
+    const cgroup = memoryCgroup(512 * MIB);
+    if (cgroup === undefined) return t.skip('this user cannot create a memory cgroup');
+    try {
+        await withGateway(AUTO, async (g) => {
+            await g.logged('memory limit of 512 MiB: each worker gets 128 MiB of heap and 128 MiB for bodies');
+            assert.equal(g.children('worker').length, 1);
+            assert.equal(await overcommitted(g), undefined);
+            cgroup.setLimit(800 * MIB);
+            g.child.kill('SIGHUP');
+            await g.logged('memory limit of 800 MiB: each worker gets 200 MiB of heap and 200 MiB for bodies');
+        }, { command: cgroup.command });
+        cgroup.setLimit(512 * MIB);
+        await withGateway({ workers: 2, limits: { module_heap_mb: 256 } }, async (g) => {
+            assert.match((await overcommitted(g)).message, /only 512 MiB are available: 2 workers with 256 MiB of heap and 80 MiB of buffers each/);
+        }, { command: cgroup.command });
+    } finally {
+        await cgroup.remove();
+    }
+});

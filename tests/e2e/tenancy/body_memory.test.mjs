@@ -1,0 +1,206 @@
+// limits.body_memory: one budget for all buffered bodies, with a share for each namespace.
+import assert from 'node:assert/strict';
+import http from 'node:http';
+import http2 from 'node:http2';
+import { once } from 'node:events';
+import { describe, test } from 'node:test';
+import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { metrics } from '../lib/metrics.mjs';
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const BUDGET = 16 * MIB;
+const SIZE = 2 * MIB; // four fill a namespace's share
+const MODULES = {
+    read: 'export const requestHandler = async (ctx) => ctx.response().send(String((await ctx.request().readBody()).byteLength));',
+    inspect: 'export const requestModifier = async (ctx) => { await ctx.request().readBody(); };',
+    both: `export const requestModifier = async (ctx) => { await ctx.request().readBody(); };
+           export const responseModifier = async (ctx) => { await ctx.upstream().readBody(); };`,
+    write: 'export const requestHandler = (ctx) => ctx.response().send(new Uint8Array(Number(ctx.request().query.get("n"))));',
+    send: `export const requestHandler = async (ctx) => {
+               const sent = await fetch(ctx.request().query.get('to'), { method: 'POST', body: new Uint8Array(${SIZE}) });
+               ctx.response().send(String(sent.status));
+           };`,
+    watch: `export const responseModifier = (ctx) => ctx.upstream().watchEvents({ member: 'usage', only: ['usage'], onEvent: (e) => console.log('used', e.usage.n) });`,
+};
+
+// Namespaces a and b, each with a route for every module, and one without.
+function withRoutes(limits, handler, fn) {
+    return withUpstream(handler, (url) =>
+        withGateway({ workers: 1, proxy: { enable_h2c: true }, limits: { body_memory: BUDGET, body_wait_ms: 60000, ...limits } }, async (g) => {
+            for (const namespace of ['a', 'b']) {
+                await g.put('namespace', { name: namespace });
+                await g.put('domain', { name: namespace, namespace, patterns: [`${namespace}.test`] });
+                await g.put('service', { name: 'up', namespace, urls: [url] });
+                await g.put('route', { name: 'plain', namespace, paths: ['/plain'], methods: ['*'], service: 'up' });
+                for (const [name, source] of Object.entries(MODULES).slice(0, namespace === 'a' ? undefined : 1)) {
+                    await g.module(name, source, { namespace });
+                    const service = source.includes('requestHandler') ? undefined : 'up';
+                    await g.put('route', { name, namespace, paths: [`/${name}`], methods: ['*'], modules: [name], service });
+                }
+            }
+            await fn(g, url);
+            await usedIs(g, 0);
+        }));
+}
+
+const echo = (req, res) => req.toArray().then((chunks) => res.end(Buffer.concat(chunks)), () => {});
+const used = async (g) => (await metrics(g)).sum('dgate_body_memory_bytes');
+const usedIs = (g, bytes) => until(`${bytes} bytes are in use`, async () => (await used(g)) === bytes);
+const shortages = async (g, result) => (await metrics(g)).value('dgate_body_memory_shortages_total', `result="${result}"`);
+const counted = (g, result, n) => until(`${n} ${result}`, async () => (await shortages(g, result)) >= n);
+const post = (g, path, size, host = 'a.test') => g.proxy(path, { method: 'POST', headers: { host }, body: Buffer.alloc(size, 'x') });
+
+function open(g, path, headers = {}, method = 'POST') {
+    const req = http.request(g.proxyUrl + path, { method, agent: false, headers: { host: 'a.test', ...headers } });
+    req.on('error', () => {}).flushHeaders();
+    req.response = new Promise((done) => req.on('response', (res) => done(res.on('error', () => {}))));
+    return req;
+}
+
+// Fills the share of namespace a with uploads that are fast enough to stay. Returns a function that ends them.
+async function fill(g, size = SIZE, count = 4) {
+    const uploads = Array.from({ length: count }, () => open(g, '/read', { 'content-length': size }));
+    const timer = setInterval(() => uploads.forEach((upload) => upload.write(Buffer.alloc(2 * KIB))), 50).unref();
+    await usedIs(g, count * size);
+    return () => {
+        clearInterval(timer);
+        for (const upload of uploads) upload.destroy();
+    };
+}
+
+function assertExhausted(response) {
+    assert.deepEqual([response.status, response.json.code, response.headers['retry-after']], [503, 'body_memory_exhausted', '2']);
+}
+
+describe('the body budget', { concurrency: 3 }, () => {
+    test('stalled uploads lose their memory to one that waits', () =>
+        withRoutes({}, echo, async (g) => {
+            const stalled = Array.from({ length: 4 }, () => open(g, '/read', { 'content-length': SIZE }));
+            await usedIs(g, 4 * SIZE);
+            assert.equal((await post(g, '/read', SIZE)).text, String(SIZE));
+            const first = await Promise.race(stalled.map((upload) => upload.response));
+            assert.deepEqual([first.statusCode, JSON.parse(Buffer.concat(await first.toArray())).code], [408, 'body_timeout']);
+            await counted(g, 'evicted', 1);
+            for (const upload of stalled) upload.destroy();
+        }));
+
+    test('an upload waits for memory, while other namespaces and small bodies are served', () =>
+        withRoutes({}, echo, async (g) => {
+            const end = await fill(g);
+            const waiting = open(g, '/read', { 'content-length': SIZE, expect: '100-continue' });
+            let wasInvited = false;
+            waiting.on('continue', () => (wasInvited = waiting.end(Buffer.alloc(SIZE))));
+            const gone = open(g, '/read', { 'content-length': SIZE });
+            await counted(g, 'waited', 2);
+            gone.destroy();
+            assert.equal((await post(g, '/read', SIZE, 'b.test')).text, String(SIZE));
+            assert.equal((await post(g, '/read', 500 * KIB)).text, String(500 * KIB));
+            assert.equal((await post(g, '/plain', 3 * SIZE)).bytes.length, 3 * SIZE);
+            assert.equal(wasInvited, false);
+            end();
+            assert.equal((await waiting.response).statusCode, 200);
+            assert.equal(await shortages(g, 'rejected'), 0);
+        }));
+
+    test('a wait ends with 503, which doctor reports, and service recovers', () =>
+        withRoutes({ body_wait_ms: 50 }, (req, res) => res.end(Buffer.alloc(SIZE)), async (g) => {
+            const end = await fill(g);
+            const session = http2.connect(g.proxyUrl);
+            const stream = session.request({ ':method': 'POST', ':path': '/read', ':authority': 'a.test', 'content-length': SIZE });
+            stream.on('error', () => {}).write(Buffer.alloc(100 * KIB));
+            const [headers] = await once(stream, 'response');
+            session.destroy();
+            assert.deepEqual([headers[':status'], headers['retry-after']], [503, '2']);
+            assertExhausted(await g.proxy('/both', { headers: { host: 'a.test' } }));
+            await counted(g, 'rejected', 2);
+            const findings = (await g.admin('GET', '/api/v1/doctor')).json.data.filter((f) => f.check === 'body_memory_exhausted');
+            assert.deepEqual(findings.map((f) => `${f.namespace}/${f.name}`).sort(), ['a/both', 'a/read']);
+            end();
+            await usedIs(g, 0);
+            assert.equal((await g.proxy('/both', { headers: { host: 'a.test' } })).bytes.length, SIZE);
+        }));
+
+    test('half-read bodies, and requests that need memory for their responses, do not deadlock', () =>
+        withRoutes({}, echo, async (g) => {
+            const sizes = Array.from({ length: 24 }, (_, i) => SIZE + i);
+            const uploads = sizes.map((size, i) => open(g, '/both', i % 3 ? {} : { 'content-length': size }));
+            for (const upload of uploads) upload.write(Buffer.alloc(600 * KIB, 'x'));
+            await counted(g, 'waited', 1);
+            assert.ok((await used(g)) <= BUDGET);
+            await Promise.all(uploads.map(async (upload, i) => {
+                upload.end(Buffer.alloc(sizes[i] - 600 * KIB, 'x'));
+                const response = await upload.response;
+                assert.equal(response.statusCode, 200);
+                assert.ok(Buffer.concat(await response.toArray()).equals(Buffer.alloc(sizes[i], 'x')));
+            }));
+        }));
+
+    test('a body above the share is served alone, and one above the budget is too large', () =>
+        withRoutes({ body_memory: 4 * MIB }, echo, async (g) => {
+            assert.equal((await post(g, '/read', 3 * MIB)).text, String(3 * MIB));
+            const upload = open(g, '/read', { 'content-length': 5 * MIB });
+            assert.equal((await upload.response).statusCode, 413);
+            upload.destroy();
+        }));
+
+    test('bodies that modules write or fetch count', () => {
+        const held = [];
+        return withRoutes({}, (req, res) => held.push(res) && req.resume(), async (g, url) => {
+            const get = (path) => g.proxy(path, { headers: { host: 'a.test' } });
+            const fetches = Array.from({ length: 3 }, () => get(`/send?to=${url}`));
+            await until('three fetches are open', () => held.length === 3);
+            await usedIs(g, 6 * SIZE);
+            assertExhausted(await get(`/send?to=${url}`));
+            assertExhausted(await get(`/write?n=${SIZE}`));
+            assert.equal((await get('/write?n=100000')).bytes.length, 100000);
+            for (const res of held) res.end();
+            for (const response of await Promise.all(fetches)) assert.equal(response.text, '200');
+            assert.equal((await get(`/write?n=${SIZE}`)).bytes.length, SIZE);
+        });
+    });
+
+    test('a long response does not keep the request body', () =>
+        withRoutes({}, (req, res) => req.resume().on('end', () => res.write('data: 1\n\n')), async (g) => {
+            const uploads = Array.from({ length: 6 }, () => open(g, '/inspect', { 'content-length': SIZE }).end(Buffer.alloc(SIZE)));
+            for (const upload of uploads) assert.equal((await upload.response).statusCode, 200);
+            await usedIs(g, 0);
+            for (const upload of uploads) upload.destroy();
+        }));
+
+    test('a watched response waits for memory, and does not pass unseen', () => {
+        const body = JSON.stringify({ text: 'x'.repeat(SIZE), usage: { n: 7 } });
+        return withRoutes({}, (req, res) => res.setHeader('content-type', 'application/json').end(body), async (g) => {
+            const end = await fill(g);
+            const response = g.proxy('/watch', { headers: { host: 'a.test' } });
+            await counted(g, 'waited', 1);
+            end();
+            assert.equal((await response).text, body);
+            await g.logged('used 7');
+        });
+    });
+
+    test('copies for retries, mirrors and the cache are skipped, and their requests are served', () => {
+        const held = [];
+        const handler = (req, res) => req.resume().on('end', () => {
+            if (req.method === 'POST') held.push(res);
+            else res.setHeader('cache-control', 'max-age=600').end(Buffer.alloc(100 * KIB));
+        });
+        return withRoutes({ body_memory: MIB }, handler, async (g) => {
+            const route = { namespace: 'a', methods: ['*'], service: 'up' };
+            await g.put('route', { ...route, name: 'copied', paths: ['/copied'], policies: { cache: {}, mirror: { service: 'up' } } });
+            const cacheStatus = async () => (await g.proxy('/copied', { headers: { host: 'a.test' } })).headers['cache-status'];
+            await until('the response is cached', async () => /hit/.test(await cacheStatus()));
+            const posts = Array.from({ length: 20 }, () => post(g, '/plain', 60 * KIB));
+            await until('all have arrived', () => held.length === 20);
+            await counted(g, 'skipped', 15);
+            assert.ok((await used(g)) <= MIB / 3);
+            assert.doesNotMatch(await cacheStatus(), /hit/);
+            posts.push(post(g, '/copied', 60 * KIB));
+            await until('the copy is dropped', async () => (await metrics(g)).value('dgate_mirrored_requests_total', 'result="dropped"') === 1);
+            await until('the last has arrived', () => held.length === 21);
+            for (const res of held) res.end();
+            for (const response of await Promise.all(posts)) assert.equal(response.status, 200);
+        });
+    });
+});
