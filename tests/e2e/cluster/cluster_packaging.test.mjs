@@ -40,7 +40,7 @@ test('the nodes of the Compose file start together and form one cluster', () => 
         const config = text('packaging/compose/config.yaml').replace(/host: .*/g, `host: ${addressOf(name)}`).replace(/node-\w(?=:)/g, addressOf)
             .replace(/\b[89]080\b/g, (port) => (port === '8080' ? proxy : admin)).replace('/var/lib/dgate', node.dir);
         node.file = join(node.dir, 'config.yaml');
-        writeFileSync(node.file, `workers: 1\n${config}  client_port: ${client}\n  peer_port: ${peer}\n`);
+        writeFileSync(node.file, `${config.replace('workers: auto', 'workers: 1')}  client_port: ${client}\n  peer_port: ${peer}\n`);
         servers.all.push(node);
         return node.startFile();
     }));

@@ -363,7 +363,7 @@ static void test_invalid_values(void **state)
         {"tags: [\"a b\"]", "tags[0]: must be printable ASCII without spaces and commas"},
         {"debug: 7", "debug: expected true or false, got an integer"},
         {"workers: -1", "workers: must be 0 to 256"},
-        {"workers: 1.5", "workers: expected an integer, got a number with a fraction"},
+        {"workers: 1.5", "workers: expected an integer or auto, got a number with a fraction"},
         {"disable_metrics: x", "disable_metrics: expected true or false"},
         {"storage: file", "storage: expected a map, got a string"},
         {"storage: {type: redis}", "storage.type: must be one of file, memory"},
