@@ -74,16 +74,25 @@ static bool covers_modules(const struct model_route *a, const struct model_route
             (!has_options || json_equal(a->module_options, b->module_options) != 0));
 }
 
-/* Backends guard if one responds with a status, or changes the request's headers. */
-static bool covers_backends(const struct model_route *a, const struct model_route *b)
+/* Backends guard if one responds with a status or changes the request's headers, or if none has a
+ * weight. */
+static bool has_guarding_backends(const struct model_route *r)
 {
-    for (size_t i = 0; i < backends_count(b); i++) {
-        const struct backends_entry entry = backends_at(b, i);
+    bool has_weight = false;
+    for (size_t i = 0; i < backends_count(r); i++) {
+        const struct backends_entry entry = backends_at(r, i);
+        has_weight = has_weight || entry.weight > 0;
         if (entry.weight > 0 &&
             (entry.service == NULL || policies_value_at(entry.policies, "headers.request") != NULL))
-            return json_equal(a->forwarding.backends, b->forwarding.backends) != 0;
+            return true;
     }
-    return true;
+    return backends_count(r) > 0 && !has_weight;
+}
+
+static bool covers_backends(const struct model_route *a, const struct model_route *b)
+{
+    return !has_guarding_backends(b) ||
+           json_equal(a->forwarding.backends, b->forwarding.backends) != 0;
 }
 
 static bool covers(struct guard_settings a, struct guard_settings b)

@@ -87,6 +87,7 @@ test('only a guard that the route of the request lacks counts', () => withRoutes
         await compare({ service: undefined, backends: [{ service: 'app' }, backend] }, { service: undefined, backends: [{ service: 'app' }, backend] }, false);
     }
     await compare({}, { service: undefined, backends: [{ service: 'app' }] }, false);
+    await compare({}, { service: undefined, backends: [{ service: 'app', weight: 0 }] }, true);
     const options = (role) => ({ modules: [{ name: 'check', options: { role } }] });
     await compare(options('user'), options('admin'), true);
     await compare({ policies: { access: { allow: ['127.0.0.1'] } } }, closed, true);
