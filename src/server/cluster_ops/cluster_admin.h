@@ -23,6 +23,7 @@ struct cluster_admin_options {
     struct cluster *cluster; /* NULL: standalone */
     struct engine *engine;   /* a replicated engine if there is a cluster */
     struct scoreboard *scoreboard;
+    const char *storage_dir; /* NULL: the store is in memory */
 };
 
 /* Needed even if the admin API is disabled, because it responds to other nodes' queries. */

@@ -1,12 +1,59 @@
 #include "server/cluster_ops/stall_watch.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
 #include "base/log.h"
 #include "cluster/replicated_engine.h"
 #include "codec/json/json.h"
+#include "store/store_dir.h"
 
 /* A batch that no node can apply must not stop the traffic: no node has accepted a later change.
  * So the others get time to announce that they fail too. */
 enum { GRACE_TICKS = 5 };
+
+#define UNKNOWN_GOAL UINT64_MAX
+
+/* The marker is an empty file, which fits on a full disk. */
+static bool marker_path(const struct stall_watch *w, char path[PATH_MAX])
+{
+    return w->dir != NULL && snprintf(path, PATH_MAX, "%s/stalled", w->dir) < PATH_MAX;
+}
+
+static void set_stalled(struct stall_watch *w, bool is_stalled)
+{
+    char path[PATH_MAX];
+    w->is_stalled = is_stalled;
+    if (!marker_path(w, path))
+        return;
+    if (!is_stalled) {
+        (void)unlink(path);
+        return;
+    }
+    const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        log_warn("cluster", "cannot create %s, so a restart forgets the stall: %s", path,
+                 strerror(errno));
+        return;
+    }
+    (void)close(fd);
+    (void)!store_dir_sync(w->dir, NULL);
+}
+
+void stall_watch_resume(struct stall_watch *w, bool was_stalled)
+{
+    char path[PATH_MAX];
+    if (!was_stalled && !(marker_path(w, path) && access(path, F_OK) == 0))
+        return;
+    w->is_stalled = true;
+    w->nodes = SIZE_MAX; /* any node may have been ahead */
+    w->goal = UNKNOWN_GOAL;
+    log_error("cluster", "this node rejects all requests until it catches up: it was stalled");
+}
 
 /* The other live nodes. */
 struct census {
@@ -40,7 +87,7 @@ static bool is_over(const struct stall_watch *w, const struct replicated_engine_
     if (r->is_failing)
         return c->level == c->nodes && c->nodes >= w->nodes;
     return r->is_diverged || r->position.count >= w->goal ||
-           (r->is_following && r->position.count >= r->log.last.count);
+           (r->is_following && r->log.writable && r->position.count >= r->log.last.count);
 }
 
 void stall_watch_tick(struct stall_watch *w)
@@ -50,15 +97,16 @@ void stall_watch_tick(struct stall_watch *w)
     struct census c = {.self = str_of(w->node), .position = r.position.count};
     if (r.is_failing && r.log.writable)
         replicated_engine_each_node(w->engine, count_node, &c);
-    if (r.is_failing)
+    /* Without a quorum, the last known position may be older than the missed change. */
+    if (r.log.writable && (r.is_failing || (r.is_following && w->goal == UNKNOWN_GOAL)))
         w->goal = r.log.last.count;
     w->ticks = c.ahead > 0 ? w->ticks + 1 : 0;
     if (!w->is_stalled && w->ticks >= GRACE_TICKS) {
-        w->is_stalled = true;
+        set_stalled(w, true);
         w->nodes = c.nodes;
         log_error("cluster", "this node rejects all requests until it catches up: %s", r.problem);
     } else if (w->is_stalled && is_over(w, &r, &c)) {
-        w->is_stalled = false;
+        set_stalled(w, false);
         log_info("cluster", "this node serves requests again");
     }
 }

@@ -15,11 +15,15 @@ struct engine;
 struct stall_watch {
     struct engine *engine; /* replicated */
     const char *node;      /* this node's id */
+    const char *dir;       /* storage.dir; NULL: the store is in memory */
     unsigned ticks;        /* consecutive ones at which another node went on */
     bool is_stalled;
     size_t nodes;  /* the other live ones when the stall began */
     uint64_t goal; /* the log position that ends the stall */
 };
+
+/* Continues the stall of an earlier process: if was_stalled, or if dir has its marker. */
+void stall_watch_resume(struct stall_watch *w, bool was_stalled);
 
 /* Call once a second. */
 void stall_watch_tick(struct stall_watch *w);

@@ -473,12 +473,14 @@ static void open_changes(struct control *c)
         .user = c,
     };
     c->links = worker_links_create(c->loop, &links);
+    const char *storage_dir = c->launch->store_files != NULL ? c->launch->store_files->dir : NULL;
     c->cluster_admin =
         cluster_admin_create(&(struct cluster_admin_options){.loop = c->loop,
                                                              .store = c->store,
                                                              .node = c->node,
                                                              .local = &c->local,
                                                              .scoreboard = c->scoreboard,
+                                                             .storage_dir = storage_dir,
                                                              .cluster = c->cluster,
                                                              .engine = c->engine});
     if (c->cluster != NULL) {
@@ -578,7 +580,8 @@ static void on_caught_up(void *user, bool is_current)
     struct control *c = user;
     struct replicated_engine_status status = {0};
     replicated_engine_status_get(c->engine, &status);
-    if (!is_current && !status.is_diverged && !status.is_excluded) {
+    if (!is_current && !status.is_diverged && !status.is_excluded && !status.is_failing &&
+        cluster_admin_readiness(c->cluster_admin) != SCOREBOARD_STALLED) {
         log_warn("cluster", "no quorum: serving this node's last state; changes to "
                             "proxy.init_resources are deferred until it returns");
     }

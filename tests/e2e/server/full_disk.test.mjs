@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import test from 'node:test';
 import { TIMEOUT_MS, settled, status, withServers } from '../lib/cluster.mjs';
 import { SERVER, until, withGateway } from '../lib/gateway.mjs';
@@ -38,7 +38,10 @@ async function writeUntilRejected(teams, idOf) {
     assert.equal(response.status, 507, response.text);
     return response;
 }
-const createUntilRejected = (teams) => writeUntilRejected(teams, () => randomBytes(8).toString('hex'));
+const createUntilRejected = (teams, beforeEach) => writeUntilRejected(teams, () => {
+    beforeEach?.();
+    return randomBytes(8).toString('hex');
+});
 
 test('with a full disk, tokens and keys can be revoked, and the operator is told', () => withGateway(teamsConfig(), async (gateway) => {
     const teams = await new Teams(gateway).addTokens({ deleted: { '*': 'viewer' }, demoted: { '*': 'editor' } });
@@ -120,19 +123,22 @@ test('a node with a full disk applies revocations, and serves nothing once it ca
     const [first, second, missed, kept] = await setUp(viaA, 4);
     await until('the key works', async () => await statusWith(full, kept) === 200);
 
-    fillDisk(full);
-    await createUntilRejected(viaFull);
+    // etcd gives back its preallocated log when it fails.
+    await createUntilRejected(viaFull, () => fillDisk(full));
     await revoke(viaA, first);
     await revoke(viaFull, second);
     for (const node of [a, full]) await until('both are revoked', async () => await statusWith(node, first) === 401 && await statusWith(node, second) === 401);
-    assert.deepEqual((await findings(viaA, 'disk_full')).map(({ name }) => name), ['c']);
+    await until('doctor names the node', async () => {
+        fillDisk(full);
+        return (await findings(viaA, 'disk_full')).map(({ name }) => name).join() === 'c';
+    });
     assert.equal((await full.admin('GET', '/readyz')).status, 200);
 
     // The other nodes have space, and their writes use up the reserve.
     await until('it stops replicating', async () => {
         fillDisk(full);
         await a.put('document', { collection: 'ballast', id: randomBytes(8).toString('hex'), ...ballast(400000) });
-        return full.log.includes('this node has stopped replicating');
+        return full.log.includes('this node has stopped replicating') && full.log.includes('etcd ended');
     }, TIMEOUT_MS);
     await revoke(viaA, missed);
     await until('it rejects requests', async () => await statusWith(full, missed) === 503, TIMEOUT_MS);
@@ -144,6 +150,24 @@ test('a node with a full disk applies revocations, and serves nothing once it ca
     assert.equal(await metric(viaFull, 'dgate_cluster_stalled'), 1);
     assert.equal(await statusWith(a, kept), 200);
 
+    // A new control process knows of the stall, also if no other node can tell it.
+    const rejectsAfter = async (action) => {
+        const from = full.log.length;
+        action();
+        await until('a new control process has started', async () => {
+            const found = await statusWith(full, missed);
+            if (found !== 503) throw Object.assign(new Error(`the revoked key gets ${found}`), { fatal: true });
+            return /it was stalled/.test(full.log.slice(from));
+        }, TIMEOUT_MS, 100);
+        return from;
+    };
+    await rejectsAfter(() => process.kill(full.children('control')[0].pid, 'SIGKILL'));
+    await Promise.all([a.stop(), b.stop()]);
+    const from = await rejectsAfter(() => full.child.kill('SIGUSR2'));
+    await until('it is upgraded', () => /upgraded/.test(full.log.slice(from)), TIMEOUT_MS);
+    assert.deepEqual([await statusWith(full, missed), await metric(viaFull, 'dgate_cluster_stalled')], [503, 1]);
+    await Promise.all([servers.restart(a), servers.restart(b)]);
+
     freeDisk(full);
     await until('it serves again', async () => {
         const found = await statusWith(full, missed);
@@ -151,6 +175,7 @@ test('a node with a full disk applies revocations, and serves nothing once it ca
         return found === 401;
     }, TIMEOUT_MS);
     assert.deepEqual([await statusWith(full, kept), (await full.admin('GET', '/readyz')).status, await metric(viaFull, 'dgate_cluster_stalled')], [200, 200, 0]);
+    assert.ok(!existsSync(`/proc/${full.supervisorPid}/root${full.config.storage.dir}/stalled`));
 }));
 
 test('nodes that all fail at the same change keep serving', () => withServers(async (servers) => {
