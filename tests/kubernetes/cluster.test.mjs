@@ -92,7 +92,7 @@ test('a module runs, and its fetch() refuses a link-local address', async (t) =>
         ctx.response().json({ text });
     };`;
     const modules = '/apis/dgate.io/v1alpha1/namespaces/dgate/modules';
-    await call('POST', modules, { apiVersion: 'dgate.io/v1alpha1', kind: 'Module', metadata: { name: 'probe' }, spec: { source, limits: { cpu: '1s' } } });
+    await call('POST', modules, { apiVersion: 'dgate.io/v1alpha1', kind: 'Module', metadata: { name: 'probe' }, spec: { source } });
     await eventually('the Module is accepted', async () => verdict((await call('GET', `${modules}/probe`)).status.conditions, 'Accepted') === 'True');
     const own = await addGateway('dgate', 'gateway', 'dgate');
     await addRoute('dgate', 'probe', [{ filters: [{ type: 'ExtensionRef', extensionRef: { group: 'dgate.io', kind: 'Module', name: 'probe' } }] }]);

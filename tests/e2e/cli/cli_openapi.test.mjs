@@ -15,7 +15,7 @@ const spec = (paths, more) => ({ openapi: '3.0.3', info: { title: 'Pet Shop', ve
 const object = (properties, required) => ({ type: 'object', properties, required });
 
 test('OpenAPI import', async (t) => {
-    const gateway = new Gateway({ workers: 1, limits: { module_cpu_ms: 10000 } });
+    const gateway = new Gateway({ workers: 1 });
     t.after(() => gateway.remove());
     await gateway.start();
     const folder = join(gateway.dir, 'api');

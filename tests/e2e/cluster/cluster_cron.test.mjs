@@ -9,7 +9,7 @@ const JOBS = ['a', 'b', 'c', 'd', 'e', 'f'];
 
 test('three nodes run each due time at most once, and continue when the leader dies at one', () => withTimetable((table) => withServers(async (servers) => {
     const nodes = [];
-    for (const id of ['n1', 'n2', 'n3']) nodes.push(await servers.node(id, nodes[0], { limits: { module_cpu_ms: 1000 } }, { env: table.clock.env }));
+    for (const id of ['n1', 'n2', 'n3']) nodes.push(await servers.node(id, nodes[0], {}, { env: table.clock.env }));
     await settled(nodes);
     table.skip();
     for (const job of JOBS) await nodes[0].module(job, table.source(job), { schedules: ['* * * * *'] });

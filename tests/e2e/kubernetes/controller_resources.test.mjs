@@ -26,7 +26,7 @@ before(async () => {
     await cluster.start();
     await cluster.addBackend('shop/blue');
     api.put(httpRoute('shop/orders', 'blue'));
-    pod = await cluster.startPod({ workers: 2, limits: { module_cpu_ms: 5000 }, kubernetes: { module_namespaces: ['shop'] } });
+    pod = await cluster.startPod({ workers: 2, kubernetes: { module_namespaces: ['shop'] } });
     await cluster.serves('orders', 'blue');
 });
 after(() => cluster.remove());

@@ -38,7 +38,7 @@ before(async () => {
     await new Promise((done) => echo.listen(0, '127.0.0.1', done));
     for (const name of ['echo', 'twin']) api.put(service(`shop/${name}`), endpointSlice(`shop/${name}-1`, name, echo.address().port));
     api.put(service('shop/empty'), httpRoute('shop/empty', 'empty'));
-    pod = await cluster.startPod({ limits: { module_cpu_ms: 10000 } });
+    pod = await cluster.startPod();
     await cluster.serves('empty', 503);
     for (let i = 0; i < 20; i++) await cluster.ask('empty');
 });

@@ -31,7 +31,7 @@ test("a module can neither read nor change the keys of its Gateway's Policy", as
         moduleObject('team/reader', { source, secrets: [{ name: 'own' }] }), route('team/reader', filter('Module', 'reader')),
         moduleObject('team/policies.llm', { source }), route('team/chat'),
         service('shop/provider'), endpointSlice('shop/provider-1', 'provider', provider.port));
-    await cluster.startPod({ limits: { module_cpu_ms: 10000 }, kubernetes: { module_namespaces: ['team'] } });
+    await cluster.startPod({ kubernetes: { module_namespaces: ['team'] } });
     await cluster.serves('reader', 401);
     const send = async (host, path, options) => request(`http://127.0.0.1:${await cluster.targetPort()}${path}`, { ...options, headers: { Host: host, 'X-Api-Key': 'key-of-ada', 'Content-Type': 'application/json' } });
     const names = async (kind) => (await cluster.pods[0].admin('GET', `/api/v1/${kind}?namespace=team`)).json.data.map((each) => each.name);

@@ -24,7 +24,7 @@ before(async () => {
     const broad = httpRoute('shop/broad', 'blue');
     delete broad.spec.hostnames;
     api.put(broad);
-    await cluster.startPod({ limits: { module_cpu_ms: 10000 }, kubernetes: { module_namespaces: ['shop'] } });
+    await cluster.startPod({ kubernetes: { module_namespaces: ['shop'] } });
 });
 after(() => cluster.remove());
 

@@ -96,7 +96,7 @@ export class LlmRig {
         this.server = http.createServer({ keepAliveTimeout: 0 }, (req, res) => this.#serve(req, res)).listen({ port: 0, host: '127.0.0.1', backlog: 4096 });
         await once(this.server, 'listening');
         this.url = `http://127.0.0.1:${this.server.address().port}`;
-        const limits = { module_cpu_ms: 5000, hang_cpu_ms: 20000, module_queue_ms: 0, ...config.limits };
+        const limits = { module_queue_ms: 0, ...config.limits };
         this.gateway = await new Gateway({ workers: 1, ...config, limits }).start();
         await this.gateway.put('collection', { name: 'teams', visibility: 'private' });
         await this.gateway.put('service', { name: 'down', urls: [`http://127.0.0.1:${await freePort()}`] });

@@ -117,7 +117,7 @@ export class SharedPromiseLoad {
             this.#tokens.push(await new SignJWT({ sub: `user${i}` }).setProtectedHeader({ alg: 'ES256' }).sign(privateKey));
         this.upstream = await startUpstream(JSON.stringify({ keys: [await exportJWK(publicKey)] }), this.counts);
         const url = `http://127.0.0.1:${this.upstream.address().port}`;
-        this.gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 1000, module_wall_ms: 15000 } }).start();
+        this.gateway = await new Gateway({ workers: 1, limits: { module_wall_ms: 15000 } }).start();
         await this.gateway.put('service', { name: 'up', urls: [url] });
         for (const [name, { service, source }] of Object.entries(ROUTES)) {
             const stdin = { contents: common(url) + source, resolveDir: resolve('.') };

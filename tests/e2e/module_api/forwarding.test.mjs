@@ -26,7 +26,7 @@ before(async () => {
     }).listen(0, '127.0.0.1');
     await once(upstream, 'listening');
     url = `http://127.0.0.1:${upstream.address().port}`;
-    gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 5000, hang_cpu_ms: 20000, module_body_max: BODY_MAX } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_body_max: BODY_MAX } }).start();
     for (const name of ['ok', 'busy']) await gateway.put('service', { name, urls: [`${url}/${name}`] });
     await gateway.put('service', { name: 'down', urls: [`http://127.0.0.1:${await freePort()}`] });
 });

@@ -8,7 +8,7 @@ import { checkExpressions } from '../lib/expressions.mjs';
 let gateway;
 
 before(async () => {
-    gateway = await new Gateway({ limits: { module_cpu_ms: 5000 } }).start();
+    gateway = await new Gateway().start();
 });
 
 after(() => gateway?.remove());

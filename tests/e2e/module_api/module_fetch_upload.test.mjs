@@ -72,7 +72,7 @@ before(async () => {
     await once(upstream.listen(0, '127.0.0.1'), 'listening');
     const proxied = { http_proxy: `http://127.0.0.1:${upstream.address().port}`, no_proxy: '', NO_PROXY: '' };
     for (const [name, env] of Object.entries({ direct: {}, proxied })) {
-        const gateway = (gateways[name] = await new Gateway({ workers: 1, limits: { module_cpu_ms: 1000 } }, { env }).start());
+        const gateway = (gateways[name] = await new Gateway({ workers: 1 }, { env }).start());
         await gateway.module('upload', PROGRAM);
         await gateway.put('route', { name: 'upload', paths: ['/**'], methods: ['*'], modules: ['upload'] });
     }

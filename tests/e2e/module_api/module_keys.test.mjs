@@ -8,7 +8,7 @@ import { keyPair } from '../lib/key_pair.mjs';
 
 let gateway;
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000, module_cpu_ms: 5000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }).start();
     for (const name of ['first', 'second'])
         await gateway.module(name, `
             import { verifyJwt } from "dgate/crypto";

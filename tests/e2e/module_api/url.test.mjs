@@ -37,7 +37,7 @@ const inNode = new Function(`return ${RUN}`)();
 let gateway;
 
 before(async () => {
-    gateway = await new Gateway({ limits: { module_cpu_ms: 10000 } }).start();
+    gateway = await new Gateway().start();
     await gateway.module('url', `const run = ${RUN};
 export async function requestHandler(ctx) { ctx.response().json(run(await ctx.request().readJson())); }`, { moduleType: 'javascript' });
     await gateway.put('route', { name: 'url', paths: ['/url'], methods: ['*'], modules: ['url'] });

@@ -122,7 +122,7 @@ let dir;
 before(async () => {
     dir = mkdtempSync(join(tmpdir(), 'dgate-bundles-'));
     writeFileSync(join(dir, 'validator.mjs'), validator);
-    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000, module_cpu_ms: 5000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { compile_timeout_ms: 60000 } }).start();
 });
 after(async () => {
     await gateway?.remove();

@@ -14,7 +14,7 @@ before(async () => {
     });
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
     upstreamUrl = `http://127.0.0.1:${upstream.address().port}`;
-    gateway = await new Gateway({ workers: 1, log_level: 'info', limits: { module_cpu_ms: 1000 } }).start();
+    gateway = await new Gateway({ workers: 1, log_level: 'info' }).start();
     await gateway.put('service', { name: 'up', urls: [upstreamUrl] });
 });
 

@@ -20,7 +20,7 @@ before(async () => {
     });
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
     upstreamUrl = `http://127.0.0.1:${upstream.address().port}`;
-    gateway = await new Gateway({ workers: 1, limits: { module_wait_until: SLOTS, module_cpu_ms: 1000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_wait_until: SLOTS } }).start();
     await gateway.put('service', { name: 'up', urls: [upstreamUrl] });
     await gateway.put('domain', { name: 'own', patterns: ['127.0.0.1'] });
 });

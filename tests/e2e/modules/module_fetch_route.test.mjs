@@ -35,7 +35,7 @@ before(async () => {
     });
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
     url = `http://127.0.0.1:${upstream.address().port}`;
-    gateway = await new Gateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 }, limits: { module_cpu_ms: 1000, module_queue_ms: 0 } }).start();
+    gateway = await new Gateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 }, limits: { module_queue_ms: 0 } }).start();
     await gateway.put('domain', { name: 'own', patterns: ['127.0.0.1'] });
     await gateway.put('service', { name: 'up', urls: [url] });
     await gateway.put('collection', { name: 'partners', visibility: 'private' });
@@ -76,7 +76,7 @@ test('a token in a cookie is inherited, and so is its CSRF protection', async ()
     assert.equal((await call('/jwt/x', { Cookie, 'Sec-Fetch-Site': 'cross-site' }, init)).status, 403);
 });
 
-test('an OIDC session is inherited, although modules do not see its cookie', (t) => withGateway({ workers: 1, limits: { module_cpu_ms: 1000 } }, async (own) => {
+test('an OIDC session is inherited, although modules do not see its cookie', (t) => withGateway({ workers: 1 }, async (own) => {
     const provider = await mockProvider(t);
     await addGuardedRoute(own, 'app', { login: { issuer: provider.url, clientId: 'app' } }, await echoUpstream(t));
     await own.module('copy', `export default { async fetch(request, env, ctx) {
@@ -204,7 +204,7 @@ test('the target sees the client certificate, and per-client limits count once',
     const [servers, clients] = [new TestCa(), new TestCa()];
     const { certFile, keyFile } = servers.issue(['*.example.test']);
     const ada = clients.issue(['ada']);
-    const config = { workers: 1, limits: { module_cpu_ms: 1000 }, proxy: { max_requests_per_client: 1, tls: { port: 0, cert_file: certFile, key_file: keyFile } } };
+    const config = { workers: 1, proxy: { max_requests_per_client: 1, tls: { port: 0, cert_file: certFile, key_file: keyFile } } };
     await withGateway(config, async (own) => {
         await own.put('domain', { name: 'closed', patterns: ['closed.example.test'], clientCa: clients.cert });
         await own.put('service', { name: 'up', urls: [url] });
@@ -218,7 +218,7 @@ test('the target sees the client certificate, and per-client limits count once',
     });
 });
 
-test('a worker stops cleanly with open subrequests', () => withGateway({ workers: 1, limits: { shutdown_grace_ms: 1000, module_cpu_ms: 1000 } }, async (own) => {
+test('a worker stops cleanly with open subrequests', () => withGateway({ workers: 1, limits: { shutdown_grace_ms: 1000 } }, async (own) => {
     await own.put('service', { name: 'up', urls: [url] });
     await own.module('hold', 'export default { fetch(request, env, ctx) { ctx.waitUntil(ctx.fetchRoute("/open/stop/held").then((r) => r.text())); return new Response(""); } };');
     await route('hold', { modules: ['hold'] }, own);

@@ -24,7 +24,7 @@ before(async () => {
     });
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
     url = `http://127.0.0.1:${upstream.address().port}`;
-    gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 1000, module_log_rate: 10000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_log_rate: 10000 } }).start();
     await gateway.put('service', { name: 'up', urls: [url] });
     await gateway.module('report', reporter());
 });
@@ -125,7 +125,7 @@ test('programs and scripts have it, and it follows the end of a stream', async (
     await gateway.logged('script saw /script/x 200');
 });
 
-test('concurrent requests with disconnects finish once each, even without free slots', () => withGateway({ workers: 1, limits: { module_wait_until: 2, module_cpu_ms: 1000, module_queue_ms: 0 } }, async (own) => {
+test('concurrent requests with disconnects finish once each, even without free slots', () => withGateway({ workers: 1, limits: { module_wait_until: 2, module_queue_ms: 0 } }, async (own) => {
     await own.module('count', `const calls = new Map();
         const pause = (ms) => new Promise((done) => setTimeout(done, ms));
         export async function requestHandler(ctx) {
@@ -151,7 +151,7 @@ test('concurrent requests with disconnects finish once each, even without free s
     assert.deepEqual(new Set(calls), new Set([1]));
 }));
 
-test('a graceful shutdown waits for it', () => withGateway({ workers: 1, limits: { module_cpu_ms: 1000 } }, async (own) => {
+test('a graceful shutdown waits for it', () => withGateway({ workers: 1 }, async (own) => {
     await own.module('slow', `${reporter().replace('done, 1', 'done, 300')} export const requestHandler = () => new Response("");`);
     await own.put('route', { name: 'slow', paths: ['/**'], methods: ['*'], modules: ['slow'] });
     await own.proxy('/shutdown');

@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 let gateway;
 
 before(async () => {
-    gateway = await new Gateway({ workers: 1, limits: { module_wall_ms: 1000, module_cpu_ms: 10000, hang_cpu_ms: 60000, compile_timeout_ms: 60000 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_wall_ms: 1000, compile_timeout_ms: 60000 } }).start();
 });
 
 after(() => gateway?.remove());

@@ -16,7 +16,7 @@ const SOURCE = `import { counter, histogram } from "dgate/metrics";
     } };`;
 
 async function deploy(gateway, source = SOURCE, namespace = 'default') {
-    await gateway.module('m', source, { namespace, limits: { cpu: '1s' } });
+    await gateway.module('m', source, { namespace });
     await gateway.put('route', { name: 'r', namespace, paths: ['/'], methods: ['POST'], modules: ['m'] });
 }
 

@@ -8,7 +8,7 @@ import { assertError, invalid } from '../lib/errors.mjs';
 import { Gateway, temporaryDirectory } from '../lib/gateway.mjs';
 
 let gateway;
-before(async () => (gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 1000 } }).start()));
+before(async () => (gateway = await new Gateway({ workers: 1 }).start()));
 after(() => gateway.remove());
 
 const ECHO = 'export function requestHandler(ctx) { ctx.response().json(ctx.options); }';

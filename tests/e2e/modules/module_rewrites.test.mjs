@@ -10,7 +10,7 @@ let gateway;
 
 before(async () => {
     // The memory is for AddressSanitizer's build, which holds what was released for a while.
-    gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 5000, module_heap_mb: 1024 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_heap_mb: 1024 } }).start();
 });
 
 after(async () => {

@@ -97,7 +97,7 @@ test('URLs in shown headers and in exceptions lose their secrets, as do queries 
 
     await gateway.module('leaky', `export function requestHandler() {
         throw new Error('order #7 of ada@app.test: no redis://ada:hunter2@db.test/0 or https://app.test/#token=hunter2 here');
-    }`, { limits: { cpu: '1s' } });
+    }`);
     await gateway.put('route', { name: 'leaky', paths: ['/leaky'], methods: ['GET'], modules: ['leaky'] });
     const thrown = await traceOf({ route: 'leaky' }, () => gateway.proxy('/leaky'));
     const { reason } = await failureOf('leaky', '/leaky');

@@ -123,7 +123,7 @@ test('repeats are counted, and client errors do not displace a server error', as
 test('a reason has no query and no key, and control characters are escaped', async () => {
     await gateway.module('leaky', `export function requestHandler() {
         throw new Error('\\u001b[2J cannot get https://a.test/b?token=hunter2 with dg_${'k'.repeat(43)}');
-    }`, { limits: { cpu: '1s' } });
+    }`);
     await route('leaky', { service: '', modules: ['leaky'] });
     await gateway.proxy('/leaky');
     assert.match((await failure('route=leaky')).reason, /cannot get https:\/\/a.test\/b with \*\*\*$/);

@@ -60,7 +60,7 @@ const putMcp = (name, mcp, more, policies) => gateway.put('route', { name, paths
 
 before(async () => {
     await once(upstream.listen(0, '127.0.0.1'), 'listening');
-    gateway = await new Gateway({ workers: 1, limits: { module_cpu_ms: 5000 } }).start();
+    gateway = await new Gateway({ workers: 1 }).start();
     await gateway.put('collection', { name: 'callers', visibility: 'private' });
     await gateway.put('service', { name: 'api', urls: [`http://127.0.0.1:${upstream.address().port}`] });
     for (const [caller, groups] of [['ada', []], ['root', ['admins']]])

@@ -116,7 +116,7 @@ test('modules reserve before they work, and settle later', async () => {
             const actual = ctx.query().get("settle");
             await new Promise((done) => setTimeout(done, 1));
             if (actual) for (const n of [1, Number(actual)]) ctx.get("r").settle(n);
-        }`, { limits: { cpu: '1s' } });
+        }`);
     await gateway.put('route', quotaRoute('spend', [{ name: 'spend', unit: 'cost', limit: 1.5 }, { name: 'calls' }], { modules: ['spender'] }));
     assert.deepEqual(await burst([gateway], '/spend?reserve=600000', 30, 30), { 200: 2, 429: 28 });
     const rejected = await gateway.proxy('/spend?reserve=600000&settle=5');
