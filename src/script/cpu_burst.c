@@ -1,19 +1,20 @@
 #include "script/cpu_burst.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/time_units.h"
 
-enum { EXCLUSIONS_MAX = 16 };
+enum { EXCLUSIONS_MAX = 16, EXCLUSION_MAX_MS = 32 * CPU_BURST_REFILL_MS };
 
 struct exclusion {
     uint64_t program;
     uint64_t client;
     bool is_for_all;
-    uint64_t until_ms;
+    uint64_t since_ms;
+    uint64_t duration_ms;
+    uint64_t quiet_ms; /* it ends then, unless another run is terminated */
 };
 
 struct allowance {
@@ -89,17 +90,32 @@ uint64_t cpu_burst_available_ns(const struct cpu_burst *b, const struct cpu_burs
     const struct allowance *a = container_of(n, struct allowance, node);
     for (size_t i = 0; i < EXCLUSIONS_MAX; i++) {
         const struct exclusion *x = &a->exclusions[i];
-        if (x->program == u->program && now_ms < x->until_ms &&
-            (x->is_for_all || x->client == u->client))
+        if (x->program == u->program && now_ms < x->quiet_ms &&
+            now_ms < x->since_ms + x->duration_ms && (x->is_for_all || x->client == u->client))
             return 0;
     }
     return b->size_ns - debt_at(b, a, now_ms);
 }
 
-void cpu_burst_debit(struct cpu_burst *b, struct str ns, uint64_t used_ns, uint64_t now_ms)
+bool cpu_burst_debit(struct cpu_burst *b, struct str ns, uint64_t used_ns, uint64_t now_ms)
 {
     struct allowance *a = update(b, ns, now_ms);
+    const bool had_half = a->debt_ns <= b->size_ns / 2;
     a->debt_ns = used_ns < b->size_ns - a->debt_ns ? a->debt_ns + used_ns : b->size_ns;
+    return had_half && a->debt_ns > b->size_ns / 2;
+}
+
+/* Terminations do not prolong an exclusion without end: a correct module that is reloaded after
+ * each may need the allowance to get past its first call. */
+static void repeat(struct exclusion *x, uint64_t client, uint64_t now_ms)
+{
+    x->is_for_all |= x->client != client;
+    x->quiet_ms = now_ms + CPU_BURST_REFILL_MS;
+    if (now_ms < x->since_ms + x->duration_ms)
+        return;
+    x->since_ms = now_ms;
+    if (x->duration_ms < EXCLUSION_MAX_MS)
+        x->duration_ms *= 2;
 }
 
 void cpu_burst_exclude(struct cpu_burst *b, const struct cpu_burst_user *u, uint64_t now_ms)
@@ -108,13 +124,18 @@ void cpu_burst_exclude(struct cpu_burst *b, const struct cpu_burst_user *u, uint
     struct exclusion *oldest = &a->exclusions[0];
     for (size_t i = 0; i < EXCLUSIONS_MAX; i++) {
         struct exclusion *x = &a->exclusions[i];
-        if (x->program == u->program && now_ms < x->until_ms) {
-            x->is_for_all |= x->client != u->client;
-            x->until_ms = now_ms + CPU_BURST_REFILL_MS;
+        if (x->program == u->program && now_ms < x->quiet_ms) {
+            repeat(x, u->client, now_ms);
             return;
         }
-        if (x->until_ms < oldest->until_ms)
+        if (x->quiet_ms < oldest->quiet_ms)
             oldest = x;
     }
-    *oldest = (struct exclusion){u->program, u->client, false, now_ms + CPU_BURST_REFILL_MS};
+    *oldest = (struct exclusion){
+        .program = u->program,
+        .client = u->client,
+        .since_ms = now_ms,
+        .duration_ms = CPU_BURST_REFILL_MS,
+        .quiet_ms = now_ms + CPU_BURST_REFILL_MS,
+    };
 }

@@ -5,6 +5,7 @@
 #ifndef SCRIPT_CPU_BURST_H
 #define SCRIPT_CPU_BURST_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/hmap.h"
@@ -31,12 +32,14 @@ void cpu_burst_finish(struct cpu_burst *b);
 uint64_t cpu_burst_available_ns(const struct cpu_burst *b, const struct cpu_burst_user *u,
                                 uint64_t now_ms);
 
-/* Debits CPU time that a run used above its limit. */
-void cpu_burst_debit(struct cpu_burst *b, struct str ns, uint64_t used_ns, uint64_t now_ms);
+/* Debits CPU time that a run used above its limit. Returns true if this takes the allowance below
+ * one half. */
+bool cpu_burst_debit(struct cpu_burst *b, struct str ns, uint64_t used_ns, uint64_t now_ms);
 
-/* Records that the CPU limit terminated a run. That client then gets no allowance in that program,
- * until it has had no termination for CPU_BURST_REFILL_MS. After the termination of a second
- * client, that applies to all clients. So an endless loop leaves the refill to correct calls. */
+/* Records that the CPU limit terminated a run. That client then gets no allowance in that program
+ * for CPU_BURST_REFILL_MS, and twice as long each time while terminations go on. After the
+ * termination of a second client, that applies to all clients. So an endless loop leaves the refill
+ * to correct calls. */
 void cpu_burst_exclude(struct cpu_burst *b, const struct cpu_burst_user *u, uint64_t now_ms);
 
 #endif

@@ -97,6 +97,21 @@ static uint64_t remaining_extended_ns(struct vm_entry *e)
     return remaining_ns(e);
 }
 
+/* Warns before correct calls begin to fail. */
+static void debit_burst(const struct vm_entry *e, uint64_t ns)
+{
+    struct script_vm *vm = e->vm;
+    const bool is_low =
+        cpu_burst_debit(&vm->burst, str_of(e->realm->ns), ns, now_mono_ns() / NS_PER_MS);
+    const struct script_line line = {
+        .level = LOG_WARN,
+        .text = STR("the namespace has used half of its CPU burst allowance; if this module "
+                    "regularly needs more than limits.module_cpu_ms, set its limits.cpu"),
+    };
+    if (is_low && e->stopped == SCRIPT_OK && vm->host.log != NULL)
+        vm->host.log(vm->host.user, &e->site, &line);
+}
+
 /* Ends the extension, and debits the part that was used. */
 static void settle_extension(struct vm_entry *e)
 {
@@ -110,8 +125,7 @@ static void settle_extension(struct vm_entry *e)
         return;
     e->started_ns = now - limit;
     if (e->may_burst)
-        cpu_burst_debit(&e->vm->burst, str_of(e->realm->ns), used - limit,
-                        now_mono_ns() / NS_PER_MS);
+        debit_burst(e, used - limit);
 }
 
 /* Handles a process over the heap limit. Collects once before terminating: it may be garbage. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { SANITIZED, withGateway } from '../lib/gateway.mjs';
+import { SANITIZED, until, withGateway } from '../lib/gateway.mjs';
 
 const LOOP = 'export function requestHandler() { for (;;); }';
 // Some tens of milliseconds of work, or with ?loop no end.
@@ -54,6 +54,12 @@ test("a module's own limit is strict, and so is the server's without an allowanc
         assert.equal((await get(gateway, '/plain')).json.code, 'module_cpu_limit');
     });
 });
+
+test('a module that lives on the allowance is warned, and then stopped', () => withGateway({ workers: 1, limits: { module_cpu_ms: 2 } }, async (gateway) => {
+    await serve(gateway, 'work', WORK);
+    await until('the allowance is used up', async () => (await get(gateway, '/work')).json.code === 'module_cpu_limit', 60000);
+    await gateway.logged('has used half of its CPU burst allowance');
+}));
 
 test('endless loops share one allowance, and uploads do not refill it', { skip: SANITIZED }, () => withGateway({ workers: 1 }, async (gateway) => {
     await serve(gateway, 'first', LOOP);
