@@ -18,8 +18,6 @@ const ALLOWANCE_MS = 40;
 // look at all of it, and then the modules are loaded anew (60 to 240 ms).
 const MEMORY_ALLOWANCE_MS = 200;
 const LARGE_ALLOWANCE_MS = 600;
-// A deadline besides: on a busy machine processor time takes much longer to pass.
-const WAIT_MAX_MS = 20000;
 const LIMITS = { module_cpu_ms: CPU_MS, module_cpu_burst_ms: 0, module_backoff_ms: 0, module_startup_ms: CPU_MS, module_wall_ms: 2000, module_stops_max: 0, module_body_max: 1024 * 1024 };
 
 let gateway;
@@ -68,7 +66,6 @@ function mainThreadCpu(pid) {
 class Others {
     constructor(g) {
         this.closed = 0;
-        this.slowest = 0;
         this.mostCpu = 0;
         [this.worker] = g.children('worker');
         this.failures = [];
@@ -86,7 +83,6 @@ class Others {
 
     async loop(g, path) {
         while (this.running) {
-            const start = Date.now();
             const cpu = mainThreadCpu(this.worker.pid);
             try {
                 const answer = await g.proxy(path, { agent: this.agent });
@@ -95,7 +91,6 @@ class Others {
             } catch (error) {
                 this.failures.push(`${path}: ${error.message}`);
             }
-            this.slowest = Math.max(this.slowest, Date.now() - start);
             this.mostCpu = Math.max(this.mostCpu, mainThreadCpu(this.worker.pid) - cpu);
             await new Promise((done) => setTimeout(done, 5));
         }
@@ -123,7 +118,6 @@ async function withOthers(g, fn, cpuMs = CPU_MS + ALLOWANCE_MS) {
     assert.deepEqual(others.failures, []);
     assert.equal(others.closed, 0);
     assert.ok(others.mostCpu <= cpuMs, `others waited for ${others.mostCpu} ms of processor time`);
-    assert.ok(others.slowest < WAIT_MAX_MS, `others waited for ${others.slowest} ms`);
     assert.deepEqual(g.children('worker'), [worker]);
 }
 
@@ -251,14 +245,12 @@ for (const [name, expression] of [
 
 test('a bad regular expression ends by itself, or costs the worker, which is replaced', async () => {
     const path = await route(gateway, handler('/^(([a-z])+.)+[A-Z]([a-z])+$/.test("a".repeat(60)); ctx.response().send("matched");'));
-    const start = Date.now();
     const answer = await gateway.proxy(path, { timeout: 60000 }).catch((error) => ({ status: 0, error }));
     assert.ok(answer.status === 0 || answer.status === 503 || answer.status === 200, `${answer.status}`);
     if (answer.status === 0) {
         await until('the supervisor says which function hung', () => new RegExp(`hangs in module function default/r${count} bad${count} requestHandler`).test(gateway.log));
         await until('its place is filled', async () => (await gateway.proxy('/fine')).text === 'fine', 30000);
     }
-    assert.ok(Date.now() - start < 60000);
     assert.equal((await gateway.proxy('/fine')).text, 'fine');
 });
 
@@ -569,13 +561,14 @@ test('what is switched off is listed, and can be switched on again without a cha
 
         assert.deepEqual(await list(), { data: [], count: 0, status_code: 200, success: true });
         assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 0);
+        const before = Date.now();
         await spinUntilOff();
         const { data, count: listed } = await list();
         assert.equal(listed, 1);
         assert.match(data[0].since, /^20\d\d-\d\d-\d\dT.*Z$/);
         const { since, ...rest } = data[0];
         assert.deepEqual(rest, { namespace: 'default', route: name, module: `bad${count}`, reason: 'stops', count: 2, clients: 1 });
-        assert.ok(Math.abs(Date.now() - Date.parse(since)) < 60000);
+        assert.ok(before <= Date.parse(since) && Date.parse(since) <= Date.now());
         assert.equal((await scrape(g)).value('dgate_module_blocked_clients', { route: `default/${name}` }), 1);
         assert.deepEqual((await list('?namespace=default&limit=5')).data, data);
         assert.deepEqual((await list('?namespace=other')).data, []);

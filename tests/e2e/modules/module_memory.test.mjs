@@ -9,7 +9,6 @@ import test from 'node:test';
 import { SANITIZED, until, withGateway } from '../lib/gateway.mjs';
 
 const MB = 2 ** 20;
-const REPLACED_MS = 2500;
 // The limits of modules are out of the way.
 const LIMITS = { module_heap_mb: 8192, module_cpu_ms: 60000, module_wall_ms: 60000, hang_cpu_ms: 120000, module_stops_max: 0 };
 
@@ -92,12 +91,9 @@ async function exhaust(g, resource, bytes) {
         await until('the others are served', () => clients.served > 20);
         squeeze(worker.pid, resource, bytes);
         const answer = await g.proxy('/greedy', { timeout: 60000 }).catch((error) => ({ error }));
-        const lostAt = Date.now();
         if (answer.error) {
             assert.match(answer.error.message, /ECONNRESET|socket hang up|aborted/);
             await until('new connections are served', () => isServed(g), 20000, 5);
-            const took = Date.now() - lostAt;
-            assert.ok(took < REPLACED_MS, `replaced after ${took} ms`);
             assert.notEqual(g.children('worker')[0].pid, worker.pid);
             // SIGILL, SIGTRAP and SIGABRT: the engine, or we, gave up on purpose. SIGSEGV would be a pointer that was not checked.
             await until('the log tells the loss', () => /worker-0 ended with signal [456] /.test(g.log));

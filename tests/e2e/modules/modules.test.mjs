@@ -16,7 +16,7 @@ before(async () => {
         });
     });
     await new Promise((done) => upstream.listen(0, '127.0.0.1', done));
-    gateway = await new Gateway({ limits: { module_cpu_ms: 100, module_wall_ms: 1500 } }).start();
+    gateway = await new Gateway({ limits: { module_wall_ms: 1500 } }).start();
     await gateway.put('service', { name: 'up', urls: [`http://127.0.0.1:${upstream.address().port}`] });
 });
 
@@ -179,10 +179,8 @@ test('a loop without end costs its own request one 5xx within the limit, and eve
     const loop = await route('export const requestHandler = (ctx: any) => { if (ctx.query().get("spin")) for (;;) {} ctx.response().send("fine"); };');
     const micro = await route('export const requestHandler = async (ctx: any) => { for (;;) await null; };');
     for (const path of [`${loop}?spin=1`, micro]) {
-        const start = Date.now();
         const answer = await gateway.proxy(path);
-        assert.ok(answer.status >= 500, `${answer.status}`);
-        assert.ok(Date.now() - start < 15000);
+        assert.deepEqual([answer.status, answer.json.code], [503, 'module_cpu_limit']);
         assert.match(answer.headers['content-type'], /json/);
     }
     for (let i = 0; i < 10; i++) assert.equal((await gateway.proxy(loop)).text, 'fine');
@@ -192,10 +190,9 @@ test('a loop without end costs its own request one 5xx within the limit, and eve
 
 test('a promise that never settles ends at the wall limit', async () => {
     const path = await route('export const requestHandler = () => new Promise(() => {});');
-    const start = Date.now();
     const answer = await gateway.proxy(path);
-    assert.ok(answer.status >= 500);
-    assert.ok(Date.now() - start >= 1000 && Date.now() - start < 6000);
+    assert.deepEqual([answer.status, answer.json.code], [504, 'module_timeout']);
+    await gateway.logged('did not settle within 1500 ms (limit wall)');
 });
 
 test('fetch, timers, crypto', async () => {

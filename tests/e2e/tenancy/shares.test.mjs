@@ -154,13 +154,17 @@ test('a log query has a bounded number of modules, and grep a CPU budget per acc
         const query = (n) => teams.call('a', 'GET', `logs?namespace=a&${times(n, (i) => `module=m${i}`).join('&')}`);
         assert.deepEqual([(await query(100)).status, (await query(101)).status], [200, 400]);
         await teams.serveModule('a', 'log', `export const requestHandler = () => {
-            for (let i = 0; i < 100; i++) console.log('a'.repeat(12) + '!');
+            for (let i = 0; i < 800; i++) console.log('a'.repeat(12) + '!');
             return new Response();
         };`);
         // This backtracks, but not so much that PCRE2 gives up.
         const grep = encodeURIComponent('^(a+)+$');
         const streams = await Promise.all(times(60, () => new Events(teams.gateway, `namespace=a&topics=logs&grep=${grep}`, undefined, teams.headers.a).opened));
-        const end = await until('a stream is ended', async () => (await teams.get('a', '/log')) && streams.flatMap((s) => s.of('end'))[0]);
+        // The budget is per second, and a busy machine may give control less CPU time than that. So all lines arrive at once.
+        const control = teams.gateway.children('control')[0].pid;
+        process.kill(control, 'SIGSTOP');
+        await teams.get('a', '/log').finally(() => process.kill(control, 'SIGCONT'));
+        const end = await until('a stream is ended', () => streams.flatMap((s) => s.of('end'))[0]);
         assert.match(end.data.reason, /grep takes too long/);
         for (const stream of streams) stream.close();
     }));
