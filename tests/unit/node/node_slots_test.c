@@ -119,7 +119,7 @@ static void test_upstream_health(void **state)
     assert_true(node_health_set(health, key_of("b", 0), NODE_HEALTH_DOWN));
     for (int i = FLOOD; i < 2 * FLOOD; i++)
         assert_false(node_health_set(health, key_of("a", i), NODE_HEALTH_DOWN));
-    node_health_get(health, key_of("b", 0), 0, &info);
+    node_health_get(health, key_of("b", 0), &info);
     assert_int_equal(info.probe, NODE_HEALTH_DOWN);
 }
 
@@ -137,7 +137,7 @@ static void test_circuit_breakers(void **state)
     disable("b", 0);
     for (int i = 1; i < FLOOD; i++)
         disable("a", i);
-    assert_true(node_breakers_get(node_segment_breakers(node), key_of("b", 0), &info));
+    assert_true(node_breakers_get(node_segment_breakers(node), key_of("b", 0), 0, &info));
 }
 
 static void test_canary_rollbacks(void **state)
