@@ -265,8 +265,8 @@ static enum body_budget_state reserve_in(struct share *s, struct body_claim *c,
 {
     if (is_first_in_line(s, c) && try_reserve(s, c, q->size))
         return BODY_BUDGET_GRANTED;
-    if (q->may_wait && has_queue_space(s, c)) {
-        enqueue(s, c, q->size);
+    if (q->size_after_wait > 0 && has_queue_space(s, c)) {
+        enqueue(s, c, q->size_after_wait);
         return BODY_BUDGET_WAITING;
     }
     s->has_rejected = true;

@@ -62,10 +62,13 @@ static enum proxy_action read_request(struct proxy_request *r,
 
 /* Describes a body of which buffer has the start. */
 static struct module_memory_body describe(const struct proxy_request *r, const struct buf *buffer,
-                                          int64_t length)
+                                          const struct http_head *head)
 {
     const size_t max = module_memory_limit(r, buffer->len, script_program_body_max(r->program));
-    return (struct module_memory_body){.len = buffer->len, .length = length, .max = max};
+    return (struct module_memory_body){.len = buffer->len,
+                                       .length = head->content_length,
+                                       .max = max,
+                                       .is_http2 = head->version == HTTP_2};
 }
 
 static bool is_too_large(const struct module_memory_body *body)
@@ -76,8 +79,7 @@ static bool is_too_large(const struct module_memory_body *body)
 enum proxy_action module_buffer_request(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
-    const struct module_memory_body body =
-        describe(r, &u->buffer, r->down->request->content_length);
+    const struct module_memory_body body = describe(r, &u->buffer, r->down->request);
     if (u->over_limit || is_too_large(&body))
         return fail_too_large(r, PROXY_CODE_MODULE_BODY_TOO_LARGE,
                               "request body exceeds the size limit for modules");
@@ -135,8 +137,7 @@ enum proxy_action module_buffer_response(struct proxy_request *r)
         response->buffering = true;
         buf_init(&response->buffer, script_program_body_max(r->program));
     }
-    const struct module_memory_body body =
-        describe(r, &response->buffer, response->head.content_length);
+    const struct module_memory_body body = describe(r, &response->buffer, &response->head);
     if (response->over_limit || is_too_large(&body)) {
         proxy_attempt_cancel(r);
         return fail_too_large(r, PROXY_CODE_UPSTREAM_RESPONSE_TOO_LARGE,

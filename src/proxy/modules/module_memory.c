@@ -6,7 +6,12 @@
 #include "proxy/modules/module_events.h"
 #include "proxy/proxy_error.h"
 
-enum { RETRY_AFTER_S = 2 };
+enum {
+    RETRY_AFTER_S = 2,
+    /* What an HTTP/2 peer may still send when a body stops being read after its first 32 KiB. */
+    HTTP2_BACKLOG = 512 * 1024,
+    WAITING_UPLOAD_PARTS = 4, /* a waiting upload asks for at most this part of the budget */
+};
 
 static struct str namespace_of(const struct proxy_request *r)
 {
@@ -54,17 +59,45 @@ static size_t next_size(const struct module_memory_body *body)
     return size < body->max || body->len > body->max ? size : body->max;
 }
 
+/* While a body of unknown length waits to grow, it must hold little of the share of small ones. */
+static bool is_large(const struct module_memory_body *body)
+{
+    return body->length < 0 && (body->is_http2 || body->len > PROXY_WINDOW);
+}
+
+/* An upload that has to wait asks for all that it may need. Otherwise a flood of them would fill the
+ * share with fragments, and they would finish one at a time. */
+static size_t size_after_wait(const struct proxy_request *r, const struct module_memory_body *body)
+{
+    const size_t next = next_size(body);
+    const size_t part = body_budget_capacity(r->proxy->options.bodies) / WAITING_UPLOAD_PARTS;
+    const size_t all = body->max < part ? body->max : part;
+    const bool is_open_upload = body->length < 0 && r->step == PROXY_BUFFER_REQUEST;
+    return is_open_upload && is_large(body) && all > next ? all : next;
+}
+
+/* Returns the size of the request's claim if the body has that size. */
+static size_t claim_size(const struct proxy_request *r, const struct module_memory_body *body,
+                         size_t size)
+{
+    const size_t capacity = body_budget_capacity(r->proxy->options.bodies);
+    const size_t backlog = body->length < 0 && body->is_http2 ? HTTP2_BACKLOG : 0;
+    const size_t total = held(r) - body->len + size + backlog;
+    return total < capacity ? total : capacity;
+}
+
 static enum body_budget_state grow(struct proxy_request *r, const struct module_memory_body *body)
 {
     const struct proxy_options *o = &r->proxy->options;
     struct proxy_modules *m = r->modules;
     m->reserved = next_size(body);
+    const size_t later = size_after_wait(r, body);
     const struct body_budget_request q = {
         .ns = namespace_of(r),
-        .size = held(r) - body->len + m->reserved,
-        .is_large = body->length < 0 && m->reserved > PROXY_WINDOW,
+        .size = claim_size(r, body, m->reserved),
+        .size_after_wait = o->body_wait_ms > 0 ? claim_size(r, body, later) : 0,
+        .is_large = is_large(body),
         .is_upload = r->step == PROXY_BUFFER_REQUEST,
-        .may_wait = o->body_wait_ms > 0,
         .wake = wake,
         .user = r,
     };
@@ -75,8 +108,10 @@ static enum body_budget_state grow(struct proxy_request *r, const struct module_
     }
     const enum body_budget_state state = body_budget_reserve(o->bodies, &m->claim, &q);
     m->awaits_memory = state == BODY_BUDGET_WAITING;
-    if (m->awaits_memory)
+    if (m->awaits_memory) {
+        m->reserved = later;
         proxy_request_timer_set(r, o->body_wait_ms);
+    }
     return state;
 }
 

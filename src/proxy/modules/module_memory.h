@@ -12,6 +12,7 @@ struct module_memory_body {
     size_t len;     /* so far */
     int64_t length; /* in all; HTTP_LENGTH_UNKNOWN: unknown */
     size_t max;
+    bool is_http2;
 };
 
 /* Returns max, or less if the whole budget could not hold such a body beside the request's other

@@ -24,21 +24,23 @@ const MODULES = {
     watch: `export const responseModifier = (ctx) => ctx.upstream().watchEvents({ member: 'usage', only: ['usage'], onEvent: (e) => console.log('used', e.usage.n) });`,
 };
 
-// Namespaces a and b, each with a route for every module, and one without.
-function withRoutes(limits, handler, fn) {
+// A namespace with a route for each of these modules, and one without any.
+async function addNamespace(g, namespace, url, modules) {
+    await g.put('namespace', { name: namespace });
+    await g.put('domain', { name: namespace, namespace, patterns: [`${namespace}.test`] });
+    await g.put('service', { name: 'up', namespace, urls: [url] });
+    await g.put('route', { name: 'plain', namespace, paths: ['/plain'], methods: ['*'], service: 'up' });
+    for (const name of modules) {
+        await g.module(name, MODULES[name], { namespace });
+        const service = MODULES[name].includes('requestHandler') ? undefined : 'up';
+        await g.put('route', { name, namespace, paths: [`/${name}`], methods: ['*'], modules: [name], service });
+    }
+}
+
+function withRoutes(modules, limits, handler, fn) {
     return withUpstream(handler, (url) =>
         withGateway({ workers: 1, proxy: { enable_h2c: true }, limits: { body_memory: BUDGET, body_wait_ms: 60000, ...limits } }, async (g) => {
-            for (const namespace of ['a', 'b']) {
-                await g.put('namespace', { name: namespace });
-                await g.put('domain', { name: namespace, namespace, patterns: [`${namespace}.test`] });
-                await g.put('service', { name: 'up', namespace, urls: [url] });
-                await g.put('route', { name: 'plain', namespace, paths: ['/plain'], methods: ['*'], service: 'up' });
-                for (const [name, source] of Object.entries(MODULES).slice(0, namespace === 'a' ? undefined : 1)) {
-                    await g.module(name, source, { namespace });
-                    const service = source.includes('requestHandler') ? undefined : 'up';
-                    await g.put('route', { name, namespace, paths: [`/${name}`], methods: ['*'], modules: [name], service });
-                }
-            }
+            await addNamespace(g, 'a', url, modules);
             await fn(g, url);
             await usedIs(g, 0);
         }));
@@ -59,10 +61,10 @@ function open(g, path, headers = {}, method = 'POST') {
 }
 
 // Fills the share of namespace a with uploads that are fast enough to stay. Returns a function that ends them.
-async function fill(g, size = SIZE, count = 4) {
-    const uploads = Array.from({ length: count }, () => open(g, '/read', { 'content-length': size }));
+async function fill(g) {
+    const uploads = Array.from({ length: 4 }, () => open(g, '/read', { 'content-length': SIZE }));
     const timer = setInterval(() => uploads.forEach((upload) => upload.write(Buffer.alloc(2 * KIB))), 50).unref();
-    await usedIs(g, count * size);
+    await usedIs(g, 4 * SIZE);
     return () => {
         clearInterval(timer);
         for (const upload of uploads) upload.destroy();
@@ -75,7 +77,7 @@ function assertExhausted(response) {
 
 describe('the body budget', { concurrency: 3 }, () => {
     test('stalled uploads lose their memory to one that waits', () =>
-        withRoutes({}, echo, async (g) => {
+        withRoutes(['read'], {}, echo, async (g) => {
             const stalled = Array.from({ length: 4 }, () => open(g, '/read', { 'content-length': SIZE }));
             await usedIs(g, 4 * SIZE);
             assert.equal((await post(g, '/read', SIZE)).text, String(SIZE));
@@ -86,7 +88,8 @@ describe('the body budget', { concurrency: 3 }, () => {
         }));
 
     test('an upload waits for memory, while other namespaces and small bodies are served', () =>
-        withRoutes({}, echo, async (g) => {
+        withRoutes(['read'], {}, echo, async (g, url) => {
+            await addNamespace(g, 'b', url, ['read']);
             const end = await fill(g);
             const waiting = open(g, '/read', { 'content-length': SIZE, expect: '100-continue' });
             let wasInvited = false;
@@ -104,7 +107,7 @@ describe('the body budget', { concurrency: 3 }, () => {
         }));
 
     test('a wait ends with 503, which doctor reports, and service recovers', () =>
-        withRoutes({ body_wait_ms: 50 }, (req, res) => res.end(Buffer.alloc(SIZE)), async (g) => {
+        withRoutes(['read', 'both'], { body_wait_ms: 50 }, (req, res) => res.end(Buffer.alloc(SIZE)), async (g) => {
             const end = await fill(g);
             const session = http2.connect(g.proxyUrl);
             const stream = session.request({ ':method': 'POST', ':path': '/read', ':authority': 'a.test', 'content-length': SIZE });
@@ -122,7 +125,7 @@ describe('the body budget', { concurrency: 3 }, () => {
         }));
 
     test('half-read bodies, and requests that need memory for their responses, do not deadlock', () =>
-        withRoutes({}, echo, async (g) => {
+        withRoutes(['both'], {}, echo, async (g) => {
             const sizes = Array.from({ length: 24 }, (_, i) => SIZE + i);
             const uploads = sizes.map((size, i) => open(g, '/both', i % 3 ? {} : { 'content-length': size }));
             for (const upload of uploads) upload.write(Buffer.alloc(600 * KIB, 'x'));
@@ -136,8 +139,20 @@ describe('the body budget', { concurrency: 3 }, () => {
             }));
         }));
 
+    test('HTTP/2 uploads of unknown length count with their windows, and wait in turn', () =>
+        withRoutes(['read'], {}, echo, async (g) => {
+            const session = http2.connect(g.proxyUrl, { maxSessionMemory: 100 });
+            const streams = Array.from({ length: 20 }, () => session.request({ ':method': 'POST', ':path': '/read', ':authority': 'a.test' }));
+            for (const stream of streams) stream.write(Buffer.alloc(20 * KIB));
+            await counted(g, 'waited', 6);
+            await usedIs(g, 14 * (64 + 512) * KIB);
+            const sizes = await Promise.all(streams.map(async (stream) => Number(Buffer.concat(await stream.end(Buffer.alloc(MIB)).toArray()))));
+            session.close();
+            assert.deepEqual(sizes, Array(20).fill(MIB + 20 * KIB));
+        }));
+
     test('a body above the share is served alone, and one above the budget is too large', () =>
-        withRoutes({ body_memory: 4 * MIB }, echo, async (g) => {
+        withRoutes(['read'], { body_memory: 4 * MIB }, echo, async (g) => {
             assert.equal((await post(g, '/read', 3 * MIB)).text, String(3 * MIB));
             const upload = open(g, '/read', { 'content-length': 5 * MIB });
             assert.equal((await upload.response).statusCode, 413);
@@ -146,7 +161,7 @@ describe('the body budget', { concurrency: 3 }, () => {
 
     test('bodies that modules write or fetch count', () => {
         const held = [];
-        return withRoutes({}, (req, res) => held.push(res) && req.resume(), async (g, url) => {
+        return withRoutes(['write', 'send'], {}, (req, res) => held.push(res) && req.resume(), async (g, url) => {
             const get = (path) => g.proxy(path, { headers: { host: 'a.test' } });
             const fetches = Array.from({ length: 3 }, () => get(`/send?to=${url}`));
             await until('three fetches are open', () => held.length === 3);
@@ -161,7 +176,7 @@ describe('the body budget', { concurrency: 3 }, () => {
     });
 
     test('a long response does not keep the request body', () =>
-        withRoutes({}, (req, res) => req.resume().on('end', () => res.write('data: 1\n\n')), async (g) => {
+        withRoutes(['inspect'], {}, (req, res) => req.resume().on('end', () => res.write('data: 1\n\n')), async (g) => {
             const uploads = Array.from({ length: 6 }, () => open(g, '/inspect', { 'content-length': SIZE }).end(Buffer.alloc(SIZE)));
             for (const upload of uploads) assert.equal((await upload.response).statusCode, 200);
             await usedIs(g, 0);
@@ -170,7 +185,7 @@ describe('the body budget', { concurrency: 3 }, () => {
 
     test('a watched response waits for memory, and does not pass unseen', () => {
         const body = JSON.stringify({ text: 'x'.repeat(SIZE), usage: { n: 7 } });
-        return withRoutes({}, (req, res) => res.setHeader('content-type', 'application/json').end(body), async (g) => {
+        return withRoutes(['read', 'watch'], {}, (req, res) => res.setHeader('content-type', 'application/json').end(body), async (g) => {
             const end = await fill(g);
             const response = g.proxy('/watch', { headers: { host: 'a.test' } });
             await counted(g, 'waited', 1);
@@ -186,7 +201,7 @@ describe('the body budget', { concurrency: 3 }, () => {
             if (req.method === 'POST') held.push(res);
             else res.setHeader('cache-control', 'max-age=600').end(Buffer.alloc(100 * KIB));
         });
-        return withRoutes({ body_memory: MIB }, handler, async (g) => {
+        return withRoutes([], { body_memory: MIB }, handler, async (g) => {
             const route = { namespace: 'a', methods: ['*'], service: 'up' };
             await g.put('route', { ...route, name: 'copied', paths: ['/copied'], policies: { cache: {}, mirror: { service: 'up' } } });
             const cacheStatus = async () => (await g.proxy('/copied', { headers: { host: 'a.test' } })).headers['cache-status'];

@@ -39,7 +39,7 @@ static enum body_budget_state reserve(size_t i, const char *ns, size_t size)
     const struct body_budget_request q = {.ns = str_of(ns),
                                           .size = size,
                                           .is_upload = true,
-                                          .may_wait = true,
+                                          .size_after_wait = size,
                                           .wake = wake,
                                           .user = &holders[i]};
     return body_budget_reserve(budget, &holders[i].claim, &q);
