@@ -83,6 +83,7 @@ soak: deps-test release ## run the combination test for 200,000 exchanges, and l
 	node tests/soak/shared_promises.mjs
 	node tests/soak/llm.mjs
 	node tests/soak/cold_starts.mjs
+	node tests/soak/silent_mirror.mjs
 	node tests/soak/soak.mjs
 
 test-cluster: deps-test release ## inject faults into a cluster for a minute and check linearizability (needs root and Go)

@@ -25,6 +25,7 @@ import * as matching from './scenarios/matching.mjs';
 import * as memory from './scenarios/memory.mjs';
 import * as modules from './scenarios/modules.mjs';
 import * as namespaces from './scenarios/namespaces.mjs';
+import * as overload from './scenarios/overload.mjs';
 import * as policies from './scenarios/policies.mjs';
 import * as programs from './scenarios/programs.mjs';
 import * as proxy from './scenarios/proxy.mjs';
@@ -34,7 +35,7 @@ import * as files from './scenarios/static_files.mjs';
 import * as tcp from './scenarios/tcp.mjs';
 import * as tls from './scenarios/tls.mjs';
 
-const groups = [proxy, policies, files, size, scale, tcp, tls, distant, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, kong, namespaces, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, tcp, tls, distant, overload, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, kong, namespaces, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

@@ -21,8 +21,9 @@ export function addLoad(scenario, title, rows, target) {
         );
 }
 
-// A single number: list has one value per run.
-export function addValue(scenario, what, value, unit, { target, note = '' } = {}) {
+// A single number: target is the most that it may be, and least the least.
+export function addValue(scenario, what, value, unit, { target, least, note = '' } = {}) {
+    if (least !== undefined) note = `target: at least ${least}${note ? `; ${note}` : ''}`;
     results.values.push({ scenario, what, value, unit, target, note });
     console.log(`${what}: ${number(value)} ${unit}${target === undefined ? '' : ` (target: at most ${target})`}${note ? `; ${note}` : ''}`);
 }

@@ -434,6 +434,10 @@ interface DGateService {
     readonly retryBudget: number;
     /** Retries per second that are allowed beyond retryBudget. */
     readonly retryBudgetMin: number;
+    /** Maximum concurrent requests per node; 0: no limit. */
+    readonly maxConcurrent: number;
+    /** Load is shed while the latency of the upstream rises with its load. */
+    readonly adaptiveConcurrency: boolean;
     /** The namespaces that may use the service. Empty for modules of those namespaces. */
     readonly sharedWith: readonly string[];
     /** 0: the server's default. */

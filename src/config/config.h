@@ -80,6 +80,7 @@ struct config_limits {
     int64_t upstream_connections;     /* per upstream address and worker */
     int64_t upstream_queue;           /* requests waiting for a connection */
     int64_t upstream_streams;         /* long responses outside the pool size */
+    int64_t upstream_long_request_ms; /* after which a request becomes one of them */
     int64_t http2_streams;            /* per client connection */
     int64_t http2_window_max;         /* per upload */
     int64_t http2_window_memory;      /* per worker */

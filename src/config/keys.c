@@ -615,13 +615,16 @@ const struct keys_key keys_all[] = {
     TIME(request_timeout_ms, MINUTE, 1, 24 * HOUR,
          "response header timeout of services without requestTimeout"),
     NUMBER(upstream_connections, 256, 1, 65536,
-           "connection pool size per upstream address, namespace and worker; tunnels "
+           "connection pool size per upstream address, service and worker; tunnels "
            "and upstream_streams do not count"),
     NUMBER(upstream_queue, 1024, 0, MIB,
            "maximum requests waiting for a pooled upstream connection"),
     NUMBER(upstream_streams, 10000, 0, MIB,
-           "long responses (SSE) per pool that do not count toward upstream_connections or "
+           "streams and long requests per pool that do not count toward upstream_connections or "
            "fetch_connections; further ones do"),
+    TIME(upstream_long_request_ms, 500, 0, HOUR,
+         "time after which a request, such as a long poll, leaves a full pool and counts toward "
+         "upstream_streams; 0: never"),
     NUMBER(http2_streams, 128, 1, 4096, "maximum concurrent requests per HTTP/2 client connection"),
     NUMBER(http2_window_max, 16 * MIB, 512 * KIB, 256 * MIB,
            "maximum flow control window of an HTTP/2 upload"),

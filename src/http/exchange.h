@@ -48,6 +48,7 @@ struct tls_identity;
     X(CONNECT_TIMEOUT, "connecting timed out", 504, HTTP2_INTERNAL_ERROR)                          \
     X(OVERLOADED, "too many connections and waiting requests", 503, HTTP2_INTERNAL_ERROR)          \
     X(REFUSED, "the peer refused the request without processing it", 503, HTTP2_INTERNAL_ERROR)    \
+    X(DESCRIPTORS, "no file descriptor is available", 503, HTTP2_INTERNAL_ERROR)                   \
     X(TOO_LARGE, "a size limit was exceeded", 502, HTTP2_INTERNAL_ERROR)                           \
     X(SHUTDOWN, "shutting down", 503, HTTP2_CANCEL)
 

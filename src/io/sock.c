@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "io/descriptors.h"
 
 /* Probing starts after KEEPALIVE_IDLE_S of silence. The connection fails after KEEPALIVE_PROBES
  * unanswered probes. */
@@ -97,6 +98,7 @@ void sock_move(struct sock *to, struct sock *from, void (*on_ready)(struct sock 
     loop_watch_move(from->loop, &to->watch, &from->watch, to->fd,
                     to->wants_out ? WATCH_BOTH : WATCH_IN);
     from->fd = -1;
+    from->ticket = NULL;
 }
 
 int sock_connected(struct sock *s)
@@ -236,6 +238,8 @@ void sock_close(struct sock *s)
         sock_shutdown(s);
     loop_watch_remove(s->loop, &s->watch, s->fd, false);
     (void)close(s->fd);
+    descriptors_return(s->ticket);
+    s->ticket = NULL;
     s->fd = -1;
     s->readable = false;
     s->writable = false;

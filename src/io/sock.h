@@ -15,12 +15,15 @@
 #include "base/err.h"
 #include "io/loop.h"
 
+struct descriptors_ticket;
+
 struct sock {
     struct loop *loop;
     struct loop_watch watch;
     void (*on_ready)(struct sock *s);
-    uint64_t sent; /* total bytes written */
-    int fd;        /* -1: none */
+    struct descriptors_ticket *ticket; /* set by the owner; returned on close; may be NULL */
+    uint64_t sent;                     /* total bytes written */
+    int fd;                            /* -1: none */
     bool readable;
     bool writable;
     bool closed; /* the peer shut down its side; unread bytes may remain */

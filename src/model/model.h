@@ -228,12 +228,14 @@ struct model_service {
     bool disable_query_params;
     bool hide_via;
     bool keep_request_id;
-    int64_t grpc_web;                 /* enum model_grpc_web */
-    int64_t rewrite_redirects;        /* enum model_redirects */
-    int64_t max_request_body;         /* bytes; 0: the server's limit */
-    int64_t max_response_body;        /* bytes; 0: no limit */
-    int64_t retry_budget;             /* percent of the requests; 0: none of its own */
-    int64_t retry_budget_min;         /* retries per second beyond retry_budget */
+    int64_t grpc_web;          /* enum model_grpc_web */
+    int64_t rewrite_redirects; /* enum model_redirects */
+    int64_t max_request_body;  /* bytes; 0: the server's limit */
+    int64_t max_response_body; /* bytes; 0: no limit */
+    int64_t retry_budget;      /* percent of the requests; 0: none of its own */
+    int64_t retry_budget_min;  /* retries per second beyond retry_budget */
+    int64_t max_concurrent;    /* attempts per node; 0: no limit */
+    bool adaptive_concurrency;
     struct model_strings shared_with; /* namespaces: see model/service_sharing.h */
     struct model_strings tags;
 };

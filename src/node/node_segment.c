@@ -11,6 +11,7 @@
 #include "base/hash_owner.h"
 #include "base/mem.h"
 #include "io/shm.h"
+#include "node/node_adaptive.h"
 #include "node/node_breakers.h"
 #include "node/node_cache.h"
 #include "node/node_canaries.h"
@@ -55,6 +56,7 @@ struct node_segment {
     struct node_rate rate;
     struct node_counts counts;
     struct node_health health;
+    struct node_adaptive adaptive;
     struct node_cache cache;
     struct node_http_cache http_cache;
     struct node_breakers breakers;
@@ -97,6 +99,7 @@ struct layout {
     size_t metrics;
     size_t quotas;
     size_t endpoints;
+    size_t adaptive;
     size_t size;
 };
 
@@ -116,7 +119,8 @@ static struct layout layout_of(const struct header *h)
     l.metrics = l.series + align_to_cache_line(node_series_size(h->series, h->workers));
     l.quotas = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
     l.endpoints = l.quotas + align_to_cache_line(node_quotas_size(h->quotas));
-    l.size = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
+    l.adaptive = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
+    l.size = l.adaptive + align_to_cache_line(node_adaptive_size());
     return l;
 }
 
@@ -142,6 +146,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
     node_quotas_attach(&s->quotas, p + l.quotas, h->quotas, make);
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
+    node_adaptive_attach(&s->adaptive, p + l.adaptive);
     if (make)
         node_series_begin(&s->series);
     return s;
@@ -189,6 +194,15 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
     return ERR_OK;
 }
 
+/* The segment of the last release ends before the adaptive limits. It is extended, so that an
+ * upgrade keeps its counts and caches. */
+static bool has_all_tables(int fd, const struct header *h, off_t size)
+{
+    const struct layout l = layout_of(h);
+    return (size_t)size == l.size ||
+           ((size_t)size == l.adaptive && ftruncate(fd, (off_t)l.size) == 0);
+}
+
 enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
 {
     struct header h = {0};
@@ -198,10 +212,10 @@ enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
         h.rate_buckets > SLOTS_MAX || h.counts > SLOTS_MAX || h.upstreams > SLOTS_MAX ||
         h.cache_bytes < NODE_CACHE_BYTES_MIN || h.http_cache_bytes < NODE_CACHE_BYTES_MIN ||
         h.breakers > SLOTS_MAX || h.series > SLOTS_MAX || h.custom_series > SLOTS_MAX ||
-        h.endpoints > SLOTS_MAX || h.quotas > SLOTS_MAX || layout_of(&h).size != (size_t)st.st_size)
+        h.endpoints > SLOTS_MAX || h.quotas > SLOTS_MAX || !has_all_tables(fd, &h, st.st_size))
         return err_set(e, ERR_INVALID,
                        "descriptor %d is not a shared memory segment of this version", fd);
-    void *memory = shm_map(fd, (size_t)st.st_size, e);
+    void *memory = shm_map(fd, layout_of(&h).size, e);
     if (memory == NULL)
         return ERR_IO;
     *ret = attach(memory, &h, false);
@@ -268,6 +282,11 @@ struct node_counts *node_segment_counts(struct node_segment *s)
 struct node_health *node_segment_health(struct node_segment *s)
 {
     return &s->health;
+}
+
+struct node_adaptive *node_segment_adaptive(struct node_segment *s)
+{
+    return &s->adaptive;
 }
 
 struct node_cache *node_segment_cache(struct node_segment *s)

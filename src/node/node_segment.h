@@ -10,6 +10,7 @@
 #include "node/node_series.h"
 
 struct node_http_cache;
+struct node_adaptive;
 struct node_cache;
 struct node_counts;
 struct node_endpoints;
@@ -72,6 +73,7 @@ uint64_t node_segment_http_cache_key(const struct node_segment *s, struct str ns
 struct node_rate *node_segment_rate(struct node_segment *s);
 struct node_counts *node_segment_counts(struct node_segment *s);
 struct node_health *node_segment_health(struct node_segment *s);
+struct node_adaptive *node_segment_adaptive(struct node_segment *s);
 struct node_cache *node_segment_cache(struct node_segment *s);
 struct node_http_cache *node_segment_http_cache(struct node_segment *s);
 struct node_breakers *node_segment_breakers(struct node_segment *s);

@@ -28,6 +28,14 @@
     X(RETRIES, "dgate_retries_total", NULL, "", "Upstream retries.")                               \
     X(RETRIES_DENIED, "dgate_retries_denied_total", NULL, "",                                      \
       "Retries that were not made because the service's retry budget was used up.")                \
+    X(SHED_POOL, "dgate_upstream_shed_total", "limit", "pool",                                     \
+      "Requests rejected with 503 to protect an upstream, by limit.")                              \
+    X(SHED_CONCURRENCY, "dgate_upstream_shed_total", "limit", "max_concurrent", NULL)              \
+    X(SHED_ADAPTIVE, "dgate_upstream_shed_total", "limit", "adaptive", NULL)                       \
+    X(DESCRIPTORS_CLIENT, "dgate_descriptors_denied_total", "use", "client",                       \
+      "File descriptors that the budget denied; client: an upstream connection or a file.")        \
+    X(DESCRIPTORS_FETCH, "dgate_descriptors_denied_total", "use", "fetch", NULL)                   \
+    X(DESCRIPTORS_MIRROR, "dgate_descriptors_denied_total", "use", "mirror", NULL)                 \
     X(STICKY_HIT, "dgate_sticky_responses_total", "result", "hit",                                 \
       "Responses of services with a sticky cookie; new: the client had no cookie; moved: "         \
       "it got another endpoint.")                                                                  \

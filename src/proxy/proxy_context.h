@@ -53,6 +53,8 @@ struct proxy {
     struct ilist subrequest_parents; /* the requests that may make them */
     /* proxy_events_create_request(), for the layers below it */
     struct proxy_request *(*create_request)(struct proxy *p, struct exchange *x);
+    struct ilist adaptive_attempts; /* those that count toward an adaptive limit */
+    struct timeout adaptive_timer;  /* for them (proxy_concurrency.c) */
     struct proxy_leases leases;
     proxy_lease_fn on_lease_revoked; /* proxy_events_on_lease_revoked(), for the layers below it */
     struct request_id ids;

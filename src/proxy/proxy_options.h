@@ -12,6 +12,7 @@
 struct body_budget;
 struct catalog_route;
 struct config;
+struct descriptors;
 struct fetch_options;
 struct http_client;
 struct line_writer;
@@ -84,6 +85,7 @@ struct proxy_options {
     /* The client for upstreams that fetchUpstream chooses on one of the next three ports. Borrowed;
      * NULL: use the normal client. */
     struct http_client *module_client;
+    struct descriptors *descriptors; /* borrowed; NULL: no budget */
     uint16_t admin_port;
     uint16_t admin_tls_port; /* 0: none */
     uint16_t metrics_port;   /* 0: none */

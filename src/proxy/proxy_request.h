@@ -28,6 +28,7 @@ struct catalog_service;
 struct catalog_namespace;
 struct model_service;
 struct policy_caller;
+struct proxy_concurrency;
 struct proxy_filter;
 struct proxy_modules;
 struct proxy_trace;
@@ -156,6 +157,9 @@ struct proxy_balancer_state {
     struct proxy_balancer_failures *failures; /* in the arena; NULL: none so far */
 };
 
+/* The concurrency limit of a service that rejected a request. */
+enum proxy_shed { PROXY_SHED_NONE, PROXY_SHED_FIXED, PROXY_SHED_ADAPTIVE };
+
 /* The current upstream attempt, and the counters of all attempts. */
 struct proxy_attempt {
     struct exchange *up; /* the upstream exchange; NULL: none is active */
@@ -163,6 +167,8 @@ struct proxy_attempt {
     struct upstream_url module_url; /* the target of url if fetchUpstream chose it */
     struct str target;              /* the request target sent to the upstream */
     struct proxy_balancer_state balancer;
+    struct proxy_concurrency *concurrency; /* NULL: it counts toward no limit of the service */
+    enum proxy_shed shed_by;
     uint32_t retries;             /* counted against the setting of that name */
     uint32_t stale_retries;       /* extra retries after stale keep-alive connections */
     uint32_t goaway_retries;      /* extra retries after a GOAWAY left the request out */

@@ -187,6 +187,8 @@ export const SERVICE_OPTIONS = {
     retryDelay: { rare: true, add: fields({ retryTimeout: '20ms' }) },
     serviceTimeouts: { rare: true, add: fields((r) => ({ [r.pick(['requestTimeout', 'idleTimeout', 'totalTimeout'])]: '600ms' })) },
     maxResponseBody: { rare: true, add: fields({ maxResponseBody: 100000 }) },
+    serviceConcurrency: { rare: true, add: fields({ maxConcurrent: 4 }) },
+    adaptiveConcurrency: { add: fields({ adaptiveConcurrency: true }) },
 };
 
 export const FEATURES = { ...TARGETS, ...GUARDS, ...ROUTE_OPTIONS, ...SERVICE_OPTIONS };

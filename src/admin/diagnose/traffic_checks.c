@@ -6,6 +6,7 @@
 #include "admin/diagnose/findings.h"
 #include "admin/diagnose/memory_checks.h"
 #include "admin/diagnose/node_gather.h"
+#include "admin/diagnose/overload_checks.h"
 #include "admin/diagnose/route_health.h"
 #include "admin/status/admin_health.h"
 #include "base/now.h"
@@ -137,8 +138,10 @@ static void check_unmatched(struct job *j, struct str ns)
 
 static void on_namespace(void *user, const struct model_ref *ref, struct str value)
 {
+    struct job *j = user;
     (void)value;
-    check_unmatched(user, ref->name);
+    check_unmatched(j, ref->name);
+    overload_checks_namespace(&j->findings, j->node, ref->name);
 }
 
 /* --- services --- */
@@ -200,6 +203,7 @@ static void on_service(void *user, const struct model_ref *ref, struct str value
     const json_t *discovery = json_object_get(health, "discovery");
     const json_t *error = json_object_get(discovery, "error");
     check_endpoints(j, ref, urls);
+    overload_checks_service(&j->findings, j->node, ref);
     if (json_is_object(error)) {
         const bool has_none = json_array_size(urls) == 0;
         (void)findings_add(
@@ -237,6 +241,7 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
     node_gather_each(j.read, args, MODEL_NAMESPACE, on_namespace, &j);
     if (node_gather_covers(args, STR(""))) {
         check_unmatched(&j, STR(""));
+        overload_checks_namespace(&j.findings, j.node, STR(""));
         check_disk(&j, env);
     }
     store_read_end(j.read);

@@ -86,7 +86,9 @@ static void fail(struct client_dial *d, enum exchange_reset_code code, const cha
 /* A lack of descriptors, memory or local ports is not the upstream's failure. */
 static enum exchange_reset_code code_of(int error, const union resolver_address *a)
 {
-    if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM ||
+    if (error == EMFILE || error == ENFILE)
+        return EXCHANGE_DESCRIPTORS;
+    if (error == ENOBUFS || error == ENOMEM ||
         (error == EADDRNOTAVAIL && a->any.sa_family == AF_INET))
         return EXCHANGE_OVERLOADED;
     return error == ETIMEDOUT ? EXCHANGE_CONNECT_TIMEOUT : EXCHANGE_CONNECT;
@@ -228,6 +230,17 @@ static const char *deny_reason(const struct client_dial *d, const union resolver
     return reason != NULL ? reason : protected_listener_deny_reason(o->deny_listeners, &a->any);
 }
 
+static bool take_ticket(struct client_dial *d, struct descriptors_ticket **ret)
+{
+    const struct http_client_options *o = d->owner.options;
+    if (descriptors_take(o->descriptors, d->target.is_mirror ? DESCRIPTORS_MIRROR : o->use,
+                         d->target.tenant, ret))
+        return true;
+    d->code = EXCHANGE_DESCRIPTORS;
+    (void)snprintf(d->detail, sizeof(d->detail), "%s", DESCRIPTORS_DENIED);
+    return false;
+}
+
 /* Starts an attempt. Returns false if it failed at once. */
 static bool attempt(struct client_dial *d, uint32_t i)
 {
@@ -239,20 +252,26 @@ static bool attempt(struct client_dial *d, uint32_t i)
         record_failure(d, i, denied);
         return false;
     }
+    struct descriptors_ticket *ticket = NULL;
+    if (!take_ticket(d, &ticket))
+        return false;
     const bool primary = wire->fd < 0;
     struct racer *r = &d->racers[i];
     if (primary)
         d->primary = i;
     r->dial = d;
     r->address = i;
-    if (sock_connect(primary ? wire : &r->sock, d->owner.loop, &a->any, resolver_address_size(a),
+    struct sock *s = primary ? wire : &r->sock;
+    if (sock_connect(s, d->owner.loop, &a->any, resolver_address_size(a),
                      primary ? d->owner.on_ready : on_racer)) {
+        s->ticket = ticket;
         d->open++;
         return true;
     }
     if (d->code == EXCHANGE_CONNECT)
         d->code = code_of(errno, a);
     record_failure(d, i, strerrordesc_np(errno));
+    descriptors_return(ticket);
     return false;
 }
 
@@ -324,12 +343,21 @@ static void attempt_unix(struct client_dial *d)
     const struct client_unix_target target = {d->owner.options->unix_sockets, d->target.tenant,
                                               d->target.host};
     d->answer.v[0].any.sa_family = AF_UNIX;
+    struct descriptors_ticket *ticket = NULL;
+    if (!take_ticket(d, &ticket)) {
+        fail(d, d->code, d->detail);
+        return;
+    }
     const enum client_unix_result result =
         client_unix_connect(&d->owner.wire->sock, d->owner.loop, &target, d->owner.on_ready);
     const int error = errno;
     if (result == CLIENT_UNIX_STARTED) {
+        d->owner.wire->sock.ticket = ticket;
         d->open++;
-    } else if (result == CLIENT_UNIX_DENIED) {
+        return;
+    }
+    descriptors_return(ticket);
+    if (result == CLIENT_UNIX_DENIED) {
         record_failure(d, 0, "not allowed for this namespace (proxy.unix_sockets)");
         fail(d, EXCHANGE_CONNECT, d->detail);
     } else if (error == EAGAIN) {

@@ -17,6 +17,7 @@ struct client_dial_target {
     struct str tenant;  /* likewise */
     struct str preface; /* sent first, before TLS; must outlive the dial; may be empty */
     uint16_t port;
+    bool is_mirror;
     const struct protected_listener *deny; /* besides those of the options; may be NULL */
     struct tls_context *tls;               /* NULL: none; borrowed */
     struct tls_peer peer;                  /* with tls; a NULL name means host */

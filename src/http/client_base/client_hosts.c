@@ -36,6 +36,7 @@ static void stop_retaining(struct client_host *h)
 static void host_free(struct client_host *h)
 {
     stop_retaining(h);
+    client_lanes_finish(&h->lanes);
     client_addresses_finish(&h->addresses);
     tls_session_release(&h->session);
     tls_client_config_release(h->tls_config);
@@ -83,6 +84,7 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
     struct client_host *h = mem_alloc(sizeof(*h) + key.len);
     h->all = hosts;
     h->port = r->port;
+    h->is_mirror = r->is_mirror;
     h->security = r->security;
     h->tls_config = tls_client_config_ref(r->tls_config);
     memcpy(h->key, key.p, key.len);
@@ -119,7 +121,8 @@ static char *put(char *to, const void *bytes, size_t n)
 static struct str write_key(const struct http_client_request *r, char *key)
 {
     const uintptr_t preface = (uintptr_t)r->preface;
-    const uint8_t extras = (uint8_t)((r->tls_config != NULL) | (preface != 0) << 1);
+    const uint8_t extras =
+        (uint8_t)((r->tls_config != NULL) | (preface != 0) << 1 | r->is_mirror << 2);
     const uint8_t head[HEAD_BYTES] = {(uint8_t)(r->port >> 8), (uint8_t)r->port,
                                       (uint8_t)r->security,    extras,
                                       (uint8_t)r->tenant.len,  (uint8_t)r->server_name.len};
@@ -169,6 +172,7 @@ void client_hosts_fill_request(const struct client_host *h, struct http_client_r
     r->host = h->name;
     r->server_name = h->server_name;
     r->port = h->port;
+    r->is_mirror = h->is_mirror;
     r->security = h->security;
     r->tls_config = h->tls_config;
     r->preface = h->preface;
@@ -312,6 +316,7 @@ struct client_dial_target client_hosts_begin_dial(struct client_host *h,
         .tenant = h->tenant,
         .preface = h->preface != NULL ? h->preface->bytes : (struct str){0},
         .port = h->port,
+        .is_mirror = h->is_mirror,
         .tls = secure ? shared->tls : NULL,
         .peer = {.name = name[0] != '\0' ? name : NULL,
                  .verify = h->security == HTTP_CLIENT_VERIFIED,

@@ -8,6 +8,7 @@
 #include "base/ilist.h"
 #include "http/client_base/client_addresses.h"
 #include "http/client_base/client_dial.h"
+#include "http/client_base/client_lanes.h"
 #include "http/client_base/h2_header_size.h"
 #include "http/client_base/http_client_types.h"
 #include "http/client_preface.h"
@@ -42,6 +43,7 @@ struct client_host {
     struct client_hosts *all;
     uint64_t refresh_ms; /* time of the next DNS refresh; UINT64_MAX: never */
     uint16_t port;
+    bool is_mirror;
     enum http_client_security security;
     struct tls_client_config *tls_config; /* NULL: none */
     struct ssl_session_st *session;       /* TLS session for the next connection to resume */
@@ -51,13 +53,13 @@ struct client_host {
     struct client_preface *preface; /* NULL: none */
     struct client_preface_user preface_user;
     struct client_addresses addresses;
+    struct client_lanes lanes; /* HTTP/1; they replace the queue */
     struct ilist queue;
     uint32_t queued;
     struct ilist pinned; /* idle pinned connections, the oldest first; they count as tunnels */
     uint32_t pinned_count;
     uint32_t connections; /* total, including those being dialed */
     uint32_t uncounted;   /* connections that do not count toward the limit */
-    uint32_t streams;     /* those of them that carry a long response */
     uint32_t dialing;     /* connections that are being dialed for waiting calls */
     uint32_t list_max;    /* its last SETTINGS_MAX_HEADER_LIST_SIZE; 0: none */
     bool connected;       /* a dial has succeeded since it last had no connections */

@@ -6,6 +6,7 @@
 #include "codec/http/http1.h"
 #include "codec/socket_path.h"
 #include "http/exchange.h"
+#include "io/descriptors.h"
 
 struct client_pins_request;
 struct client_preface;
@@ -29,6 +30,9 @@ struct http_client_request {
     /* The namespace that the request is made for; empty: none. Tenants share no connection, queue
      * or TLS session, and each has its own limits. */
     struct str tenant;
+    /* Identifies the service. Each has its own HTTP/1 pool size and queue (client_lanes.h). */
+    uint64_t lane;
+    bool is_mirror; /* a mirrored request, which shares no connection with other requests */
     enum http_client_security security;
     struct tls_client_config *tls_config; /* with TLS; NULL: defaults; borrowed */
     /* With TLS: replaces the name of tls_config and host in SNI and verification; may be empty.
@@ -68,10 +72,12 @@ struct http_client_options {
     uint64_t keepalive_ms;    /* idle timeout of a pooled connection */
     size_t buffer;            /* per exchange and direction */
     size_t request_memory;
-    uint32_t connections_max; /* per host and port */
+    uint32_t connections_max; /* per host and port; with HTTP/1 per lane, like the next two */
     uint32_t queue_max;       /* exchanges that may wait for a connection, per host and port */
-    /* Long responses per host and port that do not count toward connections_max. */
+    /* Long requests per host and port that do not count toward connections_max. */
     uint32_t streams_max;
+    uint64_t
+        long_request_ms;  /* a request becomes one of them after this time; 0: only streams do */
     bool sized_streams;   /* a response with a Content-Length can be one of them */
     uint32_t idle_max;    /* idle connections over all hosts; 0: unlimited */
     uint64_t outdated_ms; /* stop using an address once DNS has omitted it this long; 0: a minute */
@@ -80,6 +86,8 @@ struct http_client_options {
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */
     struct socket_path_rules unix_sockets;           /* those that each tenant may connect to */
     struct resolver *resolver;                       /* borrowed; must outlive the client */
+    struct descriptors *descriptors;                 /* likewise; NULL: no budget */
+    enum descriptors_use use; /* of its connections, except those of mirrors */
 };
 
 #endif

@@ -8,6 +8,7 @@
 #include "http/h1_body.h"
 #include "io/timeout.h"
 
+struct client_lane;
 struct client_pin;
 struct h1_client;
 struct h1_call;
@@ -24,12 +25,13 @@ struct h1_call_shared {
     void (*on_abandoned)(struct h1_call *call);
 };
 
-/* h1_pool.c reads x, each, faulty, fresh and connect_timeout_ms, and uses node, host, dialing, pin
+/* h1_pool.c reads x, each, faulty, fresh and connect_timeout_ms, and uses node, host, lane, dialing, pin
  * and is_private. The rest is private. */
 struct h1_call {
     struct exchange x;
-    struct ilist_node node; /* in the host's queue, while neither dialing nor attached */
-    void *host;             /* while not attached */
+    struct ilist_node node;   /* in the lane's queue, while neither dialing nor attached */
+    void *host;               /* while not attached */
+    struct client_lane *lane; /* while queued */
     struct h1_client *dialing;
     struct client_pin *pin; /* owned; NULL: none */
     bool is_private;        /* its connection must not return to the pool */

@@ -6,7 +6,9 @@
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "http/client_base/client_dial.h"
+#include "http/client_base/client_lanes.h"
 #include "http/client_h1/h1_call.h"
+#include "io/descriptors.h"
 #include "io/resolver.h"
 #include "io/timeout.h"
 
@@ -23,13 +25,13 @@ struct h1_client {
     void *host;
     void *address_entry;
     struct client_pin *pin;
+    struct client_lane_slot slot;
     union resolver_address address;
     struct h1_call *call;
     struct loop_task task; /* frees the connection */
     struct timeout timer;
     enum state state;
     bool is_tunnel;
-    bool is_stream;
     uint32_t uses;         /* number of calls so far */
     uint32_t idle_limit_s; /* the server's keep-alive timeout; 0: unknown */
     uint64_t idle_since_ms;
@@ -194,6 +196,11 @@ struct client_pin **h1_client_pin(struct h1_client *c)
     return &c->pin;
 }
 
+struct client_lane_slot *h1_client_slot(struct h1_client *c)
+{
+    return &c->slot;
+}
+
 struct http_wire *h1_client_wire(struct h1_client *c)
 {
     return &c->wire;
@@ -219,6 +226,7 @@ void h1_client_use(struct h1_client *c, struct h1_call *call)
     assert(c->state != STATE_CLOSED && (c->call == NULL || c->call == call));
     timeout_clear(&c->timer);
     ilist_remove(&c->idle_node);
+    descriptors_set_busy(c->wire.sock.ticket);
     c->call = call;
     c->uses++;
     c->state = STATE_BUSY;
@@ -238,8 +246,8 @@ bool h1_client_is_tunnel(const struct h1_client *c)
 
 void h1_client_stream(struct h1_client *c)
 {
-    assert(c->state == STATE_BUSY && !c->is_tunnel && !c->is_stream);
-    c->is_stream = c->shared->on_stream(c);
+    assert(c->state == STATE_BUSY && !c->is_tunnel);
+    c->shared->on_stream(c);
 }
 
 void h1_client_release(struct h1_client *c, enum h1_client_disposition disposition)
@@ -247,9 +255,6 @@ void h1_client_release(struct h1_client *c, enum h1_client_disposition dispositi
     assert(c->state == STATE_BUSY);
     struct h1_call *call = c->call;
     c->call = NULL;
-    if (c->is_stream && !c->shared->on_stream_end(c) && disposition == H1_CLIENT_REUSE)
-        disposition = H1_CLIENT_CLOSE;
-    c->is_stream = false;
     if (disposition == H1_CLIENT_PIN) {
         c->shared->on_pinned(c, call);
         return;
@@ -279,6 +284,11 @@ static uint64_t idle_ms(const struct h1_client *c)
     return theirs < ours ? theirs : ours;
 }
 
+static void reclaim(void *user)
+{
+    h1_client_close(user);
+}
+
 void h1_client_idle(struct h1_client *c)
 {
     assert(c->state == STATE_BUSY && c->call == NULL);
@@ -286,6 +296,7 @@ void h1_client_idle(struct h1_client *c)
     c->idle_since_ms = loop_now_ms(c->shared->loop);
     ilist_push(&c->shared->idle, &c->idle_node);
     timeout_set(&c->timer, idle_ms(c));
+    descriptors_set_idle(c->wire.sock.ticket, reclaim, c);
 }
 
 void h1_client_close(struct h1_client *c)

@@ -11,6 +11,7 @@
 struct client_dial_end;
 struct client_dial_target;
 union resolver_address;
+struct client_lane_slot;
 struct client_pin;
 struct h1_call;
 struct h1_client;
@@ -32,10 +33,7 @@ struct h1_client_shared {
     void (*on_pinned)(struct h1_client *c, struct h1_call *call);
     void (*on_closed)(struct h1_client *c, bool was_idle);
     void (*on_tunnel)(struct h1_client *c); /* it carries no more requests, until it is closed */
-    /* Its response is a long one. Returns true if it no longer counts toward the pool size. */
-    bool (*on_stream)(struct h1_client *c);
-    /* That response ended. Returns true if the pool has room for the connection again. */
-    bool (*on_stream_end)(struct h1_client *c);
+    void (*on_stream)(struct h1_client *c); /* its response is a stream */
     /* The upstream closed an idle connection right after its first response, without notice. */
     void (*on_early_close)(struct h1_client *c);
 };
@@ -59,6 +57,7 @@ const union resolver_address *h1_client_address(const struct h1_client *c);
 /* Returns the slot for the pool's address entry; initially NULL. */
 void **h1_client_address_entry(struct h1_client *c);
 struct client_pin **h1_client_pin(struct h1_client *c); /* while it is idle and pinned */
+struct client_lane_slot *h1_client_slot(struct h1_client *c);
 struct http_wire *h1_client_wire(struct h1_client *c);
 const struct exchange_peer *h1_client_peer(const struct h1_client *c);
 

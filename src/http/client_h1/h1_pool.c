@@ -1,9 +1,9 @@
 /* Each address of a host has a list of idle connections. The most recently used one is reused
- * first, so that the others can time out. A call dials its own connection if the host is below its
- * limit, and otherwise waits in the host's queue.
+ * first, so that the others can time out. A call takes one or dials its own if its lane
+ * (client_lanes.h) is below its limit, and otherwise waits in the lane's queue.
  *
  * Idle pinned connections (client_pins.h) have a limit of their own, so they never make a call
- * wait. Nor do tunnels and streams (client_stream.h).
+ * wait. Nor do tunnels and long requests.
  *
  * While a host is in use, its name is looked up once a second, which also lets the resolver refresh
  * its cache. */
@@ -50,37 +50,69 @@ static void attach(struct h1_pool *p, struct h1_client *c, struct h1_call *call,
         stats->reused++;
     else
         stats->opened++;
+    client_lanes_start(h1_client_slot(c));
     h1_client_use(c, call);
     h1_call_attach(call, c, reused);
 }
 
-/* first: the preferred address; NULL: any. */
-static void dial(struct client_host *h, struct h1_call *call, struct client_address *first)
+/* Dials a new connection, to e if possible. If the call requires a new connection, it replaces the
+ * least recently used idle one, so that the total does not grow. */
+static void dial(struct client_lane *lane, struct h1_call *call, struct client_address *e)
 {
+    struct client_host *h = lane->host;
+    const struct client_address *from = call->fresh ? client_addresses_idle(&h->addresses) : NULL;
+    struct h1_client *old = from != NULL ? h1_client_of(from->idle.head.prev) : NULL;
     const struct client_dial_target target =
-        client_hosts_begin_dial(h, first, call->connect_timeout_ms);
+        client_hosts_begin_dial(h, e, call->connect_timeout_ms);
+    call->host = h;
     call->dialing = h1_client_dial(&pool_of(h)->connections, &target, h, call);
-    *h1_client_address_entry(call->dialing) = first;
+    *h1_client_address_entry(call->dialing) = e;
+    client_lanes_take(lane, h1_client_slot(call->dialing));
+    if (old != NULL)
+        h1_client_close(old);
 }
 
-static struct h1_call *next_queued(struct client_host *h)
+/* Gives the call an idle connection or a new one. Once the host has as many as a lane may use,
+ * idle ones come before the rotation of addresses. */
+static void connect_call(struct client_lane *lane, struct h1_call *call)
 {
-    struct ilist_node *n = client_hosts_dequeue(h);
-    return n != NULL ? container_of(n, struct h1_call, node) : NULL;
+    struct client_host *h = lane->host;
+    const bool may_dial = client_hosts_may_dial(h) || client_addresses_idle(&h->addresses) == NULL;
+    struct client_address *e = client_addresses_next(&h->addresses, may_dial, client_hosts_now(h));
+    struct ilist_node *n = e != NULL && !call->fresh ? ilist_pop(&e->idle) : NULL;
+    if (n == NULL) {
+        dial(lane, call, e);
+        return;
+    }
+    struct h1_client *c = h1_client_of(n);
+    pool_of(h)->shared->stats->idle--;
+    client_lanes_take(lane, h1_client_slot(c));
+    attach(pool_of(h), c, call, h1_client_was_used(c));
 }
 
-/* Returns true if the next queued call needs a new connection. */
-static bool next_is_fresh(const struct client_host *h)
+/* Connects the waiting calls that the lane has room for, and releases the lane. Accepts NULL. */
+static void serve_queue(struct client_lane *lane)
 {
-    return !ilist_empty(&h->queue) && container_of(h->queue.head.next, struct h1_call, node)->fresh;
+    if (lane == NULL)
+        return;
+    while (!ilist_empty(&lane->queue) && !pool_of(lane->host)->closing &&
+           client_lanes_make_room(lane)) {
+        struct h1_call *call = container_of(lane->queue.head.next, struct h1_call, node);
+        client_lanes_remove_queued(lane, &call->node);
+        connect_call(lane, call);
+    }
+    client_lanes_release(lane);
 }
 
-/* Dials for the next queued call, if the host is below its limit. */
-static void serve_queue(struct client_host *h)
+static void on_lane_timer(struct timeout *t)
 {
-    struct h1_call *call = client_hosts_may_dial(h) ? next_queued(h) : NULL;
-    if (call != NULL)
-        dial(h, call, NULL);
+    serve_queue(container_of(t, struct client_lane, timer));
+}
+
+/* Passes the connection's slot, if it has one, to the next waiting call. */
+static void leave_lane(struct h1_client *c)
+{
+    serve_queue(client_lanes_leave(h1_client_slot(c)));
 }
 
 /* Counts one connection less. A host without connections is freed once its cached state expires. */
@@ -88,10 +120,7 @@ static void connection_gone(struct client_host *h)
 {
     assert(h->connections > 0);
     h->connections--;
-    if (pool_of(h)->closing)
-        return;
-    serve_queue(h);
-    if (h->connections == 0)
+    if (h->connections == 0 && !pool_of(h)->closing)
         client_hosts_release(h);
 }
 
@@ -132,6 +161,7 @@ static void on_failed(struct h1_client *c, struct h1_call *call, const struct ex
     *h1_client_address_entry(c) = NULL;
     call->dialing = NULL;
     call->host = NULL;
+    leave_lane(c);
     connection_gone(h);
     h1_call_fail(call, why->code, why->detail);
 }
@@ -142,27 +172,24 @@ static void limit_idle(struct h1_pool *p)
         h1_client_close_oldest(&p->connections);
 }
 
+/* The connection of a long request stays only if the host is below its limit without it. */
 static void on_free(struct h1_client *c)
 {
     struct client_host *h = h1_client_host(c);
     struct h1_pool *p = pool_of(h);
-    struct http_client_stats *stats = p->shared->stats;
-    stats->active--;
     struct client_address *e = *h1_client_address_entry(c);
-    const bool ends = next_is_fresh(h) || client_hosts_is_outdated(h, e) ||
+    const bool ends = (h1_client_slot(c)->is_long && !client_hosts_may_dial(h)) ||
+                      client_hosts_is_outdated(h, e) ||
                       (client_hosts_is_orphan(h) && h1_client_was_used(c));
-    struct h1_call *call = ends ? NULL : next_queued(h);
-    if (call != NULL) {
-        attach(pool_of(h), c, call, h1_client_was_used(c));
-        return;
-    }
+    p->shared->stats->active--;
+    p->shared->stats->idle++;
     h1_client_idle(c);
     ilist_push_front(&e->idle, h1_client_node(c));
-    stats->idle++;
     if (ends) {
         h1_client_close(c);
         return;
     }
+    leave_lane(c);
     limit_idle(p);
 }
 
@@ -186,7 +213,7 @@ static void on_pinned(struct h1_client *c, struct h1_call *call)
     p->shared->stats->active--;
     p->shared->stats->idle++;
     h1_client_idle(c);
-    serve_queue(h);
+    leave_lane(c);
     if (client_hosts_is_outdated(h, *h1_client_address_entry(c)))
         h1_client_close(c);
     else if (h->pinned_count > PINNED_MIN && h->pinned_count > p->shared->options->connections_max)
@@ -220,6 +247,7 @@ static void on_closed(struct h1_client *c, bool was_idle)
         h->uncounted--;
     client_pins_free(unpark(h, c));
     release_address(c);
+    leave_lane(c);
     connection_gone(h);
 }
 
@@ -227,26 +255,13 @@ static void on_tunnel(struct h1_client *c)
 {
     struct client_host *h = h1_client_host(c);
     h->uncounted++;
-    serve_queue(h);
+    leave_lane(c);
 }
 
-static bool on_stream(struct h1_client *c)
+static void on_stream(struct h1_client *c)
 {
-    struct client_host *h = h1_client_host(c);
-    if (h->streams >= h->all->shared->options->streams_max)
-        return false;
-    h->streams++;
-    on_tunnel(c);
-    return true;
-}
-
-static bool on_stream_end(struct h1_client *c)
-{
-    struct client_host *h = h1_client_host(c);
-    const bool has_room = client_hosts_may_dial(h);
-    h->streams--;
-    h->uncounted--;
-    return has_room;
+    client_lanes_make_long(h1_client_slot(c));
+    serve_queue(h1_client_slot(c)->lane);
 }
 
 static void on_early_close(struct h1_client *c)
@@ -266,9 +281,10 @@ static void on_abandoned(struct h1_call *call)
     if (c != NULL) {
         release_address(c);
         h1_client_abandon(c);
+        leave_lane(c);
         connection_gone(h);
     } else if (ilist_linked(&call->node)) {
-        client_hosts_remove_queued(h, &call->node);
+        client_lanes_remove_queued(call->lane, &call->node);
     }
 }
 
@@ -293,22 +309,11 @@ static void close_idle(struct client_host *h)
         h1_client_close(h1_client_of(e->idle.head.next));
 }
 
-/* Dials a new connection, to e if possible. If the call requires a new connection, it replaces the
- * least recently used idle one, so that the total does not grow. */
-static void dial_new(struct client_host *h, struct h1_call *call, struct client_address *e)
-{
-    const struct client_address *from = call->fresh ? client_addresses_idle(&h->addresses) : NULL;
-    struct h1_client *old = from != NULL ? h1_client_of(from->idle.head.prev) : NULL;
-    call->host = h;
-    dial(h, call, e);
-    if (old != NULL)
-        h1_client_close(old);
-}
-
 /* Gives the call its client's pinned connection. Returns false if there is none. */
-static bool resume_pinned(struct client_host *h, struct h1_call *call,
+static bool resume_pinned(struct client_lane *lane, struct h1_call *call,
                           const struct client_pins_request *r)
 {
+    struct client_host *h = lane->host;
     const struct client_pin *pin = client_pins_find(r, h);
     if (pin == NULL)
         return false;
@@ -316,6 +321,7 @@ static bool resume_pinned(struct client_host *h, struct h1_call *call,
     call->pin = unpark(h, c);
     call->is_private = true;
     h->all->shared->stats->idle--;
+    client_lanes_take(lane, h1_client_slot(c));
     attach(pool_of(h), c, call, true);
     return true;
 }
@@ -328,24 +334,18 @@ static void assign_connection(struct h1_pool *p, struct h1_call *call,
         h1_call_fail_later(call, EXCHANGE_RESOLVE, "the host name is too long");
         return;
     }
-    if (r->pin != NULL && resume_pinned(h, call, r->pin))
+    struct client_lane *lane = client_lanes_get(h, r->lane, on_lane_timer);
+    if (r->pin != NULL && resume_pinned(lane, call, r->pin))
         return;
     refresh_addresses(h);
     if (closes_early(h) && !http_head_method_idempotent(r->head->method))
         call->fresh = true;
-    const bool may_dial = client_hosts_may_dial(h);
-    struct client_address *e = client_addresses_next(&h->addresses, may_dial, client_hosts_now(h));
-    struct ilist_node *n = e != NULL && !call->fresh ? ilist_pop(&e->idle) : NULL;
-    if (n != NULL) {
-        struct h1_client *c = h1_client_of(n);
-        p->shared->stats->idle--;
-        attach(p, c, call, h1_client_was_used(c));
-    } else if (may_dial || e != NULL) {
-        dial_new(h, call, e);
-    } else if (client_hosts_may_enqueue(h, 0)) {
+    if (ilist_empty(&lane->queue) && client_lanes_make_room(lane)) {
+        connect_call(lane, call);
+    } else if (client_lanes_enqueue(lane, &call->node)) {
         call->host = h;
+        call->lane = lane;
         call->x.delayed = true;
-        client_hosts_enqueue(h, &call->node);
     } else {
         h1_call_fail_later(call, EXCHANGE_OVERLOADED, NULL);
         return;
@@ -429,7 +429,6 @@ struct h1_pool *h1_pool_create(struct client_shared *shared)
         .on_early_close = on_early_close,
         .on_tunnel = on_tunnel,
         .on_stream = on_stream,
-        .on_stream_end = on_stream_end,
     };
     p->calls = (struct h1_call_shared){.loop = shared->loop,
                                        .options = shared->options,

@@ -156,6 +156,11 @@ static void close_gracefully(struct h2_client *c)
     c->shared->on_closed(c);
 }
 
+static void reclaim(void *user)
+{
+    close_gracefully(user);
+}
+
 /* Running a connection */
 
 /* Returns SOCK_AGAIN while the connection is alive. */
@@ -240,10 +245,12 @@ static void set_idle(struct h2_client *c, bool idle)
     c->is_idle = idle;
     c->shared->on_idle(c, idle);
     ilist_remove(&c->idle_node);
+    descriptors_set_busy(c->wire.sock.ticket);
     timeout_clear(&c->timer);
     if (!idle)
         return;
     ilist_push(&c->shared->idle, &c->idle_node);
+    descriptors_set_idle(c->wire.sock.ticket, reclaim, c);
     timeout_set(&c->timer, c->shared->options->keepalive_ms);
 }
 

@@ -500,6 +500,7 @@ static struct http_client *client_for(struct fetch_pool *p, const struct fetch_u
     if (p->curl == NULL) {
         const struct fetch_curl_options options = {
             .limits = p->options.limits,
+            .descriptors = p->options.descriptors,
             .idle_timeout_ms = p->options.idle_timeout_ms,
             .keepalive_ms = p->options.keepalive_ms,
             .buffer = BUFFER,
@@ -640,6 +641,9 @@ struct fetch_pool *fetch_pool_create(struct loop *loop, const struct fetch_optio
         .connections_max = options->connections_max,
         .queue_max = options->queue_max,
         .streams_max = options->streams_max,
+        .long_request_ms = options->long_request_ms,
+        .descriptors = options->descriptors,
+        .use = DESCRIPTORS_FETCH,
         .sized_streams = true,
         .idle_max = options->idle_max,
         .deny_private = options->deny_private,

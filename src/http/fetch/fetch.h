@@ -9,6 +9,7 @@
 #include "base/err.h"
 #include "codec/http/http1.h"
 
+struct descriptors;
 struct fetch;
 struct fetch_pool;
 struct http_client;
@@ -17,17 +18,19 @@ struct protected_listener;
 struct resolver;
 
 struct fetch_options {
-    struct resolver *resolver;   /* borrowed; must outlive the pool */
-    struct http1_limits limits;  /* for the response head */
-    uint64_t connect_timeout_ms; /* covers DNS, connecting and queueing */
-    uint64_t idle_timeout_ms;    /* until the response head, and between body bytes */
-    uint64_t keepalive_ms;       /* idle timeout of a pooled connection */
-    uint32_t connections_max;    /* per host and port */
-    uint32_t queue_max;          /* fetches that may wait for a connection, per host and port */
-    uint32_t streams_max;        /* long responses outside connections_max, per host and port */
-    uint32_t idle_max;           /* idle connections over all hosts */
-    bool deny_private;           /* deny addresses that match ip_address_is_private() */
-    bool deny_link_local;        /* the same for ip_address_is_link_local() */
+    struct resolver *resolver;       /* borrowed; must outlive the pool */
+    struct descriptors *descriptors; /* likewise; NULL: no budget */
+    struct http1_limits limits;      /* for the response head */
+    uint64_t connect_timeout_ms;     /* covers DNS, connecting and queueing */
+    uint64_t idle_timeout_ms;        /* until the response head, and between body bytes */
+    uint64_t keepalive_ms;           /* idle timeout of a pooled connection */
+    uint32_t connections_max;        /* per host and port */
+    uint32_t queue_max;              /* fetches that may wait for a connection, per host and port */
+    uint32_t streams_max;            /* long responses outside connections_max, per host and port */
+    uint64_t long_request_ms;        /* as in struct http_client_options; not through a proxy */
+    uint32_t idle_max;               /* idle connections over all hosts */
+    bool deny_private;               /* deny addresses that match ip_address_is_private() */
+    bool deny_link_local;            /* the same for ip_address_is_link_local() */
     const struct protected_listener *deny_listeners; /* listeners to deny; borrowed; NULL: none */
 };
 

@@ -58,6 +58,8 @@ struct call {
     bool upload_paused;  /* libcurl waits for the owner */
     bool owner_waits;    /* for on_writable */
     bool started;
+    struct str tenant;
+    struct descriptors_ticket *ticket;
     struct buf text; /* raw response head */
     struct http1_head head;
     struct str method;
@@ -230,6 +232,7 @@ static void release(struct call *c)
     if (c->started && !c->finished)
         fetch_curl_loop_remove(c->client->transfers, c->easy);
     curl_easy_cleanup(c->easy);
+    descriptors_return(c->ticket);
     fetch_curl_slots_release(&c->client->slots, &c->slot);
     timeout_finish(&c->timer);
     fetch_curl_dns_finish(&c->dns);
@@ -318,6 +321,11 @@ static void on_resolved(struct fetch_curl_dns *n, enum exchange_reset_code code,
     struct call *c = container_of(n, struct call, dns);
     if (error != NULL) {
         abort_call(c, code, error);
+        return;
+    }
+    if (!descriptors_take(c->client->options.descriptors, DESCRIPTORS_FETCH, c->tenant,
+                          &c->ticket)) {
+        abort_call(c, EXCHANGE_DESCRIPTORS, DESCRIPTORS_DENIED);
         return;
     }
     if (curl_easy_setopt(c->easy, CURLOPT_RESOLVE, n->addresses) != CURLE_OK)
@@ -452,7 +460,8 @@ static struct exchange *client_open(struct http_client *client, const struct htt
     c->port = r->port;
     c->connect_timeout_ms = r->connect_timeout_ms;
     fetch_curl_dns_init(&c->dns, k->loop, k->options.resolver, on_resolved);
-    if (!arena_copy(&c->x.arena, r->host, &c->host))
+    if (!arena_copy(&c->x.arena, r->host, &c->host) ||
+        !arena_copy(&c->x.arena, r->tenant, &c->tenant))
         abort();
     take_slot(c);
     ilist_push(&k->calls, &c->node);

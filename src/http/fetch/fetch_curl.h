@@ -18,7 +18,8 @@ struct fetch_curl_options {
     uint32_t queue_max;       /* waiting requests per host and port */
     uint32_t streams_max;     /* long responses outside connections_max, per host and port */
     uint32_t idle_max;
-    struct resolver *resolver; /* borrowed; must outlive the client */
+    struct resolver *resolver;       /* borrowed; must outlive the client */
+    struct descriptors *descriptors; /* likewise; each transfer takes one; NULL: no budget */
 };
 
 /* Like http_client_create(). A request's head.scheme is "https" or "http". The transfer starts only

@@ -22,12 +22,27 @@ const struct crd_spec_part crd_spec_limits = {
 const struct crd_spec_part crd_spec_balancing = {
     .name = "balancing",
     .kind = MODEL_SERVICE,
-    .fields =
-        (const char *const[]){"balance", "hashOn", "sticky", "slowStart", "maxFails", "failTimeout",
-                              "failStatuses", "failFast", "healthPath", "healthConnect",
-                              "healthGrpc", "healthGrpcService", "healthInterval", "healthTimeout",
-                              "healthyThreshold", "unhealthyThreshold", "healthStatuses", NULL},
-    .doc = "load balancing, sticky sessions and health checks of the backends",
+    .fields = (const char *const[]){"balance",
+                                    "hashOn",
+                                    "sticky",
+                                    "slowStart",
+                                    "maxFails",
+                                    "failTimeout",
+                                    "failStatuses",
+                                    "failFast",
+                                    "healthPath",
+                                    "healthConnect",
+                                    "healthGrpc",
+                                    "healthGrpcService",
+                                    "healthInterval",
+                                    "healthTimeout",
+                                    "healthyThreshold",
+                                    "unhealthyThreshold",
+                                    "healthStatuses",
+                                    "maxConcurrent",
+                                    "adaptiveConcurrency",
+                                    NULL},
+    .doc = "load balancing, sticky sessions, health checks and concurrency limits of the backends",
 };
 
 bool crd_spec_lists(const char *const *names, const char *name)

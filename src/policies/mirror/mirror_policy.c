@@ -128,10 +128,11 @@ static void on_writable(struct exchange *up)
 static void on_reset(struct exchange *up, const struct exchange_reset *why)
 {
     struct copy *c = up->user;
-    (void)why;
+    const bool is_dropped = why->code == EXCHANGE_DESCRIPTORS;
     c->up = NULL;
     exchange_detach(up);
-    if (c->ended)
+    c->proxy->stats.counts[PROXY_COUNTER_MIRRORED_DROPPED] += is_dropped;
+    if (c->ended || is_dropped)
         end(c);
     else
         fail(c);
@@ -217,6 +218,8 @@ static bool open_copy(struct proxy_request *r, struct catalog_service *s,
         return false;
     struct copy *c = mem_alloc(sizeof(*c));
     struct http_client_request request = {.head = head,
+                                          .lane = s->series.key,
+                                          .is_mirror = true,
                                           .connect_timeout_ms = timeout_ms,
                                           .fresh = !head->no_body,
                                           .events = &events,

@@ -6,6 +6,9 @@
 #include <inttypes.h>
 
 #include "catalog/catalog.h"
+#include "catalog/catalog_route.h"
+#include "io/descriptors.h"
+#include "model/model.h"
 #include "policies/policy_table.h"
 #include "policies/static/static_flight.h"
 #include "policies/static/static_guard.h"
@@ -29,7 +32,8 @@ struct static_request {
     bool is_follower;  /* waits, or has just waited, for another request's lookup */
     bool is_renamed;   /* a policy or module changed the last segment of the path */
     bool starts_over;  /* the file was rejected, and the search needs another round */
-    bool is_download;  /* counted in the worker's downloads */
+    struct descriptors_ticket *ticket; /* of a download; may be NULL */
+    bool is_download;                  /* counted in the worker's downloads */
 };
 
 static const struct str no_detail;
@@ -49,6 +53,7 @@ static void finish(struct proxy_request *r, void *state)
     struct static_request *s = state;
     struct static_worker *w = static_worker_of(r->proxy);
     w->downloads -= s->is_download;
+    descriptors_return(s->ticket);
     static_flight_leave(&w->flights, &s->flight);
     static_file_unref(s->cached);
     static_job_release(s->response.job);
@@ -113,6 +118,8 @@ static void release_file(struct proxy_request *r, struct static_request *s)
     static_worker_of(r->proxy)->downloads -= s->is_download;
     static_file_unref(s->cached);
     static_job_release(s->response.job);
+    descriptors_return(s->ticket);
+    s->ticket = NULL;
     s->is_download = false;
     s->cached = NULL;
     s->response.job = NULL;
@@ -263,6 +270,9 @@ static enum proxy_action on_found(struct proxy_request *r, struct static_request
     struct static_worker *w = static_worker_of(r->proxy);
     if (f->fd >= 0 && w->downloads == w->downloads_max)
         return fail(r, c, "too many downloads of large files; raise limits.client_connections");
+    if (f->fd >= 0 && !descriptors_take(r->proxy->options.descriptors, DESCRIPTORS_CLIENT,
+                                        str_of(r->route->model->ns), &s->ticket))
+        return fail(r, c, DESCRIPTORS_DENIED);
     s->is_download = f->fd >= 0;
     w->downloads += s->is_download;
     f->type = static_types_find(c->types, f->index != NULL ? str_of(f->index) : s->name);

@@ -50,6 +50,7 @@ bool failure_attribution_is_failure(const struct proxy_request *r)
         return !r->service_model->tls_server_name_from_host;
     case EXCHANGE_CANCELED:
     case EXCHANGE_OVERLOADED:
+    case EXCHANGE_DESCRIPTORS:
     case EXCHANGE_REFUSED:
     case EXCHANGE_TOO_LARGE:
     case EXCHANGE_SHUTDOWN:

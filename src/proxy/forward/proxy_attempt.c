@@ -11,6 +11,7 @@
 #include "model/model.h"
 #include "proxy/forward/failure_attribution.h"
 #include "proxy/forward/proxy_balancer.h"
+#include "proxy/forward/proxy_concurrency.h"
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/forward/proxy_origin.h"
@@ -181,8 +182,12 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     struct http_head head;
     assert(a->up == NULL);
-    if (!build_head(r, &head))
+    if (proxy_concurrency_is_limited(r) && !proxy_concurrency_acquire(r))
+        return proxy_attempt_shed(r);
+    if (!build_head(r, &head)) {
+        proxy_balancer_end(r);
         return proxy_error_out_of_memory(r);
+    }
     a->failed = false;
     a->timed_out = false;
     a->too_large = false;
@@ -196,6 +201,7 @@ enum proxy_action proxy_attempt_open(struct proxy_request *r)
     a->last_progress_ns = r->times.attempt_ns;
     struct http_client_request request = {
         .head = &head,
+        .lane = r->service->series.key,
         .connect_timeout_ms = timeout_or_default_ms(r->service_model->connect_timeout_ns,
                                                     r->proxy->options.connect_timeout_ms),
         .idle_timeout_ms =
@@ -272,6 +278,7 @@ static bool is_retryable_error(enum exchange_reset_code code)
         return true;
     case EXCHANGE_CANCELED:
     case EXCHANGE_PROTOCOL:
+    case EXCHANGE_DESCRIPTORS:
     case EXCHANGE_TOO_LARGE:
     case EXCHANGE_SHUTDOWN:
         break;
@@ -371,6 +378,8 @@ enum proxy_action proxy_attempt_await(struct proxy_request *r)
     if (a->head != NULL) {
         proxy_request_timer_clear(r);
         proxy_balancer_on_response(r);
+        if (a->concurrency != NULL)
+            proxy_concurrency_on_response(r);
         if (r->route->has_retry_rules) {
             const enum proxy_action action = retry_after_status(r);
             if (action != PROXY_NEXT)
@@ -392,9 +401,11 @@ enum proxy_action proxy_attempt_backoff(struct proxy_request *r)
     return proxy_request_jump(r, PROXY_ATTEMPT);
 }
 
-static enum proxy_code code_of_reset(enum exchange_reset_code reset)
+static enum proxy_code code_of(const struct proxy_attempt *a)
 {
-    switch (reset) {
+    if (a->shed_by != PROXY_SHED_NONE)
+        return PROXY_CODE_UPSTREAM_CONCURRENCY_LIMITED;
+    switch (a->reset.code) {
     case EXCHANGE_PEER_CLOSED:
     case EXCHANGE_PEER_RESET:
         return PROXY_CODE_UPSTREAM_CLOSED;
@@ -412,6 +423,8 @@ static enum proxy_code code_of_reset(enum exchange_reset_code reset)
         return PROXY_CODE_UPSTREAM_CONNECT_TIMEOUT;
     case EXCHANGE_OVERLOADED:
         return PROXY_CODE_UPSTREAM_OVERLOADED;
+    case EXCHANGE_DESCRIPTORS:
+        return PROXY_CODE_DESCRIPTORS_EXHAUSTED;
     case EXCHANGE_REFUSED:
         return PROXY_CODE_UPSTREAM_REFUSED;
     case EXCHANGE_TOO_LARGE:
@@ -432,6 +445,10 @@ static const char *message_of(const struct proxy_attempt *a)
 #undef X
     };
     assert(a->failed && a->reset.code < ARRAY_LEN(messages));
+    if (a->shed_by == PROXY_SHED_FIXED)
+        return "service has too many concurrent requests (maxConcurrent)";
+    if (a->shed_by == PROXY_SHED_ADAPTIVE)
+        return "service is overloaded: its latency has risen (adaptiveConcurrency)";
     if (a->timed_out)
         return "upstream failed: timed out waiting for the response";
     if (a->too_large)
@@ -447,6 +464,10 @@ enum proxy_action proxy_attempt_raise(struct proxy_request *r)
 {
     const struct proxy_attempt *a = &r->attempt;
     const char *text = message_of(a);
+    const bool is_shed =
+        a->reset.code == EXCHANGE_OVERLOADED || a->reset.code == EXCHANGE_DESCRIPTORS;
+    if (a->reset.code == EXCHANGE_OVERLOADED)
+        proxy_concurrency_report(r, text);
     if (r->policy != NULL && proxy_policy_upstream_error(r))
         return PROXY_JUMP;
     struct str detail = {0};
@@ -454,7 +475,19 @@ enum proxy_action proxy_attempt_raise(struct proxy_request *r)
                       a->reset.detail != NULL ? ": " : "",
                       a->reset.detail != NULL ? a->reset.detail : "", STR_ARG(a->url->text)))
         detail.len = 0;
-    return proxy_error_raise(r, code_of_reset(a->reset.code), text, detail);
+    return proxy_error_fail(r, &(struct proxy_failure){.code = code_of(a),
+                                                       .message = text,
+                                                       .detail = detail,
+                                                       .retry_after_s = is_shed ? 1 : 0});
+}
+
+enum proxy_action proxy_attempt_shed(struct proxy_request *r)
+{
+    r->attempt.failed = false; /* so that a half-open probe is released */
+    proxy_balancer_end(r);
+    r->attempt.failed = true;
+    r->attempt.reset = (struct exchange_reset){.code = EXCHANGE_OVERLOADED, .unsent = true};
+    return proxy_attempt_raise(r);
 }
 
 void proxy_attempt_expire(struct proxy_request *r)

@@ -32,6 +32,9 @@ void proxy_attempt_progress(struct proxy_request *r);
 /* Fails the request with the error of the current attempt, unless a policy responds instead. */
 enum proxy_action proxy_attempt_raise(struct proxy_request *r);
 
+/* Fails the request because proxy_concurrency_acquire() has rejected its attempt. */
+enum proxy_action proxy_attempt_shed(struct proxy_request *r);
+
 /* Aborts the client's response because the attempt failed after the head was sent. */
 enum proxy_action proxy_attempt_abort_response(struct proxy_request *r);
 

@@ -15,6 +15,7 @@
 #include "node/node_upstream.h"
 #include "proxy/client_ip.h"
 #include "proxy/forward/failure_attribution.h"
+#include "proxy/forward/proxy_concurrency.h"
 #include "proxy/forward/proxy_pin.h"
 #include "proxy/forward/proxy_ranks.h"
 #include "proxy/forward/proxy_sticky.h"
@@ -378,6 +379,8 @@ void proxy_balancer_end(struct proxy_request *r)
         node_counts_decrement(node_segment_counts(r->proxy->options.node), r->proxy->options.worker,
                               c->slot);
     }
+    if (r->attempt.concurrency != NULL)
+        proxy_concurrency_release(r);
     if (!r->attempt.failed)
         release_probe(r);
 }

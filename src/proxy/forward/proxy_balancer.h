@@ -29,7 +29,7 @@ bool proxy_balancer_exclude(struct proxy_request *r) __attribute__((warn_unused_
 void proxy_balancer_begin(struct proxy_request *r);
 
 /* Undoes that count when the upstream exchange ends or is canceled. Also releases an unused
- * half-open probe. */
+ * half-open probe, and the attempt's place in the concurrency limits of the service. */
 void proxy_balancer_end(struct proxy_request *r);
 
 /* Report the outcome to the passive health checks: attempt.head arrived, or attempt.reset ended the

@@ -11,6 +11,7 @@
 #include "node/node_traces.h"
 #include "proxy/diagnose/request_failure.h"
 #include "proxy/downstream/proxy_access.h"
+#include "proxy/forward/proxy_concurrency.h"
 #include "proxy/modules/module_stream.h"
 #include "proxy/modules/module_subrequest.h"
 #include "proxy/pipeline/proxy_events.h"
@@ -57,6 +58,7 @@ struct proxy *proxy_create(struct loop *loop, struct catalog *catalog, struct ht
     proxy_timer_init(&p->timers, loop, proxy_events_on_timer);
     proxy_lease_init(&p->leases, loop, catalog);
     p->on_lease_revoked = proxy_events_on_lease_revoked;
+    proxy_concurrency_init(p);
     request_id_init(&p->ids);
     proxy_policy_start(p);
     p->upstream_events = &proxy_events_upstream;
@@ -75,6 +77,7 @@ void proxy_destroy(struct proxy *p)
     proxy_policy_stop(p);
     assert(p->stats.active == 0);
     fetch_pool_destroy(p->fetch_pool);
+    proxy_concurrency_finish(p);
     proxy_lease_finish(&p->leases);
     proxy_timer_finish(&p->timers);
     proxy_access_finish(&p->access);

@@ -10,6 +10,7 @@
 #include "model/model.h"
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_balancer.h"
+#include "proxy/forward/proxy_concurrency.h"
 #include "proxy/forward/proxy_origin.h"
 #include "proxy/forward/proxy_retry.h"
 #include "upstream/upstream_transport.h"
@@ -35,6 +36,8 @@ static void relay(struct tcp_session *s, struct http_wire *wire)
     r->times.tunnel_ns = proxy_request_now(r) - r->times.begin_ns + 1;
     r->attempt.head = &connected;
     proxy_balancer_on_response(r);
+    if (r->attempt.concurrency != NULL)
+        proxy_concurrency_on_response(r);
     proxy_request_count(r, PROXY_COUNTER_TCP_RELAYED);
     s->is_relayed = true;
     tcp_server_relay(
@@ -88,6 +91,12 @@ static void attempt(struct tcp_session *s)
         request.security = HTTP_CLIENT_PLAIN;
     r->step = PROXY_ATTEMPT;
     r->times.attempt_ns = proxy_request_now(r);
+    r->attempt.last_progress_ns = r->times.attempt_ns;
+    if (proxy_concurrency_is_limited(r) && !proxy_concurrency_acquire(r)) {
+        (void)proxy_attempt_shed(r);
+        tcp_session_fail(s);
+        return;
+    }
     proxy_balancer_begin(r);
     /* A loop among TCP routes would let one client use up all connections. */
     const bool may_loop =

@@ -12,6 +12,24 @@
 #include "server/supervisor/memory_plan.h"
 #include "server/supervisor/self_signed.h"
 
+/* previous is the running value; 0: none. */
+static void lower(const char *key, int64_t *wanted, int64_t allowed, int64_t previous,
+                  uint64_t descriptors)
+{
+    enum { LOWEST = 16 };
+    allowed = allowed > LOWEST ? allowed : LOWEST;
+    if (*wanted <= allowed)
+        return;
+    if (previous != allowed) {
+        log_warn("server",
+                 "limits.%s lowered from %" PRId64 " to %" PRId64 ": the system allows %" PRIu64
+                 " descriptors",
+                 key, *wanted, allowed, descriptors);
+    }
+    *wanted = allowed;
+}
+
+/* Health checks share the control process's descriptors with the clients of the admin API. */
 void config_reload_fit_fd_limit(struct config *c, uint32_t workers, const struct config *running)
 {
     enum { RESERVED_DESCRIPTORS = 64 };
@@ -22,17 +40,10 @@ void config_reload_fit_fd_limit(struct config *c, uint32_t workers, const struct
     (void)setrlimit(RLIMIT_NOFILE, &limit);
     int64_t spare = limit.rlim_cur > INT32_MAX ? INT32_MAX : (int64_t)limit.rlim_cur;
     spare -= RESERVED_DESCRIPTORS + workers;
-    int64_t *wanted = &c->limits.client_connections;
-    if (*wanted <= spare / 2)
-        return;
-    int64_t allowed = spare / 2 > 16 ? spare / 2 : 16;
-    if (running == NULL || running->limits.client_connections != allowed) {
-        log_warn("server",
-                 "limits.client_connections lowered from %" PRId64 " to %" PRId64
-                 ": the system allows %" PRIu64 " descriptors",
-                 *wanted, allowed, (uint64_t)limit.rlim_cur);
-    }
-    *wanted = allowed;
+    lower("client_connections", &c->limits.client_connections, spare / 2,
+          running != NULL ? running->limits.client_connections : 0, limit.rlim_cur);
+    lower("health_checks", &c->limits.health_checks, spare / 4,
+          running != NULL ? running->limits.health_checks : 0, limit.rlim_cur);
 }
 
 /* Logs the problems; each one starts with file:line. */

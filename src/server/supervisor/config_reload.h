@@ -11,7 +11,7 @@ enum config_reload_result { CONFIG_RELOAD_INVALID, CONFIG_RELOAD_UNCHANGED, CONF
 enum config_reload_result config_reload_load(const char *flag, const struct launch *l,
                                              struct config **ret);
 
-/* Raises the open file limit to its maximum and lowers limits.client_connections to fit it. Warns
+/* Raises the open file limit to its maximum and lowers limits.client_connections and limits.health_checks to fit it. Warns
  * unless running (may be NULL) already has that value. */
 void config_reload_fit_fd_limit(struct config *c, uint32_t workers, const struct config *running);
 

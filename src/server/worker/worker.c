@@ -27,6 +27,7 @@
 #include "http/client/http_client.h"
 #include "http/server/http_server.h"
 #include "http/tcp/tcp_server.h"
+#include "io/descriptors.h"
 #include "io/line_writer.h"
 #include "io/listeners.h"
 #include "io/loop.h"
@@ -47,6 +48,7 @@
 #include "server/worker/replica.h"
 #include "server/worker/scheduled_runs.h"
 #include "server/worker/worker_counters.h"
+#include "server/worker/worker_descriptors.h"
 #include "server/worker/worker_internal.h"
 #include "server/worker/worker_ports.h"
 #include "server/worker/worker_proxy.h"
@@ -351,6 +353,7 @@ static void open_http(struct worker *w)
     w->http = http_server_create(w->loop, &server, on_any_request, w);
     w->resolver = http_setup_resolver(w->loop, w->launch->config);
     struct http_client_options client = http_setup_client(l, w->resolver);
+    client.descriptors = w->descriptors;
     client.deny_private = w->launch->config->proxy.disable_private_ips;
     client.unix_sockets = config_unix_sockets(w->launch->config);
     listener_guard_init(&w->guard, w->launch);
@@ -450,6 +453,7 @@ static void finish(struct worker *w)
     body_budget_destroy(w->bodies);
     listener_guard_finish(&w->guard);
     resolver_destroy(w->resolver);
+    descriptors_destroy(w->descriptors);
     free(w->global_headers);
     free(w->tags);
     scoreboard_unmap(w->scoreboard);
@@ -493,6 +497,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     w.retire = signals_watch(w.loop, LAUNCH_SIGNAL_RETIRE, on_retire, &w);
     struct signals *abort_signal = signals_watch(w.loop, WORKER_SIGNAL_ABORT, on_abort, &w);
     w.reopen = signals_watch(w.loop, LAUNCH_SIGNAL_REOPEN, on_reopen, &w);
+    worker_descriptors_open(&w);
     open_http(&w);
     worker_scripts_open(&w);
     worker_proxy_open(&w);

@@ -6,7 +6,8 @@
 #include "http/server/http_server.h"
 #include "process/scoreboard.h"
 
-/* The page's values when this worker started. */
+/* The page's values when this worker started. Events outside the proxy and the HTTP server are
+ * added here. */
 struct worker_counters {
     uint64_t counts[PROXY_COUNTER_COUNT];
     struct proxy_histogram histograms[PROXY_HISTOGRAM_COUNT];

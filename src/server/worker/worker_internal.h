@@ -32,6 +32,7 @@ struct worker {
     struct replica *replica;
     struct script_vm *vm;
     struct resolver *resolver;
+    struct descriptors *descriptors;
     struct http_client *client;
     struct listener_guard guard;       /* listeners that modules may not reach */
     struct http_client *module_client; /* enforces guard */

@@ -148,6 +148,7 @@ void worker_proxy_open(struct worker *w)
     options.config = c;
     options.store_dir = w->launch->store_dir;
     options.fetch = &w->fetch;
+    options.descriptors = w->descriptors;
     options.module_client = w->module_client;
     options.admin_port = w->guard.admin.port;
     options.admin_tls_port = w->guard.admin.tls_port;

@@ -149,6 +149,7 @@ void worker_scripts_open(struct worker *w)
     w->cache = (struct module_cache){.node = w->node, .value_max = (size_t)l->cache_value_max};
     module_metrics_attach(&w->metrics, w->node);
     w->fetch = http_setup_fetch(w->launch->config, w->resolver);
+    w->fetch.descriptors = w->descriptors;
     struct fetch_options fetch = w->fetch;
     fetch.deny_listeners = &w->guard.admin;
     struct script_host host = {.user = w,

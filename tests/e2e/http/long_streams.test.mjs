@@ -73,11 +73,11 @@ test('streams beyond upstream_streams fill the pool: 503 names the limit, and th
     await withUpstream(streaming([]), (url) => withGateway({ workers: 1, limits: { upstream_connections: 1, upstream_streams: 2 } }, async (gateway) => {
         await add(gateway, 'a', url, { connectTimeout: '30s' });
         const close = await subscribe(gateway, '/a/events', 3);
-        await add(gateway, 'b', url, { connectTimeout: '50ms', maxFails: 1 });
-        const refused = await gateway.proxy('/b/page');
+        await add(gateway, 'a', url, { connectTimeout: '50ms', maxFails: 1 });
+        const refused = await gateway.proxy('/a/page');
         assert.equal(refused.status, 503);
         assertError(refused, coded('upstream_overloaded', 'limits.upstream_connections'));
-        const [health] = (await gateway.admin('GET', '/api/v1/service-health/b')).json.data.urls;
+        const [health] = (await gateway.admin('GET', '/api/v1/service-health/a')).json.data.urls;
         assert.deepEqual([health.fails, health.ejected], [0, false]);
         close();
     }));

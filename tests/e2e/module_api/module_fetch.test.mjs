@@ -92,7 +92,7 @@ before(async () => {
     base = `http://127.0.0.1:${await listen(server)}`;
     server.second = makeServer();
     other = `http://127.0.0.1:${await listen(server.second)}`;
-    gateway = await new Gateway({ workers: 1, limits: { module_fetches: 2000, fetch_connections: 16, fetch_queue: 2000, fetch_idle_timeout_ms: 700, module_body_max: 4194304, module_heap_mb: 512 } }).start();
+    gateway = await new Gateway({ workers: 1, limits: { module_fetches: 2000, fetch_connections: 16, upstream_long_request_ms: 0, fetch_queue: 2000, fetch_idle_timeout_ms: 700, module_body_max: 4194304, module_heap_mb: 512 } }).start();
 });
 
 after(async () => {
@@ -462,7 +462,7 @@ test('https: names, sessions and limits are those of fetch() by http', async () 
     const port = await listen(secure);
     const get = (path) => `fetch("https://api.localhost:${port}${path}").then((r) => r.text())`;
     try {
-        await withGateway({ workers: 1, limits: { fetch_connections: 1, fetch_queue: 1 } }, async (trusting) => {
+        await withGateway({ workers: 1, limits: { fetch_connections: 1, fetch_queue: 1, upstream_long_request_ms: 0 } }, async (trusting) => {
             assert.equal(await run(get('/'), trusting), 'false');
             assert.equal(await run(get('/'), trusting), 'true');
             const three = run(`Promise.allSettled([${get('/held')}, ${get('/')}, ${get('/')}]).then((all) => all.map((one) => one.value ?? one.reason.message))`, trusting);

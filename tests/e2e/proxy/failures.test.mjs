@@ -250,7 +250,7 @@ test('requestTimeout: 504, counted from the last byte of the request, and not re
 });
 
 test('connectTimeout covers the wait for a free connection', async () => {
-    const own = await new Gateway({ workers: 1, limits: { upstream_connections: 1 } }).start();
+    const own = await new Gateway({ workers: 1, limits: { upstream_connections: 1, upstream_long_request_ms: 0 } }).start();
     try {
         const up = await listen(() => {});
         await own.put('service', { name: 'full', urls: [up.url], connectTimeout: '200ms', retries: 0 });

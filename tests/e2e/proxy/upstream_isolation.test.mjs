@@ -97,18 +97,18 @@ describe('upstream isolation', () => {
 
     test('a full pool is 503, and no failure', () => withUpstream((req, res) => res.write('open'), (http1) => withHttp2({ settings: { maxConcurrentStreams: 1 } }, () => {}, async (url, up) => {
         for (const target of [http1, url]) {
-            const [open, short, late, total] = [await serve(target), await serve(target, { connectTimeout: '50ms', retries: 3 }),
-                await serve(target, { requestTimeout: '50ms' }), await serve(target, { totalTimeout: '50ms' })];
-            const clients = [await upload(open.hold, 'Content-Length: 0'), await upload(open.hold, 'Content-Length: 0')];
+            const s = await serve(target);
+            const clients = [await upload(s.hold, 'Content-Length: 0'), await upload(s.hold, 'Content-Length: 0')];
             if (target === url) await until('both are held', () => up.held.length === 2);
             else for (const client of clients) await client.see(/open/);
             const retries = async () => (await metrics(gateway)).value('dgate_retries_total');
             const earlier = await retries();
-            assert.equal((await gateway.proxy(short.path)).status, 503);
+            for (const [settings, status] of [[{ connectTimeout: '50ms', retries: 3 }, 503], [{ requestTimeout: '50ms' }, 504], [{ totalTimeout: '50ms' }, 504]]) {
+                await gateway.put('service', { name: s.name, urls: [target], retries: 0, ...settings });
+                assert.equal((await gateway.proxy(s.path)).status, status);
+                assert.equal(await s.fails(), 0);
+            }
             assert.equal(await retries(), earlier, 'it does not wait again at the same URL');
-            assert.equal((await gateway.proxy(late.path)).status, 504);
-            assert.equal((await gateway.proxy(total.path)).status, 504);
-            assert.deepEqual([await short.fails(), await late.fails(), await total.fails()], [0, 0, 0]);
             for (const client of clients) client.close();
         }
         await gateway.logged('limits.upstream_connections');

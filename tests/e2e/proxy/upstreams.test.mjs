@@ -435,7 +435,7 @@ test('502, 503 and 504 are told apart in the answer and in the log', async () =>
         assert.equal(full[1], 'upstream_overloaded');
         held[0].end('slow');
         assert.equal((await first).text, 'slow');
-    }, { workers: 1, limits: { upstream_connections: 1, upstream_queue: 0 } });
+    }, { workers: 1, limits: { upstream_connections: 1, upstream_queue: 0, upstream_long_request_ms: 0 } });
     silent.close();
 });
 

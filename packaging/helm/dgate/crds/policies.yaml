@@ -138,7 +138,7 @@ spec:
                     minimum: 0
                     maximum: 1125899906842624
               balancing:
-                description: load balancing, sticky sessions and health checks of the backends
+                description: load balancing, sticky sessions, health checks and concurrency limits of the backends
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
@@ -248,6 +248,14 @@ spec:
                       type: integer
                       minimum: 100
                       maximum: 599
+                  maxConcurrent:
+                    description: 'maximum concurrent requests per node, from all routes; further ones get 503; 0: no limit'
+                    type: integer
+                    minimum: 0
+                    maximum: 1000000
+                  adaptiveConcurrency:
+                    description: shed load with 503 while the upstream's latency rises with its load
+                    type: boolean
               access:
                 description: 'IP filtering: rejected clients get 403'
                 type: object

@@ -86,11 +86,12 @@ static void test_connection_limit_fits_the_descriptor_limit(void **state)
     (void)state;
     const pid_t child = fork();
     if (child == 0) {
-        struct config c = {.limits.client_connections = 16384};
+        struct config c = {.limits = {.client_connections = 16384, .health_checks = 4096}};
         const struct rlimit few = {564, 564};
         bool ok = setrlimit(RLIMIT_NOFILE, &few) == 0;
         config_reload_fit_fd_limit(&c, 4, NULL);
         ok = ok && c.limits.client_connections == (564 - 64 - 4) / 2;
+        ok = ok && c.limits.health_checks == (564 - 64 - 4) / 4;
         c.limits.client_connections = 100;
         config_reload_fit_fd_limit(&c, 4, NULL);
         ok = ok && c.limits.client_connections == 100;

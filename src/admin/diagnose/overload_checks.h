@@ -1,0 +1,17 @@
+/* Overload checks: findings for the limits that recently rejected requests on this node. */
+#ifndef ADMIN_DIAGNOSE_OVERLOAD_CHECKS_H
+#define ADMIN_DIAGNOSE_OVERLOAD_CHECKS_H
+
+#include "base/str.h"
+
+struct findings;
+struct model_ref;
+struct node_segment;
+
+void overload_checks_service(struct findings *f, struct node_segment *node,
+                             const struct model_ref *service);
+
+/* An empty ns stands for the gateway's own requests. */
+void overload_checks_namespace(struct findings *f, struct node_segment *node, struct str ns);
+
+#endif

@@ -1,0 +1,188 @@
+// Long polls and the connection pool, the descriptor budget, and the concurrency limits of services.
+import assert from 'node:assert/strict';
+import http from 'node:http';
+import test from 'node:test';
+import { freePort, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { metrics } from '../lib/metrics.mjs';
+import { addNamespace, addService, silentServer, threadPool, withFiles } from '../lib/overload.mjs';
+import { Raw } from '../lib/raw.mjs';
+import { tcpConfig } from '../lib/tcp_routes.mjs';
+
+const times = (count, fn) => Promise.all(Array.from({ length: count }, fn));
+const counter = async (gateway, name, labels) => (await metrics(gateway)).value(name, labels);
+const counts = (gateway, name, labels) => until(`${name} counts ${labels}`, async () => await counter(gateway, name, labels) > 0);
+const on = (ns) => ({ headers: { host: `${ns}.example` } });
+
+// Holds requests to */poll; those to */download after the head.
+const holding = (held) => (request, response) => {
+    if (request.url.endsWith('/download')) response.writeHead(200, { 'Content-Length': 2 }).write('a');
+    if (/poll|download/.test(request.url)) held.push(response);
+    else response.end('page');
+};
+
+function open(t, gateway, path, count, host = 'x') {
+    return times(count, async () => {
+        const client = await Raw.connect(gateway.proxyPort);
+        t.after(() => client.close());
+        return client.send(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
+    });
+}
+
+async function assertFinding(gateway, check, name, message) {
+    const items = (await gateway.admin('GET', '/api/v1/doctor')).json.data;
+    const found = items.filter((item) => item.check === check);
+    assert.deepEqual(found.map((item) => item.name), [name]);
+    assert.match(found[0].message, message);
+}
+
+function assertShed(response, code) {
+    assert.deepEqual([response.status, response.json.code, response.headers['retry-after']], [503, code, '1']);
+}
+
+test('long polls and slow downloads leave the pool, and do not enlarge it when they end', (t) => {
+    const held = [];
+    return withUpstream(holding(held), (url, server) => withGateway({ workers: 1 }, async (gateway) => {
+        await addService(gateway, { name: 'a', urls: [url] });
+        for (const path of ['/a/poll', '/a/download']) {
+            const before = held.length;
+            await open(t, gateway, path, 300);
+            await until('all have arrived', () => held.length === before + 300);
+            assert.equal((await gateway.proxy('/a/page')).text, 'page');
+        }
+        for (const response of held) response.end('b');
+        await until('only the pool is left', () => new Promise((done) => server.getConnections((_, n) => done(n <= 256))));
+    }));
+});
+
+test('a service with a full pool does not block another at its address', (t) => {
+    const held = [];
+    const limits = { upstream_connections: 2, upstream_queue: 0, upstream_long_request_ms: 0 };
+    return withUpstream(holding(held), (url, server) => withGateway({ workers: 1, limits }, async (gateway) => {
+        let connections = 0;
+        server.on('connection', () => connections++);
+        for (const name of ['slow', 'other']) await addService(gateway, { name, urls: [url] });
+        for (const name of ['slow', 'other']) await gateway.proxy(`/${name}/page`);
+        assert.equal(connections, 1, 'they share idle connections');
+        await open(t, gateway, '/slow/poll', 2);
+        await until('the pool is full', () => held.length === 2);
+        assertShed(await gateway.proxy('/slow/page'), 'upstream_overloaded');
+        assert.equal((await gateway.proxy('/other/page')).text, 'page');
+        await counts(gateway, 'dgate_upstream_shed_total', 'limit="pool"');
+        await assertFinding(gateway, 'pool_full', 'slow', /limits.upstream_connections/);
+        for (const response of held) response.end();
+        await until('it serves again', async () => (await gateway.proxy('/slow/page')).status === 200);
+    }));
+});
+
+async function withNeighbour(t, fn, env) {
+    const silent = await silentServer();
+    t.after(silent.close);
+    const options = { ...withFiles(300), env: env?.(silent) };
+    await withUpstream(holding([]), (url) => withGateway({ workers: 1 }, async (gateway) => {
+        for (const namespace of ['a', 'b']) {
+            await addNamespace(gateway, namespace);
+            await addService(gateway, { namespace, name: 'api', urls: [url] });
+        }
+        await addService(gateway, { namespace: 'a', name: 'silent', urls: [silent.url] });
+        await fn(gateway, silent, url);
+    }, options));
+}
+
+test('a silent mirror gets only its share of descriptors, and gets copies again when it recovers', (t) => withNeighbour(t, async (gateway, silent, url) => {
+    await addService(gateway, { namespace: 'a', name: 'api', urls: [url] }, { policies: { mirror: { service: 'silent' } } });
+    const agent = new http.Agent({ keepAlive: true, maxSockets: 4 });
+    t.after(() => agent.destroy());
+    for (const response of await times(400, () => gateway.proxy('/api/', { ...on('a'), agent }))) assert.equal(response.status, 200);
+    assert.equal((await gateway.proxy('/api/', on('b'))).status, 200);
+    await counts(gateway, 'dgate_descriptors_denied_total', 'use="mirror"');
+    await counts(gateway, 'dgate_mirrored_requests_total', 'result="dropped"');
+    await assertFinding(gateway, 'descriptors_exhausted', 'a', /mirrored requests/);
+    silent.drop();
+    await until('its connections have closed', () => silent.sockets.size === 0);
+    await until('a copy arrives', async () => (await gateway.proxy('/api/', on('a'))) && silent.sockets.size > 0);
+}));
+
+for (const proxied of [false, true]) {
+    test(`fetches get only their share of descriptors${proxied ? ', through an HTTP proxy' : ''}`, (t) => withNeighbour(t, async (gateway, silent) => {
+        const payloadRaw = `export default { fetch: () => Promise.any(Array.from({ length: 20 }, () => fetch('${silent.url}').then(() => Promise.reject(), (e) => new Response(e.message)))) };`;
+        await gateway.put('module', { namespace: 'a', name: 'm', payloadRaw });
+        await gateway.put('route', { namespace: 'a', name: 'm', paths: ['/m'], methods: ['GET'], modules: ['m'] });
+        assert.match((await gateway.proxy('/m', on('a'))).text, /its share of the worker's file descriptors/);
+        await counts(gateway, 'dgate_descriptors_denied_total', 'use="fetch"');
+    }, (silent) => ({ http_proxy: proxied ? silent.url : '', no_proxy: '' })));
+}
+
+test('a namespace whose upstream hangs leaves descriptors to the others', (t) => withNeighbour(t, async (gateway, silent) => {
+    const clients = await open(t, gateway, '/silent/', 70, 'a.example');
+    await counts(gateway, 'dgate_descriptors_denied_total', 'use="client"');
+    assertShed(await gateway.proxy('/silent/', on('a')), 'descriptors_exhausted');
+    assert.equal((await gateway.proxy('/api/', on('b'))).status, 200);
+    assert.equal((await gateway.admin('GET', '/api/v1/service-health/silent?namespace=a')).json.data.urls[0].fails, 0);
+    for (const client of clients) client.socket.resetAndDestroy();
+    await until('it serves again', async () => (await gateway.proxy('/api/', on('a'))).status === 200);
+}));
+
+test('idle connections make room for new ones', (t) => withNeighbour(t, async (gateway) => {
+    const held = [];
+    for (const name of ['x', 'y', 'z']) {
+        const server = http.createServer({ keepAliveTimeout: 0 }, holding(held));
+        await new Promise((done) => server.listen(0, '127.0.0.1', done));
+        t.after(() => void server.close().closeAllConnections());
+        await addService(gateway, { namespace: 'a', name, urls: [`http://127.0.0.1:${server.address().port}`] });
+        const responses = times(40, () => gateway.proxy(`/${name}/poll`, on('a')));
+        await until('all have arrived', () => held.length === 40);
+        for (const response of held.splice(0)) response.end();
+        assert.ok((await responses).every((response) => response.status === 200));
+    }
+}));
+
+test("a service's maxConcurrent counts all its routes and workers, and TCP connections", (t) => {
+    const held = [];
+    return withUpstream(holding(held), (url) => withGateway(tcpConfig({ workers: 2 }), async (gateway) => {
+        const port = await freePort();
+        await addService(gateway, { name: 'a', urls: [url], maxConcurrent: 6 });
+        await gateway.put('route', { name: 'b', paths: ['/b/**'], methods: ['GET'], service: 'a' });
+        await gateway.put('listener', { name: 'raw', port, protocol: 'tcp', namespaces: ['default'] });
+        await gateway.put('route', { name: 'raw', listeners: ['raw'], service: 'a' });
+        await open(t, gateway, '/a/download', 5);
+        const [tunnel] = await open(t, { proxyPort: port }, '/poll', 1);
+        await until('all have arrived', () => held.length === 6);
+        assertShed(await gateway.proxy('/b/page'), 'upstream_concurrency_limited');
+        const refused = await Raw.connect(port);
+        await until('the connection is closed', () => refused.ended || refused.closed);
+        refused.close();
+        await counts(gateway, 'dgate_upstream_shed_total', 'limit="max_concurrent"');
+        await assertFinding(gateway, 'service_shedding', 'a', /maxConcurrent/);
+        await gateway.put('service', { name: 'a', urls: [url] });
+        assert.equal((await gateway.proxy('/b/page')).text, 'page');
+        await gateway.put('service', { name: 'a', urls: [url], maxConcurrent: 6 });
+        held.find((response) => response.headersSent).end('b');
+        await until('it serves again', async () => (await gateway.proxy('/b/page')).status === 200);
+        for (const response of held) response.destroy();
+        tunnel.close();
+    }));
+});
+
+test('the adaptive limit sheds load when latency rises, and recovers beside long polls', (t) => {
+    const [pool, held] = [threadPool(4, 30), []];
+    const handler = (request, response) => (request.url.endsWith('/poll') ? held.push(response) : pool.handler(request, response));
+    return withUpstream(handler, (url) => withGateway({ workers: 2 }, async (gateway) => {
+        await addService(gateway, { name: 'a', urls: [url], adaptiveConcurrency: true });
+        await open(t, gateway, '/a/poll', 100);
+        await until('the polls have arrived', () => held.length === 100);
+        await times(4, async () => {
+            while (pool.served < 80) await gateway.proxy('/a/');
+        });
+        let shed;
+        await times(100, () => until('a request is shed', async () => {
+            const response = shed ?? await gateway.proxy('/a/');
+            return (shed ??= response.status === 200 ? undefined : response);
+        }, 30000, 0));
+        assertShed(shed, 'upstream_concurrency_limited');
+        await counts(gateway, 'dgate_upstream_shed_total', 'limit="adaptive"');
+        await assertFinding(gateway, 'service_shedding', 'a', /adaptiveConcurrency/);
+        pool.threads = 1000;
+        await until('a burst passes', async () => (await times(100, () => gateway.proxy('/a/'))).every((response) => response.status === 200), 30000);
+        for (const response of held) response.end();
+    }));
+});
