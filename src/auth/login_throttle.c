@@ -10,6 +10,7 @@ struct client {
     unsigned failures; /* 0: free slot */
     uint64_t last_ms;
     uint64_t next_ms; /* earliest time of the next attempt */
+    bool is_checking; /* an attempt has begun, and its result is not recorded yet */
 };
 
 struct login_throttle {
@@ -61,20 +62,19 @@ static uint64_t backoff_ms(unsigned failures)
     return ms < LOGIN_THROTTLE_BACKOFF_MAX_MS ? ms : LOGIN_THROTTLE_BACKOFF_MAX_MS;
 }
 
-bool login_throttle_schedule(struct login_throttle *p, struct str address, uint64_t now_ms,
-                             uint64_t *wait_ms)
+enum login_throttle_turn login_throttle_begin(struct login_throttle *p, struct str address,
+                                              uint64_t since_ms, uint64_t now_ms)
 {
     const struct ip_address network = ip_address_client_key(address);
     struct client *c = find(p, &network, now_ms);
-    *wait_ms = 0;
     if (c == NULL)
-        return true;
-    const uint64_t start_ms = c->next_ms > now_ms ? c->next_ms : now_ms;
-    if (start_ms - now_ms > LOGIN_THROTTLE_WAIT_MAX_MS)
-        return false;
-    *wait_ms = start_ms - now_ms;
-    c->next_ms = start_ms + backoff_ms(c->failures);
-    return true;
+        return LOGIN_THROTTLE_START;
+    if (c->next_ms > now_ms && c->next_ms > since_ms + LOGIN_THROTTLE_WAIT_MAX_MS)
+        return LOGIN_THROTTLE_REJECT;
+    if (c->next_ms > now_ms || c->is_checking)
+        return LOGIN_THROTTLE_WAIT;
+    c->is_checking = true;
+    return LOGIN_THROTTLE_START;
 }
 
 unsigned login_throttle_record_failure(struct login_throttle *p, struct str address,
@@ -88,6 +88,7 @@ unsigned login_throttle_record_failure(struct login_throttle *p, struct str addr
     }
     c->failures++;
     c->last_ms = now_ms;
+    c->is_checking = false;
     const uint64_t next = now_ms + backoff_ms(c->failures);
     c->next_ms = next > c->next_ms ? next : c->next_ms;
     return c->failures;
@@ -97,6 +98,8 @@ void login_throttle_record_success(struct login_throttle *p, struct str address,
 {
     const struct ip_address network = ip_address_client_key(address);
     struct client *c = find(p, &network, now_ms);
-    if (c != NULL)
-        c->next_ms = now_ms;
+    if (c == NULL)
+        return;
+    c->next_ms = now_ms;
+    c->is_checking = false;
 }

@@ -14,7 +14,7 @@ enum {
     LOGIN_THROTTLE_BACKOFF_MIN_MS =
         100, /* after the first failure; doubles with each further one */
     LOGIN_THROTTLE_BACKOFF_MAX_MS = 10 * 1000,
-    LOGIN_THROTTLE_WAIT_MAX_MS = 10 * 1000,   /* attempts that would wait longer are rejected */
+    LOGIN_THROTTLE_WAIT_MAX_MS = 10 * 1000,   /* attempts that failures delay longer are rejected */
     LOGIN_THROTTLE_EXPIRY_MS = 10 * 60 * 1000 /* after the last failure */
 };
 
@@ -24,10 +24,13 @@ struct login_throttle;
 struct login_throttle *login_throttle_create(void);
 void login_throttle_destroy(struct login_throttle *p);
 
-/* Schedules the client's next attempt and sets *wait_ms to its delay. Returns false without
- * scheduling if the delay would be too long. */
-bool login_throttle_schedule(struct login_throttle *p, struct str address, uint64_t now_ms,
-                             uint64_t *wait_ms) __attribute__((warn_unused_result));
+enum login_throttle_turn { LOGIN_THROTTLE_START, LOGIN_THROTTLE_WAIT, LOGIN_THROTTLE_REJECT };
+
+/* Decides about an attempt that has waited since since_ms. After START, the client's other attempts
+ * wait until the result is recorded. So correct logins follow each other without a pause. */
+enum login_throttle_turn login_throttle_begin(struct login_throttle *p, struct str address,
+                                              uint64_t since_ms, uint64_t now_ms)
+    __attribute__((warn_unused_result));
 
 /* Record the result of an attempt. login_throttle_record_failure() returns the client's number of
  * failures. */

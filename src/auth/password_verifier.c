@@ -10,17 +10,19 @@
 #include <sys/random.h>
 
 #include "auth/password_hash.h"
+#include "auth/password_queue.h"
 #include "base/container.h"
 #include "base/fair_pool.h"
 #include "base/ilist.h"
 #include "base/mem.h"
 #include "io/loop.h"
+#include "io/timeout.h"
 
 enum {
     CONCURRENCY = 2,
     MAC_SIZE = 32,
     CACHE_MAX = 4096,
-    QUEUE_SLOTS = 2 * PASSWORD_VERIFIER_WAITING_MAX, /* one owner gets half */
+    GATE_RETRY_MS = 20, /* a gate may wait for the time, or for another process */
 };
 
 struct cache_entry {
@@ -36,10 +38,12 @@ struct password_verifier {
     struct hmap cache;
     struct fair_pool cache_pool;
     struct ilist waiting;
-    struct fair_pool queue; /* the same jobs, by owner */
+    struct password_queue queue; /* the same jobs */
     struct ilist running;
-    struct ilist joined; /* duplicates of queued or running jobs */
-    struct ilist done;   /* completed; callbacks pending */
+    struct ilist done; /* completed; callbacks pending */
+    struct timeout retry;
+    void (*report_overflow)(void *user); /* may be NULL */
+    void *report_user;
     struct loop_task notify;
     size_t running_count;
     bool closing;
@@ -47,8 +51,12 @@ struct password_verifier {
 
 struct job {
     struct ilist_node node;
-    struct fair_pool_item slot; /* while queued */
-    char *owner;
+    struct password_queue_item slot; /* while queued */
+    struct ilist duplicates;         /* jobs that share its result */
+    struct str owner;
+    struct str client;
+    enum password_verifier_turn (*gate)(void *user); /* may be NULL */
+    bool is_denied;
     struct password_verifier *verifier;
     char *password;
     size_t password_len;
@@ -135,7 +143,8 @@ static void job_free(struct job *j)
 {
     OPENSSL_cleanse(j->password, j->password_len);
     free(j->password);
-    free(j->owner);
+    str_free(j->owner);
+    str_free(j->client);
     free(j);
 }
 
@@ -148,6 +157,8 @@ static void run_callback(struct job *j)
         j->hashed(j->user, j->result == PASSWORD_VERIFIER_MATCH ? j->hash : NULL);
 }
 
+static void start(struct password_verifier *p);
+
 static void on_notify(struct loop_task *t)
 {
     struct password_verifier *p = container_of(t, struct password_verifier, notify);
@@ -156,9 +167,17 @@ static void on_notify(struct loop_task *t)
         run_callback(j);
         job_free(j);
     }
+    if (!p->closing)
+        start(p);
 }
 
-static void finish(struct job *j, enum password_verifier_result result)
+static struct job *pop_duplicate(struct job *j)
+{
+    struct ilist_node *n = ilist_pop(&j->duplicates);
+    return n != NULL ? container_of(n, struct job, node) : NULL;
+}
+
+static void finish_one(struct job *j, enum password_verifier_result result)
 {
     struct password_verifier *p = j->verifier;
     j->result = result;
@@ -166,39 +185,31 @@ static void finish(struct job *j, enum password_verifier_result result)
     loop_schedule(p->loop, &p->notify);
 }
 
-/* Returns true if j verifies this pair. Never reads the hash of a hashing job, which a thread may
- * be writing. */
-static bool matches(const struct job *j, struct str hash, struct str password)
+static void finish_duplicates(struct job *j, enum password_verifier_result result)
 {
-    return j->checked != NULL && str_eq(str_of(j->hash), hash) && password.len == j->password_len &&
-           (password.len == 0 || CRYPTO_memcmp(password.p, j->password, password.len) == 0);
+    for (struct job *other = pop_duplicate(j); other != NULL; other = pop_duplicate(j))
+        finish_one(other, result);
 }
 
-static bool is_in(const struct ilist *jobs, struct str hash, struct str password)
+static void finish(struct job *j, enum password_verifier_result result)
+{
+    finish_one(j, result);
+    finish_duplicates(j, result);
+}
+
+/* Returns the job that verifies the same as j, or NULL. Never reads the hash of a hashing job,
+ * which a thread may be writing. */
+static struct job *find_same(const struct ilist *jobs, const struct job *j)
 {
     ilist_for_each (n, jobs) {
-        if (matches(container_of(n, struct job, node), hash, password))
-            return true;
-    }
-    return false;
-}
-
-bool password_verifier_is_pending(const struct password_verifier *p, struct str hash,
-                                  struct str password)
-{
-    return is_in(&p->waiting, hash, password) || is_in(&p->running, hash, password);
-}
-
-/* Completes the duplicates of j. */
-static void finish_joined(const struct job *j, enum password_verifier_result result)
-{
-    ilist_for_each_safe (n, next, &j->verifier->joined) {
         struct job *other = container_of(n, struct job, node);
-        if (!matches(other, str_of(j->hash), password_of(j)))
-            continue;
-        ilist_remove(n);
-        finish(other, result);
+        if (other->checked != NULL && str_eq(other->client, j->client) &&
+            str_eq(other->owner, j->owner) && strcmp(other->hash, j->hash) == 0 &&
+            other->password_len == j->password_len &&
+            CRYPTO_memcmp(other->password, j->password, j->password_len) == 0)
+            return other;
     }
+    return NULL;
 }
 
 static void on_work(void *user)
@@ -212,8 +223,6 @@ static void on_work(void *user)
                     : PASSWORD_VERIFIER_MISMATCH;
 }
 
-static void start(struct password_verifier *p);
-
 static void verifier_free(struct password_verifier *p)
 {
     OPENSSL_cleanse(p->key, sizeof(p->key));
@@ -221,7 +230,7 @@ static void verifier_free(struct password_verifier *p)
         evict(p, container_of(n, struct cache_entry, node));
     hmap_finish(&p->cache);
     fair_pool_finish(&p->cache_pool);
-    fair_pool_finish(&p->queue);
+    password_queue_finish(&p->queue);
     free(p);
 }
 
@@ -238,73 +247,140 @@ static void on_work_done(void *user)
         return;
     }
     if (j->result == PASSWORD_VERIFIER_MATCH)
-        password_verifier_cache_for(p, str_of(j->owner), str_of(j->hash), password_of(j));
-    if (j->checked != NULL)
-        finish_joined(j, j->result);
+        password_verifier_cache_for(p, j->owner, str_of(j->hash), password_of(j));
     finish(j, j->result);
-    start(p);
 }
 
-/* Dequeues round-robin by owner. The queue must not be empty. */
-static struct job *dequeue(struct password_verifier *p)
+static void dequeue(struct job *j)
 {
-    struct job *j = container_of(fair_pool_pop(&p->queue), struct job, slot);
+    password_queue_remove(&j->verifier->queue, &j->slot);
     ilist_remove(&j->node);
-    return j;
 }
 
-/* Hands queued jobs to the thread pool. */
+static void enqueue(struct job *j)
+{
+    struct password_verifier *p = j->verifier;
+    ilist_push(&p->waiting, &j->node);
+    struct password_queue_item *excess =
+        password_queue_add(&p->queue, &j->slot, j->owner, j->client);
+    if (excess == NULL)
+        return;
+    struct job *dropped = container_of(excess, struct job, slot);
+    dequeue(dropped);
+    finish(dropped, PASSWORD_VERIFIER_BUSY);
+    if (p->report_overflow != NULL)
+        p->report_overflow(p->report_user);
+}
+
+/* The gate spoke only for j, whose request may have ended. A duplicate takes its place. */
+static void deny(struct job *j)
+{
+    struct job *heir = pop_duplicate(j);
+    finish_one(j, PASSWORD_VERIFIER_DENIED);
+    if (heir == NULL)
+        return;
+    for (struct job *other = pop_duplicate(j); other != NULL; other = pop_duplicate(j))
+        ilist_push(&heir->duplicates, &other->node);
+    enqueue(heir);
+}
+
+/* Returns false if the job must wait. Sets its result to MATCH if it needs no thread. */
+static bool is_ready(struct password_queue_item *item)
+{
+    struct job *j = container_of(item, struct job, slot);
+    const bool has_hash = j->hash[0] != '\0';
+    const bool is_cached =
+        has_hash && password_verifier_is_cached(j->verifier, str_of(j->hash), password_of(j));
+    const enum password_verifier_turn turn =
+        is_cached || j->gate == NULL ? PASSWORD_VERIFIER_START : j->gate(j->user);
+    j->is_denied = turn == PASSWORD_VERIFIER_DENY;
+    j->result = is_cached || (!has_hash && j->checked != NULL) ? PASSWORD_VERIFIER_MATCH
+                                                               : PASSWORD_VERIFIER_MISMATCH;
+    return turn != PASSWORD_VERIFIER_WAIT;
+}
+
+/* Hands queued jobs to the thread pool. Pending callbacks run first, so that gates know of every
+ * wrong password. */
 static void start(struct password_verifier *p)
 {
-    while (p->running_count < CONCURRENCY && !ilist_empty(&p->waiting)) {
-        struct job *j = dequeue(p);
-        if (j->hash[0] != '\0' && password_verifier_is_cached(p, str_of(j->hash), password_of(j))) {
-            finish_joined(j, PASSWORD_VERIFIER_MATCH);
-            finish(j, PASSWORD_VERIFIER_MATCH);
-            continue;
+    while (p->running_count < CONCURRENCY && !ilist_empty(&p->waiting) && ilist_empty(&p->done)) {
+        struct password_queue_item *item = password_queue_next(&p->queue, is_ready);
+        if (item == NULL) {
+            timeout_set(&p->retry, GATE_RETRY_MS);
+            return;
         }
-        ilist_push(&p->running, &j->node);
-        p->running_count++;
-        loop_work(p->loop, on_work, on_work_done, j);
+        struct job *j = container_of(item, struct job, slot);
+        dequeue(j);
+        if (j->is_denied) {
+            deny(j);
+        } else if (j->result == PASSWORD_VERIFIER_MATCH) {
+            finish(j, PASSWORD_VERIFIER_MATCH);
+        } else {
+            ilist_push(&p->running, &j->node);
+            p->running_count++;
+            loop_work(p->loop, on_work, on_work_done, j);
+        }
     }
 }
 
-static struct job *submit(struct password_verifier *p, struct str owner, struct str hash,
-                          struct str password, void *user)
+static void on_retry(struct timeout *t)
+{
+    start(container_of(t, struct password_verifier, retry));
+}
+
+static struct job *job_create(struct password_verifier *p,
+                              const struct password_verifier_attempt *a)
 {
     struct job *j = mem_alloc(sizeof(*j));
-    assert(!p->closing && hash.len < sizeof(j->hash));
+    assert(!p->closing && a->hash.len < sizeof(j->hash));
     j->verifier = p;
-    j->owner = mem_dup(owner.p, owner.len);
-    j->password = mem_dup(password.p, password.len);
-    j->password_len = password.len;
-    j->user = user;
-    if (hash.len > 0)
-        memcpy(j->hash, hash.p, hash.len);
-    if (hash.len > 0 && password_verifier_is_pending(p, hash, password)) {
-        ilist_push(&p->joined, &j->node);
-    } else if (!fair_pool_admits(&p->queue, owner)) {
-        finish(j, PASSWORD_VERIFIER_BUSY);
-    } else {
-        ilist_push(&p->waiting, &j->node);
-        fair_pool_add(&p->queue, &j->slot, owner, 1);
-        start(p);
-    }
+    ilist_init(&j->duplicates);
+    j->owner = (struct str){mem_dup(a->owner.p, a->owner.len), a->owner.len};
+    j->client = (struct str){mem_dup(a->client.p, a->client.len), a->client.len};
+    j->password = mem_dup(a->password.p, a->password.len);
+    j->password_len = a->password.len;
+    j->gate = a->gate;
+    j->checked = a->done;
+    j->user = a->user;
+    if (a->hash.len > 0)
+        memcpy(j->hash, a->hash.p, a->hash.len);
     return j;
+}
+
+void password_verifier_attempt(struct password_verifier *p,
+                               const struct password_verifier_attempt *a)
+{
+    assert(a->hash.len == 0 || password_hash_is_verifiable(a->hash));
+    struct job *j = job_create(p, a);
+    struct job *same = find_same(&p->running, j);
+    if (same == NULL)
+        same = find_same(&p->waiting, j);
+    if (same != NULL) {
+        ilist_push(&same->duplicates, &j->node);
+        return;
+    }
+    enqueue(j);
+    start(p);
 }
 
 void password_verifier_check(struct password_verifier *p, struct str owner, struct str hash,
                              struct str password, password_verifier_result_fn done, void *user)
 {
-    assert(password_hash_is_verifiable(hash));
-    submit(p, owner, hash, password, user)->checked = done;
+    assert(hash.len > 0);
+    const struct password_verifier_attempt a = {
+        .owner = owner, .hash = hash, .password = password, .done = done, .user = user};
+    password_verifier_attempt(p, &a);
 }
 
 void password_verifier_hash(struct password_verifier *p, struct str owner, struct str password,
                             password_verifier_hash_fn done, void *user)
 {
     assert(password_hash_validate_password(password, NULL) == ERR_OK);
-    submit(p, owner, STR(""), password, user)->hashed = done;
+    const struct password_verifier_attempt a = {.owner = owner, .password = password, .user = user};
+    struct job *j = job_create(p, &a);
+    j->hashed = done;
+    enqueue(j);
+    start(p);
 }
 
 /* --- lifecycle --- */
@@ -314,15 +390,22 @@ struct password_verifier *password_verifier_create(struct loop *loop)
     struct password_verifier *p = mem_alloc(sizeof(*p));
     p->loop = loop;
     fair_pool_init(&p->cache_pool, CACHE_MAX);
-    fair_pool_init(&p->queue, QUEUE_SLOTS);
+    password_queue_init(&p->queue, PASSWORD_VERIFIER_WAITING_MAX);
+    timeout_init(&p->retry, loop, on_retry);
     p->notify.run = on_notify;
     if (getrandom(p->key, sizeof(p->key), 0) != (ssize_t)sizeof(p->key))
         abort();
     ilist_init(&p->waiting);
     ilist_init(&p->running);
-    ilist_init(&p->joined);
     ilist_init(&p->done);
     return p;
+}
+
+void password_verifier_on_overflow(struct password_verifier *p, void (*report)(void *user),
+                                   void *user)
+{
+    p->report_overflow = report;
+    p->report_user = user;
 }
 
 /* Completes the running jobs with BUSY. Threads cannot be stopped, so their results are discarded
@@ -345,10 +428,15 @@ void password_verifier_destroy(struct password_verifier *p)
     if (p == NULL)
         return;
     p->closing = true;
-    while (!ilist_empty(&p->waiting))
-        finish(dequeue(p), PASSWORD_VERIFIER_BUSY);
-    while (!ilist_empty(&p->joined))
-        finish(container_of(ilist_pop(&p->joined), struct job, node), PASSWORD_VERIFIER_BUSY);
+    timeout_finish(&p->retry);
+    ilist_for_each_safe (n, next, &p->waiting) {
+        struct job *j = container_of(n, struct job, node);
+        dequeue(j);
+        finish(j, PASSWORD_VERIFIER_BUSY);
+    }
+    ilist_for_each (n, &p->running) {
+        finish_duplicates(container_of(n, struct job, node), PASSWORD_VERIFIER_BUSY);
+    }
     on_notify(&p->notify);
     loop_unschedule(&p->notify);
     abandon_running(p);

@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "base/hash.h"
+#include "base/now.h"
 #include "base/utf8.h"
 #include "node/node_slots.h"
 
@@ -242,4 +243,10 @@ bool node_failures_newest(const struct node_failures *f, uint64_t key, bool is_c
         }
     }
     return node_failures_read(f, key, newest, text, ret);
+}
+
+void node_failures_add_password_overflow(struct node_failures *f, struct str source)
+{
+    const struct node_failures_entry e = {.time_ms = now_wall_ms(), .source = source};
+    node_failures_add(f, NODE_FAILURES_PASSWORD_QUEUE, &e);
 }

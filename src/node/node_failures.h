@@ -19,8 +19,9 @@ struct node_failures {
 enum {
     NODE_FAILURES_PER_CLASS = 8,
     NODE_FAILURES_PER_KEY = 2 * NODE_FAILURES_PER_CLASS,
-    NODE_FAILURES_TEXT_MAX = 640,   /* all strings of a failure; the last ones are truncated */
-    NODE_FAILURES_NO_NAMESPACE = 2, /* the key for requests that reach no namespace */
+    NODE_FAILURES_TEXT_MAX = 640,     /* all strings of a failure; the last ones are truncated */
+    NODE_FAILURES_NO_NAMESPACE = 2,   /* the key for requests that reach no namespace */
+    NODE_FAILURES_PASSWORD_QUEUE = 3, /* the key for overflows of a password queue */
 };
 
 /* X(member, maximum size, whether it tells failures apart). */
@@ -54,6 +55,9 @@ void node_failures_attach(struct node_failures *f, void *memory);
 /* key is a series key of a route or namespace, a node_upstream_key(), or
  * NODE_FAILURES_NO_NAMESPACE. */
 void node_failures_add(struct node_failures *f, uint64_t key, const struct node_failures_entry *e);
+
+/* Records that a password queue was full. source is "proxy" or "admin API". */
+void node_failures_add_password_overflow(struct node_failures *f, struct str source);
 
 /* Returns false if the key has no failures. */
 bool node_failures_has(const struct node_failures *f, uint64_t key);

@@ -75,6 +75,8 @@
     X(BODY_MEMORY_REJECTED, "dgate_body_memory_shortages_total", "result", "rejected", NULL)       \
     X(BODY_MEMORY_EVICTED, "dgate_body_memory_shortages_total", "result", "evicted", NULL)         \
     X(BODY_MEMORY_SKIPPED, "dgate_body_memory_shortages_total", "result", "skipped", NULL)         \
+    X(PASSWORD_QUEUE_FULL, "dgate_password_queue_full_total", NULL, "",                            \
+      "Proxy requests rejected with 503 because too many passwords waited for a check.")           \
     X(MODULE_LIMIT_CPU, "dgate_module_limit_hits_total", "limit", "cpu",                           \
       "Module limit violations; log: dropped log lines; queue: shed requests.")                    \
     X(MODULE_LIMIT_WALL, "dgate_module_limit_hits_total", "limit", "wall", NULL)                   \

@@ -15,8 +15,10 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "codec/ip_address.h"
+#include "codec/prometheus.h"
 #include "io/loop.h"
-#include "io/timeout.h"
+#include "node/node_failures.h"
+#include "node/node_segment.h"
 
 /* A hash with no known password. It is verified for an unknown user, and after a mismatch with a
  * plain-text password from the configuration, so that the response time reveals nothing. */
@@ -29,6 +31,8 @@ struct admin_authn {
     struct admin_sessions *sessions;
     struct password_verifier *passwords;
     struct login_throttle *throttle;
+    struct node_segment *node; /* may be NULL */
+    uint64_t overflows;        /* of the password queue */
 };
 
 /* A login that waits for throttling or password verification. */
@@ -37,13 +41,22 @@ struct admin_login {
     struct admin_request *rq; /* NULL: the client disconnected */
     admin_request_fn admitted;
     struct admin_auth_config_claim claim;
-    char *client;         /* the client's address */
-    struct timeout delay; /* the throttling delay */
+    char *client; /* the client's address */
+    uint64_t since_ms;
 };
+
+static void on_overflow(void *user)
+{
+    struct admin_authn *authn = user;
+    authn->overflows++;
+    if (authn->node != NULL)
+        node_failures_add_password_overflow(node_segment_failures(authn->node), STR("admin API"));
+}
 
 struct admin_authn *admin_authn_create(struct loop *loop,
                                        const struct admin_auth_config_options *options,
-                                       struct admin_account_cache *accounts)
+                                       struct admin_account_cache *accounts,
+                                       struct node_segment *node)
 {
     struct admin_authn *authn = mem_alloc(sizeof(*authn));
     authn->loop = loop;
@@ -51,6 +64,8 @@ struct admin_authn *admin_authn_create(struct loop *loop,
     authn->accounts = accounts;
     authn->sessions = admin_sessions_create();
     authn->passwords = password_verifier_create(loop);
+    authn->node = node;
+    password_verifier_on_overflow(authn->passwords, on_overflow, authn);
     authn->throttle = login_throttle_create();
     return authn;
 }
@@ -77,6 +92,15 @@ struct password_verifier *admin_authn_passwords(const struct admin_authn *authn)
 struct admin_sessions *admin_authn_sessions(const struct admin_authn *authn)
 {
     return authn->sessions;
+}
+
+bool admin_authn_write_metrics(const struct admin_authn *authn, struct buf *out)
+{
+    static const char name[] = "dgate_admin_password_queue_full_total";
+    return prometheus_family(out, name, PROMETHEUS_COUNTER,
+                             "Logins and password changes that the admin API rejected with 503 "
+                             "because too many passwords waited.") &&
+           prometheus_sample(out, name, NULL, authn->overflows);
 }
 
 /* --- identifying the caller --- */
@@ -251,7 +275,6 @@ static void login_free(struct admin_login *login)
 {
     if (login->rq != NULL)
         login->rq->login = NULL;
-    timeout_finish(&login->delay);
     admin_auth_config_claim_finish(&login->claim);
     free(login->client);
     free(login);
@@ -286,55 +309,67 @@ static void login_fail(struct admin_login *login)
 /* --- pending logins --- */
 
 /* Looks the account up again, because its password may have changed during verification. */
-static void on_checked(void *user, enum password_verifier_result result)
-{
-    struct admin_login *login = user;
-    struct admin_request *rq = login->rq;
-    struct identity caller = {0};
-    if (result == PASSWORD_VERIFIER_BUSY) {
-        login_free(login);
-        if (rq != NULL)
-            admin_response_error(rq, ADMIN_CODE_BUSY, "too many logins at once: try again");
-    } else if (result == PASSWORD_VERIFIER_MATCH && find(login->authn, &login->claim, &caller) &&
-               is_verified(login->authn, &login->claim, &caller)) {
-        login_succeed(login, &caller);
-    } else {
-        login_fail(login);
-    }
-}
-
-static void verify(struct admin_login *login)
+static void conclude(struct admin_login *login)
 {
     struct admin_authn *authn = login->authn;
     struct identity caller = {0};
     const bool found = find(authn, &login->claim, &caller);
-    if (found && caller.hash.len == 0 && caller.matches) {
+    if (found && caller.hash.len == 0 && caller.matches)
         password_verifier_cache(authn->passwords, caller.author, login->claim.secret);
+    if (found && is_verified(authn, &login->claim, &caller))
         login_succeed(login, &caller);
-    } else if (login->claim.type == ADMIN_AUTH_CONFIG_PASSWORD) {
-        const struct ip_address client = ip_address_client_key(str_of(login->client));
-        password_verifier_check(
-            authn->passwords, (struct str){(const char *)client.bytes, sizeof(client.bytes)},
-            caller.hash.len > 0 ? caller.hash : DUMMY_HASH, login->claim.secret, on_checked, login);
-    } else {
+    else
         login_fail(login);
-    }
 }
 
-static void on_delay(struct timeout *t)
+static void on_checked(void *user, enum password_verifier_result result)
 {
-    verify(container_of(t, struct admin_login, delay));
+    struct admin_login *login = user;
+    struct admin_request *rq = login->rq;
+    if (result == PASSWORD_VERIFIER_MATCH) {
+        conclude(login);
+        return;
+    }
+    if (result == PASSWORD_VERIFIER_MISMATCH) {
+        login_fail(login);
+        return;
+    }
+    login_free(login);
+    if (rq != NULL && result == PASSWORD_VERIFIER_DENIED)
+        admin_response_throttled(rq, LOGIN_THROTTLE_WAIT_MAX_MS / MS_PER_S);
+    else if (rq != NULL)
+        admin_response_error(rq, ADMIN_CODE_BUSY, "too many logins at once: try again");
+}
+
+static enum password_verifier_turn gate(void *user)
+{
+    const struct admin_login *login = user;
+    const struct admin_authn *authn = login->authn;
+    if (login->rq == NULL)
+        return PASSWORD_VERIFIER_DENY;
+    const enum login_throttle_turn turn = login_throttle_begin(
+        authn->throttle, str_of(login->client), login->since_ms, loop_now_ms(authn->loop));
+    if (turn == LOGIN_THROTTLE_REJECT)
+        return PASSWORD_VERIFIER_DENY;
+    return turn == LOGIN_THROTTLE_START ? PASSWORD_VERIFIER_START : PASSWORD_VERIFIER_WAIT;
+}
+
+/* Returns the hash to verify; empty for a key, and for a correct plain-text password. */
+static struct str hash_to_verify(const struct admin_login *login)
+{
+    struct identity caller = {0};
+    const bool found = find(login->authn, &login->claim, &caller);
+    if (login->claim.type != ADMIN_AUTH_CONFIG_PASSWORD ||
+        (found && caller.hash.len == 0 && caller.matches))
+        return STR("");
+    return caller.hash.len > 0 ? caller.hash : DUMMY_HASH;
 }
 
 static void cleanup(struct admin_request *rq)
 {
-    struct admin_login *login = rq->login;
-    if (login == NULL)
-        return;
-    login->rq->login = NULL;
-    login->rq = NULL;
-    if (timeout_is_set(&login->delay))
-        login_free(login);
+    if (rq->login != NULL)
+        rq->login->rq = NULL;
+    rq->login = NULL;
 }
 
 static const struct admin_request_hooks hooks = {.cleanup = cleanup};
@@ -345,24 +380,26 @@ static void begin_login(struct admin_request *rq, const struct admin_auth_config
 {
     struct admin_authn *authn = rq->admin->authn;
     const struct str client = admin_auth_config_client(authn->auth, rq->x);
+    const struct ip_address network = ip_address_client_key(client);
     struct admin_login *login = mem_alloc(sizeof(*login));
-    uint64_t wait_ms = 0;
     *login = (struct admin_login){.authn = authn,
                                   .rq = rq,
                                   .admitted = admitted,
                                   .claim = *claim,
-                                  .client = mem_dup(client.p, client.len)};
+                                  .client = mem_dup(client.p, client.len),
+                                  .since_ms = loop_now_ms(authn->loop)};
     rq->login = login;
     rq->hooks = &hooks;
-    timeout_init(&login->delay, authn->loop, on_delay);
-    if (!login_throttle_schedule(authn->throttle, client, loop_now_ms(authn->loop), &wait_ms)) {
-        login_free(login);
-        admin_response_throttled(rq, LOGIN_THROTTLE_WAIT_MAX_MS / MS_PER_S);
-    } else if (wait_ms > 0) {
-        timeout_set(&login->delay, wait_ms);
-    } else {
-        verify(login);
-    }
+    const struct password_verifier_attempt attempt = {
+        .owner = {(const char *)network.bytes, sizeof(network.bytes)},
+        .client = login->claim.user,
+        .hash = hash_to_verify(login),
+        .password = login->claim.secret,
+        .gate = gate,
+        .done = on_checked,
+        .user = login,
+    };
+    password_verifier_attempt(authn->passwords, &attempt);
 }
 
 void admin_authn_authenticate(struct admin_request *rq, struct str query, admin_request_fn admitted)

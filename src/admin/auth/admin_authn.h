@@ -12,18 +12,23 @@ struct admin_authn;
 struct admin_sessions;
 struct admin_sessions_info;
 struct admin_login;
+struct node_segment;
 struct password_verifier;
 
 /* Borrows accounts; with NULL, only configured accounts exist. Never returns NULL. */
 struct admin_authn *admin_authn_create(struct loop *loop,
                                        const struct admin_auth_config_options *options,
-                                       struct admin_account_cache *accounts);
+                                       struct admin_account_cache *accounts,
+                                       struct node_segment *node);
 
 /* Call it when all exchanges are done. */
 void admin_authn_destroy(struct admin_authn *authn);
 
 const struct admin_auth_config *admin_authn_config(const struct admin_authn *authn);
 struct password_verifier *admin_authn_passwords(const struct admin_authn *authn);
+
+/* Appends Prometheus metrics. Returns false if out is full. */
+bool admin_authn_write_metrics(const struct admin_authn *authn, struct buf *out);
 struct admin_sessions *admin_authn_sessions(const struct admin_authn *authn);
 
 /* Identifies the account whose credential an admitted request presents, to create a session for it.

@@ -228,6 +228,22 @@ static void check_disk(struct job *j, const struct admin_node_env *env)
     }
 }
 
+static void check_password_queues(struct job *j, const struct admin_node_env *env)
+{
+    const struct findings_subject server = {.kind = "server",
+                                            .name = str_of(env->name != NULL ? env->name : "")};
+    for (size_t i = 0; i < NODE_FAILURES_PER_KEY; i++) {
+        char text[NODE_FAILURES_TEXT_MAX];
+        struct node_failures_entry e;
+        if (node_failures_read(node_segment_failures(j->node), NODE_FAILURES_PASSWORD_QUEUE, i,
+                               text, &e) &&
+            e.time_ms > now_wall_ms() - NODE_SERIES_RECENT_MS)
+            (void)findings_add(&j->findings, FINDINGS_PASSWORD_QUEUE_FULL, server,
+                               "the %.*s's password queue was full: %llu requests got 503",
+                               STR_ARG(e.source), (unsigned long long)e.count);
+    }
+}
+
 json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e)
 {
     struct job j = {.node = env->node, .args = args};
@@ -243,6 +259,7 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
         check_unmatched(&j, STR(""));
         overload_checks_namespace(&j.findings, j.node, STR(""));
         check_disk(&j, env);
+        check_password_queues(&j, env);
     }
     store_read_end(j.read);
     return json_pack("{s:o, s:I}", "items", j.findings.items, "omitted",

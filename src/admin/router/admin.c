@@ -206,7 +206,7 @@ struct admin *admin_create(const struct admin_options *options)
     a->version = mem_strdup(options->version);
     if (options->store != NULL)
         a->accounts = admin_account_cache_create(options->store, options->changes);
-    a->authn = admin_authn_create(options->loop, &options->auth, a->accounts);
+    a->authn = admin_authn_create(options->loop, &options->auth, a->accounts, options->node);
     a->auth = admin_authn_config(a->authn);
     a->is_key_param = admin_auth_config_is_key_param;
     a->has_auth = admin_auth_config_is_enabled(a->auth);
@@ -657,4 +657,9 @@ void admin_handle(void *user, struct exchange *x)
 void admin_handle_local(void *user, struct exchange *x)
 {
     handle(user, x, true);
+}
+
+bool admin_write_metrics(const struct admin *a, struct buf *out)
+{
+    return a == NULL || admin_authn_write_metrics(a->authn, out);
 }

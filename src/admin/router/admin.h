@@ -16,6 +16,9 @@ struct admin *admin_create(const struct admin_options *options);
 /* Every exchange must be done. Submitted changes continue without a response. a may be NULL. */
 void admin_destroy(struct admin *a);
 
+/* Appends the metrics of the API itself. a may be NULL. Returns false if out is full. */
+bool admin_write_metrics(const struct admin *a, struct buf *out);
+
 /* Takes ownership of one exchange: an http_server_fn whose user is the struct admin. */
 void admin_handle(void *user, struct exchange *x);
 

@@ -12,6 +12,7 @@
 #include "catalog/catalog_route.h"
 #include "codec/ip_address.h"
 #include "model/model.h"
+#include "node/node_failures.h"
 #include "node/node_segment.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
@@ -19,24 +20,28 @@
 #include "proxy/client_ip.h"
 #include "proxy/proxy_error.h"
 
-enum { KEY_FAILURES = 'f' };
+enum { KEY_ATTEMPTS = 'f', KEY_FAILURES = 'F', BUSY_RETRY_AFTER_S = 1 };
 
 /* Dummy hash for unknown users, so that their verification takes as long as any other. */
 static const char dummy_hash[] =
     "$y$j9T$tvOKovc//JlVxrMbP9epS0$nQBwMW/SO7n8b7hsB8WqA.xPEFXnejZ/9G3.2TLFKL3";
 
-/* A client's rate limit for wrong passwords. */
+/* A client's rate limit for wrong passwords: two buckets that all workers share. A verification
+ * takes a token from the first and returns it unless the password was wrong. The second counts only
+ * wrong passwords. So while only the first is empty, verifications are running, and the next waits. */
 struct attempts {
     struct node_rate *rate; /* NULL: unlimited */
     uint64_t key;
+    uint64_t failures_key;
     struct node_rate_limit limit;
 };
 
-/* A running password verification. It may outlive its request. */
+/* A queued or running password verification. It may outlive its request. */
 struct verification {
     struct proxy_request *request; /* NULL: the request has ended */
-    struct attempts attempts;      /* one attempt is charged, unless .rate is NULL */
+    struct attempts attempts;
     enum password_verifier_result result;
+    bool has_token;
     bool done;
 };
 
@@ -45,37 +50,71 @@ struct basic_auth {
     struct verification *verification; /* NULL: none is running */
 };
 
-static struct attempts attempts_of(const struct proxy_request *r)
+static struct attempts attempts_of(const struct proxy_request *r, struct str client)
 {
     struct node_segment *node = r->proxy->options.node;
-    const struct ip_address client = ip_address_client_key(client_ip_address(r));
     const uint64_t n = (uint64_t)auth_state_config(r)->failures;
+    const struct str ns = str_of(r->route->model->ns);
     if (node == NULL)
         return (struct attempts){0};
     return (struct attempts){
         .rate = node_segment_rate(node),
-        .key = node_segment_owned_key(
-            node, KEY_FAILURES, str_of(r->route->model->ns),
-            (struct str){(const char *)client.bytes, sizeof(client.bytes)}, (struct str){0}),
+        .key = node_segment_owned_key(node, KEY_ATTEMPTS, ns, client, (struct str){0}),
+        .failures_key = node_segment_owned_key(node, KEY_FAILURES, ns, client, (struct str){0}),
         .limit = {NS_PER_MINUTE / n, (uint32_t)n},
     };
 }
 
-static enum proxy_action throttle(struct proxy_request *r, uint64_t wait_ns)
+/* Returns how long the client is locked out for its wrong passwords; 0 if it is not. */
+static uint64_t lockout_ns(const struct attempts *a)
+{
+    if (a->rate == NULL)
+        return 0;
+    return node_rate_peek(a->rate, a->failures_key, &a->limit, now_mono_ns()).wait_ns;
+}
+
+static enum proxy_action throttle(struct proxy_request *r, const struct attempts *a)
 {
     const enum proxy_action action = proxy_error_reject(
         r, PROXY_CODE_TOO_MANY_AUTH_FAILURES, "too many wrong passwords", (struct str){0});
-    r->failure.retry_after_s = (uint32_t)(wait_ns / NS_PER_S) + 1;
+    r->failure.retry_after_s = (uint32_t)(lockout_ns(a) / NS_PER_S) + 1;
     return action;
 }
 
-/* Refunds the attempt unless the password was wrong. This also runs if the client has
- * disconnected. */
+static enum proxy_action shed(struct proxy_request *r)
+{
+    struct node_segment *node = r->proxy->options.node;
+    if (node != NULL)
+        node_failures_add_password_overflow(node_segment_failures(node), STR("proxy"));
+    proxy_request_count(r, PROXY_COUNTER_PASSWORD_QUEUE_FULL);
+    const enum proxy_action action = proxy_error_reject(
+        r, PROXY_CODE_AUTH_BUSY, "too many passwords wait for a check", (struct str){0});
+    r->failure.retry_after_s = BUSY_RETRY_AFTER_S;
+    return action;
+}
+
+static enum password_verifier_turn gate(void *user)
+{
+    struct verification *c = user;
+    const struct attempts *a = &c->attempts;
+    if (c->request == NULL || lockout_ns(a) > 0)
+        return PASSWORD_VERIFIER_DENY;
+    if (a->rate == NULL)
+        return PASSWORD_VERIFIER_START;
+    c->has_token = node_rate_take(a->rate, a->key, &a->limit, now_mono_ns()) == 0;
+    return c->has_token ? PASSWORD_VERIFIER_START : PASSWORD_VERIFIER_WAIT;
+}
+
+/* This also runs if the client has disconnected. */
 static void on_verified(void *user, enum password_verifier_result result)
 {
     struct verification *c = user;
-    if (c->attempts.rate != NULL && result != PASSWORD_VERIFIER_MISMATCH)
-        node_rate_refund(c->attempts.rate, c->attempts.key, &c->attempts.limit);
+    const struct attempts *a = &c->attempts;
+    if (c->has_token && result == PASSWORD_VERIFIER_MISMATCH)
+        node_rate_charge(a->rate, a->failures_key, a->limit.period_ns, NS_PER_MINUTE,
+                         now_mono_ns());
+    else if (c->has_token)
+        node_rate_refund(a->rate, a->key, &a->limit);
     if (c->request == NULL) {
         free(c);
         return;
@@ -94,8 +133,7 @@ static enum proxy_action handle_result(struct proxy_request *r, struct basic_aut
         return authenticator_admit(r, claimed);
     policy_caller_unref(claimed);
     if (result == PASSWORD_VERIFIER_BUSY)
-        return proxy_error_reject(r, PROXY_CODE_AUTH_BUSY, "too many concurrent password checks",
-                                  (struct str){0});
+        return shed(r);
     return authenticator_reject(r, PROXY_CODE_PASSWORD_INVALID, "invalid user name or password");
 }
 
@@ -105,20 +143,24 @@ static enum proxy_action verify(struct proxy_request *r, struct basic_auth *s, s
     struct password_verifier *passwords = authenticator_verifier(r);
     if (password_verifier_is_cached(passwords, hash, password))
         return handle_result(r, s, PASSWORD_VERIFIER_MATCH);
-    struct attempts attempts = {0};
-    if (!password_verifier_is_pending(passwords, hash,
-                                      password)) /* identical concurrent attempts count once */
-        attempts = attempts_of(r);
-    const uint64_t wait_ns = attempts.rate == NULL ? 0
-                                                   : node_rate_take(attempts.rate, attempts.key,
-                                                                    &attempts.limit, now_mono_ns());
-    if (wait_ns > 0)
-        return throttle(r, wait_ns);
+    const struct ip_address address = ip_address_client_key(client_ip_address(r));
+    const struct str client = {(const char *)address.bytes, sizeof(address.bytes)};
+    const struct attempts attempts = attempts_of(r, client);
+    if (lockout_ns(&attempts) > 0)
+        return throttle(r, &attempts);
     s->verification = mem_alloc(sizeof(*s->verification));
     s->verification->request = r;
     s->verification->attempts = attempts;
-    password_verifier_check(passwords, str_of(auth_state_config(r)->ns), hash, password,
-                            on_verified, s->verification);
+    const struct password_verifier_attempt attempt = {
+        .owner = str_of(auth_state_config(r)->ns),
+        .client = client,
+        .hash = hash,
+        .password = password,
+        .gate = gate,
+        .done = on_verified,
+        .user = s->verification,
+    };
+    password_verifier_attempt(passwords, &attempt);
     return PROXY_SUSPEND;
 }
 
@@ -153,10 +195,11 @@ static enum proxy_action authenticate(struct proxy_request *r,
         return check_password(r, s, credential);
     if (!s->verification->done)
         return PROXY_SUSPEND;
-    const enum password_verifier_result result = s->verification->result;
+    const struct verification ended = *s->verification;
     free(s->verification);
     s->verification = NULL;
-    return handle_result(r, s, result);
+    return ended.result == PASSWORD_VERIFIER_DENIED ? throttle(r, &ended.attempts)
+                                                    : handle_result(r, s, ended.result);
 }
 
 static void finish(void *state)

@@ -42,7 +42,7 @@ static bool write_metrics(void *user, struct buf *out)
 {
     const struct control *c = user;
     return metrics_write(out, c->scoreboard, c->node, version_text()) &&
-           job_runner_write_metrics(c->jobs, out) &&
+           admin_write_metrics(c->admin, out) && job_runner_write_metrics(c->jobs, out) &&
            cluster_admin_write_metrics(c->cluster_admin, out);
 }
 

@@ -30,7 +30,7 @@ test('hashes can replace passwords, and failed logins are logged and throttled',
         assert.equal(await statusOf('no\none', 'x'), 401);
         await until('they are logged', () => /failed login as "ann" from 127\.0\.0\.1, 2 so far/.test(gateway.log) && /as "no\\u000aone"/.test(gateway.log));
 
-        // Failed attempts queue, and are rejected when the queue is full. Other clients do not wait.
+        // Failed attempts queue, and are rejected when they would wait too long. Other clients do not wait.
         const leaving = new AbortController();
         setMaxListeners(0, leaving.signal);
         const guess = (i) => gateway.admin('GET', '/changelog', undefined, { ...as('ann', `guess ${i}`), signal: leaving.signal });

@@ -1,10 +1,16 @@
 #include "auth/login_throttle.h"
 #include "testing.h"
 
+/* Returns how long an attempt waits if nothing else happens; UINT64_MAX if it is rejected. */
 static uint64_t take(struct login_throttle *p, const char *address, uint64_t now)
 {
-    uint64_t wait = 0;
-    return login_throttle_schedule(p, str_of(address), now, &wait) ? wait : UINT64_MAX;
+    for (uint64_t wait = 0; wait <= LOGIN_THROTTLE_WAIT_MAX_MS; wait += 100) {
+        const enum login_throttle_turn turn =
+            login_throttle_begin(p, str_of(address), now, now + wait);
+        if (turn != LOGIN_THROTTLE_WAIT)
+            return turn == LOGIN_THROTTLE_START ? wait : UINT64_MAX;
+    }
+    return UINT64_MAX - 1;
 }
 
 static void test_backoff(void **state)
@@ -16,14 +22,18 @@ static void test_backoff(void **state)
     assert_int_equal(take(p, "192.0.2.1", 1000), 0);
     assert_int_equal(login_throttle_record_failure(p, client, 1000), 1);
     assert_int_equal(take(p, "192.0.2.1", 1000), 100);
-    assert_int_equal(take(p, "192.0.2.1", 1000), 200); /* attempts are serialized */
+    assert_int_equal(login_throttle_begin(p, client, 1000, 1200),
+                     LOGIN_THROTTLE_WAIT); /* in turn */
     assert_int_equal(take(p, "192.0.2.2", 1000), 0);
     assert_int_equal(login_throttle_record_failure(p, client, 1200), 2);
     assert_int_equal(login_throttle_record_failure(p, client, 1200), 3);
     assert_int_equal(take(p, "192.0.2.1", 1200), 400);
-    login_throttle_record_success(p, client, 1600);
-    assert_int_equal(take(p, "192.0.2.1", 1600), 0);
-    assert_int_equal(take(p, "192.0.2.1", 1600), 400); /* a success does not reset the backoff */
+    for (int i = 0; i < 20; i++) { /* correct logins need no pause, however long they have waited */
+        login_throttle_record_success(p, client, 60000);
+        assert_int_equal(login_throttle_begin(p, client, 1200, 60000), LOGIN_THROTTLE_START);
+    }
+    assert_int_equal(login_throttle_record_failure(p, client, 60000), 4);
+    assert_int_equal(take(p, "192.0.2.1", 60000), 800); /* a success does not reset the backoff */
     login_throttle_destroy(p);
 }
 
@@ -33,11 +43,8 @@ static void test_bounds(void **state)
     struct login_throttle *p = login_throttle_create();
     for (int i = 0; i < 100; i++)
         (void)login_throttle_record_failure(p, STR("::1"), 5);
+    assert_int_equal(login_throttle_begin(p, STR("::1"), 4, 5), LOGIN_THROTTLE_REJECT);
     assert_int_equal(take(p, "::1", 5), LOGIN_THROTTLE_BACKOFF_MAX_MS);
-    assert_true(take(p, "::1", 5) == UINT64_MAX);
-    assert_true(take(p, "::1", 5) == UINT64_MAX);
-    assert_int_equal(take(p, "::1", 5 + LOGIN_THROTTLE_BACKOFF_MAX_MS),
-                     LOGIN_THROTTLE_BACKOFF_MAX_MS);
     assert_int_equal(take(p, "::1", 5 + LOGIN_THROTTLE_EXPIRY_MS), 0);
     assert_int_equal(login_throttle_record_failure(p, STR("::1"), 5 + LOGIN_THROTTLE_EXPIRY_MS), 1);
     login_throttle_destroy(p);

@@ -12,6 +12,8 @@ struct results {
     size_t matches;
     size_t mismatches;
     size_t busy;
+    size_t denied;
+    enum password_verifier_turn turn; /* for the gate */
     char hash[PASSWORD_HASH_SIZE];
 };
 
@@ -22,6 +24,7 @@ static void on_result(void *user, enum password_verifier_result result)
     a->matches += result == PASSWORD_VERIFIER_MATCH;
     a->mismatches += result == PASSWORD_VERIFIER_MISMATCH;
     a->busy += result == PASSWORD_VERIFIER_BUSY;
+    a->denied += result == PASSWORD_VERIFIER_DENIED;
 }
 
 static void on_hash(void *user, const char *hash)
@@ -131,12 +134,9 @@ static void test_coalesces_duplicates(void **state)
     struct results b = {0};
     struct loop *loop = loop_create();
     struct password_verifier *p = password_verifier_create(loop);
-    assert_false(password_verifier_is_pending(p, HASH, STR("x")));
     for (size_t i = 0; i < 3 * PASSWORD_VERIFIER_WAITING_MAX; i++)
         password_verifier_check(p, STR("a"), HASH, i % 2 == 0 ? STR("x") : STR("U*U"), on_result,
                                 &a);
-    assert_true(password_verifier_is_pending(p, HASH, STR("x")));
-    assert_false(password_verifier_is_pending(p, HASH, STR("y")));
     password_verifier_check(p, STR("a"), HASH, STR("y"), on_result, &b);
     password_verifier_hash(p, STR("a"), STR("x"), on_hash, &b);
     wait_for(loop, &b, 2);
@@ -144,7 +144,6 @@ static void test_coalesces_duplicates(void **state)
     assert_int_equal(a.mismatches, a.n / 2);
     assert_int_equal(a.matches, a.n / 2);
     assert_int_equal(b.mismatches, 1);
-    assert_false(password_verifier_is_pending(p, HASH, STR("x")));
     password_verifier_destroy(p);
     loop_destroy(loop);
 }
@@ -211,13 +210,84 @@ static void test_owner_isolation(void **state)
     loop_destroy(loop);
 }
 
+static enum password_verifier_turn gate(void *user)
+{
+    return ((struct results *)user)->turn;
+}
+
+static void attempt(struct password_verifier *p, const char *client, const char *password,
+                    struct results *a)
+{
+    const struct password_verifier_attempt one = {STR("ns"), str_of(client), HASH, str_of(password),
+                                                  gate,      on_result,      a};
+    password_verifier_attempt(p, &one);
+}
+
+static void count_overflow(void *user)
+{
+    (*(size_t *)user)++;
+}
+
+/* A client whose gate is closed fills the queue. Another client of that owner still gets in. */
+static void test_clients_of_one_owner(void **state)
+{
+    (void)state;
+    struct results a = {.turn = PASSWORD_VERIFIER_WAIT};
+    struct results b = {0};
+    size_t overflows = 0;
+    char text[16];
+    struct loop *loop = loop_create();
+    struct password_verifier *p = password_verifier_create(loop);
+    password_verifier_on_overflow(p, count_overflow, &overflows);
+    for (int i = 0; i < PASSWORD_VERIFIER_WAITING_MAX + 3; i++) {
+        (void)snprintf(text, sizeof(text), "%d", i);
+        attempt(p, "a", text, &a);
+    }
+    attempt(p, "b", "U*U", &b);
+    wait_for(loop, &b, 1);
+    assert_int_equal(b.matches, 1);
+    assert_int_equal(a.n, 4);
+    assert_int_equal(a.busy, 4);
+    assert_int_equal(overflows, 4);
+    a.turn = PASSWORD_VERIFIER_DENY;
+    wait_for(loop, &a, PASSWORD_VERIFIER_WAITING_MAX + 3);
+    assert_int_equal(a.denied, PASSWORD_VERIFIER_WAITING_MAX - 1);
+    password_verifier_destroy(p);
+    loop_destroy(loop);
+}
+
+/* The first of three identical requests ends while it waits. */
+static void test_denial_spares_duplicates(void **state)
+{
+    (void)state;
+    struct results first = {.turn = PASSWORD_VERIFIER_WAIT};
+    struct results others = {0};
+    struct loop *loop = loop_create();
+    struct password_verifier *p = password_verifier_create(loop);
+    attempt(p, "a", "U*U", &first);
+    attempt(p, "a", "U*U", &others);
+    attempt(p, "a", "U*U", &others);
+    first.turn = PASSWORD_VERIFIER_DENY;
+    wait_for(loop, &others, 2);
+    assert_int_equal(first.denied, 1);
+    assert_int_equal(others.matches, 2);
+    password_verifier_destroy(p);
+    loop_destroy(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_check),           cmocka_unit_test(test_hash),
-        cmocka_unit_test(test_queue_limit),     cmocka_unit_test(test_coalesces_duplicates),
-        cmocka_unit_test(test_destroy),         cmocka_unit_test(test_cache),
-        cmocka_unit_test(test_owner_isolation), cmocka_unit_test(test_owners_round_robin),
+        cmocka_unit_test(test_check),
+        cmocka_unit_test(test_hash),
+        cmocka_unit_test(test_queue_limit),
+        cmocka_unit_test(test_coalesces_duplicates),
+        cmocka_unit_test(test_destroy),
+        cmocka_unit_test(test_cache),
+        cmocka_unit_test(test_owner_isolation),
+        cmocka_unit_test(test_owners_round_robin),
+        cmocka_unit_test(test_clients_of_one_owner),
+        cmocka_unit_test(test_denial_spares_duplicates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

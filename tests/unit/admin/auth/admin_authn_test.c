@@ -113,35 +113,27 @@ static void test_disconnect_during_verification(void **state)
     fixture_finish(&f);
 }
 
-/* Concurrent guesses are queued; those that would wait too long are rejected. */
+/* After failures from their address, correct logins wait for their turn and are not rejected. */
 static void test_throttling(void **state)
 {
     (void)state;
-    enum { GUESSES = 1000 };
+    enum { LOGINS = 2 * LOGIN_THROTTLE_WAIT_MAX_MS / LOGIN_THROTTLE_BACKOFF_MIN_MS };
     struct fixture f;
-    struct exchange *guesses[GUESSES];
-    unsigned rejected = 0;
+    struct exchange *logins[LOGINS];
     open_with_auth(&f);
     assert_int_equal(request_as(&f, ANN_WRONG), 401);
-    for (int i = 0; i < GUESSES; i++) {
-        guesses[i] =
-            fixture_begin(&f, &(struct test_request){.target = "/healthz", .headers = {BOB}});
-        (void)exchange_mem_run(guesses[i]);
-        const struct http_head *head = exchange_mem_sent(guesses[i])->head;
-        if (head == NULL)
-            continue;
-        const struct http_header *retry = http_head_find_name(&head->headers, STR("Retry-After"));
-        assert_int_equal(head->status, 429);
-        assert_str(retry->value, "10");
-        rejected++;
+    for (int i = 0; i < LOGINS; i++) {
+        logins[i] = fixture_begin(
+            &f, &(struct test_request){.target = "/healthz", .headers = {i % 2 == 0 ? ANN : BOB}});
+        (void)exchange_mem_run(logins[i]);
+        assert_null(exchange_mem_sent(logins[i])->head);
     }
-    assert_int_equal(rejected,
-                     GUESSES - LOGIN_THROTTLE_WAIT_MAX_MS / LOGIN_THROTTLE_BACKOFF_MIN_MS);
-    for (int i = 0; i < GUESSES; i++) {
-        if (exchange_mem_sent(guesses[i])->head == NULL)
-            disconnect(guesses[i]);
-        else
-            exchange_mem_destroy(guesses[i]);
+    for (int i = 0; i < LOGINS; i++) {
+        while (exchange_mem_sent(logins[i])->head == NULL)
+            loop_turn(f.loop, true);
+        assert_int_equal(exchange_mem_sent(logins[i])->head->status, 200);
+        (void)exchange_mem_run(logins[i]);
+        exchange_mem_destroy(logins[i]);
     }
     fixture_finish(&f);
 }
