@@ -1,4 +1,4 @@
-// The npm packages that few modules need. Each runs on first use. The build wraps
+// The npm packages that few modules need, and request validation. Each runs on first use. The build wraps
 // this bundle in a function, which js/runtime/node/packages.ts calls.
 
 declare function require(name: string): unknown;
@@ -8,3 +8,4 @@ export const stream = (): unknown => require("readable-stream");
 export const stringDecoder = (): unknown => require("string_decoder");
 export const urlPattern = (): unknown => require("urlpattern-polyfill/urlpattern");
 export const util = (): unknown => require("util");
+export const validate = (): unknown => require("../validator/worker/main");

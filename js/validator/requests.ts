@@ -1,5 +1,5 @@
-// The "validate" policy: compiles its schemas to a module that validates requests, so that workers
-// need neither ajv nor eval.
+// The "validate" policy when it is stored: ajv rejects unusable schemas, and compiles the others to a module. Only
+// workers of earlier releases run that module, after a downgrade or in a mixed cluster; see worker/main.ts.
 
 import type Ajv from "ajv";
 import type { Options } from "ajv";
@@ -7,16 +7,7 @@ import standaloneCode from "ajv/dist/standalone";
 import addFormats from "ajv-formats";
 import guard from "dgate-guard";
 import { makeAjv } from "./dialects";
-
-const PARTS = ["body", "query", "path", "headers", "cookies"] as const;
-type Part = (typeof PARTS)[number];
-
-interface Section extends Partial<Record<Part, unknown>> {
-    separators?: Record<string, string>;
-    bodyOptional?: boolean;
-    otherTypes?: string[];
-    status?: number;
-}
+import { SCHEMA_PARTS, type SchemaPart, type Section } from "./request_check";
 
 interface Problem {
     path: string;
@@ -43,7 +34,7 @@ const INHERITED = /"(?:constructor|valueOf|toString|toLocaleString|hasOwnPropert
 function checkNames(section: Section): Problem[] {
     const problems: Problem[] = [];
     for (const key of Object.keys(section.separators ?? {})) {
-        const part = key.slice(0, key.indexOf(".")) as Part;
+        const part = key.slice(0, key.indexOf(".")) as SchemaPart;
         const path = `policies.validate.separators.${key}`;
         if (section[part] === undefined) problems.push({ path, text: `has no effect without ${part}` });
         else if (part === "headers" && key !== key.toLowerCase()) problems.push({ path, text: "must be in lower case" });
@@ -78,7 +69,7 @@ function warmUpCode(code: string): string {
     return names.map((name) => `try{${name}(0,null)}catch{}`).join("");
 }
 
-function checkCode(part: Part, schema: unknown): string | Problem[] {
+function checkCode(part: SchemaPart, schema: unknown): string | Problem[] {
     const path = `policies.validate.${part}`;
     if (typeof schema !== "boolean" && (typeof schema !== "object" || schema === null || Array.isArray(schema)))
         return [{ path, text: "must be a JSON Schema: an object, true or false" }];
@@ -104,10 +95,10 @@ export function compileRequests(section: Section): object {
     const { status = 400, separators, bodyOptional } = section;
     const otherTypes = section.otherTypes?.map((type) => type.toLowerCase());
     const checks = [`...${JSON.stringify({ status, separators, bodyOptional, otherTypes })}`];
-    for (const part of PARTS) {
+    for (const part of SCHEMA_PARTS) {
         if (section[part] === undefined) continue;
         const code = checkCode(part, section[part]);
-        if (typeof code === "string") checks.push(`${part}:guard.load(${code})`);
+        if (typeof code === "string") checks.push(`${part}:guard.load("${part}",${code})`);
         else problems.push(...code);
     }
     if (problems.length > 0) return { ok: false, problems };

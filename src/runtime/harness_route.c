@@ -82,7 +82,7 @@ static struct model_resource *make_route(const json_t *fields, const json_t *ser
     return decode_resource(MODEL_ROUTE, fields, ROUTE_NAME, more, problems);
 }
 
-/* Compiles a policy section to its module, as a server does. */
+/* Checks the schemas of a policy section by compiling it, as a server does. */
 static bool compile_policy(const struct harness *s, struct model_resource *route,
                            struct model_problems *problems)
 {

@@ -458,6 +458,10 @@ static inline bool script_program_has(const struct script_program *p, enum scrip
 bool script_program_reads_request_body(const struct script_program *p);
 bool script_program_reads_response_body(const struct script_program *p);
 
+/* If the validate policy reads JSON request bodies, returns the list of other media types that it
+ * lets pass; otherwise NULL. script_program_reads_request_body() does not count that policy. */
+const json_t *script_program_unread_types(const struct script_program *p);
+
 /* Returns true if the code of a module mentions ctx.retry(). */
 bool script_program_may_retry(const struct script_program *p);
 

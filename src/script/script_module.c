@@ -40,6 +40,8 @@ void script_module_init(struct script_module *u, const struct model_module *m,
     struct script_limits l = *server;
     l.cpu_ms = clamp_limit(m, "cpu", (int64_t)model_ns_to_ms(overrides->cpu_ns), s->cpu_ms,
                            cpu_ceiling(s, factor));
+    if (json_is_true(json_object_get(m->compiled, "boundsWork")))
+        l.cpu_ms = cpu_ceiling(s, factor);
     l.wall_ms = clamp_limit(m, "wall", (int64_t)model_ns_to_ms(overrides->wall_ns), s->wall_ms,
                             s->wall_ms * factor);
     l.body_max = (size_t)clamp_limit(m, "body", overrides->body, s->body_max, s->body_max * factor);

@@ -339,6 +339,8 @@ static void init_modules(struct script_program *p, const struct model_route *rou
             p->cpu_ms = u->limits.cpu_ms;
         p->is_tracked &= is_tracked(modules[i]);
         p->reads_request |= compiled_flag(modules[i], "readsRequestBody");
+        if (p->unread_types == NULL)
+            p->unread_types = json_incref(json_object_get(modules[i]->compiled, "readsBodyExcept"));
     }
     init_sharing(p, modules);
     p->reads_response = reads_response(modules, count);
@@ -469,6 +471,7 @@ void script_program_unref(struct script_program *p)
     for (size_t i = 0; i < p->module_count; i++)
         script_module_finish(&p->modules[i]);
     free(p->modules);
+    json_decref(p->unread_types);
     free(p->start_error);
     free(p->route);
     free(p);
@@ -577,6 +580,11 @@ bool script_program_may_retry(const struct script_program *p)
 bool script_program_reads_request_body(const struct script_program *p)
 {
     return p->reads_request;
+}
+
+const json_t *script_program_unread_types(const struct script_program *p)
+{
+    return p->unread_types;
 }
 
 bool script_program_reads_response_body(const struct script_program *p)

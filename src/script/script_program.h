@@ -31,7 +31,8 @@ struct script_program {
     struct script_start *start;            /* NULL unless top-level code is awaiting */
     struct err *start_error;               /* NULL unless the start failed */
     uint64_t start_failed_ns;
-    bool has_service; /* the route has a service */
+    json_t *unread_types; /* script_program_unread_types() */
+    bool has_service;     /* the route has a service */
     /* a module has a default export with fetch(); its runs may outlive the request */
     bool has_fetch_handler;
     bool is_tracked; /* every "await" in its modules restores the request's context */

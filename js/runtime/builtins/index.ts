@@ -55,6 +55,7 @@ export const builtins: Record<string, MakeBuiltin | undefined> = {
     "dgate/exp": () => experimentalModule,
     "dgate/x": () => experimentalModule,
     "dgate/tool": toolModule,
+    "dgate/policies/validate": () => (require("../node/packages") as typeof import("../node/packages")).loadPackage("validate") as object,
     buffer: () =>
         (bufferModule ??= esModule((require("../web/buffer") as typeof import("../web/buffer")).bufferModule)),
     console: (module) => esModule({ ...makeConsole(module) }),

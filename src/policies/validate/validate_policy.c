@@ -1,5 +1,5 @@
-/* Validate policy: checks requests against JSON Schemas. The script compiler turns the section into
- * a module, which runs before the route's own modules and under the same limits.
+/* Validate policy: checks requests against JSON Schemas, as a module that runs before the route's
+ * own. The module only passes the section to the validator in js/validator/worker/.
  */
 #include <stdlib.h>
 
@@ -8,15 +8,40 @@
 #include "policies/policy_table.h"
 #include "policy/policy.h"
 
-/* Without a compiled validator the module fails to load, so requests are rejected. */
+/* A string literal, unlike an object literal, keeps a key "__proto__" and needs no bytecode. */
+static json_t *module_code(const json_t *section)
+{
+    char *text = json_dumps(section, JSON_COMPACT | JSON_ENSURE_ASCII);
+    json_t *string = json_string(text);
+    char *literal = json_dumps(string, JSON_ENCODE_ANY);
+    json_t *code = json_sprintf(
+        "exports.requestModifier=require(\"dgate/policies/validate\").requestModifier(%s)",
+        literal);
+    free(literal);
+    json_decref(string);
+    free(text);
+    return code;
+}
+
+/* Returns a compiled form (script/compiler/compiler.h). */
+static json_t *compiled_form(const json_t *section)
+{
+    json_t *compiled = json_pack("{s:o, s:s, s:b}", "js", module_code(section), "flavour", "dgate1",
+                                 "boundsWork", 1);
+    json_t *other_types = json_object_get(section, "otherTypes");
+    if (json_object_get(section, "body") != NULL)
+        (void)json_object_set_new(compiled, "readsBodyExcept",
+                                  other_types != NULL ? json_incref(other_types) : json_array());
+    return compiled;
+}
+
 static void *create(const json_t *section, const struct policy_scope *scope)
 {
     static char name[] = "policies.validate"; /* in logs and statistics */
     struct model_module *m = mem_alloc(sizeof(*m));
-    (void)section;
     m->name = name;
     m->ns = mem_dup(scope->ns_name.p, scope->ns_name.len);
-    m->compiled = scope->is_inherited ? scope->ns->policy_module : scope->route->policy_module;
+    m->compiled = compiled_form(section);
     scope->policy->module = m;
     return m;
 }
@@ -24,6 +49,7 @@ static void *create(const json_t *section, const struct policy_scope *scope)
 static void destroy(void *config)
 {
     struct model_module *m = config;
+    json_decref(m->compiled);
     free(m->ns);
     free(m);
 }

@@ -2,6 +2,7 @@
 
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/json_body.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/module_memory.h"
 #include "proxy/proxy_error.h"
@@ -29,7 +30,12 @@ static void restart_body_timer(struct proxy_request *r)
 
 bool module_buffer_wants_request(const struct proxy_request *r)
 {
-    return !r->down->request->no_body && script_program_reads_request_body(r->program);
+    const struct http_head *head = r->down->request;
+    if (head->no_body)
+        return false;
+    const json_t *unread = script_program_unread_types(r->program);
+    return script_program_reads_request_body(r->program) ||
+           (unread != NULL && json_body_is_read(&r->headers, head->content_length, unread));
 }
 
 static enum proxy_action read_request(struct proxy_request *r,

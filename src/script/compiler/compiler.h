@@ -13,6 +13,8 @@
  *              "readsRequestBody": bool, "readsResponseBody": bool}
  *   and, if they apply, "watchesEvents": true, "errorFormats": [...] and "unusable": "why an export
  *   that looks like a handler cannot run".
+ * Only the validate policy's module has "readsBodyExcept": [media types], and "boundsWork": true,
+ * which gives it the highest CPU limit.
  * A problem in a source with a source map also has the original "file", and its line and column.
  * A failure has "exhausted": true if stack or memory ran out; a fresh process may succeed. map is
  * the source map (js/shared/mappings.ts). waits means that the code has a top-level "await".

@@ -19,6 +19,7 @@
 #include "io/ipc.h"
 #include "io/loop.h"
 #include "io/timeout.h"
+#include "model/policies.h"
 #include "node/node_breakers.h"
 #include "node/node_segment.h"
 #include "process/launch_store.h"
@@ -91,6 +92,16 @@ static void update_heartbeat(const struct replica *r)
         atomic_store(&r->page->heartbeat_ns, now_mono_ns());
 }
 
+/* Only workers of earlier releases run the stored validator, and it is most of a route's size. */
+static void drop_policy_module(struct model_resource *resource)
+{
+    json_t **module = policies_module(resource);
+    if (module == NULL)
+        return;
+    json_decref(*module);
+    *module = NULL;
+}
+
 /* Decodes a stored resource into the catalog. Logs and skips it if that fails. */
 static void put_value(struct replica *r, const struct model_ref *ref, struct str key,
                       struct str value)
@@ -105,6 +116,7 @@ static void put_value(struct replica *r, const struct model_ref *ref, struct str
     if (resource != NULL) {
         if (ref->kind == MODEL_DOMAIN && resource->domain.acme)
             add_certificate(r, &resource->domain, key);
+        drop_policy_module(resource);
         catalog_put(r->options.catalog, resource);
     } else {
         model_ref_label(ref, label);

@@ -191,6 +191,12 @@ bool script_program_reads_request_body(const struct script_program *p)
     return p->snapshot.reads_request_body;
 }
 
+const json_t *script_program_unread_types(const struct script_program *p)
+{
+    (void)p;
+    return NULL;
+}
+
 bool script_program_reads_response_body(const struct script_program *p)
 {
     return p->snapshot.reads_response_body;

@@ -1,0 +1,121 @@
+// Request validation: reads the parts of a request, passes them to their checks, and responds if one fails.
+
+// The parts of a request that consist of named strings.
+const PARTS = ["path", "query", "headers", "cookies"] as const;
+type Part = (typeof PARTS)[number];
+
+export const SCHEMA_PARTS = ["body", "query", "path", "headers", "cookies"] as const;
+export type SchemaPart = (typeof SCHEMA_PARTS)[number];
+
+interface Settings {
+    status?: number;
+    separators?: Record<string, string>; // by "PART.NAME"
+    bodyOptional?: boolean;
+    otherTypes?: string[];
+}
+
+export type Section = Settings & Partial<Record<SchemaPart, unknown>>;
+export type Checks = Settings & { status: number } & Partial<Record<SchemaPart, PartCheck>>;
+
+export type Violation = [path: string, text: string, code?: string];
+
+// bytes is the size of a body, and 0 for the other parts.
+export type PartCheck = (value: unknown, bytes: number) => Violation | undefined;
+
+// Methods that may omit the body. A body that is present is still validated.
+const BODILESS = /^(?:GET|HEAD|DELETE|OPTIONS|TRACE)$/;
+
+export function describe(message: string, detail: unknown, isAlternative: boolean): string {
+    const text = `${message}${detail === undefined ? "" : `: ${JSON.stringify(detail).slice(0, 200)}`}`;
+    return isAlternative ? `${text}, or match another alternative` : text;
+}
+
+// Of several types, the upstream might choose JSON.
+function isOtherType(request: DGateRequest, type: string, others: string[] = []): boolean {
+    if (request.headers.values("Content-Type").length > 1 || /[\s,]/.test(type)) return false;
+    const given = type.toLowerCase();
+    return others.some((other) => other === given || other === "*/*" || (other.endsWith("/*") && given.startsWith(other.slice(0, -1))));
+}
+
+// Returns the body's validation error, or undefined if it is valid.
+// It reads the body only if src/proxy/modules/json_body.c has it buffered.
+function checkBody(request: DGateRequest, check: PartCheck, checks: Checks): Violation | undefined {
+    const type = request.headers.get("Content-Type").split(";", 1)[0]?.trim() ?? "";
+    const isJson = type === "" || /^application\/(?:[^/\s]+\+)?json$/i.test(type);
+    const isOther = !isJson && isOtherType(request, type, checks.otherTypes);
+    if (isOther && request.contentLength !== 0) return undefined;
+    const bytes = isJson || request.contentLength <= 0 ? request.readBody() : undefined;
+    if (bytes?.byteLength === 0) return (checks.bodyOptional ?? BODILESS.test(request.method)) ? undefined : ["body", "is missing"];
+    // With another media type, the upstream would parse the body differently.
+    if (!isJson || bytes === undefined) {
+        const allowed = ["application/json", ...(checks.otherTypes ?? [])].join(" or ");
+        return ["body", `must be JSON: its Content-Type is ${type.slice(0, 100)}, not ${allowed}`];
+    }
+    let value: unknown;
+    try {
+        value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+    } catch (error) {
+        return ["body", `is not JSON: ${(error as Error).message.slice(0, 200)}`];
+    }
+    return check(value, bytes.byteLength);
+}
+
+function cookiesOf(request: DGateRequest): [string, string[]][] {
+    const cookies = new Map<string, string[]>();
+    for (const pair of request.headers.values("Cookie").flatMap((line) => line.split(";"))) {
+        const equals = pair.indexOf("=");
+        if (equals < 0) continue;
+        const name = pair.slice(0, equals).trim();
+        const values = cookies.get(name) ?? [];
+        values.push(pair.slice(equals + 1).trim());
+        cookies.set(name, values);
+    }
+    return [...cookies];
+}
+
+// Returns all values of each name.
+function valuesOf(ctx: DGateContext, part: Part): [name: string, values: string[]][] {
+    const request = ctx.request();
+    if (part === "path") return Object.entries(ctx.pathParams()).map(([name, value]) => [name, [value]]);
+    if (part === "query") return request.query.keys().map((name) => [name, request.query.getAll(name)]);
+    if (part === "cookies") return cookiesOf(request);
+    return request.headers.keys().map((name) => [name.toLowerCase(), request.headers.values(name)]);
+}
+
+function checkParameters(ctx: DGateContext, part: Part, checks: Checks): Violation | undefined {
+    const check = checks[part];
+    if (check === undefined) return undefined;
+    const parameters = Object.create(null) as Record<string, unknown>;
+    for (const [name, values] of valuesOf(ctx, part)) {
+        const separator = checks.separators?.[`${part}.${name}`];
+        if (separator === undefined) {
+            parameters[name] = values.length > 1 ? values : values[0];
+        } else {
+            const elements = values.flatMap((value) => (value === "" ? [] : value.split(separator)));
+            parameters[name] = part === "headers" ? elements.map((element) => element.trim()) : elements;
+        }
+    }
+    return check(parameters, 0);
+}
+
+export function modifier(checks: Checks): (ctx: DGateContext) => void {
+    const parts = PARTS.filter((part) => checks[part] !== undefined);
+    return (ctx) => {
+        const request = ctx.request();
+        let wrong: Violation | undefined;
+        for (const part of parts) wrong ??= checkParameters(ctx, part, checks);
+        wrong ??= checks.body && checkBody(request, checks.body, checks);
+        if (wrong === undefined) return;
+        const [path, text, code = "validation_failed"] = wrong;
+        const id = request.headers.get("X-Request-Id");
+        ctx.response()
+            .status(checks.status)
+            .json({
+                error: `${path} ${text}`,
+                path,
+                status: checks.status,
+                ...(id !== "" && { request_id: id }),
+                code,
+            });
+    };
+}

@@ -1,0 +1,88 @@
+// Keywords for values of every type: references, constants and combinators.
+
+import { fail, passes, Seen, violation, type Check, type Key, type Keyword } from "./check";
+import { isEqual } from "./equality";
+import { spend } from "./work";
+
+const isContainer = (value: unknown): boolean => typeof value === "object" && value !== null;
+
+// Coercion may have replaced the value since the last check.
+const current = (holder: object, key: Key): unknown => (holder as Record<Key, unknown>)[key];
+
+function merge(into: Seen, from: Seen): void {
+    spend(4 + 4 * from.keys.size);
+    into.isAll ||= from.isAll;
+    into.prefix = Math.max(into.prefix, from.prefix);
+    for (const key of from.keys) into.keys.add(key);
+}
+
+// What a branch evaluates counts only if it passes.
+function tryBranch(check: Check, holder: object, key: Key, seen: Seen | undefined, isRecorded: boolean): boolean {
+    const own = seen && new Seen();
+    if (own !== undefined) spend(8);
+    const isValid = isRecorded ? check(current(holder, key), holder, key, own) : passes(check, holder, key, own);
+    if (isValid && seen !== undefined) merge(seen, own as Seen);
+    return isValid;
+}
+
+// The violation is that of the first alternative, which the client may not have meant.
+function failAlternatives(): false {
+    if (violation.muted === 0) violation.isAlternative = true;
+    return false;
+}
+
+const enumeration: Keyword = (allowed: unknown[]) => {
+    const scalars = new Set(allowed.filter((item) => !isContainer(item)));
+    const containers = allowed.filter(isContainer);
+    return (value) =>
+        (isContainer(value) ? containers.some((item) => isEqual(item, value)) : scalars.has(value)) ||
+        fail("must be equal to one of the allowed values", allowed);
+};
+
+const anyOf: Keyword = (schemas: unknown[], _, scope) => {
+    const branches = schemas.map((schema) => scope.compile(schema));
+    return (_value, holder, key, seen) => {
+        let isValid = false;
+        for (let i = 0; i < branches.length && (!isValid || seen !== undefined); i++)
+            isValid = tryBranch(branches[i] as Check, holder, key, seen, i === 0) || isValid;
+        return isValid || failAlternatives();
+    };
+};
+
+const oneOf: Keyword = (schemas: unknown[], _, scope) => {
+    const branches = schemas.map((schema) => scope.compile(schema));
+    return (_value, holder, key, seen) => {
+        let count = 0;
+        for (let i = 0; i < branches.length && count < 2; i++) if (tryBranch(branches[i] as Check, holder, key, seen, i === 0)) count++;
+        return count === 1 || (count === 0 ? failAlternatives() : fail("must match exactly one schema in oneOf"));
+    };
+};
+
+const allOf: Keyword = (schemas: unknown[], _, scope) => {
+    const parts = schemas.map((schema) => scope.compile(schema));
+    return (_value, holder, key, seen) => {
+        for (let i = 0; i < parts.length; i++) if (!(parts[i] as Check)(current(holder, key), holder, key, seen)) return false;
+        return true;
+    };
+};
+
+const condition: Keyword = (schema: unknown, parent, scope) => {
+    const [test, then, otherwise] = [schema, parent.then ?? true, parent.else ?? true].map((s) => scope.compile(s)) as [Check, Check, Check];
+    return (_value, holder, key, seen) => (tryBranch(test, holder, key, seen, false) ? then : otherwise)(current(holder, key), holder, key, seen);
+};
+
+export const ANY_KEYWORDS: Record<string, Keyword> = {
+    $dynamicRef: (uri: string, _, scope) => (scope.is2020 ? scope.reference(uri, true) : undefined),
+    $recursiveRef: (uri: string, _, scope) => (scope.is2020 ? scope.reference(uri, false) : undefined),
+    $ref: (uri: string, _, scope) => scope.reference(uri, false),
+    const: (wanted: unknown) => (value) => isEqual(wanted, value) || fail("must be equal to constant", wanted ?? undefined),
+    enum: enumeration,
+    not: (schema: unknown, _, scope) => {
+        const check = scope.compile(schema);
+        return (_value, holder, key) => !passes(check, holder, key, undefined) || fail("must NOT be valid");
+    },
+    anyOf,
+    oneOf,
+    allOf,
+    if: condition,
+};

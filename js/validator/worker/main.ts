@@ -1,0 +1,52 @@
+// The "validate" policy in a worker. All routes of a namespace share this code; each has only its schemas.
+
+import { describe, modifier, SCHEMA_PARTS, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
+import { violation, type Schema } from "./check";
+import { releaseHashes } from "./equality";
+import { compileSchema } from "./schema";
+import { allowWorkFor, resetWork, WorkLimit } from "./work";
+
+const PATH_MAX = 1000;
+
+function recorded(part: string): Violation {
+    const { text, detail, path, isAlternative } = violation;
+    const keys = path.slice(-PATH_MAX).map((key) => `/${String(key).slice(0, PATH_MAX).replaceAll("~", "~0").replaceAll("/", "~1")}`);
+    return [`${part}${keys.reverse().join("")}`.slice(0, PATH_MAX), describe(text, detail, isAlternative)];
+}
+
+function exceeded(part: string, error: unknown): Violation {
+    const code = "validation_too_complex";
+    if (error instanceof RangeError) return [part, "is nested too deeply to validate", code];
+    if (!(error instanceof WorkLimit)) throw error;
+    const where = error.pattern === undefined ? "the schema's alternatives" : `pattern "${error.pattern.slice(0, 200)}"`;
+    return [part, `exceeds the work limit of validation in ${where}`, code];
+}
+
+function partCheck(part: string, schema: Schema): PartCheck {
+    const isValid = compileSchema(schema, part !== "body");
+    return (value, bytes) => {
+        allowWorkFor(bytes);
+        violation.muted = 0;
+        try {
+            return isValid(value) ? undefined : recorded(part);
+        } catch (error) {
+            return exceeded(part, error);
+        } finally {
+            releaseHashes();
+            violation.detail = undefined;
+        }
+    };
+}
+
+// Takes the policy's section as JSON. src/policies/validate/validate_policy.c writes the call.
+export function requestModifier(text: string): (ctx: DGateContext) => void {
+    const section = JSON.parse(text) as Section;
+    const { status = 400, separators, bodyOptional } = section;
+    const checks: Checks = { status, separators, bodyOptional, otherTypes: section.otherTypes?.map((type) => type.toLowerCase()) };
+    for (const part of SCHEMA_PARTS) if (section[part] !== undefined) checks[part] = partCheck(part, section[part] as Schema);
+    const check = modifier(checks);
+    return (ctx) => {
+        resetWork();
+        check(ctx);
+    };
+}
