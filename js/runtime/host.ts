@@ -262,6 +262,7 @@ export interface Host {
     quotaRetryAfter(handle: number): number;
     quotaSettle(handle: number, reservation: number, amount: number): void;
 
+    inconclusive(): void; // the trial load proves nothing
     namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables
 

@@ -39,6 +39,9 @@ export interface Loader {
     want(by: Instance, from: string, names: string[]): void;
 }
 
+// missing is called for an import that is neither built in nor a module of the route.
+export const instanceHook: { missing?: (name: string) => void } = {};
+
 let loader: Loader | undefined;
 let loaderEntry = 0; // a limit may end the VM entry before it resets loader
 
@@ -117,6 +120,7 @@ export class Instance {
         const found = this.resolve(name);
         if (found instanceof Instance) return found.load();
         if (found !== undefined) return found(this.definition.name);
+        instanceHook.missing?.(name);
         const rule = this.key === "" ? "is not a module of this route" : "is not a static import, which a module with the scope namespace needs";
         throw new GatewayError(`"${name}" ${rule}`);
     }

@@ -35,6 +35,7 @@ import { Response } from "./web/response";
 import { defineLazily } from "./web/load";
 import { sweepTimers, timers } from "./timers";
 import { sweepBlobs } from "./web/blob_urls";
+import { beginTrial } from "./trial";
 import { toolHook } from "./tool_hook";
 import { defineLazyGlobals, webGlobals } from "./web/globals";
 import { exposed } from "./web/interface";
@@ -102,9 +103,10 @@ host.install([
         drain();
     },
 
-    function createProgram(isTracked: boolean, number: number): Program {
+    function createProgram(isTracked: boolean, number: number, trial: string): Program {
         setCurrent(0);
-        return new Program(isTracked, number);
+        if (trial !== "") beginTrial(trial);
+        return new Program(isTracked, number, trial !== "");
     },
 
     function addModule(p: Program, ...module: Parameters<Program["add"]>): void {
@@ -137,7 +139,7 @@ host.install([
         p.drop();
     },
 
-    function discardProgram(p: Program): number[] {
+    function discardProgram(p: Program): object {
         return p.discard();
     },
 

@@ -40,6 +40,7 @@ export class Program implements Loader {
     constructor(
         readonly isTracked: boolean,
         private readonly number: number,
+        private readonly isTrial: boolean,
     ) {}
 
     add(
@@ -79,9 +80,10 @@ export class Program implements Loader {
         for (const instance of this.#instances) if (instance.key === "" || release(instance, this.number)) instance.drop();
     }
 
-    // Returns the numbers of the programs that share its instances.
-    discard(): number[] {
-        return this.#instances.some((i) => i.key !== "") ? discard(this.#instances) : [];
+    // Returns an object whose keys are the numbers of the programs that share its instances.
+    discard(): object {
+        const numbers = this.#instances.some((i) => i.key !== "") ? discard(this.#instances) : [];
+        return Object.fromEntries(numbers.map((number) => [number, true]));
     }
 
     // The host names the module when a limit terminates it.
@@ -109,6 +111,7 @@ export class Program implements Loader {
         for (const instance of this.#instances)
             for (const i of instance.definition.imports)
                 if (instance.resolve(i.name) === undefined) {
+                    if (this.isTrial) host.inconclusive();
                     const names = this.#instances.map((other) => other.definition.name);
                     const has = names.filter((name) => !isOurs(name)).map((name) => `"${name}"`).join(", ");
                     return `${instance.definition.name}:${i.line}:${i.column}: "${i.name}" is not a module of this route (it has ${has})`;
@@ -167,12 +170,23 @@ export class Program implements Loader {
     link(hasService: boolean): number[] | string {
         const missing = this.#missing();
         if (missing !== undefined) return missing;
+        if (this.isTrial) return this.#try();
         setLoader(this);
         const linked = this.#linkCalled(hasService);
         if (typeof linked !== "string") this.#warnOfMissing();
         this.#wanted = [];
         setLoader(undefined);
         return linked;
+    }
+
+    // Only runs the top-level code, because a library may export anything.
+    #try(): number[] | string {
+        try {
+            for (const instance of this.#instances) instance.load();
+        } catch (error) {
+            return describeLine(error);
+        }
+        return [];
     }
 
     #linkCalled(hasService: boolean): number[] | string {

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "catalog/catalog_route.h"
 #include "model/model.h"
-#include "script/script.h"
+#include "script/script_reload.h"
 
 void catalog_canary_unregister(struct catalog_canaries *t, const struct model_module *m)
 {
@@ -67,6 +67,11 @@ struct script_program *catalog_canary_link(struct catalog_canary *t, struct cata
     const char *missing = NULL;
     if (t->link_failed)
         return NULL;
+    if (t->program != NULL && script_reload_is_needed(t->program)) {
+        struct script_program *next = catalog_route_reload(r, t->module, &t->program);
+        if (next != NULL)
+            return next;
+    }
     if (t->program != NULL) {
         const struct err *why = script_start_error(t->program);
         if (why == NULL)

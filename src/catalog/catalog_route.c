@@ -22,7 +22,7 @@
 #include "route/path_pattern.h"
 #include "route/route_rule.h"
 #include "route/router.h"
-#include "script/script.h"
+#include "script/script_reload.h"
 
 static bool has_pattern(const struct catalog_route *r, struct str canonical)
 {
@@ -287,14 +287,30 @@ static void retry_failed_start(struct catalog_route *r)
     r->start_retries = retries < DOUBLINGS_MAX ? retries + 1 : retries;
 }
 
+struct script_program *catalog_route_reload(struct catalog_route *r,
+                                            const struct model_module *canary,
+                                            struct script_program **program)
+{
+    size_t count = 0;
+    const char *missing = NULL;
+    const struct model_module **list = catalog_route_modules(r, canary, &count, &missing);
+    assert(missing == NULL); /* deleting a module unlinks its routes */
+    struct script_program *next = script_reload_step(program, r->model, list, count);
+    free(list);
+    return next;
+}
+
 struct script_program *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
                                           struct err *e)
 {
     assert(catalog_route_has_program(r));
     if (r->program != NULL ? script_start_error(r->program) != NULL : r->link_error != NULL)
         retry_failed_start(r);
-    if (r->program != NULL)
-        return r->program;
+    struct script_program *program = r->program;
+    if (program != NULL && script_reload_is_needed(program))
+        program = catalog_route_reload(r, NULL, &r->program);
+    if (program != NULL)
+        return program;
     if (r->link_error == NULL) {
         struct err error;
         if (link_program(r, vm, &error) == ERR_OK)

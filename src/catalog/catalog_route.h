@@ -12,6 +12,7 @@ struct catalog_limits;
 struct catalog_canary;
 struct catalog_canaries;
 struct err;
+struct model_module;
 struct model_route;
 struct node_segment;
 struct path_pattern;
@@ -103,6 +104,12 @@ bool catalog_route_has_program(struct catalog_route *r);
  * route that has a program. */
 struct script_program *catalog_route_link(struct catalog_route *r, struct script_vm *vm,
                                           struct err *e);
+
+/* Calls script_reload_step() for *program, which has the route's modules with canary (may be
+ * NULL). */
+struct script_program *catalog_route_reload(struct catalog_route *r,
+                                            const struct model_module *canary,
+                                            struct script_program **program);
 
 /* Returns the canary of one of the route's modules, or NULL. It is borrowed until a module changes.
  * Requires a current route that has a program. */

@@ -84,6 +84,7 @@ void change_part_finish(struct change_part *e)
     model_destroy(e->before);
     free(e->set);
     free(e->path);
+    free(e->load_problem);
     free_str(&e->key);
     free_str(&e->label);
     *e = (struct change_part){.resource = NULL};

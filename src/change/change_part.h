@@ -18,6 +18,9 @@ struct change_part {
     bool inherits_policies; /* PUT without policies: it inherits those of before */
     /* DELETE of all documents of a collection; label names the collection, key is their prefix */
     bool range;
+    /* PUT of a module: the result of its trial load (validate/change_trial.h); owned; NULL: passed */
+    char *load_problem;
+    bool is_load_unknown; /* load_problem says why there was no trial */
 
     /* Set for each snapshot by change_view_create(): */
     struct hmap_node node;         /* in the view, by key */

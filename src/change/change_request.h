@@ -117,6 +117,10 @@ struct change_host {
     /* Compiles the section of a policy (policies_field.is_compiled) to a module. */
     void (*compile_policy)(void *user, struct str ns, const char *label, const char *policy,
                            const json_t *section, change_compiled_fn done, void *done_user);
+    /* Runs the top-level code of a compiled module (runtime/trial_load.h). done gets at most one
+     * problem, with "text" and maybe "file", "line" and "column". NULL: modules are not tried. */
+    void (*try_load)(void *user, const struct model_module *m, change_validated_fn done,
+                     void *done_user);
     /* Notifies the workers of an applied change. */
     void (*publish)(void *user, const struct engine_applied *applied);
     /* Calls done when all live workers serve that revision (or were skipped). */

@@ -35,3 +35,11 @@ json_t *script_setup_config(const struct config *c)
     json_decref(all);
     return part;
 }
+
+json_t *script_setup_environment(const struct config *c)
+{
+    json_t *names = json_array();
+    for (size_t i = 0; i < c->proxy.module_env.n; i++)
+        (void)json_array_append_new(names, json_string(c->proxy.module_env.v[i]));
+    return names;
+}

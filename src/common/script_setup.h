@@ -12,4 +12,7 @@ struct script_limits script_setup_limits(const struct config_limits *l);
  * result is a new reference. */
 json_t *script_setup_config(const struct config *c);
 
+/* Returns the names in proxy.module_env, as a new array. */
+json_t *script_setup_environment(const struct config *c);
+
 #endif

@@ -89,9 +89,11 @@
     X(MODULE_RESET_EVICTED, "dgate_module_context_resets_total", "reason", "evicted",              \
       "Namespaces whose modules were reloaded in a worker; evicted: above "                        \
       "limits.module_contexts; "                                                                   \
-      "released: suspected of a memory leak; recycled: with the whole JavaScript engine.")         \
+      "released: suspected of a memory leak; recycled: with the whole JavaScript engine; "         \
+      "terminated: only the modules of a route, after a limit terminated a run.")                  \
     X(MODULE_RESET_RELEASED, "dgate_module_context_resets_total", "reason", "released", NULL)      \
     X(MODULE_RESET_RECYCLED, "dgate_module_context_resets_total", "reason", "recycled", NULL)      \
+    X(MODULE_RESET_TERMINATED, "dgate_module_context_resets_total", "reason", "terminated", NULL)  \
     X(VERSIONS_RETURNED, "dgate_module_versions_returned_total", NULL, "",                         \
       "Canary rollbacks of modules, caused by errors or CPU time.")                                \
     X(CONNECTIONS_ACCEPTED, "dgate_connections_accepted_total", NULL, "",                          \

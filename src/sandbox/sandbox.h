@@ -13,6 +13,7 @@
  * fits the compiler. */
 struct sandbox_profile {
     bool network;          /* outgoing connections, with the files for DNS and TLS */
+    bool event_loop;       /* epoll; network implies it */
     const char *read_dir;  /* may be NULL */
     const char *log_file;  /* may be NULL or "" */
     bool static_dirs;      /* reads the directories of proxy.static_dirs */

@@ -58,10 +58,13 @@ static const int BASIC_CALLS[] = {
     SCMP_SYS(getrandom), SCMP_SYS(sysinfo), SCMP_SYS(uname),
 };
 
-static const int NETWORK_CALLS[] = {
-    /* the event loop */
+static const int EVENT_LOOP_CALLS[] = {
     SCMP_SYS(epoll_create1), SCMP_SYS(epoll_ctl), SCMP_SYS(epoll_wait), SCMP_SYS(epoll_pwait),
-    SCMP_SYS(epoll_pwait2), SCMP_SYS(pselect6), SCMP_SYS(io_uring_enter),
+    SCMP_SYS(epoll_pwait2), SCMP_SYS(pselect6),
+};
+
+static const int NETWORK_CALLS[] = {
+    SCMP_SYS(io_uring_enter),
     /* sockets: no bind() and no listen() */
     SCMP_SYS(accept4), SCMP_SYS(connect), SCMP_SYS(shutdown), SCMP_SYS(sendmsg),
     SCMP_SYS(sendmmsg), SCMP_SYS(recvmsg), SCMP_SYS(setsockopt), SCMP_SYS(getsockopt),
@@ -138,6 +141,12 @@ static void allow_socket(struct filter *f, uint32_t family, uint32_t type, uint3
     const struct scmp_arg_cmp conditions[] = {equals(0, family), masked(1, SOCKET_TYPE_MASK, type),
                                               equals(2, protocol)};
     add(f, SCMP_ACT_ALLOW, SCMP_SYS(socket), conditions, ARRAY_LEN(conditions));
+}
+
+static void allow_event_loop(struct filter *f)
+{
+    for (size_t i = 0; i < ARRAY_LEN(EVENT_LOOP_CALLS); i++)
+        add(f, SCMP_ACT_ALLOW, EVENT_LOOP_CALLS[i], NULL, 0);
 }
 
 static void allow_network(struct filter *f)
@@ -217,6 +226,8 @@ bool syscall_filter_apply(const struct config *c, const struct sandbox_profile *
     /* Before Linux 5.16, a filter would also turn on a slow mitigation of speculative stores. */
     (void)seccomp_attr_set(f.rules, SCMP_FLTATR_CTL_SSB, 1);
     allow_basic(&f);
+    if (p->network || p->event_loop)
+        allow_event_loop(&f);
     if (p->network)
         allow_network(&f);
     else

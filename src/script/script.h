@@ -49,9 +49,10 @@ const char *script_limit_name(enum script_limit limit);
 
 /* Reasons for which the top-level variables of a namespace's modules are reset. */
 enum script_reset {
-    SCRIPT_RESET_EVICTED,  /* its realm was idle, and there were too many */
-    SCRIPT_RESET_RELEASED, /* it was the likeliest cause of an exceeded heap limit */
-    SCRIPT_RESET_RECYCLED, /* the whole JavaScript engine instance was recycled */
+    SCRIPT_RESET_EVICTED,    /* its realm was idle, and there were too many */
+    SCRIPT_RESET_RELEASED,   /* it was the likeliest cause of an exceeded heap limit */
+    SCRIPT_RESET_RECYCLED,   /* the whole JavaScript engine instance was recycled */
+    SCRIPT_RESET_TERMINATED, /* only those of a route, in which a limit terminated a run */
     SCRIPT_RESET_COUNT,
 };
 
@@ -465,6 +466,9 @@ const json_t *script_program_unread_types(const struct script_program *p);
 /* Returns true if the code of a module mentions ctx.retry(). */
 bool script_program_may_retry(const struct script_program *p);
 
+/* Returns true if the code of a module may wait for a promise of another request. */
+bool script_program_may_await(const struct script_program *p);
+
 /* Returns the maximum body size to buffer for the program's modules. */
 size_t script_program_body_max(const struct script_program *p);
 
@@ -478,11 +482,14 @@ enum script_status {
     SCRIPT_WALL,  /* its promise did not settle in time */
     SCRIPT_HEAP,  /* the VM exceeded the heap limit */
     SCRIPT_SHED,  /* not called: the first call of the request waited too long in the fair queue */
+    /* It awaited a promise of a discarded instance (script_discard.h). */
+    SCRIPT_STRANDED,
 };
 
 struct script_outcome {
     enum script_status status;
-    bool responded; /* a module sent the response, which is in x->response_* */
+    bool is_repeatable; /* STRANDED: the request may start over on the next instance */
+    bool responded;     /* a module sent the response, which is in x->response_* */
     /* FETCH_UPSTREAM: the URL, or empty to let the service choose. On failure: the message for the
      * log and the errorHandler. Valid during done. */
     struct str text;

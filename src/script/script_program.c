@@ -234,7 +234,8 @@ static bool load_modules(struct script_program *p, const struct model_module *co
     struct vm_entry e;
     vm_entry_begin(&e, p->realm, p, NULL, script_function_name(SCRIPT_TOP_LEVEL));
     const JSValueRef argv[] = {JSValueMakeBoolean(p->realm->ctx, p->is_tracked),
-                               JSValueMakeNumber(p->realm->ctx, (double)p->number)};
+                               JSValueMakeNumber(p->realm->ctx, (double)p->number),
+                               jsvalue_text(p->realm->ctx, str_of(p->vm->trial))};
     const JSValueRef object = vm_entry_call(&e, REALM_CREATE_PROGRAM, ARRAY_LEN(argv), argv);
     bool ok = object != NULL;
     if (ok) {
@@ -335,6 +336,9 @@ static void init_modules(struct script_program *p, const struct model_route *rou
             u->options = json_dumps(options, JSON_COMPACT);
         p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
         p->may_retry |= mentions(modules[i], STR("retry"));
+        p->may_await = p->may_await || mentions(modules[i], STR("async")) ||
+                       mentions(modules[i], STR("Promise")) || mentions(modules[i], STR("then"));
+        p->start_awaits |= compiled_flag(modules[i], "waits");
         if (u->limits.cpu_ms > p->cpu_ms)
             p->cpu_ms = u->limits.cpu_ms;
         p->is_tracked &= is_tracked(modules[i]);
@@ -423,6 +427,7 @@ static void leave_realm(struct script_program *p)
         JSValueUnprotect(p->realm->ctx, p->object);
     p->object = NULL;
     script_start_give_way(p);
+    script_discard_remove(p);
     for (size_t i = 0; i < p->module_count; i++) {
         script_code_release(p->realm, p->modules[i].code);
         p->modules[i].code = NULL;
@@ -438,7 +443,7 @@ static void drop(struct script_program *p)
 {
     struct vm_entry e;
     const JSValueRef object = p->object;
-    vm_entry_begin(&e, p->realm, p, NULL, STR("(drop)"));
+    vm_entry_begin(&e, p->realm, NULL, NULL, STR("(drop)"));
     (void)vm_entry_call(&e, REALM_DROP_PROGRAM, 1, &object);
     (void)vm_entry_end(&e);
 }
@@ -451,6 +456,14 @@ void script_program_abandon(struct script_program *p)
     leave_realm(p);
 }
 
+void script_program_unload(struct script_program *p)
+{
+    if (p->object != NULL)
+        drop(p);
+    leave_realm(p);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): a replacement has none of its own */
 void script_program_unref(struct script_program *p)
 {
     if (p == NULL)
@@ -464,10 +477,9 @@ void script_program_unref(struct script_program *p)
     }
     if (p->refs > 0)
         return;
-    if (p->realm != NULL && p->object != NULL)
-        drop(p);
     if (p->realm != NULL)
-        leave_realm(p);
+        script_program_unload(p);
+    script_program_unref(p->reload.next);
     for (size_t i = 0; i < p->module_count; i++)
         script_module_finish(&p->modules[i]);
     free(p->modules);
@@ -570,6 +582,11 @@ void script_program_count_body_limit(const struct script_program *p)
 uint32_t script_program_functions(const struct script_program *p)
 {
     return p->functions;
+}
+
+bool script_program_may_await(const struct script_program *p)
+{
+    return p->may_await;
 }
 
 bool script_program_may_retry(const struct script_program *p)

@@ -6,7 +6,9 @@
 
 #include "base/ilist.h"
 #include "script/script.h"
+#include "script/script_discard.h"
 #include "script/script_module.h"
+#include "script/script_reload.h"
 
 struct realm;
 struct js_engine;
@@ -32,7 +34,11 @@ struct script_program {
     struct err *start_error;               /* NULL unless the start failed */
     uint64_t start_failed_ns;
     json_t *unread_types; /* script_program_unread_types() */
-    bool has_service;     /* the route has a service */
+    struct script_discard_state discard;
+    struct script_reload reload;
+    bool start_awaits; /* the top-level code of a module has "await" */
+    bool may_await;    /* the code of a module mentions promises */
+    bool has_service;  /* the route has a service */
     /* a module has a default export with fetch(); its runs may outlive the request */
     bool has_fetch_handler;
     bool is_tracked; /* every "await" in its modules restores the request's context */
@@ -46,6 +52,9 @@ struct script_program {
 /* Removes the program from a JavaScript engine instance that is being destroyed. Its runs fail with
  * SCRIPT_HEAP; the caller must report them. */
 void script_program_abandon(struct script_program *p);
+
+/* Releases the instances of a program that has no runs, and removes it from its realm. */
+void script_program_unload(struct script_program *p);
 
 /* Evaluates the modules. Links them too, unless their top-level code awaits. */
 enum err_code script_program_load(struct script_program *p,

@@ -70,6 +70,7 @@ static enum script_limit limit_of(enum script_status status)
         return SCRIPT_LIMIT_QUEUE;
     case SCRIPT_OK:
     case SCRIPT_THREW:
+    case SCRIPT_STRANDED:
     default:
         return SCRIPT_LIMIT_COUNT;
     }
@@ -184,11 +185,29 @@ static void stop(struct script_run *r, enum script_status status)
     }
 }
 
+bool script_run_is_repeatable(const struct script_run *r)
+{
+    const bool is_early = r->function == SCRIPT_REQUEST_MODIFIER ||
+                          r->function == SCRIPT_FETCH_UPSTREAM ||
+                          r->function == SCRIPT_REQUEST_HANDLER;
+    return is_early && !r->has_effects && r->program->may_await && !r->x->request_body.streamed;
+}
+
+void script_run_strand(struct script_run *r)
+{
+    char text[LIMIT_TEXT_MAX];
+    (void)snprintf(text, sizeof(text),
+                   "%s: the promise of %.*s was lost when a limit terminated another run",
+                   r->module->name, STR_ARG(script_function_name(r->function)));
+    end_failed(r, SCRIPT_STRANDED, mem_strdup(text));
+}
+
 static void report(struct script_run *r)
 {
     char *text = r->text;
     const struct script_outcome outcome = {
         .status = r->status,
+        .is_repeatable = r->status == SCRIPT_STRANDED && script_run_is_repeatable(r),
         .responded = r->status == SCRIPT_OK && r->x->response_sent,
         .text = {text, text != NULL ? r->text_len : 0},
         .limit = r->status == SCRIPT_THREW ? r->limit : limit_of(r->status),
@@ -305,9 +324,16 @@ static void take_result(struct script_run *r, struct vm_entry *e, JSValueRef v)
         timeout_set_from_now(&r->wall, r->module->limits.wall_ms);
 }
 
+/* Returns true for a parked call that script_discard.h ends if it has lost its continuation. */
+static bool may_continue(const struct script_run *r)
+{
+    return r->calling && !r->ended && r->x != NULL && r->function < SCRIPT_FUNCTION_COUNT &&
+           timeout_is_set(&r->wall);
+}
+
 /* Ends a VM entry that began for r. A limit terminates the request whose code was running. It also
- * terminates r unless r's call has succeeded, because JavaScriptCore drops the queued
- * microtasks. */
+ * terminates r unless r's call has succeeded or may continue, because JavaScriptCore drops the
+ * queued microtasks. */
 static void end_entry(struct vm_entry *e, struct script_run *r)
 {
     const enum script_status stopped = vm_entry_end(e);
@@ -320,7 +346,9 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
         stop_counts_add_stop(e->blamed);
     if (e->blamed != NULL && e->blamed != r)
         stop(e->blamed, stopped);
-    if (e->blamed == r || !r->ended || r->status != SCRIPT_OK)
+    if (e->blamed != r && may_continue(r))
+        script_discard_damage(r->program);
+    else if (e->blamed == r || !r->ended || r->status != SCRIPT_OK)
         stop(r, stopped);
 }
 

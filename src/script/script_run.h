@@ -53,6 +53,7 @@ struct script_run {
     bool is_end_queued;       /* see script_job_end() */
     bool has_entered;         /* JavaScript knows the request */
     bool is_cancel_queued;    /* see script_job_cancel() */
+    bool has_effects; /* it has written to the store or a quota, or fetched by an unsafe method */
     struct ilist_node detached_node; /* in the VM's detached runs */
     struct ilist_node slot_node;     /* in the realm's detached runs; unlinked: holds no slot */
 
@@ -129,6 +130,13 @@ void script_run_abandon(struct script_run *r);
 /* Fails the run with SCRIPT_HEAP if it has pending operations, which could resume it. The caller
  * must report the call. */
 void script_run_stop_if_waiting(struct script_run *r);
+
+/* Returns true if the request could start over: its modules have changed nothing outside it, and
+ * neither its body nor the upstream has been used. */
+bool script_run_is_repeatable(const struct script_run *r);
+
+/* Ends the call with SCRIPT_STRANDED. The caller must report it. */
+void script_run_strand(struct script_run *r);
 
 /* Return the request ID and the trace ID. */
 struct str script_run_request_id(const struct script_run *r);

@@ -57,8 +57,7 @@ static void on_started(struct script_waiter *w)
     script_run_call(s->run, SCRIPT_SCHEDULED, buf_str(&s->event), on_outcome, s);
 }
 
-/* A program belongs to a route. This one has only a namespace, and an empty name. */
-static struct model_resource *make_route(const char *ns, struct err *e)
+struct model_resource *script_scheduled_make_route(const char *ns, struct err *e)
 {
     struct buf text;
     buf_init(&text, TEXT_MAX);
@@ -76,7 +75,7 @@ static struct model_resource *make_route(const char *ns, struct err *e)
 uint64_t script_scheduled_fingerprint(const struct script_scheduled_call *call)
 {
     struct err e = {0};
-    struct model_resource *route = make_route(call->modules[0]->ns, &e);
+    struct model_resource *route = script_scheduled_make_route(call->modules[0]->ns, &e);
     const uint64_t fingerprint =
         route != NULL ? script_program_fingerprint(&route->route, call->modules, call->count) : 0;
     model_destroy(route);
@@ -100,7 +99,7 @@ struct script_scheduled *script_scheduled_start(struct script_vm *vm,
     (void)!buf_addf(&s->event, "%" PRId64 " ", call->time_ms);
     (void)!buf_add(&s->event, call->cron);
     struct err e = {0};
-    struct model_resource *route = make_route(call->modules[0]->ns, &e);
+    struct model_resource *route = script_scheduled_make_route(call->modules[0]->ns, &e);
     if (route == NULL || script_program_create(vm, &route->route, call->modules, call->count,
                                                &s->program, &e) != ERR_OK)
         fail(s, str_of(e.msg));

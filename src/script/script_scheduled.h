@@ -34,4 +34,8 @@ void script_scheduled_log_error(const struct script_vm *vm, struct str ns, struc
 /* Frees s, and cancels its work if there is any. Safe inside done. Accepts NULL. */
 void script_scheduled_destroy(struct script_scheduled *s);
 
+/* Returns a route for a program that serves none: it has only a namespace, and an empty name. The
+ * caller destroys it. Returns NULL and fills e if ns is invalid. */
+struct model_resource *script_scheduled_make_route(const char *ns, struct err *e);
+
 #endif

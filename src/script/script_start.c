@@ -57,6 +57,7 @@ static enum err_code code_of(enum script_status status)
     case SCRIPT_THREW:
     case SCRIPT_WALL:
     case SCRIPT_SHED:
+    case SCRIPT_STRANDED:
     default:
         return ERR_INVALID;
     }
@@ -64,7 +65,8 @@ static enum err_code code_of(enum script_status status)
 
 static void save_error(struct script_program *p, const struct err *error)
 {
-    log_error("proxy", "route %.*s/%s: %s", STR_ARG(p->site.ns), p->route, error->msg);
+    if (p->vm->trial == NULL)
+        log_error("proxy", "route %.*s/%s: %s", STR_ARG(p->site.ns), p->route, error->msg);
     p->start_failed_ns = now_mono_ns();
     p->start_error = mem_alloc(sizeof(*p->start_error));
     *p->start_error = *error;

@@ -192,6 +192,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     script_clock_init(&vm->clock);
     script_queue_init(&vm->queue, loop);
     cpu_burst_init(&vm->burst, limits->burst_ms);
+    script_discard_init(vm);
     leak_guard_init(vm);
     ilist_init(&vm->finished);
     ilist_init(&vm->spare);
@@ -223,6 +224,7 @@ void script_vm_destroy(struct script_vm *vm)
         return;
     assert(vm->entry == NULL);
     script_wait_until_drop_all(vm);
+    script_discard_finish(vm);
     loop_unschedule(&vm->deferred);
     timeout_finish(&vm->housekeeping);
     fetch_pool_destroy(vm->fetches);

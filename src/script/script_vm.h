@@ -15,6 +15,7 @@
 #include "script/script.h"
 #include "script/script_bindings.h"
 #include "script/script_clock.h"
+#include "script/script_discard.h"
 #include "script/script_queue.h"
 #include "script/stop_counts.h"
 
@@ -45,6 +46,9 @@ struct script_vm {
     struct script_queue queue;
     struct cpu_burst burst;
     struct stop_counts stops;
+    struct script_discard discard;
+    const char *trial; /* the settings of js/runtime/trial.ts; NULL: the VM serves requests */
+    bool is_trial_inconclusive;
     struct leak_guard leaks;
     uint64_t uses;                     /* source of realm.last_use */
     struct loop_task eviction;         /* calls realm_eviction_run() */

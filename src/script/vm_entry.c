@@ -62,8 +62,9 @@ static struct cpu_burst_user burst_user(const struct vm_entry *e)
 static uint64_t burst_ns(const struct vm_entry *e)
 {
     const struct cpu_burst_user user = burst_user(e);
-    const uint64_t available =
-        cpu_burst_available_ns(&e->vm->burst, &user, now_mono_ns() / NS_PER_MS);
+    const uint64_t left = cpu_burst_available_ns(&e->vm->burst, &user, now_mono_ns() / NS_PER_MS);
+    const uint64_t grant = e->program != NULL ? script_reload_take_grant(e->program) : 0;
+    const uint64_t available = left > grant ? left : grant;
     const uint64_t ceiling = e->vm->limits.cpu_ceiling_ms * NS_PER_MS;
     if (ceiling == 0)
         return available;
@@ -124,6 +125,8 @@ static void settle_extension(struct vm_entry *e)
     if (used <= limit)
         return;
     e->started_ns = now - limit;
+    if (e->stopped == SCRIPT_OK && e->program != NULL)
+        script_reload_note_burst(e->program, used - limit);
     if (e->may_burst)
         debit_burst(e, used - limit);
 }
@@ -397,6 +400,8 @@ enum script_status vm_entry_end(struct vm_entry *e)
         vm->host.running(vm->host.user, NULL);
     if (e->stopped != SCRIPT_OK)
         recover(e->realm);
+    if (e->stopped != SCRIPT_OK && e->program != NULL)
+        script_discard_damage(e->program);
     if (!e->is_for_request)
         realm_charge(e->realm, e->began_ns, now_mono_ns());
     collect_after_failure(e);

@@ -23,6 +23,7 @@
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "io/child.h"
+#include "io/runtime_program.h"
 #include "io/timeout.h"
 
 enum {
@@ -267,19 +268,6 @@ static void on_timeout(struct timeout *t)
     child_signal(w->child, SIGKILL);
 }
 
-/* Finds dgate-runtime next to this program; an upgrade may have replaced both. Returns false if it
- * is missing. */
-static bool find_program(char ret[PATH_SIZE])
-{
-    const char name[] = "dgate-runtime";
-    const ssize_t n = readlink("/proc/self/exe", ret, PATH_SIZE - sizeof(name));
-    size_t end = n > 0 ? (size_t)n : 0;
-    while (end > 0 && ret[end - 1] != '/')
-        end--;
-    memcpy(ret + end, name, sizeof(name));
-    return access(ret, X_OK) == 0;
-}
-
 static bool start(struct admin_workbench *w, const char *program, struct err *e)
 {
     const int out = open_output(w, "out");
@@ -406,8 +394,8 @@ static void enter(struct admin_request *rq, bool is_run)
 {
     if (!admin_request_allow_params(rq, ADMIN_REQUEST_BIT(NAMESPACE)))
         return;
-    char program[PATH_SIZE];
-    if (!find_program(program)) {
+    char program[RUNTIME_PROGRAM_PATH_SIZE];
+    if (!runtime_program_find(program)) {
         admin_response_error(rq, ADMIN_CODE_RUNTIME_NOT_INSTALLED,
                              "dgate-runtime is not installed next to dgate-server");
         return;

@@ -1,7 +1,7 @@
 /* A change runs through these steps, and waits for the component in parentheses:
  *
  *   begin     (loop task) -> compile
- *   compile   (compiler) -> enter
+ *   compile   (compiler, trial load) -> enter
  *   enter     (change_locks.h) locks acquired -> validate
  *   validate  invalid -> end; planned -> schema, or serve if nothing differs
  *   schema    (compiler) documents match their schemas -> propose; otherwise -> end
@@ -54,6 +54,7 @@
 #include "change/validate/change_set.h"
 #include "change/validate/change_sockets.h"
 #include "change/validate/change_tcp.h"
+#include "change/validate/change_trial.h"
 #include "change/validate/validation_cache.h"
 #include "io/loop.h"
 #include "model/roles.h"
@@ -375,9 +376,10 @@ static void check(struct change *c)
                                 change_view_set_revision(c->view, str_of(c->set)), e) != ERR_OK)
         return;
     model_problems_finish(&c->result.warnings);
-    const bool is_replay =
-        c->is_restore || c->is_rollback || c->is_derived || strcmp(c->source, "config") == 0;
-    change_check_run(c->view, s->facts, c->parts.v, c->parts.n, is_replay, &c->result);
+    const bool is_replay = c->is_restore || c->is_rollback || strcmp(c->source, "config") == 0;
+    change_check_run(c->view, s->facts, c->parts.v, c->parts.n, is_replay || c->is_derived,
+                     &c->result);
+    change_trial_check(c->view, c->parts.v, c->parts.n, is_replay, &c->result);
     change_sockets_check(s->options.unix_sockets, c->parts.v, c->parts.n, &c->result);
     change_discovery_check(s->options.has_kubernetes, c->parts.v, c->parts.n, &c->result);
     if (c->set[0] != '\0' && !c->adopt)

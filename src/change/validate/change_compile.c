@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "change/validate/change_check.h"
+#include "change/validate/change_trial.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
 #include "model/module_source.h"
@@ -50,6 +51,13 @@ static void check_scheduled(const struct change_compile *c, const struct change_
                          "has no effect: the module does not export scheduled()");
 }
 
+static void on_tried(void *user, const json_t *problems, const struct err *error)
+{
+    struct change_compile *c = user;
+    change_trial_record(&c->parts->v[c->at - 1], problems, error);
+    change_compile_run(c);
+}
+
 static void on_compiled(void *user, json_t *json, struct model_problems *problems,
                         const struct err *error)
 {
@@ -81,7 +89,11 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
         (void)err_set(&c->result->error, code, "%s: %s", e->label.p, why);
     }
     buf_finish(&c->source);
-    change_compile_run(c);
+    if (json != NULL && e->ref.kind == MODEL_MODULE && c->host->try_load != NULL &&
+        c->result->problems.n == 0)
+        c->host->try_load(c->host->user, &e->resource->module, on_tried, c);
+    else
+        change_compile_run(c);
 }
 
 /* Decodes a module's source. Returns true if there is one to compile. */

@@ -1,5 +1,5 @@
 /* Change compilation: the checks that need no stored state. Compiles modules and policy sections,
- * and checks the sizes of documents and schemas. Internal to change/. */
+ * starts trial loads, and checks the sizes of documents and schemas. Internal to change/. */
 #ifndef CHANGE_VALIDATE_CHANGE_COMPILE_H
 #define CHANGE_VALIDATE_CHANGE_COMPILE_H
 

@@ -4,6 +4,7 @@
 
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_memory.h"
+#include "proxy/modules/module_retry.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 
@@ -95,6 +96,14 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
         break;
     case SCRIPT_SHED:
         return module_call_shed(r, 1);
+    case SCRIPT_STRANDED:
+        if (o->is_repeatable && module_retry_can_repeat(r))
+            return module_retry_repeat(r);
+        f.code = PROXY_CODE_MODULE_RELOADED;
+        f.message = "module was reloaded during the request";
+        f.retry_after_s = 1;
+        f.skip_error_handler = true;
+        break;
     case SCRIPT_OK:
     case SCRIPT_THREW:
         if (r->modules->x.lacks_body_memory)

@@ -21,6 +21,7 @@ struct proxy_modules {
     bool has_passed_modifiers;                 /* no requestModifier responded or failed */
     bool has_chosen_service;                   /* since the last retry */
     bool is_retrying;                          /* the current call has asked for a retry */
+    uint8_t repeats;                           /* on a new instance, after a call was stranded */
     struct module_retry *saved;                /* NULL: the modules never retry */
     struct module_events *events;              /* NULL: the response is not watched */
     struct script_outcome outcome;

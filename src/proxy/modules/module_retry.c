@@ -6,12 +6,13 @@
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_call.h"
 #include "proxy/modules/proxy_modules.h"
+#include "proxy/modules/proxy_program.h"
 #include "proxy/observe/proxy_series.h"
 #include "proxy/proxy_backend.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 
-enum { RETRIES_MAX = 8 };
+enum { RETRIES_MAX = 8, REPEATS_MAX = 8 };
 
 /* The parts of the request that modules and later policies change. */
 struct module_retry {
@@ -111,8 +112,9 @@ bool module_retry_request(void *request)
     struct proxy_request *r = request;
     struct proxy_modules *m = r->modules;
     const bool has_body = r->upload.buffered || r->down->request->no_body;
-    m->is_retrying = m->saved != NULL && m->saved->count < RETRIES_MAX && has_body &&
-                     !m->x.response_sent && !(r->grpc.expired && has_own_deadline(r));
+    m->is_retrying = m->saved != NULL && script_program_may_retry(r->program) &&
+                     m->saved->count < RETRIES_MAX && has_body && !m->x.response_sent &&
+                     !(r->grpc.expired && has_own_deadline(r));
     return m->is_retrying;
 }
 
@@ -162,14 +164,12 @@ static void clear_service(struct proxy_request *r)
     restart_service_deadline(r);
 }
 
-enum proxy_action module_retry_restart(struct proxy_request *r)
+static enum proxy_action restore(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
-    struct module_retry *saved = m->saved;
-    saved->count++;
+    const struct module_retry *saved = m->saved;
     m->is_retrying = false;
     m->has_chosen_service = false;
-    proxy_request_count(r, PROXY_COUNTER_RETRIES);
     discard_attempt(r);
     r->method = saved->method;
     r->query = saved->query;
@@ -188,4 +188,33 @@ enum proxy_action module_retry_restart(struct proxy_request *r)
     const bool ok = copy_headers(&r->down->arena, &saved->headers, &r->headers);
     proxy_modules_reset_exchange(r);
     return ok ? proxy_request_jump(r, PROXY_START_MODULES) : proxy_error_out_of_memory(r);
+}
+
+enum proxy_action module_retry_restart(struct proxy_request *r)
+{
+    r->modules->saved->count++;
+    proxy_request_count(r, PROXY_COUNTER_RETRIES);
+    return restore(r);
+}
+
+bool module_retry_can_repeat(const struct proxy_request *r)
+{
+    const struct proxy_modules *m = r->modules;
+    return m->saved != NULL && m->saved->count == 0 && m->repeats < REPEATS_MAX &&
+           catalog_route_is_current(r->route) && catalog_route_has_program(r->route);
+}
+
+enum proxy_action module_retry_repeat(struct proxy_request *r)
+{
+    struct proxy_modules *m = r->modules;
+    const enum proxy_action action = restore(r);
+    if (r->step != PROXY_START_MODULES)
+        return action;
+    m->repeats++;
+    m->has_passed_modifiers = false;
+    r->times.cpu_ns += script_run_cpu_ns(r->run);
+    script_run_destroy(r->run);
+    r->run = NULL;
+    buf_finish(&m->x.response_body);
+    return proxy_program_renew(r);
 }

@@ -16,6 +16,7 @@
 #include "proxy/modules/module_finish.h"
 #include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
+#include "proxy/modules/proxy_program.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
 #include "upstream/endpoint_set.h"
@@ -139,9 +140,12 @@ static bool fill_exchange(struct proxy_request *r)
 static bool begin_run(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
-    arena_init(&m->arena, r->proxy->options.module_memory);
+    if (m->repeats == 0)
+        arena_init(&m->arena, r->proxy->options.module_memory);
     m->x.arena = &m->arena;
-    if ((script_program_may_retry(r->program) && !module_retry_save(r)) || !fill_exchange(r))
+    const bool may_restart =
+        script_program_may_retry(r->program) || script_program_may_await(r->program);
+    if ((may_restart && !module_retry_save(r)) || !fill_exchange(r))
         return false;
     r->run = script_run_create(r->program, &m->x);
     r->script = &m->x;
@@ -150,6 +154,11 @@ static bool begin_run(struct proxy_request *r)
 
 enum proxy_action proxy_modules_begin(struct proxy_request *r)
 {
+    if (r->run == NULL && r->modules->repeats > 0) {
+        const enum proxy_action action = proxy_program_wait(r);
+        if (action != PROXY_NEXT)
+            return action;
+    }
     const bool ok = r->run != NULL ? fill_exchange(r) : begin_run(r);
     return ok ? PROXY_NEXT : proxy_error_out_of_memory(r);
 }

@@ -8,6 +8,7 @@
 #include "proxy/modules/module_canary.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/proxy_error.h"
+#include "script/script_reload.h"
 
 static enum proxy_action fail_to_load(struct proxy_request *r, const struct err *e)
 {
@@ -46,27 +47,41 @@ static struct script_program *find_program(struct proxy_request *r, struct err *
                            : catalog_route_link(r->route, catalog_vm(r->proxy->catalog), e);
 }
 
-static bool is_failed_canary(const struct proxy_request *r)
+/* Returns true if the program failed to start, and the route has another: choosing again rolls a
+ * canary back, or keeps the program that was to be replaced. */
+static bool has_fallback(const struct proxy_request *r)
 {
-    return r->canary != NULL && r->canary->is_canary && script_start_error(r->program) != NULL &&
+    return script_start_error(r->program) != NULL &&
+           ((r->canary != NULL && r->canary->is_canary) || script_reload_has_failed(r->program)) &&
            catalog_route_is_current(r->route) && catalog_route_has_program(r->route);
 }
 
-/* Top-level code may await, or wait in the fair queue. The first requests are suspended until it
- * completes. */
-static enum proxy_action wait_for_start(struct proxy_request *r)
+static bool choose_again(struct proxy_request *r, bool wants_newest, struct err *e)
+{
+    r->canary = NULL;
+    struct script_program *program = find_program(r, e);
+    if (program == NULL)
+        return false;
+    struct script_program *previous = r->program;
+    r->program = script_program_ref(wants_newest ? script_reload_newest(program) : program);
+    script_program_unref(previous);
+    return true;
+}
+
+enum proxy_action proxy_program_renew(struct proxy_request *r)
+{
+    struct err e;
+    return choose_again(r, true, &e) ? proxy_request_jump(r, PROXY_START_MODULES)
+                                     : fail_to_load(r, &e);
+}
+
+/* Top-level code may await, or wait in the fair queue. */
+enum proxy_action proxy_program_wait(struct proxy_request *r)
 {
     struct proxy_modules *m = r->modules;
-    if (is_failed_canary(r)) { /* choosing again rolls it back */
-        struct err e;
-        r->canary = NULL;
-        struct script_program *program = find_program(r, &e);
-        if (program == NULL)
-            return fail_to_load(r, &e);
-        struct script_program *failed = r->program;
-        r->program = script_program_ref(program);
-        script_program_unref(failed);
-    }
+    struct err e __attribute__((uninitialized));
+    if (has_fallback(r) && !choose_again(r, false, &e))
+        return fail_to_load(r, &e);
     if (script_start_is_pending(r->program)) {
         m->waiter.started = on_started;
         if (!ilist_linked(&m->waiter.node))
@@ -93,7 +108,7 @@ enum proxy_action proxy_program_retain(struct proxy_request *r)
 enum proxy_action proxy_program_link(struct proxy_request *r)
 {
     if (r->modules != NULL)
-        return wait_for_start(r);
+        return proxy_program_wait(r);
     struct script_program *retained = r->program; /* released with the request if it fails here */
     struct script_program *program = retained;
     uint64_t probe = 0;
@@ -121,5 +136,5 @@ enum proxy_action proxy_program_link(struct proxy_request *r)
     r->modules->probe = probe;
     r->program = script_program_ref(program);
     script_program_unref(retained);
-    return wait_for_start(r);
+    return proxy_program_wait(r);
 }

@@ -21,4 +21,11 @@ enum proxy_action proxy_program_retain(struct proxy_request *r);
  * its top-level code. */
 enum proxy_action proxy_program_link(struct proxy_request *r);
 
+/* Gives a request that starts over the route's newest program, and jumps to START_MODULES, which
+ * calls proxy_program_wait(). Requires a current route that has a program. */
+enum proxy_action proxy_program_renew(struct proxy_request *r);
+
+/* Suspends the request until the top-level code of its program has finished. */
+enum proxy_action proxy_program_wait(struct proxy_request *r);
+
 #endif

@@ -114,4 +114,6 @@ void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)
     ret->counts[PROXY_COUNTER_MODULE_RESET_EVICTED] = script_vm_resets(vm, SCRIPT_RESET_EVICTED);
     ret->counts[PROXY_COUNTER_MODULE_RESET_RELEASED] = script_vm_resets(vm, SCRIPT_RESET_RELEASED);
     ret->counts[PROXY_COUNTER_MODULE_RESET_RECYCLED] = script_vm_resets(vm, SCRIPT_RESET_RECYCLED);
+    ret->counts[PROXY_COUNTER_MODULE_RESET_TERMINATED] =
+        script_vm_resets(vm, SCRIPT_RESET_TERMINATED);
 }

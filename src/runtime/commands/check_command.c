@@ -6,11 +6,13 @@
 #include "base/arguments.h"
 #include "base/container.h"
 #include "codec/json/json.h"
+#include "common/script_setup.h"
 #include "runtime/compiler_client.h"
 #include "runtime/diagnostics.h"
 #include "runtime/harness.h"
 #include "runtime/source_files.h"
 #include "runtime/sources.h"
+#include "runtime/trial_load.h"
 #include "runtime/type_files.h"
 
 enum { ROUNDS_MAX = 1000 }; /* of requests for files: two or three per level of imports */
@@ -31,8 +33,9 @@ const struct usage check_command_usage = {
     .synopsis = "[OPTION]... [FILE|FOLDER]...",
     .summary = "compile files and check their types",
     .text =
-        "Compiles files as an upload does, and type-checks them in strict mode against the DGate "
-        "and ES2023 types. A folder includes all .ts and .js files below it; the default is the "
+        "Compiles files and runs their top-level code as an upload does, and type-checks them in "
+        "strict mode against the DGate and ES2023 types. A folder includes all .ts and .js files "
+        "below it; the default is the "
         "current folder. Problems go to standard output: FILE:LINE:COLUMN: error TS2322: TEXT",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
@@ -105,6 +108,35 @@ static void check_exports(struct check *c, const struct source *file)
         return;
     (void)printf("%s: error: the module %s\n", sources_display_path(c->sources, file), text);
     c->problems++;
+}
+
+/* Without proxy.module_env, the variables of the server are unknown. */
+static json_t *environment_of(const struct config *config)
+{
+    return config->proxy.module_env.n > 0 ? script_setup_environment(config) : NULL;
+}
+
+/* Reports top-level code that a server rejects. */
+static void check_load(struct check *c, const struct source *file)
+{
+    if (file->compiled == NULL || is_test(file))
+        return;
+    struct model_resource *module = sources_module(file);
+    json_t *environment = environment_of(c->config);
+    json_t *problem = trial_load_run(c->config, environment, &module->module);
+    const char *origin = json_string_value(json_object_get(problem, "file"));
+    const int line = (int)json_integer_value(json_object_get(problem, "line"));
+    if (problem != NULL) {
+        (void)printf("%s", origin != NULL ? origin : sources_display_path(c->sources, file));
+        if (line > 0)
+            (void)printf(":%d:%d", line,
+                         (int)json_integer_value(json_object_get(problem, "column")));
+        (void)printf(": error: %s\n", json_string_value(json_object_get(problem, "text")));
+        c->problems++;
+    }
+    json_decref(problem);
+    json_decref(environment);
+    model_destroy(module);
 }
 
 static void link_imports(struct check *c, const struct source *file, const json_t *imports);
@@ -201,6 +233,7 @@ static void check_files(struct check *c)
     for (size_t i = 0; i < c->added.n; i++) {
         compile(c, c->added.v[i]);
         check_exports(c, c->added.v[i]);
+        check_load(c, c->added.v[i]);
     }
     check_types(c);
 }

@@ -12,6 +12,7 @@
 #include "runtime/commands/init_command.h"
 #include "runtime/commands/run_command.h"
 #include "runtime/commands/test_command.h"
+#include "runtime/trial_load.h"
 
 static const struct usage_option OPTIONS[] = {
     {"--version", "-v", NULL, "print the version and exit"},
@@ -74,6 +75,8 @@ int main(int argc, char **argv)
         usage_describe(&USAGE, stdout);
         return ARGUMENTS_OK;
     }
+    if (strcmp(argv[1], "--trial-load") == 0) /* for dgate-server */
+        return trial_load_serve();
     for (size_t i = 0; i < ARRAY_LEN(COMMANDS); i++)
         if (strcmp(argv[1], COMMANDS[i].name) == 0)
             return COMMANDS[i].run(argv + 2);

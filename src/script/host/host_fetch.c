@@ -294,6 +294,7 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                    ? err_set(e, ERR_INVALID, "the request body cannot be converted to a string")
                    : err_set(e, ERR_TOO_LARGE, "the request body is too large");
     }
+    h->run->has_effects |= !str_eq(q.method, STR("GET")) && !str_eq(q.method, STR("HEAD"));
     return hold_body(h) ? fetch_start(h->fetch, &q, e)
                         : err_set(e, ERR_UNAVAILABLE, HOST_BODY_NO_MEMORY);
 }

@@ -40,6 +40,7 @@ static JSValueRef quota_reserve(JSContextRef ctx, JSObjectRef function, JSObject
     struct script_quotas *q = quotas_of(ctx, argc, argv, exception);
     if (q == NULL || !jsvalue_into(ctx, host_argument(ctx, argc, argv, 1), text, NAME_SIZE, &name))
         return JSValueMakeNumber(ctx, SCRIPT_QUOTAS_UNKNOWN);
+    host_run_or_detached(ctx, argc, argv, exception)->has_effects = true;
     return JSValueMakeNumber(ctx, q->reserve(q, name, integer_at(ctx, argc, argv, 2)));
 }
 

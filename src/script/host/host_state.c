@@ -116,6 +116,7 @@ static JSValueRef state_async(JSContextRef ctx, JSObjectRef function, JSObjectRe
     s->pending.kind = &kind;
     s->run = r;
     s->ticket = JSValueToNumber(ctx, argv[1], NULL);
+    r->has_effects |= !script_state_is_read(request.op) && request.op != SCRIPT_STORAGE_READ;
     s->missing_ok = argc > 5 && JSValueToBoolean(ctx, argv[5]);
     ilist_push_front(&r->pending, &s->pending.node);
     dispatch(s, vm, &request);

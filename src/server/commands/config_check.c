@@ -27,6 +27,7 @@ struct dry_run {
     struct engine *engine;
     struct change_sink *changes;
     struct compile_pool *compilers;
+    struct compile_pool *trials;
     struct compile_pool *validators; /* for JSON Schema */
     struct loop_task served;
     void (*on_served)(void *user);
@@ -53,6 +54,13 @@ static void compile_policy(void *user, struct str ns, const char *label, const c
 {
     struct dry_run *r = user;
     compile_pool_compile_policy(r->validators, ns, label, policy, section, done, done_user);
+}
+
+static void try_load(void *user, const struct model_module *m, change_validated_fn done,
+                     void *done_user)
+{
+    struct dry_run *r = user;
+    compile_pool_try_load(r->trials, m, done, done_user);
 }
 
 static void publish(void *user, const struct engine_applied *applied)
@@ -162,6 +170,8 @@ static void apply_resources(struct dry_run *r)
     struct compile_pool_options pool = compile_setup_compilers(c);
     pool.launch_fd = r->launch_fd;
     r->compilers = compile_pool_create(r->loop, &pool);
+    pool = compile_setup_trials(c);
+    r->trials = compile_pool_create(r->loop, &pool);
     pool = compile_setup_validators(c);
     pool.launch_fd = r->launch_fd;
     r->validators = compile_pool_create(r->loop, &pool);
@@ -169,6 +179,7 @@ static void apply_resources(struct dry_run *r)
                                .compile = compile,
                                .validate = validate,
                                .compile_policy = compile_policy,
+                               .try_load = try_load,
                                .publish = publish,
                                .when_served = when_served};
     struct change_options options = change_setup_options(c);
@@ -176,6 +187,7 @@ static void apply_resources(struct dry_run *r)
     init_resources_apply(r->changes, r->store, r->config, on_initialized, r);
     loop_run(r->loop);
     compile_pool_destroy(r->compilers);
+    compile_pool_destroy(r->trials);
     compile_pool_destroy(r->validators);
     change_destroy(r->changes);
 }

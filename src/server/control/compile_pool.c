@@ -11,9 +11,11 @@
 #include "base/fair_pool.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
+#include "common/script_setup.h"
 #include "io/child.h"
 #include "io/loop.h"
 #include "io/poller.h"
+#include "io/runtime_program.h"
 #include "io/timeout.h"
 #include "io/work_limit.h"
 #include "process/launch.h"
@@ -244,7 +246,11 @@ static void on_compiler_lost(struct compile_pool *p)
         return;
     process_close(p, true);
     if (p->current != NULL)
-        job_fail(p, ERR_INTERNAL, "the compiler exited unexpectedly; it may be out of memory");
+        job_fail(
+            p, ERR_INTERNAL,
+            p->options.trial_config != NULL
+                ? "dgate-runtime exited unexpectedly; the module may hang or use too much memory"
+                : "the compiler exited unexpectedly; it may be out of memory");
 }
 
 static void on_readable(struct compile_pool *p)
@@ -299,7 +305,15 @@ static void on_compiler_exit(void *user, int64_t status, int signum)
 
 static bool process_open(struct compile_pool *p, struct err *e)
 {
+    static const char *const trial_args[] = {"dgate-runtime", "--trial-load", NULL};
+    const bool is_trial = p->options.trial_config != NULL;
+    char runtime[RUNTIME_PROGRAM_PATH_SIZE];
     int pair[2];
+    if (is_trial && !runtime_program_find(runtime)) {
+        (void)err_set(e, ERR_UNAVAILABLE, "%s: dgate-runtime is not installed next to dgate-server",
+                      p->current->name);
+        return false;
+    }
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0) {
         (void)err_set(e, ERR_INTERNAL, "cannot start the compiler: %s", strerror(errno));
         return false;
@@ -308,8 +322,8 @@ static bool process_open(struct compile_pool *p, struct err *e)
     const char *args[4];
     launch_args(&(struct launch_child){.role = LAUNCH_COMPILER}, role, args);
     const int fds[] = {-1, STDOUT_FILENO, STDERR_FILENO, p->options.launch_fd, pair[1]};
-    struct child_spec spec = {.program = LAUNCH_PROGRAM,
-                              .args = args,
+    struct child_spec spec = {.program = is_trial ? runtime : LAUNCH_PROGRAM,
+                              .args = is_trial ? trial_args : args,
                               .fds = fds,
                               .fd_count = 5,
                               .on_exit = on_compiler_exit,
@@ -371,7 +385,9 @@ static void on_timer(struct timeout *t)
     process_close(p, true);
     char text[128];
     (void)snprintf(text, sizeof(text), "%s timed out (%s)",
-                   p->current->validated != NULL ? "validating" : "compiling",
+                   p->options.trial_config != NULL ? "the trial load"
+                   : p->current->validated != NULL ? "validating"
+                                                   : "compiling",
                    p->options.timeout_key);
     job_fail(p, ERR_TIMEOUT, text);
 }
@@ -472,4 +488,30 @@ void compile_pool_compile_policy(struct compile_pool *p, struct str ns, const ch
     submit(p, ns, j,
            json_pack("{s:b, s:I, s:s, s:O}", "jsonSchema", 1, "id", (json_int_t)j->id, "policy",
                      policy, "section", section));
+}
+
+/* Returns the part of the configuration that a trial load needs. The rest may hold credentials. */
+static json_t *trial_config_of(const struct config *c)
+{
+    json_t *all = config_to_json(c);
+    const json_t *keys = json_object_get(all, "keys");
+    json_t *part = json_pack("{s:{s:O, s:O}}", "keys", "limits", json_object_get(keys, "limits"),
+                             "sandbox", json_object_get(keys, "sandbox"));
+    json_decref(all);
+    return part;
+}
+
+void compile_pool_try_load(struct compile_pool *p, const struct model_module *m,
+                           change_validated_fn done, void *user)
+{
+    const struct config *c = p->options.trial_config;
+    struct job *j = mem_alloc(sizeof(*j));
+    *j = (struct job){.id = ++p->id, .validated = done, .user = user};
+    struct model_ref ref = {.kind = MODEL_MODULE, .ns = str_of(m->ns), .name = str_of(m->name)};
+    model_ref_label(&ref, j->name);
+    submit(p, ref.ns, j,
+           json_pack("{s:I, s:o, s:o, s:{s:s, s:s, s:I, s:O}}", "id", (json_int_t)j->id, "config",
+                     trial_config_of(c), "environment", script_setup_environment(c), "module",
+                     "name", m->name, "namespace", m->ns, "cpu", (json_int_t)m->limits.cpu_ns,
+                     "compiled", m->compiled));
 }

@@ -1,12 +1,13 @@
 /* Compiler process manager, in the control process: starts a compiler on demand, stops it when
- * idle, and kills it when a job exceeds its time or memory limit. Modules and JSON Schema use
- * separate pools, so that neither blocks the other. The queue is round-robin across namespaces. */
+ * idle, and kills it when a job exceeds its time or memory limit. Modules, their trial loads and
+ * JSON Schema use separate pools, so that none blocks another. The queue is round-robin across namespaces. */
 #ifndef SERVER_CONTROL_COMPILE_POOL_H
 #define SERVER_CONTROL_COMPILE_POOL_H
 
 #include "change/pipeline/change.h"
 
 struct compile_pool;
+struct config;
 struct loop;
 
 struct compile_pool_options {
@@ -16,6 +17,8 @@ struct compile_pool_options {
     uint64_t idle_ms;
     int launch_fd; /* inherited by the compiler as LAUNCH_FD_SETTINGS */
     uint32_t waiting_max;
+    /* If set, the process is dgate-runtime and serves only compile_pool_try_load(). Borrowed. */
+    const struct config *trial_config;
 };
 
 struct compile_pool *compile_pool_create(struct loop *loop,
@@ -37,5 +40,9 @@ void compile_pool_validate(struct compile_pool *p, struct str ns, const char *la
 void compile_pool_compile_policy(struct compile_pool *p, struct str ns, const char *label,
                                  const char *policy, const json_t *section, change_compiled_fn done,
                                  void *user);
+
+/* Runs a module's top-level code (runtime/trial_load.h). done is never called synchronously. */
+void compile_pool_try_load(struct compile_pool *p, const struct model_module *m,
+                           change_validated_fn done, void *user);
 
 #endif

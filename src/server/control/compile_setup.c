@@ -19,3 +19,10 @@ struct compile_pool_options compile_setup_validators(const struct config *c)
     options.timeout_key = "limits.validate_timeout_ms";
     return options;
 }
+
+struct compile_pool_options compile_setup_trials(const struct config *c)
+{
+    struct compile_pool_options options = compile_setup_compilers(c);
+    options.trial_config = c;
+    return options;
+}

@@ -9,4 +9,7 @@
 struct compile_pool_options compile_setup_compilers(const struct config *c);
 struct compile_pool_options compile_setup_validators(const struct config *c);
 
+/* For trial loads. The pool borrows c. */
+struct compile_pool_options compile_setup_trials(const struct config *c);
+
 #endif

@@ -87,6 +87,13 @@ static void compile_policy(void *user, struct str ns, const char *label, const c
     compile_pool_compile_policy(c->validators, ns, label, policy, section, done, done_user);
 }
 
+static void try_load(void *user, const struct model_module *m, change_validated_fn done,
+                     void *done_user)
+{
+    struct control *c = user;
+    compile_pool_try_load(c->trials, m, done, done_user);
+}
+
 static void publish(void *user, const struct engine_applied *applied)
 {
     struct control *c = user;
@@ -164,6 +171,7 @@ static void destroy_subsystems(struct control *c)
     job_runner_stop(c->jobs, JOB_STOP_DEFAULT);
     http_client_destroy(c->client);
     compile_pool_destroy(c->compilers);
+    compile_pool_destroy(c->trials);
     compile_pool_destroy(c->validators);
     kv_store_destroy(c->entries);
     change_destroy(c->changes);
@@ -457,6 +465,7 @@ static void open_changes(struct control *c)
                                .compile = compile,
                                .validate = validate,
                                .compile_policy = compile_policy,
+                               .try_load = try_load,
                                .publish = publish,
                                .when_served = when_served};
     struct change_options options = change_setup_options(config);
@@ -495,6 +504,8 @@ static void open_changes(struct control *c)
     struct compile_pool_options pool = compile_setup_compilers(config);
     pool.launch_fd = LAUNCH_FD_SETTINGS;
     c->compilers = compile_pool_create(c->loop, &pool);
+    pool = compile_setup_trials(config);
+    c->trials = compile_pool_create(c->loop, &pool);
     pool = compile_setup_validators(config);
     pool.launch_fd = LAUNCH_FD_SETTINGS;
     c->validators = compile_pool_create(c->loop, &pool);

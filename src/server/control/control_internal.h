@@ -37,6 +37,7 @@ struct control {
     struct kv_store *entries;
     struct worker_links *links;
     struct compile_pool *compilers;
+    struct compile_pool *trials;
     struct compile_pool *validators; /* for JSON Schema */
     struct journal *journal;         /* module logs */
     struct admin *admin;

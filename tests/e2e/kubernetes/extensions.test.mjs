@@ -28,7 +28,7 @@ before(async () => {
 });
 after(() => cluster.remove());
 
-test('a module is missing, invalid, served, kept after a compile error, and deleted', async () => {
+test('a module is missing, invalid, served, kept after a compile or load error, and deleted', async () => {
     api.put(route('shop/m', filter('Module', 'm')));
     await cluster.serves('m', 500);
     await resolved('shop/m', 'ExtensionNotFound');
@@ -44,6 +44,11 @@ test('a module is missing, invalid, served, kept after a compile error, and dele
     api.put(moduleObject('shop/m', { source: `\n${responding('= 2')}` }));
     assert.match((await accepted('Module', 'shop/m', 'CompileError')).message, /line 3\b/);
     assert.equal(await cluster.ask('m'), 'one');
+    api.put(moduleObject('shop/m', { source: `throw new Error("at the top");\n${responding('"two"')}`, scope: 'namespace' }));
+    await api.until('Module', 'shop', 'm', (m) => /line 1, .*top-level code throws: Error: at the top/.test(JSON.stringify(m.status)));
+    assert.equal(await cluster.ask('m'), 'one');
+    api.put(moduleObject('shop/m', { source: responding('"two"'), scope: 'namespace' }));
+    await cluster.serves('m', 'two');
     api.delete('Module', 'shop', 'm');
     await cluster.serves('m', 500);
 });

@@ -97,6 +97,9 @@ export function childrenOf(pid) {
 export const SANITIZED = process.env.DGATE_SANITIZED !== undefined;
 const SANITIZED_LIMITS = SANITIZED ? { module_cpu_ms: 2000, module_cpu_burst_ms: 5000, module_startup_ms: 10000, module_heap_mb: 1024, hang_cpu_ms: 20000, compile_timeout_ms: 60000 } : {};
 
+// Returns a source that an upload accepts although its top-level code fails: reading the host name ends a trial load.
+export const untried = (source) => `void process.host; ${source}`;
+
 export class Gateway {
     constructor(config, options = {}) {
         this.dir = options.dir ?? temporaryDirectory();

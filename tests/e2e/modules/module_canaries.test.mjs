@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { cli } from '../lib/cli.mjs';
-import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { until, untried, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const payload = (source) => Buffer.from(source).toString('base64');
 const responding = (text, more = '') => payload(`export const requestHandler = (ctx) => { ${more} ctx.response().send(${JSON.stringify(text)}); };`);
@@ -71,7 +71,7 @@ test('upstream errors do not count against the module, and importers of the old 
             assert.deepEqual([status, headers['x-version']], [503, 'new']);
         }
         // A canary that fails to load is rolled back immediately.
-        await gateway.put('module', { name: 'lib-2', payload: payload('throw new Error("no");'), versionOf: 'lib', share: 100 });
+        await gateway.put('module', { name: 'lib-2', payload: payload(untried('throw new Error("no");')), versionOf: 'lib', share: 100 });
         assert.equal((await gateway.proxy('/')).headers['x-version'], 'old');
         await gateway.logged(/module default\/lib-2 is rolled back on route r, which now uses only lib: .*no/);
     })));

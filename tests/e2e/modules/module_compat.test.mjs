@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
-import { freePort, Gateway, until, withUpstream } from '../lib/gateway.mjs';
+import { freePort, Gateway, until, untried, withUpstream } from '../lib/gateway.mjs';
 
 let gateway;
 let upstream;
@@ -207,7 +207,7 @@ for (const [what, body] of [
         });
 
 test('a module that cannot be loaded lets nothing through', async () => {
-    const path = await proxied({ m: 'throw new Error("at the top"); export const requestModifier = () => {};' });
+    const path = await proxied({ m: untried('throw new Error("at the top"); export const requestModifier = () => {};') });
     const before = asked;
     assert.equal((await gateway.proxy(path)).status, 500);
     assert.equal(asked, before);

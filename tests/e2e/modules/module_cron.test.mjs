@@ -4,7 +4,7 @@ import test from 'node:test';
 import { cli } from '../lib/cli.mjs';
 import { withServers } from '../lib/cluster.mjs';
 import { assertError, coded } from '../lib/errors.mjs';
-import { until, withGateway } from '../lib/gateway.mjs';
+import { until, untried, withGateway } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { afterRuns, scheduleOf, withTimetable } from '../lib/schedules.mjs';
 
@@ -162,7 +162,7 @@ test('dgate-cli module run reports the result; invalid schedules are rejected', 
         ['export function scheduled(c, e, ctx) { ctx.waitUntil(Promise.reject(new Error("later"))); }', /later/],
         ['export function scheduled() { for (;;); }', /scheduled.*limit cpu/],
         ['export const scheduled = () => new Promise(() => {});', /limit wall/],
-        ['throw new Error("at the top"); export function scheduled() {}', /at the top/],
+        [untried('throw new Error("at the top"); export function scheduled() {}'), /at the top/],
         ['import "./nothing"; export function scheduled() {}', /nothing/],
         ['export const other = 1;', /does not export scheduled/],
     ]) {

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
-import { Gateway, SERVER, temporaryDirectory, until } from '../lib/gateway.mjs';
+import { Gateway, SERVER, temporaryDirectory, until, untried } from '../lib/gateway.mjs';
 
 let gateway;
 
@@ -75,7 +75,7 @@ test('a stack overflow in a function of the runtime library names who called it'
 });
 
 test('top-level code and what is exported are checked when the route links its modules', async () => {
-    await gateway.module('top.ts', 'const a = 1;\nthrow new Error("at once");\nexport const requestHandler = () => a;');
+    await gateway.module('top.ts', untried('const a = 1;\nthrow new Error("at once");\nexport const requestHandler = () => a;'));
     await gateway.put('route', { name: 'top', paths: ['/top'], methods: ['*'], modules: ['top.ts'] });
     assert.equal((await gateway.proxy('/top')).status, 500);
     await until('the place', () => /top\.ts:2:\d+: Error: at once/.test(gateway.log));

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
-import { SANITIZED, Gateway, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { SANITIZED, Gateway, until, untried, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { parse } from '../lib/metrics.mjs';
 
 const CPU_MS = 100;
@@ -184,7 +184,7 @@ for (const [name, source] of [
 }
 
 test('thenables without end while a module is loaded: 503, and nobody is lost', async () => {
-    const path = await route(gateway, `const make = (): any => ({ then(done: any) { done(make()); } }); void Promise.resolve(make());\n${handler('ctx.response().send("x");')}`);
+    const path = await route(gateway, untried(`const make = (): any => ({ then(done: any) { done(make()); } }); void Promise.resolve(make());\n${handler('ctx.response().send("x");')}`));
     await withOthers(gateway, async () => {
         const answer = await gateway.proxy(path);
         assert.equal(answer.status, 503, answer.text);
@@ -194,7 +194,7 @@ test('thenables without end while a module is loaded: 503, and nobody is lost', 
 });
 
 test('a loop in top-level code: 503, limit cpu', async () => {
-    const path = await route(gateway, 'export const requestModifier = () => 0; for (;;) {}');
+    const path = await route(gateway, untried('export const requestModifier = () => 0; for (;;) {}'));
     await withOthers(gateway, async () => {
         const { status, json } = await gateway.proxy(path);
         assert.deepEqual([status, json.code, json.limit], [503, 'module_cpu_limit', 'cpu']);
@@ -293,7 +293,7 @@ test('memory: top-level code: 503, limit heap', async () => {
     const limits = { ...LIMITS, module_heap_mb: HEAP_MB, module_cpu_ms: 60000, hang_cpu_ms: 120000 };
     await withGateway({ workers: 1, limits }, async (g) => {
         await setUp(g);
-        const path = await route(g, `const a: any[] = []; for (;;) a.push({ a: a.length });\n${handler('')}`);
+        const path = await route(g, untried(`const a: any[] = []; for (;;) a.push({ a: a.length });\n${handler('')}`));
         const { status, json } = await g.proxy(path, { timeout: 60000 });
         assert.deepEqual([status, json.code, json.limit], [503, 'module_memory_limit', 'heap']);
         await until('the log says why', () => g.log.includes(`bad${count}: (top-level code) ran while the modules used more than their ${HEAP_MB} MB of memory (limit heap)`));

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import test, { after, before } from 'node:test';
 import { assertError, coded } from '../lib/errors.mjs';
 import { Events } from '../lib/events.mjs';
-import { childrenOf, Gateway, until, withGateway } from '../lib/gateway.mjs';
+import { childrenOf, Gateway, until, untried, withGateway } from '../lib/gateway.mjs';
 
 let gateway;
 before(async () => {
@@ -66,7 +66,7 @@ test('load errors, libraries, and responses from an errorHandler', async () => {
     await gateway.module('lib', 'export function check(n: number): void {\n    if (n > 1) throw new RangeError("too much");\n}');
     await gateway.module('user', 'import { check } from "./lib";\nexport const requestHandler = () => check(2);');
     await gateway.module('calm', 'export const errorHandler = (ctx: any) => ctx.response().status(200).send("well");');
-    await gateway.module('broken', 'const a: any = null;\na.b.c();\nexport const requestHandler = () => {};');
+    await gateway.module('broken', untried('const a: any = null;\na.b.c();\nexport const requestHandler = () => {};'));
     await gateway.put('route', { name: 'user', paths: ['/user'], methods: ['GET'], modules: ['lib', 'user'] });
     await gateway.put('route', { name: 'calm', paths: ['/calm'], methods: ['GET'], modules: ['lib', 'user', 'calm'] });
     await gateway.put('route', { name: 'broken', paths: ['/broken'], methods: ['GET'], modules: ['broken'] });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import test from 'node:test';
-import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { until, untried, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { addNamespace, getIn, metric } from '../lib/namespaces.mjs';
 
 const CLIENTS = 16;
@@ -196,9 +196,9 @@ test('cancellations and every kind of top-level code wait in the queue', (t) => 
         }
         const STARTS = {
             canary: { canary: 'spin(); export const requestHandler = () => new Response("", { status: 201 });', status: 201 },
-            'canary that fails': { canary: 'spin(); throw new Error("broken");', status: 200 },
+            'canary that fails': { canary: untried('spin(); throw new Error("broken");'), status: 200 },
             // No load succeeds, so each program is the first of its namespace.
-            'first program': { base: 'spin(); throw new Error("broken");', status: 500 },
+            'first program': { base: untried('spin(); throw new Error("broken");'), status: 500 },
         };
         for (const [index, [kind, { base = 'export const requestHandler = () => new Response("");', canary, status }]] of Object.entries(STARTS).entries()) {
             await t.test(kind, async () => {

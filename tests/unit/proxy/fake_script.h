@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/now.h"
-#include "script/script.h"
+#include "script/script_reload.h"
 #include "testing.h"
 
 typedef void (*fake_function)(struct script_exchange *x, struct script_outcome *o);
@@ -203,6 +203,40 @@ bool script_program_reads_response_body(const struct script_program *p)
 }
 
 bool script_program_may_retry(const struct script_program *p)
+{
+    (void)p;
+    return false;
+}
+
+bool script_program_may_await(const struct script_program *p)
+{
+    (void)p;
+    return false;
+}
+
+/* No instance is discarded here. */
+bool script_reload_is_needed(const struct script_program *p)
+{
+    (void)p;
+    return false;
+}
+
+struct script_program *script_reload_step(struct script_program **p,
+                                          const struct model_route *route,
+                                          const struct model_module *const *modules, size_t count)
+{
+    (void)route;
+    (void)modules;
+    (void)count;
+    return *p;
+}
+
+struct script_program *script_reload_newest(struct script_program *p)
+{
+    return p;
+}
+
+bool script_reload_has_failed(const struct script_program *p)
 {
     (void)p;
     return false;

@@ -1,0 +1,107 @@
+#include "runtime/trial_load.h"
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "base/arguments.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "codec/json/json.h"
+#include "common/script_setup.h"
+#include "runtime/hang_guard.h"
+#include "sandbox/sandbox.h"
+#include "script/compiler/compiler.h"
+#include "script/compiler/compiler_frame.h"
+#include "script/host/host_bindings.h"
+#include "script/script_trial.h"
+
+enum {
+    SOCKET_FD = 4,
+    HANG_FACTOR = 4, /* the guard also counts the threads that compile and collect */
+    TEXT_MAX = 2048,
+};
+
+static json_t *problem_of(const struct model_module *m, const struct err *e)
+{
+    struct source_location at = {0};
+    struct str text = str_of(e->msg);
+    struct buf full;
+    const bool is_limit = script_limit_of_link_error(e->code) != SCRIPT_LIMIT_COUNT;
+    (void)source_location_parse(&text, str_of(m->name), &at);
+    buf_init(&full, TEXT_MAX);
+    (void)!buf_addf(&full, "%s%.*s", is_limit ? "" : "top-level code throws: ", STR_ARG(text));
+    json_t *problem = json_pack("{s:I, s:I, s:o}", "line", (json_int_t)at.line, "column",
+                                (json_int_t)at.column, "text", json_text_string(buf_str(&full)));
+    if (at.file.len > 0)
+        (void)json_object_set_new(problem, "file", json_text_string(at.file));
+    buf_finish(&full);
+    return problem;
+}
+
+json_t *trial_load_run(const struct config *c, const json_t *environment,
+                       const struct model_module *m)
+{
+    const struct script_trial_options options = {.limits = script_setup_limits(&c->limits),
+                                                 .bindings = host_bindings_table(),
+                                                 .environment = environment};
+    struct err e = {0};
+    hang_guard_set(HANG_FACTOR * (uint64_t)c->limits.hang_cpu_ms);
+    const enum err_code rc = script_trial_run(&options, m, &e);
+    hang_guard_set(0);
+    return rc == ERR_OK || rc == ERR_INTERNAL ? NULL : problem_of(m, &e);
+}
+
+static json_t *respond(const struct config *c, const json_t *request)
+{
+    const json_t *module = json_object_get(request, "module");
+    const struct str name = json_text_member(module, "name");
+    const struct str ns = json_text_member(module, "namespace");
+    const struct model_module m = {
+        .name = mem_dup(name.p, name.len),
+        .ns = mem_dup(ns.p, ns.len),
+        .limits.cpu_ns = json_integer_value(json_object_get(module, "cpu")),
+        .compiled = json_object_get(module, "compiled"),
+    };
+    json_t *problem = trial_load_run(c, json_object_get(request, "environment"), &m);
+    free(m.name);
+    free(m.ns);
+    return json_pack("{s:O?, s:b, s:[o*]}", "id", json_object_get(request, "id"), "ok", 1,
+                     "problems", problem);
+}
+
+/* Returns the configuration of the request, or NULL after printing why. */
+static struct config *confine(const json_t *request)
+{
+    struct config *c = NULL;
+    struct err e = {0};
+    if (config_from_json(json_object_get(request, "config"), &c, &e) == ERR_OK &&
+        sandbox_enter(c, &(struct sandbox_profile){.event_loop = true}, &e) == ERR_OK)
+        return c;
+    (void)fprintf(stderr, "dgate-runtime: %s\n", e.msg);
+    config_destroy(c);
+    return NULL;
+}
+
+int trial_load_serve(void)
+{
+    struct config *c = NULL;
+    struct buf frame;
+    bool ok = true;
+    (void)signal(SIGTERM, SIG_IGN); /* the control process stops it */
+    log_configure(&(struct log_setup){.level = LOG_ERROR, .process = "runtime", .to_stderr = true});
+    buf_init(&frame, COMPILER_FRAME_MAX);
+    while (ok && compiler_frame_read(SOCKET_FD, &frame)) {
+        json_t *request = json_text_parse(buf_str(&frame), NULL);
+        if (c == NULL)
+            c = confine(request);
+        json_t *response = c != NULL ? respond(c, request) : NULL;
+        buf_clear(&frame);
+        ok = response != NULL && json_text_write(&frame, response) &&
+             compiler_frame_write(SOCKET_FD, buf_str(&frame));
+        json_decref(response);
+        json_decref(request);
+    }
+    buf_finish(&frame);
+    config_destroy(c);
+    return ok ? ARGUMENTS_OK : ARGUMENTS_FAILED;
+}
