@@ -219,7 +219,9 @@ uint64_t child_memory_bytes(pid_t pid, enum child_memory which)
     text[len] = '\0';
     char *p = text;
     uint64_t pages = 0;
-    for (int i = 0; i <= (int)which; i++)
-        pages = strtoull(p, &p, 10);
+    for (int i = 0; i <= (int)which; i++) {
+        const uint64_t column = strtoull(p, &p, 10);
+        pages = i == CHILD_ANONYMOUS ? pages - column : column;
+    }
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }

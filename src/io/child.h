@@ -56,8 +56,8 @@ void child_reap_orphans(void);
 void child_die_with_parent(pid_t parent);
 
 /* Returns the memory use of any process, or 0 if it is gone. The enumerators are columns of
- * /proc/PID/statm (proc(5)). */
-enum child_memory { CHILD_RESIDENT = 1, CHILD_DATA = 5 };
+ * /proc/PID/statm (proc(5)). CHILD_ANONYMOUS is the resident size minus that column. */
+enum child_memory { CHILD_RESIDENT = 1, CHILD_ANONYMOUS = 2, CHILD_DATA = 5 };
 uint64_t child_memory_bytes(pid_t pid, enum child_memory which);
 
 /* Returns the CPU time of all threads in nanoseconds, or 0 if the process is gone. */

@@ -24,6 +24,9 @@ enum {
     NODE_FAILURES_PASSWORD_QUEUE = 3, /* the key for overflows of a password queue */
 };
 
+/* In place of a route name: the key for resets of a namespace's modules at the heap limit. */
+#define NODE_FAILURES_HEAP "(heap)"
+
 /* X(member, maximum size, whether it tells failures apart). */
 #define NODE_FAILURES_STRINGS(X)                                                                   \
     X(code, 40, true)                                                                              \

@@ -89,7 +89,7 @@
     X(MODULE_RESET_EVICTED, "dgate_module_context_resets_total", "reason", "evicted",              \
       "Namespaces whose modules were reloaded in a worker; evicted: above "                        \
       "limits.module_contexts; "                                                                   \
-      "released: suspected of a memory leak; recycled: with the whole JavaScript engine; "         \
+      "released: largest at the heap limit; recycled: with the whole JavaScript engine; "          \
       "terminated: only the modules of a route, after a limit terminated a run.")                  \
     X(MODULE_RESET_RELEASED, "dgate_module_context_resets_total", "reason", "released", NULL)      \
     X(MODULE_RESET_RECYCLED, "dgate_module_context_resets_total", "reason", "recycled", NULL)      \

@@ -6,8 +6,13 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/now.h"
+#include "base/time_units.h"
+#include "script/jsc/heap_census.h"
+#include "script/jsc/heap_memory.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
+#include "script/jsc/process_memory.h"
 #include "script/realm.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
@@ -18,15 +23,30 @@ enum {
     RETIRE_MS = 5000,  /* drain timeout of an old instance */
     RECLAIM_MS = 3000, /* maximum time until its memory returns to the kernel */
     RECLAIM_CHECK_MS = 100,
-    RETRY_MS = 20,           /* retry interval while an older instance is being released */
-    MEMORY_CHECK_MS = 100,   /* interval of memory checks while modules run */
-    OVERSIZE_CHECKS_MAX = 3, /* consecutive checks over the limit; the first one collects garbage */
+    RETRY_MS = 20,         /* retry interval while an older instance is being released */
+    MEMORY_CHECK_MS = 100, /* interval of memory checks while modules run */
     FAILED_RECYCLES_MAX = 10,
 };
 
 /* Headroom above the heap limit, which is only checked periodically. It covers growth of the
  * JavaScript engine between checks, and the memory of connections. */
 static const size_t RESERVE = (size_t)512 << 20;
+
+static void start_heap(struct js_engine *e)
+{
+    static bool has_warned;
+    heap_handle_init(&e->heap, e->group);
+    heap_census_init(&e->heap);
+    if (has_warned)
+        return;
+    has_warned = true;
+    if (PROCESS_MEMORY_LIMITABLE && !heap_memory_is_exact())
+        log_warn("script", "cannot measure the heap of this JavaScriptCore library: "
+                           "limits.module_heap_mb also counts the worker's buffers");
+    if (!e->heap.has_census)
+        log_warn("script", "cannot measure namespaces with this JavaScriptCore library: at "
+                           "limits.module_heap_mb, the wrong namespace may be reloaded");
+}
 
 static struct js_engine *create(struct script_vm *vm)
 {
@@ -35,6 +55,7 @@ static struct js_engine *create(struct script_vm *vm)
     hmap_init(&e->realms);
     ilist_init(&e->retired);
     ilist_init(&e->programs);
+    start_heap(e);
     vm_entry_arm(e);
     mmap_limit(vm->limits.heap_bytes + RESERVE);
     mmap_hold_ballast();
@@ -95,7 +116,7 @@ static void *release(void *user)
 }
 
 /* Only one instance is released at a time, so that they cannot pile up. */
-static bool is_releasing(const struct script_vm *vm)
+bool js_engine_is_releasing(const struct script_vm *vm)
 {
     return vm->releasing && !vm->has_released;
 }
@@ -139,6 +160,7 @@ static void destroy(struct js_engine *e)
     hmap_finish(&e->realms);
     if (e->library != NULL)
         JSScriptRelease(e->library);
+    heap_handle_finish(&e->heap);
     release_in_thread(e->vm, e->group);
     free(e);
 }
@@ -217,7 +239,7 @@ static void recycle(struct script_vm *vm)
     vm->resets[SCRIPT_RESET_RECYCLED] += vm->current->realms.count;
     vm->old = vm->current;
     vm->current = NULL;
-    vm->oversize_checks = 0;
+    heap_collector_reset(vm);
     mmap_limit(vm->limits.heap_bytes + RESERVE); /* the old instance may still grow a little */
     log_warn("script",
              "modules exceed limits.module_heap_mb: reloading them in a new JavaScript engine");
@@ -242,8 +264,9 @@ static bool awaits_queue(struct script_vm *vm)
     return is_queued && vm->old->queue_waits++ < WAIT_MS / RETRY_MS;
 }
 
-/* Stopping one run can free other runs and programs, so the runs are collected first. */
-static void stop_waiting_runs(const struct js_engine *e)
+/* Stops those of one realm; NULL: of all. Stopping one run can free other runs and programs, so the
+ * runs are collected first. */
+static void stop_waiting_runs(const struct js_engine *e, const struct realm *realm)
 {
     struct ilist runs;
     struct ilist_node *n = NULL;
@@ -257,7 +280,8 @@ static void stop_waiting_runs(const struct js_engine *e)
     while ((n = ilist_pop(&runs)) != NULL) {
         struct script_run *r = container_of(n, struct script_run, node);
         ilist_push(&r->program->runs, n);
-        script_run_stop_if_waiting(r);
+        if (realm == NULL || r->program->realm == realm)
+            script_run_stop_if_waiting(r);
     }
 }
 
@@ -265,10 +289,17 @@ static void stop_waiting_runs(const struct js_engine *e)
  * the JavaScript engine may abort. */
 static void limit_growth_while_waiting(struct script_vm *vm)
 {
-    if (script_vm_growth(vm) <= script_vm_budget(vm) + vm->retired_bytes + (RESERVE / 4))
+    enum { CENSUS_INTERVAL_MS = 250 };
+    if (!script_vm_has_grown_by(vm, script_vm_budget(vm) + vm->retired_bytes + (RESERVE / 4)))
         return;
-    stop_waiting_runs(vm->old);
-    stop_waiting_runs(vm->current);
+    stop_waiting_runs(vm->old, NULL);
+    if (vm->current != NULL && now_mono_ns() / NS_PER_MS >= vm->next_census_ms) {
+        const struct realm *cause = leak_guard_find_cause(vm);
+        if (cause != NULL)
+            stop_waiting_runs(vm->current, cause);
+        if (vm->current->realms.count > 1)
+            vm->next_census_ms = (now_mono_ns() / NS_PER_MS) + CENSUS_INTERVAL_MS;
+    }
     script_run_report(vm);
 }
 
@@ -276,7 +307,8 @@ static void on_recycle_task(struct loop_task *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, recycle_task);
     const bool old_is_done = vm->old != NULL && (vm->end_old || ilist_empty(&vm->old->programs));
-    if ((vm->recycle_requested || old_is_done) && (is_releasing(vm) || awaits_queue(vm))) {
+    if ((vm->recycle_requested || old_is_done) &&
+        (js_engine_is_releasing(vm) || awaits_queue(vm))) {
         timeout_set(&vm->retry, RETRY_MS);
         limit_growth_while_waiting(vm);
         return;
@@ -297,25 +329,29 @@ void js_engine_schedule_recycle(struct script_vm *vm)
 
 void js_engine_collect(struct js_engine *e)
 {
-    struct hmap_node *n = e != NULL ? hmap_any(&e->realms) : NULL;
-    if (n != NULL)
-        JSSynchronousGarbageCollectForDebugging(container_of(n, struct realm, node)->ctx);
+    if (e != NULL)
+        heap_handle_collect(&e->heap);
 }
 
-/* Collects garbage first; the memory returns a little later. Recycles if that does not help. Far
- * above the limit it recycles at once, because a collection would take long. */
+size_t js_engine_margin(const struct script_vm *vm)
+{
+    return vm->limits.heap_bytes < RESERVE / 2 ? vm->limits.heap_bytes / 2 : RESERVE / 4;
+}
+
+bool js_engine_is_far_above(const struct script_vm *vm)
+{
+    return script_vm_has_grown_by(vm,
+                                  script_vm_budget(vm) + vm->retired_bytes + js_engine_margin(vm));
+}
+
 void js_engine_reclaim_memory(struct script_vm *vm)
 {
-    const bool is_far_above =
-        script_vm_growth(vm) / 3 > (script_vm_budget(vm) + vm->retired_bytes) / 2;
-    vm->oversize_checks++;
     if (vm->old != NULL)
         schedule_end_old(vm);
-    else if (is_far_above || vm->leaks.suspect != NULL ||
-             vm->oversize_checks >= OVERSIZE_CHECKS_MAX)
+    else if (vm->leaks.draining > 0 || js_engine_is_far_above(vm) || heap_collector_has_failed(vm))
         js_engine_schedule_recycle(vm);
-    else if (vm->oversize_checks == 1)
-        js_engine_collect(vm->current);
+    else
+        heap_collector_check(vm);
 }
 
 /* An old instance may finish its work, but must not keep growing. */
@@ -328,13 +364,12 @@ static bool old_grows(const struct script_vm *vm)
 static void on_memory_check(struct timeout *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, memory_check);
-    leak_guard_update(vm);
     if (old_grows(vm)) {
         schedule_end_old(vm);
     } else if (script_vm_exceeds_heap(vm)) {
         js_engine_reclaim_memory(vm);
     } else {
-        vm->oversize_checks = 0;
+        heap_collector_check(vm);
         return;
     }
     js_engine_schedule_memory_check(vm);
@@ -347,6 +382,7 @@ void js_engine_schedule_memory_check(struct script_vm *vm)
 
 void js_engine_program_removed(struct js_engine *e)
 {
+    e->vm->collector.has_dropped = true;
     if (e == e->vm->old && ilist_empty(&e->programs))
         loop_schedule(e->vm->loop, &e->vm->recycle_task);
 }

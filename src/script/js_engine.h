@@ -11,12 +11,15 @@
 
 #include "base/hmap.h"
 #include "base/ilist.h"
+#include "script/jsc/heap_handle.h"
 
 struct script_vm;
 
 struct js_engine {
     struct script_vm *vm;
     JSContextGroupRef group;
+    struct heap_handle heap;
+    uint64_t realms_created;
     struct OpaqueJSScript *library; /* the runtime library; NULL until the first realm */
     struct hmap realms;             /* by namespace */
     struct ilist retired;           /* realms that get no new programs (realm_retire()) */
@@ -31,8 +34,15 @@ struct js_engine *js_engine_current(struct script_vm *vm);
 /* Schedules the release of one realm, or else a recycle, for the end of this loop iteration. */
 void js_engine_schedule_recycle(struct script_vm *vm);
 
-/* Runs a full garbage collection now. Does nothing if e is NULL or has no realm. */
+/* Runs a full garbage collection now. Does nothing if e is NULL. */
 void js_engine_collect(struct js_engine *e);
+
+/* Returns true while another thread frees the memory of an old instance. */
+bool js_engine_is_releasing(const struct script_vm *vm);
+
+/* Returns how far the heap may exceed its limit while a concurrent collection runs. */
+size_t js_engine_margin(const struct script_vm *vm);
+bool js_engine_is_far_above(const struct script_vm *vm);
 
 /* Handles a process that exceeds the heap limit. Collects garbage first. If that does not help,
  * destroys the old instance or recycles the current one at the end of this loop iteration. */

@@ -1,181 +1,284 @@
 #include "script/leak_guard.h"
 
+#include <stdlib.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "base/log.h"
-#include "script/jsc/jsc_private.h"
+#include "base/mem.h"
+#include "base/now.h"
+#include "script/jsc/heap_census.h"
 #include "script/realm.h"
-#include "script/script_program.h"
 #include "script/script_run.h"
 #include "script/script_vm.h"
 
 enum {
+    MIB = 1 << 20,
     SAMPLE_NS = 250000, /* JavaScript time between two readings of the page faults */
     DRAIN_MS = 5000,
     MISSES_MAX = 3,
+    REPEATS_MAX = 2,
+    RUN_LIVE_MAX = 64 * MIB,    /* what one run may add to a heap above its limit */
+    RUN_GROWTH_MAX = 128 * MIB, /* the same, including garbage */
+    OVERSHOOT_MAX = 192 * MIB,  /* while realms drain; well below the hard limit */
 };
 
-/* A run that allocates much takes longer than the interval, so it gets its own faults. Short runs
- * get them in proportion to their time. */
+/* The realms of the current instance, the largest first. */
+struct ranking {
+    struct heap_owner **owners;
+    size_t count;
+    size_t sum;   /* of their bytes */
+    size_t level; /* the growth after the census, without free space that will be reused */
+};
+
+static size_t smaller(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Page faults are the weights for the census. A run that allocates much takes longer than the
+ * interval, so it gets its own faults. Short runs get them in proportion to their time. */
 void leak_guard_charge(struct realm *r, uint64_t took_ns)
 {
     struct leak_guard *g = &r->vm->leaks;
     struct rusage usage;
-    r->ran_ns += took_ns;
     g->unsampled_ns += took_ns;
     if (g->unsampled_ns < SAMPLE_NS)
         return;
     g->unsampled_ns = 0;
-    r->faults++; /* a kernel that reports no faults leaves the time as the weight */
+    r->memory.weight++; /* a kernel that reports no faults leaves the time as the weight */
     if (getrusage(RUSAGE_THREAD, &usage) != 0)
         return;
-    r->faults += (uint64_t)usage.ru_minflt - g->faults;
+    r->memory.weight += (uint64_t)usage.ru_minflt - g->faults;
     g->faults = (uint64_t)usage.ru_minflt;
 }
 
-/* Only growth above the previous peak is credited, so short-lived garbage does not count. */
-void leak_guard_update(struct script_vm *vm)
+/* A young collection costs as much as survives it, so it is cheap for a run that only makes
+ * garbage. A realm that is alone has no neighbor to be mistaken for. */
+bool leak_guard_stops_run(struct realm *r, struct leak_guard_watch *w)
 {
-    struct leak_guard *g = &vm->leaks;
-    if (vm->current == NULL || vm->retired_bytes > 0 || g->suspect != NULL)
-        return;
+    const struct js_engine *engine = r->engine;
+    if (engine->realms.count < 2 && ilist_empty(&engine->retired) && r->vm->old == NULL) {
+        const bool was_on = w->is_on;
+        w->is_on = true;
+        r->vm->leaks.has_stopped_run = was_on;
+        JSGarbageCollect(r->ctx);
+        return was_on;
+    }
+    const size_t live = heap_handle_collect_young(&engine->heap);
+    const size_t growth = script_vm_growth(r->vm);
+    if (!w->is_on)
+        *w = (struct leak_guard_watch){.is_on = true, .live_bytes = live, .growth = growth};
+    w->live_bytes = smaller(w->live_bytes, live);
+    return live > w->live_bytes + smaller(r->vm->limits.heap_bytes / 4, RUN_LIVE_MAX) ||
+           growth > w->growth + RUN_GROWTH_MAX;
+}
+
+static size_t level_of(const struct script_vm *vm)
+{
     const size_t growth = script_vm_growth(vm);
-    const bool has_shrunk = growth < g->high_bytes / 2;
-    const double kept = has_shrunk ? (double)growth / (double)g->high_bytes : 1;
-    const double added = growth > g->high_bytes ? (double)(growth - g->high_bytes) : 0;
-    uint64_t faults = 0;
-    hmap_for_each (n, &vm->current->realms) {
-        faults += container_of(n, struct realm, node)->faults;
-    }
-    hmap_for_each (n, &vm->current->realms) {
-        struct realm *r = container_of(n, struct realm, node);
-        const double share = faults > 0 ? (double)r->faults / (double)faults : 0;
-        r->credited_bytes = (size_t)(((double)r->credited_bytes * kept) + (added * share));
-        r->faults = 0;
-    }
-    if (has_shrunk || growth > g->high_bytes)
-        g->high_bytes = growth;
-    if (growth < script_vm_budget(vm) - (vm->limits.heap_bytes / 4))
-        g->misses = 0;
+    const size_t reusable = smaller(vm->current->heap.free_bytes, js_engine_margin(vm) / 2);
+    return growth - smaller(growth, reusable + vm->retired_bytes);
 }
 
-/* Collects garbage, returns the memory to the kernel, and returns the growth that is left. */
-static size_t collect(struct script_vm *vm)
+/* The release of several realms leaves an eighth of the limit free, or the next one would follow at once. */
+static size_t target_of(const struct script_vm *vm)
 {
-    js_engine_collect(vm->current);
-    if (jsc_release_free_memory != NULL)
-        jsc_release_free_memory();
-    return script_vm_growth(vm);
+    return script_vm_budget(vm) - (vm->limits.heap_bytes / 8);
 }
 
-/* The heap may hold as much garbage as live data, so a busy realm is credited with as much as the
- * one that leaks. Takes the garbage back from the realms, in proportion to their run time. */
-static void debit_garbage(struct script_vm *vm)
+static void collect(struct script_vm *vm)
+{
+    const uint64_t began_ns = now_mono_ns();
+    js_engine_collect(vm->current);
+    heap_collector_collected(vm, began_ns);
+}
+
+/* The caller frees the owners. */
+static struct ranking rank_realms(struct script_vm *vm)
+{
+    struct js_engine *engine = vm->current;
+    const uint64_t began_ns = now_mono_ns();
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    struct ranking k = {.owners =
+                            (struct heap_owner **)mem_calloc(engine->realms.count, sizeof(void *))};
+    hmap_for_each (n, &engine->realms) {
+        k.owners[k.count++] = &container_of(n, struct realm, node)->memory;
+    }
+    js_engine_lock(engine);
+    heap_census_run(&engine->heap, k.owners, k.count, script_vm_growth(vm));
+    heap_collector_collected(vm, began_ns);
+    k.level = level_of(vm);
+    for (size_t i = 0; i < k.count; i++) {
+        k.sum += k.owners[i]->bytes;
+        k.owners[i]->weight = k.owners[i]->bytes / page;
+    }
+    return k;
+}
+
+static void release(struct realm *r)
+{
+    struct script_vm *vm = r->vm;
+    log_warn("script",
+             "modules exceed limits.module_heap_mb: reloading those of namespace %s, which retain "
+             "about %zu MiB",
+             r->ns, (r->memory.bytes + (MIB / 2)) / MIB);
+    vm->resets[SCRIPT_RESET_RELEASED]++;
+    vm->leaks.draining++;
+    r->is_released = true;
+    if (vm->host.over_heap != NULL)
+        vm->host.over_heap(vm->host.user, str_of(r->ns), r->memory.bytes);
+    realm_retire(r);
+}
+
+/* Releases the largest realm, and more of a similar size if that is not enough. */
+static void release_largest(struct script_vm *vm, const struct ranking *k)
 {
     struct leak_guard *g = &vm->leaks;
-    const size_t left = collect(vm);
-    const double garbage = g->high_bytes > left ? (double)(g->high_bytes - left) : 0;
-    uint64_t ran_ns = 1;
-    hmap_for_each (n, &vm->current->realms) {
-        ran_ns += container_of(n, struct realm, node)->ran_ns;
+    const size_t largest = k->owners[0]->bytes;
+    const double scale =
+        (double)k->level / (double)(k->sum + 1); /* adds the allocator's overhead */
+    double left = (double)k->level;
+    g->ceiling_bytes = smaller(script_vm_growth(vm) + (vm->limits.heap_bytes / 2),
+                               script_vm_budget(vm) + vm->retired_bytes + OVERSHOOT_MAX);
+    timeout_set_from_now(&g->drain, DRAIN_MS);
+    for (size_t i = 0; i < k->count; i++) {
+        const size_t bytes = k->owners[i]->bytes;
+        if (i > 0 &&
+            (left <= (double)target_of(vm) || bytes < largest / 2 || !vm->current->heap.has_census))
+            break;
+        left -= (double)bytes * scale;
+        release(container_of(k->owners[i], struct realm, memory));
     }
-    hmap_for_each (n, &vm->current->realms) {
-        struct realm *r = container_of(n, struct realm, node);
-        const size_t debit = (size_t)(garbage * (double)r->ran_ns / (double)ran_ns);
-        r->credited_bytes -= debit < r->credited_bytes ? debit : r->credited_bytes;
-        r->ran_ns = 0;
-    }
-    g->high_bytes = left;
 }
 
-static struct realm *find_suspect(const struct js_engine *engine)
+/* Returns true if realms that were measured together may hide the largest one. Their weights have
+ * risen, so the next census measures them alone. */
+static bool is_ambiguous(const struct ranking *k)
 {
-    struct realm *suspect = NULL;
-    hmap_for_each (n, &engine->realms) {
-        struct realm *r = container_of(n, struct realm, node);
-        if (suspect == NULL || r->credited_bytes > suspect->credited_bytes)
-            suspect = r;
-    }
-    return suspect;
+    for (size_t i = 0; i < k->count; i++)
+        if (k->owners[i]->shared_bytes > k->owners[0]->bytes)
+            return true;
+    return false;
+}
+
+/* Returns the only realm, if it has touched enough memory to be the cause. */
+static struct realm *single_cause(struct script_vm *vm)
+{
+    struct hmap_node *n = hmap_any(&vm->current->realms);
+    struct realm *r = n != NULL ? container_of(n, struct realm, node) : NULL;
+    const uint64_t pages = vm->limits.heap_bytes / 2 / (uint64_t)sysconf(_SC_PAGESIZE);
+    return r != NULL && r->memory.weight > pages ? r : NULL;
+}
+
+struct realm *leak_guard_find_cause(struct script_vm *vm)
+{
+    if (vm->current->realms.count < 2)
+        return single_cause(vm);
+    const struct ranking k = rank_realms(vm);
+    struct heap_owner *largest = k.owners[0];
+    free((void *)k.owners);
+    return largest->bytes > vm->limits.heap_bytes / 2 ? container_of(largest, struct realm, memory)
+                                                      : NULL;
+}
+
+/* A single realm has no neighbor to protect, and a recycle frees its memory on another thread. So
+ * it gets no collection if that would take long. */
+static bool saves_single_realm(struct script_vm *vm, bool has_stopped_run)
+{
+    const bool is_hopeless =
+        vm->current->realms_created < 2 && (has_stopped_run || js_engine_is_far_above(vm));
+    if (!is_hopeless)
+        collect(vm);
+    if (!is_hopeless && level_of(vm) <= script_vm_budget(vm))
+        return true;
+    struct hmap_node *n = hmap_any(&vm->current->realms);
+    if (n != NULL && vm->host.over_heap != NULL)
+        vm->host.over_heap(vm->host.user, n->key, level_of(vm));
+    return false;
+}
+
+/* Handles a heap that is too large without its garbage. Returns false if releases cannot help. */
+static bool relieve(struct script_vm *vm, const struct ranking *k)
+{
+    struct leak_guard *g = &vm->leaks;
+    const bool has_census = vm->current->heap.has_census;
+    const bool is_explained = has_census && k->sum > k->level / 4;
+    if (is_explained && is_ambiguous(k) && g->repeats++ < REPEATS_MAX)
+        return true;
+    g->repeats = 0;
+    g->misses = is_explained ? 0 : (g->misses + 1) % (MISSES_MAX + 1);
+    if (!is_explained && g->misses == 0)
+        return false;
+    if (is_explained || !has_census)
+        release_largest(vm, k);
+    return true;
 }
 
 static void end_drain(struct script_vm *vm)
 {
     vm->leaks.is_overdue = true;
-    loop_schedule(vm->loop, &vm->leaks.task);
+    leak_guard_drained(vm);
 }
 
 bool leak_guard_release(struct script_vm *vm)
 {
     struct leak_guard *g = &vm->leaks;
-    if (g->suspect != NULL) {
+    const bool has_stopped_run = g->has_stopped_run;
+    g->has_stopped_run = false;
+    if (g->draining > 0) {
         end_drain(vm);
         return true;
     }
-    leak_guard_update(vm);
-    /* A single realm leaves no state to save, and a recycle frees memory on another thread. */
-    if (vm->current->realms.count < 2 || g->misses >= MISSES_MAX) {
-        g->misses = 0;
-        g->high_bytes = 0;
-        return false;
-    }
-    debit_garbage(vm);
-    vm->oversize_checks = 0;
-    if (g->high_bytes < script_vm_budget(vm) - (vm->limits.heap_bytes / 8))
-        return true;
-    g->misses++;
-    g->suspect = find_suspect(vm->current);
-    g->ceiling_bytes = script_vm_growth(vm) + (vm->limits.heap_bytes / 2);
-    log_warn("script",
-             "modules exceed limits.module_heap_mb: reloading those of namespace %s, which grew by "
-             "about %zu MiB",
-             g->suspect->ns, g->suspect->credited_bytes >> 20);
-    vm->resets[SCRIPT_RESET_RELEASED]++;
-    timeout_set(&g->drain, DRAIN_MS);
-    realm_retire(g->suspect);
-    return true;
+    if (vm->current->realms.count < 2)
+        return saves_single_realm(vm, has_stopped_run);
+    const struct ranking k = rank_realms(vm);
+    const bool is_over = k.level > script_vm_budget(vm);
+    if (!is_over)
+        g->misses = g->repeats = 0;
+    const bool is_handled = !is_over || relieve(vm, &k);
+    free((void *)k.owners);
+    return is_handled;
 }
 
+/* The event loop runs first, because a census and the next collection may both take long. */
 void leak_guard_drained(struct script_vm *vm)
 {
-    loop_schedule(vm->loop, &vm->leaks.task);
+    timeout_set_from_now(&vm->leaks.reap, 1);
 }
 
-/* The remaining realms cannot hold more than is left. Otherwise the memory that a leak used would
- * be credited to a busy realm again after each release. */
-static void cap_credits(const struct js_engine *engine, size_t left)
+/* Returns true if a realm was destroyed. */
+static bool destroy_released(struct script_vm *vm)
 {
-    size_t sum = 0;
-    hmap_for_each (n, &engine->realms) {
-        sum += container_of(n, struct realm, node)->credited_bytes;
-    }
-    if (sum <= left)
-        return;
-    hmap_for_each (n, &engine->realms) {
-        struct realm *r = container_of(n, struct realm, node);
-        r->credited_bytes = (size_t)((double)r->credited_bytes * (double)left / (double)sum);
-    }
-}
-
-static void on_task(struct loop_task *t)
-{
-    struct script_vm *vm = container_of(t, struct script_vm, leaks.task);
     struct leak_guard *g = &vm->leaks;
-    struct realm *r = g->suspect;
-    if (r == NULL || (r->programs > 0 && !g->is_overdue))
+    const uint32_t before = g->draining;
+    ilist_for_each_safe (n, next, &vm->current->retired) {
+        struct realm *r = container_of(n, struct realm, retired_node);
+        if (!r->is_released || (r->programs > 0 && !g->is_overdue))
+            continue;
+        realm_abandon(r);
+        realm_destroy(r);
+        g->draining--;
+    }
+    return g->draining < before;
+}
+
+static void on_reap(struct timeout *t)
+{
+    struct script_vm *vm = container_of(t, struct script_vm, leaks.reap);
+    struct leak_guard *g = &vm->leaks;
+    if (g->draining == 0 || !destroy_released(vm))
         return;
-    realm_abandon(r);
-    realm_destroy(r);
-    g->suspect = NULL;
-    g->ceiling_bytes = 0;
-    g->is_overdue = false;
-    timeout_clear(&g->drain);
-    g->high_bytes = collect(vm);
-    cap_credits(vm->current, g->high_bytes);
-    leak_guard_update(vm);
-    vm->oversize_checks = 0;
-    vm->recycle_requested = false; /* it was about the memory that is now free */
-    js_engine_schedule_memory_check(vm);
+    if (g->draining == 0) {
+        g->ceiling_bytes = 0;
+        g->is_overdue = false;
+        timeout_clear(&g->drain);
+        collect(vm);
+        if (!vm->current->heap.has_census && level_of(vm) < target_of(vm) - (target_of(vm) / 8))
+            g->misses = 0;
+        vm->recycle_requested = false; /* it was about the memory that is now free */
+        js_engine_schedule_memory_check(vm);
+    }
     script_run_report(vm);
 }
 
@@ -186,12 +289,12 @@ static void on_drain_timeout(struct timeout *t)
 
 void leak_guard_init(struct script_vm *vm)
 {
-    vm->leaks.task.run = on_task;
+    timeout_init(&vm->leaks.reap, vm->loop, on_reap);
     timeout_init(&vm->leaks.drain, vm->loop, on_drain_timeout);
 }
 
 void leak_guard_finish(struct script_vm *vm)
 {
-    loop_unschedule(&vm->leaks.task);
+    timeout_finish(&vm->leaks.reap);
     timeout_finish(&vm->leaks.drain);
 }

@@ -40,7 +40,7 @@ bool realm_install(struct realm *r, JSObjectRef functions)
         JSObjectRef function = JSValueToObject(r->ctx, v, NULL);
         if (function == NULL || !JSObjectIsFunction(r->ctx, function))
             return false;
-        JSValueProtect(r->ctx, function);
+        heap_owner_hold(&r->memory, &r->function_roots[i], function);
         r->functions[i] = function;
     }
     return true;
@@ -86,6 +86,8 @@ static struct realm *create(struct js_engine *engine, struct str ns)
     ilist_init(&r->detached);
     r->ns = mem_dup(ns.p, ns.len);
     r->ctx = JSGlobalContextCreateInGroup(engine->group, NULL);
+    heap_owner_init(&r->memory, r->ctx);
+    engine->realms_created++;
     disable_eval(r->ctx);
     script_queue_share_init(&r->share);
     r->last_use = ++r->vm->uses;
@@ -107,7 +109,7 @@ struct realm *realm_get(struct js_engine *engine, struct str ns, struct err *e)
                       STR_ARG(ns));
         return NULL;
     }
-    JSGlobalContextSetUnhandledRejectionCallback(r->ctx, r->functions[REALM_REJECTED], NULL);
+    heap_owner_on_rejection(&r->memory, r->functions[REALM_REJECTED]);
     return r;
 }
 
@@ -115,7 +117,7 @@ static void schedule_destroy_if_unused(struct realm *r)
 {
     if (r->programs > 0 || !ilist_linked(&r->retired_node))
         return;
-    if (r == r->vm->leaks.suspect)
+    if (r->is_released)
         leak_guard_drained(r->vm);
     else
         loop_schedule(r->vm->loop, &r->vm->eviction);
@@ -164,8 +166,9 @@ void realm_destroy(struct realm *r)
         hmap_remove(&r->engine->realms, &r->node);
     script_queue_share_finish(&r->share);
     for (size_t i = 0; i < REALM_FUNCTION_COUNT; i++)
-        if (r->functions[i] != NULL)
-            JSValueUnprotect(r->ctx, r->functions[i]);
+        heap_owner_drop(&r->function_roots[i]);
+    heap_owner_finish(&r->memory, &r->engine->heap);
+    r->vm->collector.has_dropped = true;
     JSGlobalContextRelease(r->ctx);
     free(r->ns);
     free(r);

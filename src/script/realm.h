@@ -9,6 +9,7 @@
 #include "base/hmap.h"
 #include "base/ilist.h"
 #include "base/str.h"
+#include "script/jsc/heap_owner.h"
 #include "script/script_queue.h"
 
 struct js_engine;
@@ -41,20 +42,20 @@ struct realm {
     struct js_engine *engine; /* the instance that contains it */
     char *ns;
     JSGlobalContextRef ctx;
-    JSObjectRef functions[REALM_FUNCTION_COUNT]; /* protected from garbage collection */
-    uint32_t programs;                           /* number of programs in the realm */
-    struct hmap codes;                           /* of struct script_code */
-    bool idle; /* had no programs at the last housekeeping; the next one destroys it */
+    JSObjectRef functions[REALM_FUNCTION_COUNT]; /* held by function_roots */
+    struct heap_root function_roots[REALM_FUNCTION_COUNT];
+    uint32_t programs; /* number of programs in the realm */
+    struct hmap codes; /* of struct script_code */
+    bool idle;         /* had no programs at the last housekeeping; the next one destroys it */
     /* Detached runs that hold a slot (script_wait_until.h), in eviction order. */
     struct ilist detached;
     uint32_t detached_count;
     bool needs_sweep; /* a request has ended since the last housekeeping */
     struct script_share share;
-    uint64_t last_use;     /* higher: used more recently */
-    bool is_busy;          /* scratch value of realm_eviction.c */
-    uint64_t ran_ns;       /* JavaScript time since the leak guard last debited garbage */
-    uint64_t faults;       /* page faults since the last leak_guard_update() */
-    size_t credited_bytes; /* its estimated part of the process's growth */
+    uint64_t last_use; /* higher: used more recently */
+    bool is_busy;      /* scratch value of realm_eviction.c */
+    struct heap_owner memory;
+    bool is_released; /* the leak guard retired it, and destroys it */
 };
 
 /* Returns the realm of a namespace, and creates it if necessary. Returns NULL and fills e on

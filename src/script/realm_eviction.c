@@ -47,11 +47,11 @@ static void evict(struct script_vm *vm, struct realm *r)
     realm_retire(r);
 }
 
-static void destroy_retired(const struct script_vm *vm, struct js_engine *engine)
+static void destroy_retired(const struct js_engine *engine)
 {
     ilist_for_each_safe (n, next, &engine->retired) {
         struct realm *r = container_of(n, struct realm, retired_node);
-        if (r->programs == 0 && r != vm->leaks.suspect)
+        if (r->programs == 0 && !r->is_released)
             realm_destroy(r);
     }
 }
@@ -67,5 +67,5 @@ void realm_eviction_run(struct script_vm *vm)
     struct realm *r = NULL;
     while (max > 0 && engine->realms.count > max && (r = least_recently_used(engine)) != NULL)
         evict(vm, r);
-    destroy_retired(vm, engine);
+    destroy_retired(engine);
 }

@@ -50,7 +50,7 @@ const char *script_limit_name(enum script_limit limit);
 /* Reasons for which the top-level variables of a namespace's modules are reset. */
 enum script_reset {
     SCRIPT_RESET_EVICTED,    /* its realm was idle, and there were too many */
-    SCRIPT_RESET_RELEASED,   /* it was the likeliest cause of an exceeded heap limit */
+    SCRIPT_RESET_RELEASED,   /* it retained the most when the heap limit was exceeded */
     SCRIPT_RESET_RECYCLED,   /* the whole JavaScript engine instance was recycled */
     SCRIPT_RESET_TERMINATED, /* only those of a route, in which a limit terminated a run */
     SCRIPT_RESET_COUNT,
@@ -189,6 +189,9 @@ struct script_host {
     void (*recycled)(void *user);
     /* Like recycled, for the programs of one namespace. May be NULL. */
     void (*retired)(void *user, struct str ns);
+    /* The modules of a namespace are reset because of the heap limit. bytes is what they retain.
+     * May be NULL. */
+    void (*over_heap)(void *user, struct str ns, size_t bytes);
     /* Use the fair queue. Otherwise JavaScript always runs at once. */
     bool is_fair;
     /* Synchronous state() for operations that script_state_is_read() accepts. Appends the result,
@@ -399,6 +402,9 @@ bool script_vm_wants_restart(const struct script_vm *vm);
 
 /* Returns how often that limit was exceeded. */
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit);
+
+/* Returns the memory that counts for the heap limit, as of the last second. */
+size_t script_vm_heap_bytes(const struct script_vm *vm);
 
 /* Returns how many namespaces were reset for that reason. */
 uint64_t script_vm_resets(const struct script_vm *vm, enum script_reset reason);

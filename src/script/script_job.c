@@ -18,7 +18,8 @@ struct script_job {
     void (*load)(void *user);
     double ticket; /* to settle; 0: the job settles none */
     enum script_run_settlement how;
-    JSValueRef value; /* protected from garbage collection; may be NULL */
+    JSValueRef value; /* held by root; may be NULL */
+    struct heap_root root;
 };
 
 bool script_job_has_run_for(const struct script_vm *vm, uint64_t ns)
@@ -29,9 +30,9 @@ bool script_job_has_run_for(const struct script_vm *vm, uint64_t ns)
 static void set_value(struct script_job *j, JSValueRef value)
 {
     if (value != NULL)
-        JSValueProtect(script_run_context(j->run), value);
-    if (j->value != NULL)
-        JSValueUnprotect(script_run_context(j->run), j->value);
+        heap_owner_hold(&j->run->program->realm->memory, &j->root, value);
+    else
+        heap_owner_drop(&j->root);
     j->value = value;
 }
 

@@ -239,7 +239,7 @@ static bool load_modules(struct script_program *p, const struct model_module *co
     const JSValueRef object = vm_entry_call(&e, REALM_CREATE_PROGRAM, ARRAY_LEN(argv), argv);
     bool ok = object != NULL;
     if (ok) {
-        JSValueProtect(p->realm->ctx, object);
+        heap_owner_hold(&p->realm->memory, &p->root, object);
         p->object = JSValueToObject(p->realm->ctx, object, NULL);
     }
     for (size_t i = 0; ok && i < count; i++)
@@ -423,8 +423,7 @@ struct script_program *script_program_ref(struct script_program *p)
 static void leave_realm(struct script_program *p)
 {
     struct js_engine *engine = p->realm->engine;
-    if (p->object != NULL)
-        JSValueUnprotect(p->realm->ctx, p->object);
+    heap_owner_drop(&p->root);
     p->object = NULL;
     script_start_give_way(p);
     script_discard_remove(p);

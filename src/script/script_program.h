@@ -5,6 +5,7 @@
 #include <JavaScriptCore/JavaScript.h>
 
 #include "base/ilist.h"
+#include "script/jsc/heap_owner.h"
 #include "script/script.h"
 #include "script/script_discard.h"
 #include "script/script_module.h"
@@ -27,7 +28,8 @@ struct script_program {
     size_t module_count;
     uint64_t cpu_ms;     /* the highest limit of its modules */
     uint64_t startup_ms; /* CPU limit of its top-level code; 0 once that has ended */
-    JSObjectRef object;  /* the runtime library's Program; protected from garbage collection */
+    JSObjectRef object;  /* the runtime library's Program; held by root */
+    struct heap_root root;
     uint32_t first[SCRIPT_FUNCTION_COUNT]; /* index of the module whose function is called first */
     uint32_t functions;                    /* a bit for each enum script_function */
     struct script_start *start;            /* NULL unless top-level code is awaiting */

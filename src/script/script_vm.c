@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <fcntl.h>
-#include <glib.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "http/fetch/fetch.h"
+#include "script/jsc/heap_memory.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
@@ -25,16 +25,10 @@
 enum {
     HOUSEKEEPING_MS = 1000,
     SLOT_MAX = 65536,
-    GLIB_ITERATIONS = 16,
-    COLLECT_TICKS_MAX = 5, /* housekeeping ticks between full collections */
-    COLLECT_SHARE = 200,   /* full collections take at most 1/200 of the time */
 };
 
 /* Memory of a realm itself, which does not count against the heap limit. */
 static const size_t REALM_ALLOWANCE = (size_t)1 << 20;
-
-/* Growth since the last full collection that triggers the next one early. */
-static const size_t COLLECT_STEP = (size_t)3 << 20;
 
 /* Suppresses the notice about GIGACAGE_ENABLED that JavaScriptCore prints to stderr on first
  * use. */
@@ -73,7 +67,9 @@ void script_vm_prepare_process(void)
     /* Collect when the heap has doubled, not tripled. */
     (void)setenv("JSC_heapGrowthMaxIncrease", "2", 0);
     (void)JSConfigureSignalForGC(SIGPWR);
+    heap_collector_prepare_process();
     start_jsc_quietly();
+    heap_memory_start();
 }
 
 bool script_vm_limits_microtasks(void)
@@ -83,8 +79,13 @@ bool script_vm_limits_microtasks(void)
 
 size_t script_vm_growth(const struct script_vm *vm)
 {
-    const size_t now = process_memory_resident();
+    const size_t now = heap_memory_bytes();
     return now > vm->base_bytes ? now - vm->base_bytes : 0;
+}
+
+bool script_vm_has_grown_by(const struct script_vm *vm, size_t bytes)
+{
+    return heap_memory_exceeds(vm->base_bytes + bytes);
 }
 
 size_t script_vm_budget(const struct script_vm *vm)
@@ -95,8 +96,9 @@ size_t script_vm_budget(const struct script_vm *vm)
 
 bool script_vm_exceeds_heap(const struct script_vm *vm)
 {
-    const size_t growth = script_vm_growth(vm);
-    return growth > script_vm_budget(vm) + vm->retired_bytes && growth > vm->leaks.ceiling_bytes;
+    const size_t budget = script_vm_budget(vm) + vm->retired_bytes;
+    const size_t ceiling = vm->leaks.ceiling_bytes;
+    return script_vm_has_grown_by(vm, budget > ceiling ? budget : ceiling);
 }
 
 uint64_t script_vm_resets(const struct script_vm *vm, enum script_reset reason)
@@ -115,40 +117,32 @@ uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limi
     return vm->limit_hits[limit];
 }
 
-/* Runs periodic full collections. Objects that die after surviving a collection, such as those of a
- * request that awaited, need a full collection, which JavaScriptCore delays until there are
- * many. */
-static void collect(struct script_vm *vm)
+size_t script_vm_heap_bytes(const struct script_vm *vm)
 {
-    const size_t grown = script_vm_growth(vm);
-    vm->gc_ticks++;
-    /* One tick after a collection, the memory has returned to the kernel. */
-    if (vm->gc_ticks == 1)
-        vm->gc_baseline_bytes = grown;
-    const bool is_due =
-        vm->gc_ticks >= COLLECT_TICKS_MAX || grown > vm->gc_baseline_bytes + COLLECT_STEP;
-    if (!is_due || grown > SCRIPT_VM_LARGE_HEAP || vm->gc_ticks < vm->gc_min_ticks)
-        return;
-    const uint64_t start_ns = now_mono_ns();
-    js_engine_collect(vm->current);
-    const uint64_t took_us = (now_mono_ns() - start_ns) / NS_PER_US;
-    vm->gc_min_ticks = (uint32_t)(took_us * COLLECT_SHARE / (HOUSEKEEPING_MS * US_PER_MS));
-    vm->gc_ticks = 0;
+    return vm->heap_bytes;
+}
+
+static void measure_heap(struct script_vm *vm)
+{
+    const size_t process_bytes = process_memory_anonymous();
+    if (process_bytes != vm->process_bytes)
+        vm->heap_bytes = script_vm_growth(vm);
+    vm->process_bytes = process_bytes;
 }
 
 static void on_housekeeping(struct timeout *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, housekeeping);
-    for (int i = 0; i < GLIB_ITERATIONS && g_main_context_iteration(NULL, FALSE); i++) {
-    }
     realm_eviction_run(vm);
-    if (vm->used && vm->current != NULL) {
+    const bool is_busy = vm->used;
+    if (is_busy && vm->current != NULL) {
         script_program_housekeep(vm->current);
         realm_housekeep(vm->current);
-        collect(vm);
         mmap_hold_ballast();
         vm->used = false;
     }
+    measure_heap(vm);
+    heap_collector_housekeep(vm, is_busy);
     timeout_set(&vm->housekeeping, HOUSEKEEPING_MS);
 }
 
@@ -194,6 +188,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     cpu_burst_init(&vm->burst, limits->burst_ms);
     script_discard_init(vm);
     leak_guard_init(vm);
+    heap_collector_init(vm);
     ilist_init(&vm->finished);
     ilist_init(&vm->spare);
     ilist_init(&vm->state_ready);
@@ -206,10 +201,11 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
 
 void script_vm_start(struct script_vm *vm)
 {
-    if (vm->base_bytes > 0)
+    if (vm->has_started)
         return;
+    vm->has_started = true;
     script_vm_prepare_process();
-    vm->base_bytes = process_memory_resident();
+    vm->base_bytes = heap_memory_bytes();
     timeout_set(&vm->housekeeping, HOUSEKEEPING_MS);
 }
 
@@ -231,6 +227,7 @@ void script_vm_destroy(struct script_vm *vm)
     js_engine_finish(vm);
     loop_unschedule(&vm->eviction);
     leak_guard_finish(vm);
+    heap_collector_finish(vm);
     script_queue_finish(&vm->queue);
     cpu_burst_finish(&vm->burst);
     free(vm->outbox);

@@ -9,6 +9,7 @@
 #include "io/loop.h"
 #include "io/timeout.h"
 #include "script/cpu_burst.h"
+#include "script/heap_collector.h"
 #include "script/js_engine.h"
 #include "script/leak_guard.h"
 #include "script/outbox.h"
@@ -50,6 +51,7 @@ struct script_vm {
     const char *trial; /* the settings of js/runtime/trial.ts; NULL: the VM serves requests */
     bool is_trial_inconclusive;
     struct leak_guard leaks;
+    struct heap_collector collector;
     uint64_t uses;                     /* source of realm.last_use */
     struct loop_task eviction;         /* calls realm_eviction_run() */
     uint64_t next_eviction_warning_ms; /* limits the log rate */
@@ -73,13 +75,12 @@ struct script_vm {
     struct vm_entry *entry; /* the current VM entry; NULL: no JavaScript is running */
     uint64_t last_exit_ns;  /* when a run last left JavaScript or hit the wall limit */
     struct outbox *outbox;
-    size_t base_bytes; /* resident size before the JavaScript engine started */
+    bool has_started;
+    size_t base_bytes;    /* heap_memory_bytes() at the start */
+    size_t heap_bytes;    /* script_vm_growth() at the last housekeeping */
+    size_t process_bytes; /* the size of the process then */
     bool wants_restart;
     bool used; /* JavaScript ran since the last housekeeping */
-    /* housekeeping ticks with JavaScript activity since the last full collection */
-    uint32_t gc_ticks;
-    size_t gc_baseline_bytes; /* growth that remained after the last full collection */
-    uint32_t gc_min_ticks;    /* minimum ticks until the next full collection */
     struct timeout housekeeping;
 
     /* Owned by js_engine.c. */
@@ -89,7 +90,7 @@ struct script_vm {
     struct loop_task recycle_task; /* does both, and destroys an empty old instance */
     struct timeout retry;
     struct timeout memory_check;
-    uint32_t oversize_checks; /* consecutive memory checks over the limit */
+    uint64_t next_census_ms;  /* earliest census while an older instance is being released */
     struct timeout retire;    /* drain timeout of the old instance */
     struct timeout reclaim;   /* polls memory until the old instance's should have returned */
     uint32_t reclaim_checks;  /* remaining polls */
@@ -126,8 +127,11 @@ uint32_t script_vm_slot(double handle);
 /* Up to this growth of the process, a full collection takes only milliseconds. */
 enum { SCRIPT_VM_LARGE_HEAP = 128 * 1024 * 1024 };
 
-/* Returns the growth of resident memory since script_vm_start(), in bytes. */
+/* Returns the growth of JavaScript's resident memory since script_vm_start(), in bytes. */
 size_t script_vm_growth(const struct script_vm *vm);
+
+/* Like script_vm_growth() > bytes, but usually faster. */
+bool script_vm_has_grown_by(const struct script_vm *vm, size_t bytes);
 
 /* Returns the allowed growth: the heap limit, plus an allowance for each realm. */
 size_t script_vm_budget(const struct script_vm *vm);

@@ -13,6 +13,7 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "script/jsc/clock_gettime.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
 #include "script/script_program.h"
@@ -131,20 +132,12 @@ static void settle_extension(struct vm_entry *e)
         debit_burst(e, used - limit);
 }
 
-/* Handles a process over the heap limit. Collects once before terminating: it may be garbage. */
-static void check_heap(struct vm_entry *e, JSContextRef ctx)
-{
-    if (e->collected)
-        e->stopped = SCRIPT_HEAP;
-    e->collected = true;
-    JSGarbageCollect(ctx);
-}
-
 static bool on_slice(JSContextRef ctx, void *user)
 {
     struct js_engine *engine = user;
     struct script_vm *vm = engine->vm;
     struct vm_entry *e = vm->entry;
+    (void)ctx;
     if (e == NULL) {
         set_slice(engine, default_slice(vm->limits.cpu_ms));
         return false;
@@ -153,8 +146,9 @@ static bool on_slice(JSContextRef ctx, void *user)
     const uint64_t left = remaining_extended_ns(e);
     if (e->stopped == SCRIPT_OK && left == 0)
         e->stopped = SCRIPT_CPU;
-    else if (e->stopped == SCRIPT_OK && script_vm_exceeds_heap(vm))
-        check_heap(e, ctx);
+    else if (e->stopped == SCRIPT_OK && script_vm_exceeds_heap(vm) &&
+             leak_guard_stops_run(e->realm, &e->heap_watch))
+        e->stopped = SCRIPT_HEAP;
     if (e->stopped != SCRIPT_OK) {
         set_slice(engine, LAST_SLICE_US); /* remaining microtasks get little time */
         return true;
@@ -222,6 +216,7 @@ static void begin(struct vm_entry *e, struct realm *realm, struct script_program
         set_module(e, module);
     vm->entry = e;
     vm->used = true;
+    heap_ledger_select(realm->memory.account);
     js_engine_lock(realm->engine);
     if (!timeout_is_set(&vm->memory_check))
         js_engine_schedule_memory_check(vm);
@@ -394,6 +389,7 @@ enum script_status vm_entry_end(struct vm_entry *e)
     struct script_vm *vm = e->vm;
     assert(vm->entry == e);
     vm->entry = NULL;
+    heap_ledger_select(NULL);
     loop_invalidate_clock(vm->loop);
     end_budget(e);
     if (vm->host.running != NULL)

@@ -23,10 +23,10 @@ struct vm_entry {
     enum script_status stopped; /* SCRIPT_OK: not terminated */
     bool may_burst;             /* the running code may use the burst allowance */
     bool is_long;               /* a slice of the watchdog has ended */
-    bool collected;             /* a garbage collection was requested */
     JSValueRef exception;       /* of the last vm_entry_call() */
     uint64_t denials;           /* mmap_denials() at the start */
     bool failed;                /* a module function has failed */
+    struct leak_guard_watch heap_watch;
     /* The request whose code runs now; NULL: none, or it has ended. */
     struct script_run *run;
     /* Like run, but no longer updated once a limit terminates the entry. */

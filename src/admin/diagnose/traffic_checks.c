@@ -136,10 +136,25 @@ static void check_unmatched(struct job *j, struct str ns)
     }
 }
 
+static void check_heap(struct job *j, struct str ns)
+{
+    char text[NODE_FAILURES_TEXT_MAX];
+    struct node_failures_entry e;
+    const uint64_t key = admin_failures_key(j->node, ns, STR(NODE_FAILURES_HEAP));
+    if (node_failures_newest(node_segment_failures(j->node), key, false, text, &e) &&
+        e.time_ms > now_wall_ms() - NODE_SERIES_RECENT_MS) {
+        const struct findings_subject subject = {"namespace", ns, ns};
+        (void)findings_add(&j->findings, FINDINGS_MODULE_HEAP_EXCEEDED, subject,
+                           "its modules were reloaded at a worker's heap limit: %.*s",
+                           STR_ARG(e.reason));
+    }
+}
+
 static void on_namespace(void *user, const struct model_ref *ref, struct str value)
 {
     struct job *j = user;
     (void)value;
+    check_heap(j, ref->name);
     check_unmatched(j, ref->name);
     overload_checks_namespace(&j->findings, j->node, ref->name);
 }

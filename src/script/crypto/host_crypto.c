@@ -9,6 +9,7 @@
 #include "codec/hex.h"
 #include "script/crypto/host_encoding.h"
 #include "script/host/host_groups.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsbytes.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_vm.h"
@@ -39,11 +40,14 @@ static struct algorithm algorithms[] = {
 
 static EVP_MAC *hmac_method;
 
+enum { STATE_BYTES = 512 }; /* of a typical hash_state, for the heap limit */
+
 static void finalize(JSObjectRef object)
 {
     struct hash_state *d = JSObjectGetPrivate(object);
     if (d == NULL)
         return;
+    heap_ledger_remove(d);
     EVP_MD_CTX_free(d->hash);
     EVP_MAC_CTX_free(d->mac);
     free(d);
@@ -87,7 +91,7 @@ static JSValueRef make_object(JSContextRef ctx, struct hash_state d)
     if (copy == NULL)
         abort();
     *copy = d;
-    return JSObjectMake(ctx, digest_class(), copy);
+    return JSObjectMake(ctx, digest_class(), heap_ledger_add(copy, STATE_BYTES));
 }
 
 /* hash(form) */

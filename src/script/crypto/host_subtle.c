@@ -16,6 +16,7 @@
 #include "base/container.h"
 #include "base/mem.h"
 #include "script/host/host_groups.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsbytes.h"
 #include "script/jsc/jsvalue.h"
 
@@ -47,8 +48,11 @@ static const char *const kinds[] = {
     [HOST_SUBTLE_X25519] = "X25519",   [HOST_SUBTLE_X448] = "X448",
 };
 
+enum { KEY_BYTES = 2048 }; /* of a typical key, for the heap limit */
+
 static void finalize(JSObjectRef object)
 {
+    heap_ledger_remove(JSObjectGetPrivate(object));
     EVP_PKEY_free(JSObjectGetPrivate(object));
 }
 
@@ -96,7 +100,8 @@ JSValueRef host_subtle_key(JSContextRef ctx, EVP_PKEY *key)
         (void)EVP_PKEY_set_utf8_string_param(key, OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT,
                                              OSSL_PKEY_EC_POINT_CONVERSION_FORMAT_UNCOMPRESSED);
     ERR_clear_error();
-    return key != NULL ? JSObjectMake(ctx, key_class(), key) : JSValueMakeUndefined(ctx);
+    return key != NULL ? JSObjectMake(ctx, key_class(), heap_ledger_add(key, KEY_BYTES))
+                       : JSValueMakeUndefined(ctx);
 }
 
 EVP_PKEY *host_subtle_key_of(JSContextRef ctx, size_t argc, const JSValueRef argv[])

@@ -1,13 +1,16 @@
 /* CompressionStream bindings. A compressor is the private data of a JavaScript object. */
 #include "codec/compressor.h"
 #include "script/host/host_groups.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 
 /* OUTPUT_MAX exceeds what a chunk of 64 KiB and zlib's pending output can give. */
 enum { FORMAT_SIZE = 16, OUTPUT_MAX = 1024 * 1024 };
+enum { STATE_BYTES = 256 * 1024 }; /* of zlib, for the heap limit */
 
 static void finalize(JSObjectRef object)
 {
+    heap_ledger_remove(JSObjectGetPrivate(object));
     compressor_destroy(JSObjectGetPrivate(object));
 }
 
@@ -34,7 +37,7 @@ static JSValueRef create(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
     struct str format = {0};
     struct compressor *c = NULL;
     if (jsvalue_into(ctx, host_argument(ctx, argc, argv, 0), space, sizeof(space), &format))
-        c = compressor_create(format, -1);
+        c = heap_ledger_add(compressor_create(format, -1), STATE_BYTES);
     return c != NULL ? JSObjectMake(ctx, compressor_class(), c) : JSValueMakeUndefined(ctx);
 }
 
@@ -57,6 +60,7 @@ static JSValueRef compress(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     buf_init(&out, OUTPUT_MAX);
     const bool ok = compressor_run(c, chunk, has_chunk ? COMPRESSOR_MORE : COMPRESSOR_END, &out);
     if (!ok || !has_chunk) {
+        heap_ledger_remove(c);
         compressor_destroy(c);
         (void)JSObjectSetPrivate(object, NULL);
     }

@@ -6,15 +6,20 @@
 #include "codec/content_coding.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_stream.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_vm.h"
 
 enum { CHUNK_SIZE = 8192 };
+/* For the heap limit: the state with a window of zlib, and the largest window of brotli. */
+enum { STATE_BYTES = 64 * 1024, WINDOW_MAX = 16 * 1024 * 1024 };
 
 struct decoder {
     struct content_coding *coding;
     struct buf raw;
     bool has_output; /* more output is available without more input */
+    bool is_zlib;
+    size_t decoded; /* bytes so far; a larger window grows with them */
 };
 
 static void finalize(JSObjectRef object)
@@ -22,6 +27,7 @@ static void finalize(JSObjectRef object)
     struct decoder *d = JSObjectGetPrivate(object);
     if (d == NULL)
         return;
+    heap_ledger_remove(d);
     content_coding_destroy(d->coding);
     buf_finish(&d->raw);
     free(d);
@@ -39,15 +45,17 @@ static JSClassRef decoder_class(void)
     return class;
 }
 
-/* Takes ownership of coding. Returns undefined for NULL. */
-static JSValueRef make_decoder(JSContextRef ctx, struct content_coding *coding)
+/* Returns undefined if a coding is not supported. */
+static JSValueRef make_decoder(JSContextRef ctx, struct str names)
 {
+    struct content_coding *coding = content_coding_create(names);
     if (coding == NULL)
         return JSValueMakeUndefined(ctx);
     struct decoder *d = mem_alloc(sizeof(*d));
     d->coding = coding;
+    d->is_zlib = str_eq(names, STR("gzip")) || str_eq(names, STR("deflate"));
     buf_init(&d->raw, HOST_STREAM_WINDOW);
-    return JSObjectMake(ctx, decoder_class(), d);
+    return JSObjectMake(ctx, decoder_class(), heap_ledger_add(d, STATE_BYTES));
 }
 
 /* decoderFor(isGzip): a decoder for gzip or deflate */
@@ -58,7 +66,7 @@ static JSValueRef decoder_for(JSContextRef ctx, JSObjectRef function, JSObjectRe
     (void)this;
     (void)exception;
     const bool is_gzip = host_flag(ctx, argc, argv, 0);
-    return make_decoder(ctx, content_coding_create(is_gzip ? STR("gzip") : STR("deflate")));
+    return make_decoder(ctx, is_gzip ? STR("gzip") : STR("deflate"));
 }
 
 /* decoder(handle, ofStream): a decoder for the upstream body, or for the stream that an earlier
@@ -73,7 +81,7 @@ static JSValueRef decoder(JSContextRef ctx, JSObjectRef function, JSObjectRef th
         return JSValueMakeUndefined(ctx);
     const struct script_body *b = &r->x->upstream_body;
     const bool of_stream = host_flag(ctx, argc, argv, 1);
-    return make_decoder(ctx, content_coding_create(of_stream ? b->stream_coding : b->coding));
+    return make_decoder(ctx, of_stream ? b->stream_coding : b->coding);
 }
 
 static struct decoder *decoder_of(JSContextRef ctx, size_t argc, const JSValueRef argv[])
@@ -107,6 +115,9 @@ static JSValueRef next(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
         d->has_output = result == CONTENT_CODING_FULL;
         if (result == CONTENT_CODING_BAD)
             return jsvalue_throw(ctx, exception, "the compressed response body is corrupt");
+        d->decoded += produced;
+        if (!d->is_zlib && d->decoded <= WINDOW_MAX)
+            (void)heap_ledger_add(d, STATE_BYTES + d->decoded);
         if (produced > 0)
             return jsvalue_array_buffer(ctx, (struct str){out, produced}, exception);
     }

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "script/host/host_groups.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_pending.h"
 #include "script/script_vm.h"
@@ -50,20 +51,12 @@ size_t host_stream_window(const struct host_stream *s)
     return buf_available(&s->buffered);
 }
 
-static void free_chunk(void *bytes, void *user)
-{
-    (void)user;
-    free(bytes);
-}
-
 /* Moves all buffered data into an ArrayBuffer. */
 static JSValueRef take_buffered(JSContextRef ctx, struct host_stream *s, JSValueRef *exception)
 {
     size_t len = 0;
     char *bytes = buf_take(&s->buffered, &len);
-    JSObjectRef buffer =
-        JSObjectMakeArrayBufferWithBytesNoCopy(ctx, bytes, len, free_chunk, NULL, exception);
-    return buffer != NULL ? buffer : JSValueMakeUndefined(ctx);
+    return heap_ledger_array_buffer(ctx, bytes, len, exception);
 }
 
 /* Settles the waiting read. May destroy s and its run. */

@@ -59,6 +59,58 @@ static inline bool jsc_has_lock(void)
 void jsc_release_free_memory(void) __asm__("_ZN3WTF27releaseFastMallocFreeMemoryEv")
     __attribute__((weak));
 
+/* The symbols below are NULL if the library does not export them. */
+
+/* WTF::fastMalloc() and WTF::fastFree(). */
+void *jsc_malloc(size_t size) __asm__("_ZN3WTF10fastMallocEm") __attribute__((weak));
+void jsc_free(void *p) __asm__("_ZN3WTF8fastFreeEPv") __attribute__((weak));
+
+void jsc_disable_collection_timers(void) __asm__("JSDisableGCTimer") __attribute__((weak));
+void jsc_collect_young(JSContextRef ctx) __asm__("JSSynchronousEdenCollectForDebugging")
+    __attribute__((weak));
+void jsc_report_extra_memory(JSContextRef ctx, size_t size) __asm__("JSReportExtraMemoryCost")
+    __attribute__((weak));
+
+/* A finalizer is called after each collection. */
+typedef void (*jsc_heap_finalizer)(JSContextGroupRef group, void *user);
+void jsc_add_heap_finalizer(JSContextGroupRef group, jsc_heap_finalizer finalizer,
+                            void *user) __asm__("JSContextGroupAddHeapFinalizer")
+    __attribute__((weak));
+void jsc_remove_heap_finalizer(JSContextGroupRef group, jsc_heap_finalizer finalizer,
+                               void *user) __asm__("JSContextGroupRemoveHeapFinalizer")
+    __attribute__((weak));
+
+/* JSMarker of JSMarkingConstraintPrivate.h. A value must be an object or a symbol. */
+struct jsc_marker {
+    bool (*is_marked)(struct jsc_marker *m, JSValueRef value);
+    void (*mark)(struct jsc_marker *m, JSValueRef value);
+};
+void jsc_add_marking_constraint(JSContextGroupRef group,
+                                void (*constraint)(struct jsc_marker *m, void *user),
+                                void *user) __asm__("JSContextGroupAddMarkingConstraint")
+    __attribute__((weak));
+
+/* JSC::GCRequest, which C++ passes by address. */
+enum { JSC_SCOPE_YOUNG, JSC_SCOPE_FULL };
+struct jsc_gc_request {
+    unsigned char scope;
+    bool has_scope;
+    void *rest[7]; /* zero; larger than the other members */
+};
+
+/* Methods of JSC::Heap. The size is that of the marked objects, and includes the extra size: what
+ * they own outside the heap's blocks. */
+size_t jsc_heap_size(void *heap) __asm__("_ZN3JSC4Heap4sizeEv") __attribute__((weak));
+size_t jsc_heap_extra_size(void *heap) __asm__("_ZN3JSC4Heap15extraMemorySizeEv")
+    __attribute__((weak));
+size_t jsc_heap_capacity(void *heap) __asm__("_ZN3JSC4Heap8capacityEv") __attribute__((weak));
+void jsc_heap_collect_sync(void *heap,
+                           void *request) __asm__("_ZN3JSC4Heap11collectSyncENS_9GCRequestE")
+    __attribute__((weak));
+void jsc_heap_collect_async(void *heap,
+                            void *request) __asm__("_ZN3JSC4Heap12collectAsyncENS_9GCRequestE")
+    __attribute__((weak));
+
 /* NOLINTEND(readability-identifier-naming) */
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "script/jsc/heap_ledger.h"
 
 enum { ON_STACK = 1024, REPLACEMENT = 0xFFFD, MESSAGE_MAX = 512, SMALL_NUMBERS = 256 };
 
@@ -407,18 +408,9 @@ bool jsvalue_add_data(JSContextRef ctx, JSValueRef v, struct buf *b, JSValueRef 
     return jsvalue_add_text(ctx, v, b, exception);
 }
 
-static void free_bytes(void *bytes, void *user)
-{
-    (void)user;
-    free(bytes);
-}
-
 JSValueRef jsvalue_array_buffer(JSContextRef ctx, struct str s, JSValueRef *exception)
 {
-    char *copy = mem_dup(s.p, s.len);
-    JSObjectRef buffer =
-        JSObjectMakeArrayBufferWithBytesNoCopy(ctx, copy, s.len, free_bytes, NULL, exception);
-    return buffer != NULL ? buffer : JSValueMakeUndefined(ctx);
+    return heap_ledger_array_buffer(ctx, mem_dup(s.p, s.len), s.len, exception);
 }
 
 JSValueRef jsvalue_throw(JSContextRef ctx, JSValueRef *exception, const char *fmt, ...)

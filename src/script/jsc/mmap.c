@@ -1,5 +1,5 @@
 /* Replaces libc's mmap(), from which JavaScriptCore gets its heap, so that allocations can be
- * denied. A kernel limit would count address space, which JavaScriptCore retains after freeing
+ * measured and denied. A kernel limit would count address space, which JavaScriptCore retains after freeing
  * memory, and would limit the gateway too. See
  * docs/internals/decisions/0002-module-memory-limit.md. */
 #include "script/jsc/mmap.h"
@@ -11,6 +11,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "script/jsc/heap_ledger.h"
+#include "script/jsc/heap_mappings.h"
+#include "script/jsc/heap_memory.h"
 #include "script/jsc/process_memory.h"
 
 static _Atomic(size_t) resident_max; /* resident bytes; 0: no limit */
@@ -24,8 +27,9 @@ static const size_t BALLAST = (size_t)48 << 20;
 
 void mmap_limit(size_t budget)
 {
+    heap_ledger_limit(2 * budget);
     if (PROCESS_MEMORY_LIMITABLE)
-        resident_max = process_memory_resident() + budget;
+        resident_max = heap_memory_bytes() + budget;
 }
 
 void mmap_set_allowance(size_t bytes)
@@ -35,7 +39,7 @@ void mmap_set_allowance(size_t bytes)
 
 uint64_t mmap_denials(void)
 {
-    return denials;
+    return denials + heap_ledger_denials();
 }
 
 static void *map(void *at, size_t size, int protection, int flags, int fd, off_t offset)
@@ -75,17 +79,22 @@ static const size_t CHUNK = (size_t)32 << 20;
 static const size_t CHECKED_SIZE_MIN = (size_t)1 << 20;
 static const size_t SMALL_RESERVE = (size_t)128 << 20;
 
+/* No other code that calls this mmap() uses these flags. */
+static bool is_jsc(int flags)
+{
+    return (flags & MAP_NORESERVE) != 0 && (flags & MAP_ANONYMOUS) != 0;
+}
+
 static bool is_jsc_heap(int protection, int flags)
 {
-    return (flags & MAP_NORESERVE) != 0 && (flags & MAP_ANONYMOUS) != 0 &&
-           protection == (PROT_READ | PROT_WRITE);
+    return is_jsc(flags) && protection == (PROT_READ | PROT_WRITE);
 }
 
 static bool is_within_limit(size_t size)
 {
     const size_t all = resident_max;
     const size_t max = size == CHUNK || all < SMALL_RESERVE ? all : all - SMALL_RESERVE;
-    return all == 0 || process_memory_resident() + size <= max + allowance;
+    return all == 0 || (size <= max + allowance && !heap_memory_exceeds(max + allowance - size));
 }
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */
@@ -100,6 +109,15 @@ __attribute__((visibility("default"))) void *mmap(void *at, size_t size, int pro
     void *p = map(at, size, protection, flags, fd, offset);
     if (p == MAP_FAILED && is_jsc_heap(protection, flags))
         was_denied = true;
+    if (p != MAP_FAILED && is_jsc(flags))
+        heap_mappings_add(p, size);
     return p;
+}
+
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */
+__attribute__((visibility("default"))) int munmap(void *at, size_t size)
+{
+    heap_mappings_remove(at, size);
+    return (int)syscall(SYS_munmap, at, size);
 }
 #endif

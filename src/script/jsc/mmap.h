@@ -6,10 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Limits further growth of resident memory to budget bytes. Beyond that, JavaScriptCore's
+/* Limits further growth of heap_memory_bytes() to budget bytes. Beyond that, JavaScriptCore's
  * allocations of 1 MiB or more fail, which it turns into a RangeError. The rest of the process is
  * not limited. Small objects, which JavaScriptCore cannot do without, have a reserve that large
- * ones cannot use. Has no effect under AddressSanitizer. */
+ * ones cannot use. Has no effect under AddressSanitizer. Also sets heap_ledger_limit(). */
 void mmap_limit(size_t budget);
 
 /* Sets how many bytes are allowed in addition to that budget. */

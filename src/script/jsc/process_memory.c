@@ -11,6 +11,11 @@ size_t process_memory_resident(void)
     return (size_t)child_memory_bytes(getpid(), CHILD_RESIDENT);
 }
 
+size_t process_memory_anonymous(void)
+{
+    return (size_t)child_memory_bytes(getpid(), CHILD_ANONYMOUS);
+}
+
 void process_memory_limit_growth(size_t budget)
 {
     struct rlimit limit = {0};

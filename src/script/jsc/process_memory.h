@@ -19,6 +19,9 @@
 /* Returns the resident size in bytes, or 0 if it is unavailable. */
 size_t process_memory_resident(void);
 
+/* Returns the part of it that is neither shared memory nor a mapped file. */
+size_t process_memory_anonymous(void);
+
 /* Limits further growth of the data segment, including unused address space, to budget bytes.
  * Beyond that, every allocation fails. Has no effect under AddressSanitizer. */
 void process_memory_limit_growth(size_t budget);

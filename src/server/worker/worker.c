@@ -62,6 +62,7 @@ enum {
     DRAIN_AFTER_MS = 20,
     RETIRE_IDLE_MS = 2000,
     CONTROL_WAIT_MS = 2000,
+    TRIM_MS = 3000,
     RECYCLE_MS = 5000, /* drain timeout after modules exceeded the heap limit */
 };
 
@@ -73,6 +74,8 @@ static void publish_counters(struct worker *w)
     http_server_stats_get(w->http, &h);
     worker_tcp_add_stats(w, &p, &h);
     worker_counters_publish(&w->counters, w->page, &p, &h);
+    atomic_store_explicit(&w->page->module_heap_bytes, script_vm_heap_bytes(w->vm),
+                          memory_order_relaxed);
 }
 
 /* Accepts on behalf of siblings that are not accepting. */
@@ -430,6 +433,7 @@ static void finish(struct worker *w)
         listeners_destroy(w->listeners[i]);
     worker_ports_destroy(w->ports);
     timeout_finish(&w->heartbeat);
+    malloc_trimmer_finish(&w->trimmer);
     timeout_finish(&w->recycle_timer);
     timeout_finish(&w->drain);
     timeout_finish(&w->shutdown_delay);
@@ -490,6 +494,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     node_counts_reset_worker(node_segment_counts(w.node), w.slot);
     node_series_reset_worker(node_segment_series(w.node), w.slot);
     timeout_init(&w.heartbeat, w.loop, on_heartbeat);
+    malloc_trimmer_init(&w.trimmer, w.loop, TRIM_MS);
     timeout_init(&w.recycle_timer, w.loop, on_recycle_timeout);
     timeout_init(&w.drain, w.loop, on_drain);
     timeout_init(&w.shutdown_delay, w.loop, on_shutdown_delay);

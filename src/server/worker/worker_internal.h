@@ -4,6 +4,7 @@
 #define SERVER_WORKER_WORKER_INTERNAL_H
 
 #include "common/http_setup.h"
+#include "common/malloc_trimmer.h"
 #include "common/module_cache.h"
 #include "common/module_metrics.h"
 #include "io/timeout.h"
@@ -47,6 +48,7 @@ struct worker {
     struct listeners *listeners[LAUNCH_WORKERS_MAX];
     struct worker_ports *ports; /* of the listener resources */
     struct timeout heartbeat;
+    struct malloc_trimmer trimmer;
     struct timeout recycle_timer;
     struct timeout drain;
     struct timeout shutdown_delay;

@@ -1,6 +1,7 @@
 #include "server/worker/worker_scripts.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -9,6 +10,7 @@
 #include "common/script_setup.h"
 #include "io/loop.h"
 #include "node/node_breakers.h"
+#include "node/node_failures.h"
 #include "node/node_segment.h"
 #include "process/scoreboard.h"
 #include "script/host/host_bindings.h"
@@ -107,6 +109,19 @@ static void script_retired(void *user, struct str ns)
     catalog_relink_namespace(w->catalog, ns);
 }
 
+/* Records the reset for "dgate-cli doctor". */
+static void script_over_heap(void *user, struct str ns, size_t bytes)
+{
+    struct worker *w = user;
+    char reason[128];
+    (void)snprintf(reason, sizeof(reason), "they retained about %zu MiB, and the limit is %llu MiB",
+                   bytes >> 20, (unsigned long long)w->launch->config->limits.module_heap_mb);
+    const struct node_failures_entry e = {.time_ms = now_wall_ms(), .reason = str_of(reason)};
+    node_failures_add(
+        node_segment_failures(w->node),
+        node_segment_series_key(w->node, NODE_SERIES_ROUTE, 0, ns, STR(NODE_FAILURES_HEAP)), &e);
+}
+
 static void script_state(void *user, const struct script_state_request *request,
                          script_state_done done, void *done_user)
 {
@@ -168,6 +183,7 @@ void worker_scripts_open(struct worker *w)
                                .trip_breaker = script_trip_breaker,
                                .recycled = script_vm_recreated,
                                .retired = script_retired,
+                               .over_heap = script_over_heap,
                                .is_fair = true,
                                .bodies = w->bodies,
                                .fetch = &fetch};

@@ -147,7 +147,7 @@ test('a call that keeps allocating while an old VM is released does not kill the
             await g.put('route', { name: `m${i}`, paths: [`/${i}`], methods: ['GET'], modules: [`m${i}`] });
         }
         const [{ pid }] = g.children('worker');
-        await g.proxy('/0'); // its many buffers make the release take seconds
+        await g.proxy('/0');
         await g.proxy('/1');
         for (const path of ['/2', '/3', '/2']) {
             const { status, json } = await g.proxy(path, { timeout: 60000 });

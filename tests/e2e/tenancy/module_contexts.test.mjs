@@ -91,15 +91,16 @@ test('requests of a released context may finish', () => withGate((gate) => withC
     assert.equal((await waiting).json, 2);
 })));
 
-test('the engine is recycled when three releases free too little', () => {
+test('namespaces that exceed the limit together are reset one by one, the largest first', () => {
     const all = Array.from({ length: 24 }, (_, i) => `n${i}`);
-    return withCounters(all, { module_heap_mb: 32 }, async (gateway) => {
-        await until('the engine is recycled', async () => {
+    return withCounters(['small', ...all], { module_heap_mb: 32 }, async (gateway) => {
+        let rounds = 0;
+        await until('as many contexts are released as there are', async () => {
             for (const namespace of all) await count(gateway, namespace, 'keep=1');
-            return gateway.log.includes('in a new JavaScript engine');
+            assert.equal(await count(gateway, 'small'), ++rounds);
+            return (await resets(gateway, 'released')) >= all.length;
         }, 60000, 100);
-        assert.ok(gateway.log.split('in a new JavaScript engine')[0].split('those of namespace').length > 3);
-        await until('the resets are counted', async () => (await resets(gateway, 'recycled')) > 0);
+        assert.equal(await resets(gateway, 'recycled'), 0);
     });
 });
 
