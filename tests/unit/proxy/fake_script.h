@@ -341,6 +341,11 @@ void script_run_detach(struct script_run *r)
     free(r);
 }
 
+void script_run_destroy(struct script_run *r)
+{
+    script_run_detach(r);
+}
+
 void script_run_cancel(struct script_run *r)
 {
     script_run_detach(r);
