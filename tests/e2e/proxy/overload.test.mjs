@@ -112,7 +112,7 @@ for (const proxied of [false, true]) {
     }, (silent) => ({ http_proxy: proxied ? silent.url : '', no_proxy: '' })));
 }
 
-test('a namespace whose upstream hangs leaves descriptors to the others', (t) => withNeighbour(t, async (gateway, silent) => {
+test('a namespace whose upstream hangs leaves descriptors to the others', (t) => withNeighbour(t, async (gateway) => {
     const clients = await open(t, gateway, '/silent/', 70, 'a.example');
     await counts(gateway, 'dgate_descriptors_denied_total', 'use="client"');
     assertShed(await gateway.proxy('/silent/', on('a')), 'descriptors_exhausted');
