@@ -103,8 +103,11 @@ enum proxy_action proxy_response_relay(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     if (r->flow.is_watched)
         return module_events_relay(r);
-    if (r->upload.buffered && r->upload.buffer.len > BODY_BUDGET_FREE && !r->response.tunnel)
+    /* A module that still runs may read the request body. */
+    if (r->upload.buffered && r->upload.buffer.len > BODY_BUDGET_FREE && !r->response.tunnel &&
+        r->run == NULL) {
         module_buffer_release_request(r);
+    }
     if (r->response.tunnel && r->timer_fired)
         return proxy_tunnel_expire(r);
     if (a->failed)
