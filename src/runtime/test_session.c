@@ -572,6 +572,7 @@ static void make_sources(struct test_session *s, const struct source_list *files
         .compiled = json_pack("{s:o, s:s, s:[], s:[], s:s, s:b, s:b}", "js", library_code(files),
                               "map", "", "imports", "importPositions", "flavour", "dgate1",
                               "readsRequestBody", 1, "readsResponseBody", 0)};
+    (void)json_object_set_new(s->library.compiled, "runsTests", json_true());
     add_import(s->library.compiled, "dgate/tool");
     add_import(s->library.compiled, "dgate/state");
     s->test = (struct source){

@@ -215,7 +215,7 @@ void script_discard_finish(struct script_vm *vm)
 void script_discard_damage(struct script_program *p)
 {
     /* A terminated start fails, and a scheduled run has a program of its own. */
-    if (p->startup_ms > 0 || p->route[0] == '\0' || ilist_linked(&p->discard.node))
+    if (p->startup_ms > 0 || p->route[0] == '\0' || p->is_kept || ilist_linked(&p->discard.node))
         return;
     p->discard.is_held = true;
     ilist_push(&p->vm->discard.damaged, &script_program_ref(p)->discard.node);

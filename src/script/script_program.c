@@ -339,6 +339,7 @@ static void init_modules(struct script_program *p, const struct model_route *rou
         p->may_await = p->may_await || mentions(modules[i], STR("async")) ||
                        mentions(modules[i], STR("Promise")) || mentions(modules[i], STR("then"));
         p->start_awaits |= compiled_flag(modules[i], "waits");
+        p->is_kept |= compiled_flag(modules[i], "runsTests");
         if (u->limits.cpu_ms > p->cpu_ms)
             p->cpu_ms = u->limits.cpu_ms;
         p->is_tracked &= is_tracked(modules[i]);
