@@ -62,7 +62,8 @@ test('requests that await a terminated initialization start over, with their bod
     release.end();
     await looping;
     assert.deepEqual(await Promise.all([...waiting, text('/lazy')]), ['ready put', 'ready', 'ready']);
-    assert.match((await gateway.admin('GET', '/metrics')).text, /^dgate_module_context_resets_total\{.*reason="terminated".*\} 1$/m);
+    await until('the worker has published the reset', async () =>
+        /^dgate_module_context_resets_total\{.*reason="terminated".*\} 1$/m.test((await gateway.admin('GET', '/metrics')).text));
 });
 
 test('a request that starts over is forwarded once, without the changes of its first call', async () => {
