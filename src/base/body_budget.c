@@ -5,6 +5,7 @@
  * claims, and one of them per share, the finisher, may exceed the share until it is released. */
 #include "base/body_budget.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/hmap.h"
@@ -311,6 +312,7 @@ void body_budget_give_up(struct body_claim *c)
 static bool grow(struct share *s, struct body_claim **claim, size_t size, size_t percent)
 {
     struct body_claim *c = *claim;
+    assert(c != NULL); /* is_covered() made it */
     const bool fits =
         c->awaited == NULL && fits_budget(s->budget, c, size) && fits_share(s, c, size, percent);
     if (fits)

@@ -252,10 +252,11 @@ static void check_password_queues(struct job *j, const struct admin_node_env *en
         struct node_failures_entry e;
         if (node_failures_read(node_segment_failures(j->node), NODE_FAILURES_PASSWORD_QUEUE, i,
                                text, &e) &&
-            e.time_ms > now_wall_ms() - NODE_SERIES_RECENT_MS)
+            e.time_ms > now_wall_ms() - NODE_SERIES_RECENT_MS) {
             (void)findings_add(&j->findings, FINDINGS_PASSWORD_QUEUE_FULL, server,
                                "the %.*s's password queue was full: %llu requests got 503",
                                STR_ARG(e.source), (unsigned long long)e.count);
+        }
     }
 }
 

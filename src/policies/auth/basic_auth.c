@@ -110,11 +110,12 @@ static void on_verified(void *user, enum password_verifier_result result)
 {
     struct verification *c = user;
     const struct attempts *a = &c->attempts;
-    if (c->has_token && result == PASSWORD_VERIFIER_MISMATCH)
+    if (c->has_token && result == PASSWORD_VERIFIER_MISMATCH) {
         node_rate_charge(a->rate, a->failures_key, a->limit.period_ns, NS_PER_MINUTE,
                          now_mono_ns());
-    else if (c->has_token)
+    } else if (c->has_token) {
         node_rate_refund(a->rate, a->key, &a->limit);
+    }
     if (c->request == NULL) {
         free(c);
         return;

@@ -47,10 +47,11 @@ static enum proxy_action read_request(struct proxy_request *r,
     const enum body_budget_state state = module_memory_reserve(r, body);
     if (state == BODY_BUDGET_REJECTED)
         return module_memory_reject(r);
-    if (state == BODY_BUDGET_EVICTED)
+    if (state == BODY_BUDGET_EVICTED) {
         return proxy_error_reject(r, PROXY_CODE_BODY_TIMEOUT,
                                   "request body is too slow, and others wait for its memory",
                                   (struct str){0});
+    }
     if (state == BODY_BUDGET_WAITING)
         return PROXY_SUSPEND;
     if (is_starting) {

@@ -1,5 +1,7 @@
 #include "proxy/modules/proxy_modules.h"
 
+#include <assert.h>
+
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "codec/url.h"
@@ -315,6 +317,7 @@ enum proxy_action proxy_modules_error_handler(struct proxy_request *r)
         module_memory_settle(r);
     if (r->run == NULL || !proxy_request_has_function(r, SCRIPT_ERROR_HANDLER))
         return proxy_request_jump(r, PROXY_ERROR);
+    assert(r->modules != NULL);
     if (r->attempt.url != NULL)
         r->modules->x.upstream_url = r->attempt.url->text;
     r->modules->x.error_code = proxy_code_name(r->failure.code);

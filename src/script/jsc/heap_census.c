@@ -221,10 +221,11 @@ static void measure(struct heap_handle *h, struct census *c)
     c->heap = h->heap;
     collect_in_stages(h, c);
     share_out(c, 0, marked_by_roots(c, buffer_bytes));
-    for (unsigned i = 1; i <= STAGES; i++)
+    for (unsigned i = 1; i <= STAGES; i++) {
         share_out(c, i,
                   (struct marked){difference(c->ends[i].all, c->ends[i - 1].all),
                                   difference(c->ends[i].extra, c->ends[i - 1].extra)});
+    }
 }
 
 /* The ledger knows the buffers that marking does not report, but some are known to both. */

@@ -245,12 +245,13 @@ static void on_compiler_lost(struct compile_pool *p)
     if (p->current != NULL && retry_in_fresh_process(p))
         return;
     process_close(p, true);
-    if (p->current != NULL)
+    if (p->current != NULL) {
         job_fail(
             p, ERR_INTERNAL,
             p->options.trial_config != NULL
                 ? "dgate-runtime exited unexpectedly; the module may hang or use too much memory"
                 : "the compiler exited unexpectedly; it may be out of memory");
+    }
 }
 
 static void on_readable(struct compile_pool *p)
