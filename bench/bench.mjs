@@ -18,6 +18,7 @@ import * as dev from './scenarios/dev.mjs';
 import * as discovery from './scenarios/discovery.mjs';
 import * as distant from './scenarios/distant_upload.mjs';
 import * as heap from './scenarios/heap.mjs';
+import * as bounds from './scenarios/time_bounds.mjs';
 import * as kong from './scenarios/kong_import.mjs';
 import * as kubernetes from './scenarios/kubernetes.mjs';
 import * as listeners from './scenarios/listeners.mjs';
@@ -37,7 +38,7 @@ import * as tcp from './scenarios/tcp.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [proxy, policies, files, size, scale, tcp, tls, distant, overload, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, validation, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, tcp, tls, distant, overload, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

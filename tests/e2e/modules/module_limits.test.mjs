@@ -5,19 +5,11 @@ import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
 import { SANITIZED, Gateway, until, untried, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { GREEDY, LOOPS, asyncHandler, handler } from '../lib/greedy_modules.mjs';
 import { parse } from '../lib/metrics.mjs';
 
 const CPU_MS = 100;
 const HEAP_MB = 96;
-// Nobody waits for more of the worker's processor time than the CPU limit, and what is beside it: how exactly the kernel
-// counts, answering, and ending microtasks that are left (3 to 12 ms together).
-const ALLOWANCE_MS = 40;
-// Beside it for those that fill the memory: the collection of the garbage (2 to 33 ms) and one native step that cannot be
-// interrupted, as growing an array of millions. With the doubled string that is a copy of up to what the process may
-// allocate, 600 MB, most of it the kernel's time for new pages (100 to 270 ms); with what is kept, the collection has to
-// look at all of it, and then the modules are loaded anew (60 to 240 ms).
-const MEMORY_ALLOWANCE_MS = 200;
-const LARGE_ALLOWANCE_MS = 600;
 const LIMITS = { module_cpu_ms: CPU_MS, module_cpu_burst_ms: 0, module_backoff_ms: 0, module_startup_ms: CPU_MS, module_wall_ms: 2000, module_stops_max: 0, module_body_max: 1024 * 1024 };
 
 let gateway;
@@ -53,21 +45,10 @@ async function route(g, source, more = {}) {
     return `/r${n}`;
 }
 
-// Milliseconds of processor time that the main thread of a process has used. Undefined: it is gone.
-function mainThreadCpu(pid) {
-    try {
-        return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
-    } catch {
-        return undefined;
-    }
-}
-
 // Keep-alive connections that are in use all the time.
 class Others {
     constructor(g) {
         this.closed = 0;
-        this.mostCpu = 0;
-        [this.worker] = g.children('worker');
         this.failures = [];
         this.served = 0;
         this.agent = new http.Agent({ keepAlive: true, maxSockets: 4 });
@@ -83,7 +64,6 @@ class Others {
 
     async loop(g, path) {
         while (this.running) {
-            const cpu = mainThreadCpu(this.worker.pid);
             try {
                 const answer = await g.proxy(path, { agent: this.agent });
                 if (answer.status !== 200) this.failures.push(`${path}: ${answer.status} ${answer.text}`);
@@ -91,7 +71,6 @@ class Others {
             } catch (error) {
                 this.failures.push(`${path}: ${error.message}`);
             }
-            this.mostCpu = Math.max(this.mostCpu, mainThreadCpu(this.worker.pid) - cpu);
             await new Promise((done) => setTimeout(done, 5));
         }
     }
@@ -103,8 +82,8 @@ class Others {
     }
 }
 
-// Runs fn while others use the worker; they must not notice more than a pause.
-async function withOthers(g, fn, cpuMs = CPU_MS + ALLOWANCE_MS) {
+// Runs fn while others use the worker; they must not notice more than a pause, which bench/ measures.
+async function withOthers(g, fn) {
     const [worker] = g.children('worker');
     const others = new Others(g);
     try {
@@ -117,19 +96,7 @@ async function withOthers(g, fn, cpuMs = CPU_MS + ALLOWANCE_MS) {
     }
     assert.deepEqual(others.failures, []);
     assert.equal(others.closed, 0);
-    assert.ok(others.mostCpu <= cpuMs, `others waited for ${others.mostCpu} ms of processor time`);
     assert.deepEqual(g.children('worker'), [worker]);
-}
-
-// A busy virtual machine sometimes charges a process for time that it did not get. That only adds CPU
-// time, and a real overrun repeats, so fn gets a second run if it misses the bound of withOthers().
-async function retryingOverrun(fn) {
-    try {
-        await fn();
-    } catch (error) {
-        if (!error.message.endsWith('ms of processor time')) throw error;
-        await fn();
-    }
 }
 
 async function scrape(g) {
@@ -146,28 +113,9 @@ function residentMb(g) {
     return Number(readFileSync(`/proc/${worker.pid}/statm`, 'utf8').split(' ')[1]) * 4096 / 2 ** 20;
 }
 
-const handler = (body) => `export const requestHandler = (ctx: any) => { ${body} };`;
-const asyncHandler = (body) => `export const requestHandler = async (ctx: any) => { ${body} };`;
-
 // Statuses that say: this one used too much.
-for (const [name, source] of [
-    ['an endless loop', handler('for (;;) {}')],
-    ['an endless loop that catches everything', handler('for (;;) try { for (;;) {} } catch {}')],
-    ['an endless loop of await', asyncHandler('for (;;) await null;')],
-    ['an endless loop of await that nobody waits for', handler('void (async () => { for (;;) await null; })(); ctx.response().send("x");')],
-    ['an endless promise chain', handler('const next = (): any => Promise.resolve().then(next); return next();')],
-    ['endless microtasks', asyncHandler('const next = () => queueMicrotask(next); next(); await new Promise(() => {});')],
-    ['thenables that resolve to each other', asyncHandler('const make = (): any => ({ then(done: any) { done(make()); } }); await make();')],
-    ['thenables that nobody waits for', handler('const make = (): any => ({ then(done: any) { done(make()); } }); void Promise.resolve(make()); ctx.response().send("x");')],
-    ['thenables in promises that nobody waits for', handler('const make = (): any => ({ then(done: any) { done(make()); } }); void new Promise((done) => done(make())); ctx.response().send("x");')],
-    ['thenables by another name', handler('const make = (): any => ({ then(done: any) { done(make()); } }); const P: any = (async () => {})().constructor; void P.resolve(make()); ctx.response().send("x");')],
-    ['a hundred endless chains', asyncHandler('const next = (): any => Promise.resolve().then(next); await Promise.all(Array.from({ length: 100 }, next));')],
-    ['an endless loop in a timer', asyncHandler('setTimeout(() => { for (;;) {} }, 1); await new Promise(() => {});')],
-    ['an endless generator', handler('function* all(): any { for (;;) yield 1; } for (const x of all()) void x;')],
-    ['an endless sort', handler('const a = Array.from({ length: 100000 }, (_, i) => i); for (;;) a.sort(() => Math.random() - 0.5);')],
-    ['an endless JSON', handler('const o: any = { toJSON() { return { toJSON: o.toJSON, a: [o] }; } }; for (;;) try { JSON.stringify([o]); } catch {}')],
-]) {
-    test(`${name}: 503, limit cpu`, () => retryingOverrun(async () => {
+for (const [name, source] of LOOPS) {
+    test(`${name}: 503, limit cpu`, async () => {
         const path = await route(gateway, source);
         const before = await hits(gateway, 'cpu');
         await withOthers(gateway, async () => {
@@ -180,7 +128,7 @@ for (const [name, source] of [
         await until('the log names module, function and limit', () =>
             gateway.log.split('\n').some((line) => line.includes(`${module}: requestHandler used more than its ${CPU_MS} ms of CPU time`) && line.includes('limit=cpu')));
         await until('it is counted', async () => (await hits(gateway, 'cpu')) > before);
-    }));
+    });
 }
 
 test('thenables without end while a module is loaded: 503, and nobody is lost', async () => {
@@ -189,7 +137,7 @@ test('thenables without end while a module is loaded: 503, and nobody is lost', 
         const answer = await gateway.proxy(path);
         assert.equal(answer.status, 503, answer.text);
         assert.equal(answer.json.limit, 'cpu');
-    }, 2 * CPU_MS);
+    });
     await until('the log says why', () => gateway.log.includes(`route default/r${count}: bad${count}: (top-level code) used more than its ${CPU_MS} ms of CPU time (limit startup)`));
 });
 
@@ -254,18 +202,6 @@ test('a bad regular expression ends by itself, or costs the worker, which is rep
     assert.equal((await gateway.proxy('/fine')).text, 'fine');
 });
 
-// Memory in many shapes.
-const GREEDY = [
-    ['an array that grows for ever', 'const a: any[] = []; for (;;) a.push({ a: a.length });'],
-    ['strings', 'const a: string[] = []; for (;;) a.push("x".repeat(1e6) + a.length, ("y" + a.length).padEnd(1e6));'],
-    ['a string that doubles', 'let s = "xy"; const all: any[] = []; for (;;) { s += s; all.push(s.slice(1)); s.charCodeAt(s.length - 1); }', LARGE_ALLOWANCE_MS],
-    ['Maps and closures', 'const m = new Map(); for (;;) { const n = m.size; m.set("key " + n, () => n); }'],
-    ['typed arrays', 'const a: any[] = []; for (;;) a.push(new Uint8Array(1e6).fill(1));'],
-    ['promises', 'const a: any[] = []; for (;;) a.push(new Promise((done) => { a.push(done); }));'],
-    ['regular expressions and errors', 'const a: any[] = []; for (;;) a.push(new RegExp("a" + a.length), new Error(String(a.length)));'],
-    ['what is kept in a variable of the module', 'const w: any = keep; for (;;) w.push([w.length]);', LARGE_ALLOWANCE_MS],
-];
-
 async function greedy(g, body) {
     await setUp(g);
     return route(g, `const keep: any[] = [];\n${handler(body)}`);
@@ -284,7 +220,7 @@ for (const [name, body] of GREEDY) {
                 if (answer.status === 503) assert.equal(answer.json.limit, 'heap');
                 assert.ok(residentMb(g) < level + 8 * HEAP_MB);
                 await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 30000);
-            }, 60000);
+            });
         });
     });
 }
@@ -302,12 +238,12 @@ test('memory: top-level code: 503, limit heap', async () => {
 });
 
 // With the usual limit of CPU time it is that, or the memory, which ends them; nobody waits for the garbage either.
-for (const [name, body, allowance = MEMORY_ALLOWANCE_MS] of GREEDY) {
+for (const [name, body] of GREEDY) {
     test(`memory within the CPU limit: ${name}`, async () => {
         await withGateway({ workers: 1, limits: { ...LIMITS, module_heap_mb: HEAP_MB } }, async (g) => {
             const path = await greedy(g, body);
             const level = residentMb(g);
-            await retryingOverrun(() => withOthers(g, async (others) => {
+            await withOthers(g, async (others) => {
                 for (let i = 0; i < 5; i++) {
                     const { served } = others; // a request that is passed on comes to the worker twice
                     await until('the others are served', () => others.served > served + 8);
@@ -316,7 +252,7 @@ for (const [name, body, allowance = MEMORY_ALLOWANCE_MS] of GREEDY) {
                     if (answer.status === 503) assert.match(answer.json.limit, /^(cpu|heap)$/);
                 }
                 await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 60000);
-            }, CPU_MS + allowance));
+            });
         });
     });
 }
@@ -358,12 +294,12 @@ test('1,000 fetches: the request is told, and the upstream sees no more than all
     let seen = 0;
     await withUpstream((req, res) => { seen++; res.end('x'); }, async (url) => {
         const path = await route(gateway, asyncHandler(`await Promise.all(Array.from({ length: 1000 }, () => fetch(${JSON.stringify(url)})));`), { module: { limits: { cpu: '1s' } } });
-        await retryingOverrun(() => withOthers(gateway, async () => {
+        await withOthers(gateway, async () => {
             seen = 0;
             const answer = await gateway.proxy(path);
             assert.equal(answer.status, 500);
             assert.equal(answer.json.limit, 'fetches');
-        }));
+        });
         assert.ok(seen <= 32, `${seen}`);
     });
     await until('it is counted', async () => (await hits(gateway, 'fetches')) >= 1);

@@ -54,28 +54,6 @@ test('a silent provider holds neither a session nor a login nor a logout, and it
     assert.equal(provider.refreshTokens.length, 1);
 }, options));
 
-test('a silent provider delays a request by 2 seconds at most', (t) => withGateway({ workers: 1 }, async (gateway) => {
-    const upstream = await echoUpstream(t);
-    const never = () => new Promise(() => {});
-    const fastest = [Infinity, Infinity, Infinity];
-    // A busy machine only adds time, so the fastest of several rounds counts.
-    for (let round = 0; round < 8 && Math.max(...fastest) > 2000; round++) {
-        const [provider, silent] = [await mockProvider(t), await mockProvider(t)];
-        await addGuardedRoute(gateway, 'app', loginAt(provider, { refresh: '1m' }), upstream);
-        await addGuardedRoute(gateway, 'cold', loginAt(silent, { callback: '/in', logout: '/out' }), upstream);
-        const session = await logIn(gateway, '/app');
-        provider.refresh = silent.discovery = never;
-        clock.advance(61);
-        const began = performance.now();
-        await Promise.all([['/app', session, 200], ['/cold', { headers: PAGE }, 503], ['/out', { headers: PAGE }, 200]].map(async ([path, sent, status], i) => {
-            assert.equal((await gateway.proxy(path, sent)).status, status, path);
-            fastest[i] = Math.min(fastest[i], performance.now() - began);
-        }));
-        await until('the provider has the refresh token', () => provider.refreshTokens.length === 1);
-    }
-    assert.ok(Math.max(...fastest) <= 2000, `${fastest} ms`);
-}, options));
-
 test('a callback keeps its code while discovery is slow, and then waits for the tokens', (t) => withGateway({ workers: 1 }, async (gateway) => {
     const provider = await mockProvider(t);
     const upstream = await echoUpstream(t);

@@ -38,6 +38,7 @@ async function caller(name, more) {
 
 const shown = ({ status, headers }) => [status, headers['x-ratelimit-limit'], headers['x-ratelimit-remaining']];
 const get = async (path, options) => shown(await gateway.proxy(path, options));
+const revision = async () => (await gateway.admin('GET', '/changelog')).json.count;
 const used = async (quota, more = '') => (await usage(gateway, `quota=${quota}${more}`)).map((row) => row.used);
 
 test('64 concurrent clients get exactly the limit, over two workers and two routes', async () => {
@@ -167,7 +168,6 @@ test('a restart loses nothing, and kill -9 only what was not stored yet', async 
     await burst([gateway], '/kept', 20, 4);
     await gateway.stop();
     await restart();
-    const revision = async () => (await gateway.admin('GET', '/changelog')).json.count;
     const before = await revision();
     assert.deepEqual(await get('/kept'), [501, '100', '79']);
     await until('the timer has stored the count', async () => await revision() > before);
@@ -176,27 +176,25 @@ test('a restart loses nothing, and kill -9 only what was not stored yet', async 
     assert.deepEqual(await get('/kept'), [501, '100', '78']);
 });
 
-// A stalled machine may delay one write, so the bound must hold in one of five rounds.
-test('kill -9 under traffic loses at most two seconds', async () => {
-    let round = 0;
-    let loss;
-    do {
-        const name = `killed-${round}`;
-        await gateway.put('route', quotaRoute(name, { name }));
-        const admitted = [];
-        while (admitted.length === 0 || performance.now() - admitted[0] < 2500) {
-            assert.equal((await gateway.proxy(`/${name}`)).status, 501);
-            admitted.push(performance.now());
-            await new Promise((done) => setTimeout(done, 20));
-        }
-        const killedAt = performance.now();
-        await gateway.killAll();
-        await restart();
-        const [kept = 0] = await used(name);
-        assert.ok(kept <= admitted.length);
-        loss = killedAt - (admitted[kept] ?? killedAt);
-    } while (loss > 2000 && ++round < 5);
-    assert.ok(loss <= 2000, `lost ${loss} ms`);
+test('counts are stored while traffic goes on, and kill -9 keeps them', async () => {
+    await gateway.put('route', quotaRoute('killed', { name: 'killed', limit: 1e9 }));
+    let admitted = 0;
+    const sendUntilStored = async () => {
+        const before = await revision();
+        await until('counts are stored', async () => {
+            assert.equal((await gateway.proxy('/killed')).status, 501);
+            admitted++;
+            return await revision() > before;
+        });
+    };
+    await sendUntilStored();
+    const stored = admitted;
+    await sendUntilStored(); // this write may have begun before the last request
+    await sendUntilStored();
+    await gateway.killAll();
+    await restart();
+    const [kept] = await used('killed');
+    assert.ok(kept >= stored && kept <= admitted, `${kept} of ${stored} to ${admitted}`);
 });
 
 test('periods follow the calendar, and old days expire', async () => {
