@@ -18,6 +18,7 @@ export interface Facts {
     isModule: boolean;
     dgate1: boolean;
     imports: Import[];
+    dynamicImports: Set<string>; // the targets of import(); "*" stands for a computed one
     exports: string[];
     functions: string[]; // top-level bindings with a recognised name
     implicit: string[]; // those of them that the source does not export
@@ -87,6 +88,7 @@ class Analysis {
             isModule: ts.isExternalModule(file),
             dgate1: ts.isExternalModule(file),
             imports: [],
+            dynamicImports: new Set(),
             exports: [],
             functions: [],
             implicit: [],
@@ -224,6 +226,10 @@ class Analysis {
         const callee = node.expression;
         if (!this.#isBundle) this.#refuseEval(callee); // in a package it may never run
         if (ts.isIdentifier(callee)) this.#callees.push(callee);
+        if (callee.kind === ts.SyntaxKind.ImportKeyword) {
+            const [name] = node.arguments;
+            this.facts.dynamicImports.add(name !== undefined && ts.isStringLiteralLike(name) ? name.text : "*");
+        }
         if (ts.isPropertyAccessExpression(callee) && ts.isIdentifier(callee.expression))
             if (DGATE1_CALLS.has(callee.name.text)) this.facts.dgate1 = true;
         if (ts.isIdentifier(callee) && callee.text === "require" && !this.#bindings.isDeclared("require"))

@@ -46,6 +46,7 @@ export interface Compiled extends Handlers {
     readsResponseBody: boolean;
     watchesEvents?: true;
     errorFormats?: unknown[];
+    dynamicImports?: string[];
     unusable?: string; // why an export that looks like a handler cannot run
 }
 
@@ -195,6 +196,7 @@ class Compilation {
                 readsResponseBody: facts.readsResponseBody,
                 ...(facts.watchesEvents && { watchesEvents: true }),
                 ...(errorFormats !== undefined && { errorFormats }),
+                ...(facts.dynamicImports.size > 0 && { dynamicImports: [...facts.dynamicImports] }),
                 ...(unusable !== undefined && { unusable }),
             },
         };

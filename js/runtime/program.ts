@@ -179,10 +179,13 @@ export class Program implements Loader {
         return linked;
     }
 
-    // Only runs the top-level code, because a library may export anything.
+    // An unusable export does not fail the trial, because a library may export anything.
     #try(): number[] | string {
         try {
-            for (const instance of this.#instances) instance.load();
+            for (const instance of this.#instances) {
+                const given = functionsOf(instance.load(), true);
+                if (typeof given === "string") host.unusable(given);
+            }
         } catch (error) {
             return describeLine(error);
         }

@@ -38,6 +38,13 @@ static json_t *problem_of(const struct model_module *m, const struct err *e)
     return problem;
 }
 
+static json_t *unusable_of(const char *why)
+{
+    char text[TEXT_MAX];
+    (void)snprintf(text, sizeof(text), "cannot run: %s", why);
+    return json_pack("{s:o}", "unusable", json_text_string(str_of(text)));
+}
+
 json_t *trial_load_run(const struct config *c, const json_t *environment,
                        const struct model_module *m)
 {
@@ -45,9 +52,15 @@ json_t *trial_load_run(const struct config *c, const json_t *environment,
                                                  .bindings = host_bindings_table(),
                                                  .environment = environment};
     struct err e = {0};
+    char *unusable = NULL;
     hang_guard_set(HANG_FACTOR * (uint64_t)c->limits.hang_cpu_ms);
-    const enum err_code rc = script_trial_run(&options, m, &e);
+    const enum err_code rc = script_trial_run(&options, m, &unusable, &e);
     hang_guard_set(0);
+    if (unusable != NULL) {
+        json_t *problem = unusable_of(unusable);
+        free(unusable);
+        return problem;
+    }
     return rc == ERR_OK || rc == ERR_INTERNAL ? NULL : problem_of(m, &e);
 }
 

@@ -13,9 +13,11 @@ struct script_trial_options {
 };
 
 /* Returns ERR_OK if m loads or is inconclusive. Otherwise returns an error as
- * script_program_create() does; ERR_INTERNAL says nothing about the module. Blocks the thread. */
+ * script_program_create() does; ERR_INTERNAL says nothing about the module. Blocks the thread.
+ * *ret_unusable says why an export that looks like a handler cannot run, or is NULL. The caller
+ * frees it. */
 enum err_code script_trial_run(const struct script_trial_options *options,
-                               const struct model_module *m, struct err *e)
+                               const struct model_module *m, char **ret_unusable, struct err *e)
     __attribute__((warn_unused_result));
 
 #endif

@@ -105,6 +105,23 @@ static bool is_library(const struct chain *c, size_t index)
     return false;
 }
 
+/* Returns true if an import() of another listed module may give it. */
+static bool may_be_library(const struct chain *c, size_t index)
+{
+    const struct model_strings *modules = &c->route->modules;
+    for (size_t i = 0; i < modules->n; i++) {
+        const struct change_module *m = i != index ? c->facts[i] : NULL;
+        for (size_t j = 0; m != NULL && j < m->dynamic_imports.n; j++) {
+            const char *name = m->dynamic_imports.v[j];
+            size_t found = 0;
+            if (str_eq(str_of(name), STR("*")) ||
+                (change_import_find(modules->v[i], name, modules, &found) && found == index))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if the module exports fetchUpstream, itself or through "export * from". */
 static bool exports_fetch_upstream(const struct chain *c, size_t index)
 {
@@ -150,7 +167,9 @@ static void check_functions(const struct chain *c, size_t index)
     if (m == NULL || is_library(c, index))
         return;
     if (m->unusable != NULL && m->misspelt == NULL) {
-        report_module(c, index, CHANGE_CHAIN_ERROR_IF_NEW, m->unusable);
+        const bool is_certain = !may_be_library(c, index);
+        report_module(c, index, is_certain ? CHANGE_CHAIN_ERROR_IF_NEW : CHANGE_CHAIN_WARNING,
+                      m->unusable);
         return;
     }
     if (!m->knows_functions || (m->functions & ~never) != 0)

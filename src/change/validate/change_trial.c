@@ -26,12 +26,22 @@ void change_trial_record(struct change_part *part, const json_t *problems, const
 {
     if (error == NULL && json_array_size(problems) == 0)
         return;
+    json_t *compiled = part->resource->module.compiled;
+    const char *known = json_string_value(json_object_get(compiled, "unusable"));
+    json_t *unusable = json_object_get(json_array_get(problems, 0), "unusable");
+    if (error == NULL && unusable != NULL) {
+        if (known == NULL) /* the compiler's text has a line */
+            (void)json_object_set(compiled, "unusable", unusable);
+        return;
+    }
     struct buf text;
     buf_init(&text, TEXT_MAX);
     if (error != NULL)
         (void)!buf_addf(&text, "%s; its top-level code was not checked", error->msg);
     else
         add_problem(&text, json_array_get(problems, 0));
+    if (error == NULL && known != NULL) /* often the cause, as with addEventListener() */
+        (void)!buf_addf(&text, "; the module %s", known);
     part->load_problem = mem_strdup(buf_cstr(&text));
     part->is_load_unknown = error != NULL;
     buf_finish(&text);

@@ -6,7 +6,8 @@
 
 #include "change/validate/change_view.h"
 
-/* Stores the result of change_host.try_load in the module's part. */
+/* Stores the result of change_host.try_load in the module's part. An unusable export goes into the
+ * compiled form, where change_chain.h finds it. */
 void change_trial_record(struct change_part *part, const json_t *problems, const struct err *error);
 
 /* Adds a problem for each module that failed its trial. It is a warning if the source is unchanged,

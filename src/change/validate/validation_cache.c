@@ -37,6 +37,7 @@ void validation_cache_finish_module(struct change_module *m)
     for (size_t i = 0; i < m->imports.n; i++)
         free(m->imports.v[i].name);
     vec_finish(&m->imports);
+    model_strings_finish(&m->dynamic_imports);
     free(m->misspelt);
     free(m->meant);
     free(m->unusable);
@@ -148,6 +149,11 @@ void validation_cache_read_module(const json_t *compiled, struct change_module *
             .column = json_integer_value(json_array_get(at, 1)),
         };
         vec_push(&ret->imports, import);
+    }
+    const json_t *dynamic = json_object_get(compiled, "dynamicImports");
+    for (size_t i = 0; i < json_array_size(dynamic); i++) {
+        const struct str name = json_text_str(json_array_get(dynamic, i));
+        vec_push(&ret->dynamic_imports, mem_dup(name.p, name.len));
     }
 }
 

@@ -53,9 +53,10 @@ enum change_function {
 
 struct change_module {
     struct change_imports imports;
-    bool knows_functions; /* false: they are known only at run time */
-    unsigned functions;   /* enum change_function bits; called unless the module is a library */
-    char *misspelt;       /* an export that looks like a typo of meant; NULL: none */
+    struct model_strings dynamic_imports; /* the targets of import(); "*": a computed one */
+    bool knows_functions;                 /* false: they are known only at run time */
+    unsigned functions; /* enum change_function bits; called unless the module is a library */
+    char *misspelt;     /* an export that looks like a typo of meant; NULL: none */
     char *meant;
     char *unusable;        /* why an export that looks like a handler cannot run; NULL: none */
     bool chooses_upstream; /* exports fetchUpstream or fetchUpstreamUrl */

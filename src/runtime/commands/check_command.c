@@ -101,9 +101,9 @@ static bool is_test(const struct source *file)
 }
 
 /* Reports what a server rejects when a route lists the file. A library may export anything. */
-static void check_exports(struct check *c, const struct source *file)
+static void check_exports(struct check *c, const struct source *file, const json_t *result)
 {
-    const char *text = json_string_value(json_object_get(file->compiled, "unusable"));
+    const char *text = json_string_value(json_object_get(result, "unusable"));
     if (text == NULL || is_test(file) || json_object_get(c->libraries, file->path) != NULL)
         return;
     (void)printf("%s: error: the module %s\n", sources_display_path(c->sources, file), text);
@@ -126,7 +126,10 @@ static void check_load(struct check *c, const struct source *file)
     json_t *problem = trial_load_run(c->config, environment, &module->module);
     const char *origin = json_string_value(json_object_get(problem, "file"));
     const int line = (int)json_integer_value(json_object_get(problem, "line"));
-    if (problem != NULL) {
+    if (json_object_get(problem, "unusable") != NULL) {
+        if (json_object_get(file->compiled, "unusable") == NULL)
+            check_exports(c, file, problem);
+    } else if (problem != NULL) {
         (void)printf("%s", origin != NULL ? origin : sources_display_path(c->sources, file));
         if (line > 0)
             (void)printf(":%d:%d", line,
@@ -232,7 +235,7 @@ static void check_files(struct check *c)
     }
     for (size_t i = 0; i < c->added.n; i++) {
         compile(c, c->added.v[i]);
-        check_exports(c, c->added.v[i]);
+        check_exports(c, c->added.v[i], c->added.v[i]->compiled);
         check_load(c, c->added.v[i]);
     }
     check_types(c);

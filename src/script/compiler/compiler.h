@@ -11,8 +11,10 @@
  *   compiled: {"js": "...", "map": "...", "exports": [...], "imports": [...],
  *              "importPositions": [[3, 7], ...], "flavour": "dgate1", "waits": bool,
  *              "readsRequestBody": bool, "readsResponseBody": bool}
- *   and, if they apply, "watchesEvents": true, "errorFormats": [...] and "unusable": "why an export
- *   that looks like a handler cannot run".
+ *   and, if they apply, "watchesEvents": true, "errorFormats": [...], "dynamicImports": [the
+ *   targets of import(); "*" for a computed one] and "unusable": "why an export that looks like a
+ *   handler cannot run". The trial load may add "unusable" too.
+ * Only the library of dgate-runtime test has "runsTests": true.
  * Only the validate policy's module has "readsBodyExcept": [media types], and "boundsWork": true,
  * which gives it the highest CPU limit.
  * A problem in a source with a source map also has the original "file", and its line and column.

@@ -1,5 +1,6 @@
-/* Trial binding (script/script_trial.h). */
+/* Trial bindings (script/script_trial.h). */
 #include "script/host/host_groups.h"
+#include "script/jsc/jsvalue.h"
 #include "script/vm_entry.h"
 
 /* inconclusive(): top-level code has reached for something that a trial does not have */
@@ -15,4 +16,22 @@ static JSValueRef inconclusive(JSContextRef ctx, JSObjectRef function, JSObjectR
     return JSValueMakeUndefined(ctx);
 }
 
-const struct host_function host_trial_functions[] = {{"inconclusive", inconclusive}, {NULL, NULL}};
+/* unusable(why) */
+static JSValueRef unusable(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                           const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    struct script_vm *vm = vm_entry_vm();
+    size_t length = 0;
+    if (argc == 1 && vm->trial != NULL && vm->trial_unusable == NULL)
+        vm->trial_unusable = jsvalue_copy(ctx, argv[0], &length);
+    return JSValueMakeUndefined(ctx);
+}
+
+const struct host_function host_trial_functions[] = {
+    {"inconclusive", inconclusive},
+    {"unusable", unusable},
+    {NULL, NULL},
+};

@@ -47,10 +47,11 @@ export const REJECTED = [
     [`export function* requestModifier${BODY}`, /exports a generator function as requestModifier/],
     [`export function requestModifer${BODY} export function responseModifier() {}`, /exports requestModifer, .* did you mean requestModifier\?/],
     [`export default class { RequestModifier${BODY} }`, /did you mean requestModifier\?/],
-    [`addEventListener("fetch", (event) => event.respondWith(${NO}));`, /calls addEventListener\("fetch"\)/],
 ];
 
-// The source does not reveal the fault, so requests fail.
+export const SERVICE_WORKER = `addEventListener("fetch", (event) => event.respondWith(${NO}));`;
+
+// The source does not reveal the fault. The trial load does, or else requests fail.
 export const FAILING = [
     ['const app = Object({}); export default { fetch: app.fetch };', /fetch of the default export is not a function/],
     [`export default (async () => ({ fetch${BODY} }))();`, /the default export is a promise/],

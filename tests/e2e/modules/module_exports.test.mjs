@@ -6,8 +6,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
-import { FAILING, REJECTED, RUNNING } from '../lib/export_shapes.mjs';
-import { BIN, Gateway, temporaryDirectory } from '../lib/gateway.mjs';
+import { FAILING, REJECTED, RUNNING, SERVICE_WORKER } from '../lib/export_shapes.mjs';
+import { BIN, Gateway, temporaryDirectory, untried } from '../lib/gateway.mjs';
 
 const upstream = http.createServer((req, res) => res.end('private'));
 let gateway;
@@ -62,7 +62,7 @@ test('a class gets one instance per request, with ctx and env', async () => {
 
 test('an export that cannot run is rejected by the write that would make a route call it', async () => {
     const { name: used } = await deploy(RUNNING[0]);
-    for (const [source, expected] of REJECTED) {
+    for (const [source, expected] of [...REJECTED, ...FAILING]) {
         const { written } = await deploy(source);
         const replaced = await gateway.admin('PUT', '/api/v1/module', { name: used, payloadRaw: source });
         for (const [response, path] of [[written, 'modules[0]'], [replaced, 'payload']]) {
@@ -70,7 +70,21 @@ test('an export that cannot run is rejected by the write that would make a route
             assert.match(response.json.errors[0].error, expected, source);
         }
     }
+    const worker = await gateway.admin('PUT', '/api/v1/module', { name: used, payloadRaw: SERVICE_WORKER });
+    assert.equal(worker.status, 400);
+    assert.match(worker.json.errors[0].error, /calls addEventListener\("fetch"\)/);
     assert.equal((await gateway.proxy(`/${used}`)).status, 403);
+});
+
+test('a foreign handler is rejected beside other modules, unless import() may load it', async () => {
+    await gateway.module('foreign', 'export const onRequest = () => new Response("no", { status: 403 });');
+    for (const [i, [target, status]] of [['"node:buffer"', 400], ['"./foreign"', 201], ['"./" + "foreign"', 201]].entries()) {
+        await gateway.module(`importer${i}`, `export const requestModifier = async () => (await import(${target})).onRequest();`);
+        const written = await putRoute(`beside${i}`, [`importer${i}`, 'foreign']);
+        assert.equal(written.status, status, written.text);
+        assert.match(written.text, /onRequest is not a handler/);
+        assert.equal((await gateway.proxy(`/beside${i}`)).status, status === 201 ? 403 : 404);
+    }
 });
 
 test('a library may export anything', async () => {
@@ -82,7 +96,7 @@ test('a library may export anything', async () => {
 
 test('a fault that only shows at run time fails the request, or is logged', async () => {
     for (const [source, expected] of FAILING) {
-        const { name } = await deploy(source);
+        const { name } = await deploy(untried(source));
         assert.equal((await gateway.proxy(`/${name}`)).status, 500, source);
         await gateway.logged(expected);
     }
@@ -113,5 +127,7 @@ test('dgate-runtime agrees with the server', (t) => {
     assert.equal(tested.status, 0, tested.stdout + tested.stderr);
     const checked = runtime('check', 'named.ts', 'user.ts');
     assert.equal(checked.status, 1);
+    writeFileSync(join(dir, 'pages.ts'), 'export const onRequest = () => new Response("no");');
+    assert.match(runtime('check', 'pages.ts').stdout, /^pages\.ts: error: the module cannot run: onRequest is not a handler[^\n]*\n$/);
     assert.match(checked.stdout, /^named\.ts: error: the module \(line 1\) exports fetch by name[^\n]*\n$/);
 });

@@ -27,7 +27,6 @@ test('hooks that a route never calls produce a warning in the response and the l
         [`const requestHandler = ${HANDLER};`, service, /has only a requestHandler/],
         [`export const responseModifier = ${HANDLER};`, {}, /called on routes with a service/],
         ['export const answer = 42;', {}, /none of the functions that DGate calls, and no other module/],
-        ['export default () => 42;', {}, /none of the functions/],
         [`export const requestHandler = ${HANDLER};`, {}, undefined],
         [`export default { requestModifier: ${HANDLER} };`, service, undefined],
         [`const gate = { requestModifier: ${HANDLER} }; export { gate as default };`, service, undefined],
