@@ -34,11 +34,14 @@ async function goodput(gateway) {
     return good / SECONDS;
 }
 
+// On a busy machine the capacity is below CAPACITY, and the overload is larger.
 async function percentOfCapacity(adaptiveConcurrency) {
     const pool = threadPool(THREADS, WORK_MS);
     const result = await withUpstream(pool.handler, (url) => withGateway({ workers: WORKERS, proxy: { access_log: 'off' } }, async (gateway) => {
         await addService(gateway, { name: 'api', urls: [url], adaptiveConcurrency });
-        return 100 * await goodput(gateway) / CAPACITY;
+        const good = await goodput(gateway);
+        const capacity = THREADS * 1000 * pool.served / pool.workedMs;
+        return { percent: 100 * good / capacity, capacity };
     }));
     pool.threads = 0;
     return result;
@@ -46,6 +49,6 @@ async function percentOfCapacity(adaptiveConcurrency) {
 
 export async function run() {
     const [adaptive, plain] = [await percentOfCapacity(true), await percentOfCapacity(false)];
-    addValue('overload', 'goodput with the upstream at twice its capacity, adaptive limit on', adaptive, '% of its capacity',
-        { least: 80, note: `${plain.toFixed(0)} % without the limit` });
+    addValue('overload', 'goodput with the upstream at twice its capacity, adaptive limit on', adaptive.percent, '% of its capacity',
+        { least: 80, note: `capacity ${adaptive.capacity.toFixed(0)}/s; ${plain.percent.toFixed(0)} % without the limit` });
 }

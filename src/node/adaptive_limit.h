@@ -3,7 +3,8 @@
  *
  * There is no limit until latency exceeds twice the baseline. The limit then halves the concurrency
  * for as long as that lowers latency. If it does not, load was not the cause, and the latency is
- * the new baseline. Times and latencies are in milliseconds. */
+ * the new baseline. A new baseline may itself include a queue, so at first a steady rise of latency
+ * is enough. Times and latencies are in milliseconds. */
 #ifndef NODE_ADAPTIVE_LIMIT_H
 #define NODE_ADAPTIVE_LIMIT_H
 
@@ -17,6 +18,7 @@ struct adaptive_limit_sample {
     double latency_ms;
     uint32_t concurrency; /* when the request was admitted, including itself */
     bool has_response;    /* false: it timed out, failed or was canceled after latency_ms */
+    bool is_error;        /* it failed with a 5xx status, which may take the usual time */
 };
 
 /* The samples since the last decision. */
@@ -24,6 +26,7 @@ struct adaptive_limit_window {
     double opened_ms;
     double log_sum; /* of the latencies of responses */
     double log_squares;
+    double fastest_ms;
     double concurrency_sum; /* of all samples */
     uint32_t peak;
     uint32_t responses;
@@ -49,6 +52,11 @@ struct adaptive_limit {
     double halved_ms;
     double before_ms; /* latency and concurrency before the last halving */
     double before_concurrency;
+    double throughput; /* responses per millisecond, in the last window without losses */
+    bool is_retest;    /* this window repeats one that showed no clear effect of a halving */
+    bool has_backlog;  /* since the halving, earlier requests were given up */
+    double trial_ms;   /* since when the baseline is on trial; 0: it is not */
+    uint32_t rises;    /* windows of that trial in which the present queue grew */
     struct adaptive_limit_window window;
 };
 

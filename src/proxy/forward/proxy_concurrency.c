@@ -119,8 +119,9 @@ bool proxy_concurrency_acquire(struct proxy_request *r)
     return false;
 }
 
-/* The latency begins with the last byte of the upload, so a slow client does not add to it. */
-static void add_sample(const struct proxy_request *r, bool has_response)
+/* The latency begins with the last byte of the upload, so a slow client does not add to it. status
+ * is 0 without a response. */
+static void add_sample(const struct proxy_request *r, uint16_t status)
 {
     const struct proxy_concurrency *c = r->attempt.concurrency;
     const uint64_t now_ns = proxy_request_now(r);
@@ -128,7 +129,8 @@ static void add_sample(const struct proxy_request *r, bool has_response)
         .now_ms = (double)now_ns / NS_PER_MS,
         .latency_ms = (double)(now_ns - r->attempt.last_progress_ns) / NS_PER_MS,
         .concurrency = c->concurrency,
-        .has_response = has_response,
+        .has_response = status > 0 && status < CLIENT_ERROR,
+        .is_error = status >= CLIENT_ERROR,
     };
     node_adaptive_add(node_segment_adaptive(r->proxy->options.node), c->key, &sample);
 }
@@ -140,7 +142,7 @@ void proxy_concurrency_on_response(struct proxy_request *r)
     struct proxy_concurrency *c = r->attempt.concurrency;
     const uint16_t status = r->attempt.head->status;
     if (c->key != 0 && status / 100 != CLIENT_ERROR / 100)
-        add_sample(r, status < CLIENT_ERROR);
+        add_sample(r, status);
     release_adaptive(r->proxy, c);
     c->key = 0;
 }
@@ -150,7 +152,7 @@ void proxy_concurrency_release(struct proxy_request *r)
     struct proxy_concurrency *c = r->attempt.concurrency;
     const bool waits_for_client = !r->upload.ended && r->upload.credit > 0;
     if (c->key != 0 && !waits_for_client)
-        add_sample(r, false);
+        add_sample(r, 0);
     release_adaptive(r->proxy, c);
     decrement(r->proxy, &c->fixed_slot);
     free(c);

@@ -17,23 +17,26 @@ export async function silentServer() {
     return { url: `http://127.0.0.1:${server.address().port}`, sockets, drop, close: () => (server.close(), drop()) };
 }
 
-// A FIFO queue in front of pool.threads threads, which also work for clients that have gone.
+// A FIFO queue in front of pool.threads threads, which also work for clients that have gone. pool.workedMs is
+// the time that the served requests took: on a busy machine, timers are late.
 export function threadPool(threads, workMs) {
     const queue = [];
     let busy = 0;
     function next() {
         while (busy < pool.threads && queue.length > 0) {
             const response = queue.shift();
+            const began = performance.now();
             busy++;
             setTimeout(() => {
                 response.end('ok');
                 pool.served++;
+                pool.workedMs += performance.now() - began;
                 busy--;
                 next();
             }, workMs);
         }
     }
-    const pool = { threads, served: 0, handler: (request, response) => (queue.push(response), next()) };
+    const pool = { threads, served: 0, workedMs: 0, handler: (request, response) => (queue.push(response), next()) };
     return pool;
 }
 

@@ -5,7 +5,7 @@
 #include "node/adaptive_limit.h"
 #include "testing.h"
 
-enum { THREADS_MAX = 1000, PENDING_MAX = 100000, CLIENT_TIMEOUT_MS = 1000 };
+enum { THREADS_MAX = 1000, PENDING_MAX = 100000, CLIENT_TIMEOUT_MS = 1000, SEEDS = 50 };
 
 struct pending {
     double began_ms;
@@ -23,7 +23,7 @@ struct load {
 };
 
 struct outcome {
-    double goodput; /* responses per second */
+    double goodput; /* responses per second, without the pauses */
     double latency_ms;
     unsigned shed;
 };
@@ -35,6 +35,9 @@ static struct simulation {
     struct pending pending[PENDING_MAX];
     uint32_t count;
     uint64_t random;
+    double pause_ms; /* the mean length of the machine's pauses, about two per second; 0: none */
+    double next_pause_ms;
+    double impatient_share; /* of the clients, which give up after 300 ms */
 } sim;
 
 static double uniform(void)
@@ -50,6 +53,32 @@ static int reset(void **state)
     return 0;
 }
 
+/* The upstream does its first work after delay_ms. */
+static void restart(uint64_t seed, double delay_ms)
+{
+    sim.limit = (struct adaptive_limit){0};
+    sim.now_ms = sim.next_pause_ms = 0;
+    sim.count = 0;
+    sim.random = seed * 0x9E3779B97F4A7C15ULL;
+    for (size_t i = 0; i < THREADS_MAX; i++)
+        sim.free_ms[i] = delay_ms;
+}
+
+/* Stops the gateway and the upstream, but not the clients. Returns for how long. */
+static double pause_machine(void)
+{
+    const double ms = -log(uniform()) * sim.pause_ms;
+    for (size_t i = 0; i < THREADS_MAX; i++)
+        sim.free_ms[i] += sim.free_ms[i] > sim.now_ms ? ms : 0;
+    for (struct pending *p = sim.pending; p < sim.pending + sim.count; p++) {
+        p->has_response &= p->ends_ms + ms <= p->began_ms + CLIENT_TIMEOUT_MS;
+        p->ends_ms = fmin(p->ends_ms + ms, p->began_ms + CLIENT_TIMEOUT_MS);
+    }
+    sim.now_ms += ms;
+    sim.next_pause_ms = sim.now_ms - log(uniform()) * 500;
+    return ms;
+}
+
 static void complete(struct outcome *o)
 {
     for (uint32_t i = sim.count; i-- > 0;) {
@@ -58,7 +87,7 @@ static void complete(struct outcome *o)
             continue;
         sim.pending[i] = sim.pending[--sim.count];
         const struct adaptive_limit_sample s = {p.ends_ms, p.ends_ms - p.began_ms, p.concurrency,
-                                                p.has_response};
+                                                p.has_response, false};
         (void)adaptive_limit_add(&sim.limit, &s);
         o->goodput += p.has_response;
         o->latency_ms += p.has_response ? s.latency_ms : 0;
@@ -72,7 +101,8 @@ static void admit(const struct load *l)
         first = sim.free_ms[i] < sim.free_ms[first] ? i : first;
     const double work_ms = l->work_ms * (0.5 + uniform()) * (uniform() < l->slow_share ? 50 : 1);
     const double done_ms = fmax(sim.free_ms[first], sim.now_ms) + work_ms;
-    const double timeout_ms = sim.now_ms + CLIENT_TIMEOUT_MS;
+    const double timeout_ms =
+        sim.now_ms + (uniform() < sim.impatient_share ? 300 : CLIENT_TIMEOUT_MS);
     sim.free_ms[first] = done_ms;
     assert_true(sim.count < PENDING_MAX);
     sim.pending[sim.count] = (struct pending){sim.now_ms, fmin(done_ms, timeout_ms), sim.count + 1,
@@ -83,16 +113,23 @@ static void admit(const struct load *l)
 static struct outcome run(struct load l)
 {
     struct outcome o = {0};
-    for (const double end_ms = sim.now_ms + l.seconds * 1000; sim.now_ms < end_ms;) {
-        sim.now_ms -= log(uniform()) * 1000 / l.rate;
+    const double began_ms = sim.now_ms;
+    double paused_ms = 0;
+    for (double arrival_ms = began_ms; arrival_ms < began_ms + l.seconds * 1000;) {
+        arrival_ms -= log(uniform()) * 1000 / l.rate;
+        sim.now_ms = fmax(sim.now_ms, arrival_ms);
         complete(&o);
+        if (sim.pause_ms > 0 && sim.now_ms >= sim.next_pause_ms) {
+            paused_ms += pause_machine();
+            complete(&o);
+        }
         if (sim.limit.limit > 0 && sim.count >= sim.limit.limit)
             o.shed++;
         else
             admit(&l);
     }
     o.latency_ms /= o.goodput;
-    o.goodput /= l.seconds;
+    o.goodput /= (sim.now_ms - began_ms - paused_ms) / 1000;
     return o;
 }
 
@@ -186,6 +223,67 @@ static void test_one_pause_sets_no_limit(void **state)
     assert_int_equal(run((struct load){5, 1000, 1000, 20, 0}).shed, 0);
 }
 
+/* The load of bench/scenarios/overload.mjs, whose capacity is 200 requests per second. */
+static void assert_goodput_after(double seconds, double delay_ms)
+{
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        restart(seed, delay_ms);
+        (void)run((struct load){seconds, 400, 10, 50, 0});
+        assert_in_range(run((struct load){8, 400, 10, 50, 0}).goodput, 160, 220);
+    }
+}
+
+static void test_overload_that_delays_the_first_response(void **state)
+{
+    (void)state;
+    for (int delay_ms = 0; delay_ms <= 800; delay_ms += 100)
+        assert_goodput_after(3, delay_ms);
+}
+
+static void test_overload_with_a_backlog_from_before_the_start(void **state)
+{
+    (void)state;
+    assert_goodput_after(8, 2000);
+}
+
+static void test_overload_on_a_busy_machine(void **state)
+{
+    (void)state;
+    sim.pause_ms = 30;
+    assert_goodput_after(3, 0);
+    assert_goodput_after(5, 400);
+}
+
+static void test_clients_that_give_up_below_twice_the_baseline(void **state)
+{
+    (void)state;
+    (void)run((struct load){10, 100, 110, 550, 0});
+    (void)run((struct load){20, 400, 110, 550, 0});
+    assert_true(run((struct load){60, 400, 110, 550, 0}).goodput > 0.8 * 200);
+}
+
+static void test_a_healthy_start_sheds_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        sim.pause_ms = sim.impatient_share = 0;
+        restart(seed, 0);
+        assert_int_equal(run((struct load){10, 150, 10, 50, 0}).shed, 0);
+        restart(seed, 500);
+        assert_int_equal(run((struct load){10, 100, 10, 50, 0}).shed, 0);
+        restart(seed, 0);
+        assert_int_equal(run((struct load){0.05, 3000, 10, 50, 0}).shed, 0);
+        assert_int_equal(run((struct load){5, 20, 10, 50, 0}).shed, 0);
+        sim.impatient_share = 0.3;
+        restart(seed, 0);
+        assert_int_equal(run((struct load){5, 500, 500, 600, 0}).shed, 0);
+        sim.impatient_share = 0;
+        sim.pause_ms = 50;
+        restart(seed, 0);
+        assert_int_equal(run((struct load){10, 400, 100, 50, 0}).shed, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -199,6 +297,11 @@ int main(void)
         cmocka_unit_test_setup(test_the_limit_follows_the_capacity, reset),
         cmocka_unit_test_setup(test_recovery_from_constant_timeouts, reset),
         cmocka_unit_test_setup(test_one_pause_sets_no_limit, reset),
+        cmocka_unit_test_setup(test_overload_that_delays_the_first_response, reset),
+        cmocka_unit_test_setup(test_overload_with_a_backlog_from_before_the_start, reset),
+        cmocka_unit_test_setup(test_overload_on_a_busy_machine, reset),
+        cmocka_unit_test_setup(test_clients_that_give_up_below_twice_the_baseline, reset),
+        cmocka_unit_test_setup(test_a_healthy_start_sheds_nothing, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
