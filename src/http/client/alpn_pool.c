@@ -89,19 +89,28 @@ static void open_all(struct client_host *h)
     }
 }
 
+/* HTTP/2 pools are per service, so the connection is for that of the first waiting call. */
+static struct http_client_request destination_of(const struct client_host *h)
+{
+    struct http_client_request r = {0};
+    client_hosts_fill_request(h, &r);
+    if (!ilist_empty(&h->queue))
+        r.lane = container_of(h->queue.head.next, struct alpn_call, node)->request.lane;
+    return r;
+}
+
 static void on_dialed(void *user, const struct client_dial_end *end)
 {
     struct offer *o = user;
     struct client_host *h = o->host;
     const struct alpn_pool *c = pool_of(h);
-    struct http_client_request r = {0};
     o->dial = NULL;
     if (end->why != NULL) {
         client_hosts_fail_queue(h, end->why, fail_waiting);
         end_offer(o);
         return;
     }
-    client_hosts_fill_request(h, &r);
+    const struct http_client_request r = destination_of(h);
     h->uses_http2 = tls_negotiated_http2(o->wire.tls);
     h->alpn_until_ms = loop_now_ms(c->shared->loop) + RESULT_TTL_MS;
     if (h->uses_http2)
@@ -130,8 +139,7 @@ static void on_timer(struct timeout *t)
 static void find_session(struct client_host *h)
 {
     const struct alpn_pool *c = pool_of(h);
-    struct http_client_request r = {0};
-    client_hosts_fill_request(h, &r);
+    const struct http_client_request r = destination_of(h);
     struct ssl_session_st *session = h2_pool_session(c->h2, &r);
     if (session == NULL)
         session = h1_pool_session(c->h1, &r);

@@ -13,7 +13,7 @@ enum {
     NAME_MAX_BYTES = 297,
     HEAD_BYTES = 6, /* key bytes before the name */
     KEY_BYTES = HEAD_BYTES + NAME_MAX_BYTES + 2 * UINT8_MAX + 1 + TLS_CLIENT_CONFIG_ID_SIZE +
-                sizeof(uintptr_t),
+                sizeof(uintptr_t) + sizeof(uint64_t),
     SESSION_MS = 60000,
     RETAINED_MAX = 1000,
     REFRESH_MS = 1000,
@@ -83,6 +83,7 @@ static struct client_host *create(struct client_hosts *hosts, struct str key,
 {
     struct client_host *h = mem_alloc(sizeof(*h) + key.len);
     h->all = hosts;
+    h->service = r->lane;
     h->port = r->port;
     h->is_mirror = r->is_mirror;
     h->security = r->security;
@@ -117,8 +118,9 @@ static char *put(char *to, const void *bytes, size_t n)
 }
 
 /* Port, security and the part lengths come first, so that keys are unambiguous. Name, tenant, TLS
- * settings and the address of the preface follow. */
-static struct str write_key(const struct http_client_request *r, char *key)
+ * settings, the address of the preface and the service follow. */
+static struct str write_key(const struct client_hosts *hosts, const struct http_client_request *r,
+                            char *key)
 {
     const uintptr_t preface = (uintptr_t)r->preface;
     const uint8_t extras =
@@ -136,6 +138,8 @@ static struct str write_key(const struct http_client_request *r, char *key)
         end = put(end, tls_client_config_id(r->tls_config), TLS_CLIENT_CONFIG_ID_SIZE);
     if (preface != 0)
         end = put(end, &preface, sizeof(preface));
+    if (hosts->is_per_service)
+        end = put(end, &r->lane, sizeof(r->lane));
     return (struct str){key, (size_t)(end - key)};
 }
 
@@ -149,7 +153,7 @@ struct client_host *client_hosts_find(const struct client_hosts *hosts,
                                       const struct http_client_request *r)
 {
     char key[KEY_BYTES] __attribute__((uninitialized));
-    return key_fits(r) ? find(hosts, write_key(r, key)) : NULL;
+    return key_fits(r) ? find(hosts, write_key(hosts, r, key)) : NULL;
 }
 
 struct client_host *client_hosts_get(struct client_hosts *hosts,
@@ -158,7 +162,7 @@ struct client_host *client_hosts_get(struct client_hosts *hosts,
     char key[KEY_BYTES] __attribute__((uninitialized));
     if (!key_fits(r))
         return NULL;
-    const struct str k = write_key(r, key);
+    const struct str k = write_key(hosts, r, key);
     struct client_host *h = find(hosts, k);
     if (h != NULL)
         return h;
@@ -176,6 +180,8 @@ void client_hosts_fill_request(const struct client_host *h, struct http_client_r
     r->security = h->security;
     r->tls_config = h->tls_config;
     r->preface = h->preface;
+    if (h->all->is_per_service)
+        r->lane = h->service;
 }
 
 struct ssl_session_st *client_hosts_session(const struct client_hosts *hosts,

@@ -31,6 +31,7 @@ struct client_hosts {
     struct hmap table;
     struct ilist retained; /* hosts without connections, retained for their cached state */
     size_t retained_count;
+    bool is_per_service; /* the request's lane is part of the key; set by the pool */
     /* Closes the connections of h that wait for a request. Set by the pool; may be NULL. */
     void (*close_idle)(struct client_host *h);
 };
@@ -42,6 +43,7 @@ struct client_host {
     uint64_t retained_until_ms;
     struct client_hosts *all;
     uint64_t refresh_ms; /* time of the next DNS refresh; UINT64_MAX: never */
+    uint64_t service;    /* the lane of its requests, if the table is per service */
     uint16_t port;
     bool is_mirror;
     enum http_client_security security;

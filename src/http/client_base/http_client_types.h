@@ -30,7 +30,8 @@ struct http_client_request {
     /* The namespace that the request is made for; empty: none. Tenants share no connection, queue
      * or TLS session, and each has its own limits. */
     struct str tenant;
-    /* Identifies the service. Each has its own HTTP/1 pool size and queue (client_lanes.h). */
+    /* Identifies the service. Each has its own HTTP/1 pool size and queue (client_lanes.h), and
+     * its own HTTP/2 pool. */
     uint64_t lane;
     bool is_mirror; /* a mirrored request, which shares no connection with other requests */
     enum http_client_security security;
@@ -72,7 +73,7 @@ struct http_client_options {
     uint64_t keepalive_ms;    /* idle timeout of a pooled connection */
     size_t buffer;            /* per exchange and direction */
     size_t request_memory;
-    uint32_t connections_max; /* per host and port; with HTTP/1 per lane, like the next two */
+    uint32_t connections_max; /* per host, port and lane, like the next two */
     uint32_t queue_max;       /* exchanges that may wait for a connection, per host and port */
     /* Long requests per host and port that do not count toward connections_max. */
     uint32_t streams_max;

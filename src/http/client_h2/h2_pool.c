@@ -465,6 +465,8 @@ struct h2_pool *h2_pool_create(struct client_shared *shared)
     };
     client_hosts_init(&p->hosts, shared, p);
     client_hosts_init(&p->exclusive, shared, p);
+    p->hosts.is_per_service = true;
+    p->exclusive.is_per_service = true;
     p->hosts.close_idle = close_idle;
     p->exclusive.close_idle = close_idle;
     ilist_init(&p->connections.all);
