@@ -6,7 +6,7 @@
 static uint64_t key_of(const struct node_segment *s, const struct node_overload_subject *subject)
 {
     const char kind = (char)subject->kind;
-    return node_segment_owned_key(s, 'o', subject->ns, subject->service, (struct str){&kind, 1});
+    return node_segment_owned_key(s, 'o', subject->ns, subject->name, (struct str){&kind, 1});
 }
 
 void node_overload_add(struct node_segment *s, const struct node_overload_subject *subject,

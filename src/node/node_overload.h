@@ -1,4 +1,4 @@
-/* Overload records: the limits that recently rejected requests of a service or namespace on this
+/* Overload records: the limits that recently rejected requests of a service, route or namespace on this
  * node. Workers write them, and `dgate-cli doctor` reads them. They live in node_failures.h. */
 #ifndef NODE_NODE_OVERLOAD_H
 #define NODE_NODE_OVERLOAD_H
@@ -11,12 +11,13 @@ enum node_overload_kind {
     NODE_OVERLOAD_POOL,
     NODE_OVERLOAD_CONCURRENCY,
     NODE_OVERLOAD_DESCRIPTORS,
+    NODE_OVERLOAD_TERMINATION,
 };
 
 struct node_overload_subject {
     enum node_overload_kind kind;
     struct str ns;
-    struct str service; /* empty for descriptors */
+    struct str name; /* of the service; for a termination, of the route; empty for descriptors */
 };
 
 void node_overload_add(struct node_segment *s, const struct node_overload_subject *subject,

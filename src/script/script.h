@@ -192,6 +192,8 @@ struct script_host {
     /* The modules of a namespace are reset because of the heap limit. bytes is what they retain.
      * May be NULL. */
     void (*over_heap)(void *user, struct str ns, size_t bytes);
+    /* A route's modules are reloaded because a limit terminated a run. May be NULL. */
+    void (*discarded)(void *user, struct str ns, struct str route);
     /* Use the fair queue. Otherwise JavaScript always runs at once. */
     bool is_fair;
     /* Synchronous state() for operations that script_state_is_read() accepts. Appends the result,

@@ -77,6 +77,8 @@ static void discard(struct script_program *p, uint64_t now)
     log_warn("script", "route %s/%s: reloading its modules, because a limit terminated a run",
              p->realm->ns, p->route);
     p->vm->resets[SCRIPT_RESET_TERMINATED]++;
+    if (p->vm->host.discarded != NULL)
+        p->vm->host.discarded(p->vm->host.user, str_of(p->realm->ns), str_of(p->route));
     for (size_t i = 0; i < p->module_count; i++)
         start_pause(p->modules[i].code, now);
     mark(p, p->number, now);

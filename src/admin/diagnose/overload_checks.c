@@ -26,6 +26,13 @@ void overload_checks_service(struct findings *f, struct node_segment *node,
     report(f, node, FINDINGS_SERVICE_SHEDDING, findings_subject_of(service), &record);
 }
 
+void overload_checks_route(struct findings *f, struct node_segment *node,
+                           const struct model_ref *route)
+{
+    const struct node_overload_subject record = {NODE_OVERLOAD_TERMINATION, route->ns, route->name};
+    report(f, node, FINDINGS_MODULE_RELOADED, findings_subject_of(route), &record);
+}
+
 void overload_checks_namespace(struct findings *f, struct node_segment *node, struct str ns)
 {
     const struct findings_subject subject = {ns.len > 0 ? "namespace" : "server", ns, ns};

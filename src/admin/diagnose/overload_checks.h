@@ -10,6 +10,8 @@ struct node_segment;
 
 void overload_checks_service(struct findings *f, struct node_segment *node,
                              const struct model_ref *service);
+void overload_checks_route(struct findings *f, struct node_segment *node,
+                           const struct model_ref *route);
 
 /* An empty ns stands for the gateway's own requests. */
 void overload_checks_namespace(struct findings *f, struct node_segment *node, struct str ns);

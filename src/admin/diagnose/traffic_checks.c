@@ -49,12 +49,20 @@ static void add_route(struct job *j, const json_t *item)
         (void)json_object_set(finding, "failure", failure);
 }
 
+static void on_route(void *user, const struct model_ref *ref, struct str value)
+{
+    struct job *j = user;
+    (void)value;
+    overload_checks_route(&j->findings, j->node, ref);
+}
+
 static void check_routes(struct job *j)
 {
     json_t *items = route_health_list(j->node, j->read, j->args, ROUTE_HEALTH_DEGRADED);
     for (size_t i = 0; i < json_array_size(items); i++)
         add_route(j, json_array_get(items, i));
     json_decref(items);
+    node_gather_each(j->read, j->args, MODEL_ROUTE, on_route, j);
 }
 
 static json_t *add_breaker_finding(struct job *j, const struct model_ref *ref,

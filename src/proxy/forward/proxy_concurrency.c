@@ -170,7 +170,7 @@ void proxy_concurrency_report(struct proxy_request *r, const char *reason)
     const struct node_overload_subject subject = {
         .kind = by == PROXY_SHED_NONE ? NODE_OVERLOAD_POOL : NODE_OVERLOAD_CONCURRENCY,
         .ns = str_of(r->service_model->ns),
-        .service = str_of(r->service_model->name),
+        .name = str_of(r->service_model->name),
     };
     proxy_request_count(r, counters[by]);
     if (r->proxy->options.node != NULL)

@@ -11,6 +11,7 @@
 #include "io/loop.h"
 #include "node/node_breakers.h"
 #include "node/node_failures.h"
+#include "node/node_overload.h"
 #include "node/node_segment.h"
 #include "process/scoreboard.h"
 #include "script/host/host_bindings.h"
@@ -122,6 +123,14 @@ static void script_over_heap(void *user, struct str ns, size_t bytes)
         node_segment_series_key(w->node, NODE_SERIES_ROUTE, 0, ns, STR(NODE_FAILURES_HEAP)), &e);
 }
 
+static void script_discarded(void *user, struct str ns, struct str route)
+{
+    const struct worker *w = user;
+    const struct node_overload_subject subject = {NODE_OVERLOAD_TERMINATION, ns, route};
+    node_overload_add(w->node, &subject,
+                      "its modules were reloaded because a limit terminated a call");
+}
+
 static void script_state(void *user, const struct script_state_request *request,
                          script_state_done done, void *done_user)
 {
@@ -184,6 +193,7 @@ void worker_scripts_open(struct worker *w)
                                .recycled = script_vm_recreated,
                                .retired = script_retired,
                                .over_heap = script_over_heap,
+                               .discarded = script_discarded,
                                .is_fair = true,
                                .bodies = w->bodies,
                                .fetch = &fetch};

@@ -125,7 +125,7 @@ test('disabled modules and listeners without a port need attention', async () =>
         routes: [route('r', '/r', { service: '', modules: ['spin'] }), route('s', '/s')],
     });
     await until('the module is disabled', async () => (await gateway.proxy('/r', { headers: { Host: 'stuck.test' } })).json.code === 'module_disabled');
-    assert.deepEqual(names(await get('attention?namespace=stuck')), ['route_failing r', 'module_clients_blocked r']);
+    assert.deepEqual(names(await get('attention?namespace=stuck')), ['route_failing r', 'module_clients_blocked r', 'module_reloaded r']);
     assert.deepEqual((await get('route-status/stuck/r')).chain.steps, [{ type: 'module', name: 'spin' }]);
     const port = await freePort();
     const squatter = http.createServer();

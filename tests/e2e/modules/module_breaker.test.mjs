@@ -39,7 +39,7 @@ test('exceeded limits disable a route only for their client, on all workers', ()
     assert.deepEqual((await listed(gateway)).map(({ route, reason, clients }) => [route, reason, clients]), [['r', 'stops', 2]]);
     assert.deepEqual(await samples(gateway, 'dgate_module_blocked_clients'), { 'route="default/r"': 2 });
     assert.deepEqual(await samples(gateway, 'dgate_routes_switched_off'), { '': 0 });
-    assert.deepEqual((await findings(gateway)).filter((check) => check.startsWith('module_')), ['module_clients_blocked']);
+    assert.deepEqual((await findings(gateway)).filter((check) => check.startsWith('module_')), ['module_clients_blocked', 'module_reloaded']);
 
     assert.equal((await gateway.admin('DELETE', '/api/v1/disabled-routes/r')).status, 200);
     assert.equal((await gateway.proxy('/r', from('192.0.2.1'))).text, 'ok');

@@ -64,6 +64,8 @@ test('requests that await a terminated initialization start over, with their bod
     assert.deepEqual(await Promise.all([...waiting, text('/lazy')]), ['ready put', 'ready', 'ready']);
     await until('the worker has published the reset', async () =>
         /^dgate_module_context_resets_total\{.*reason="terminated".*\} 1$/m.test((await gateway.admin('GET', '/metrics')).text));
+    const findings = (await gateway.admin('GET', '/api/v1/doctor')).json.data.filter(({ check }) => check === 'module_reloaded');
+    assert.deepEqual(findings.map(({ kind, name }) => [kind, name]), [['route', 'lazy']]);
 });
 
 test('a request that starts over is forwarded once, without the changes of its first call', async () => {
