@@ -12,6 +12,7 @@ enum proxy_code {
 #define X(symbol, code, status) PROXY_CODE_##symbol,
 #include "proxy/proxy_code.def"
 #undef X
+    PROXY_CODE_COUNT,
 };
 
 /* Returns the code as clients see it, such as "no_route". */

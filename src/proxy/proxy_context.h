@@ -8,6 +8,7 @@
 #include "codec/ip_address.h"
 #include "node/proxy_stats.h"
 #include "policy/policy_type.h"
+#include "proxy/proxy_code.h"
 #include "proxy/proxy_lease.h"
 #include "proxy/proxy_options.h"
 #include "proxy/proxy_timer.h"
@@ -38,6 +39,13 @@ struct proxy_access {
     uint16_t https_port; /* 0: 443 */
 };
 
+/* Limits the log lines for the shed requests of one error code (proxy_error.c). */
+struct proxy_shed_log {
+    uint64_t second;  /* of the last line, on the loop's clock */
+    uint64_t omitted; /* since that line */
+    uint32_t lines;   /* in that second */
+};
+
 struct proxy {
     struct loop *loop;
     struct catalog *catalog;
@@ -60,6 +68,7 @@ struct proxy {
     struct request_id ids;
     uintptr_t last_namespace; /* address of the previous request's namespace; only for comparing */
     struct proxy_stats stats;
+    struct proxy_shed_log shed_logs[PROXY_CODE_COUNT];
     const struct policy_table *policies;   /* from the catalog */
     void *policy_slots[POLICY_TYPES_MAX];  /* by id: policy_type.worker_create */
     struct fetch_pool *fetch_pool;         /* for identity providers; created on first use */

@@ -1,13 +1,41 @@
 #include "proxy/proxy_error.h"
 
 #include "base/log.h"
+#include "base/time_units.h"
 #include "catalog/catalog_route.h"
 #include "model/model.h"
+
+enum { SHED_LINES_PER_SECOND = 10 };
 
 bool proxy_error_report(const struct proxy_request *r, struct str why)
 {
     const struct proxy_options *o = &r->proxy->options;
     return o->on_failure != NULL && o->on_failure(o->on_failure_user, r->down, why);
+}
+
+/* These requests fail at once, and in large numbers when the gateway has the least time for them. */
+static bool is_shed(enum proxy_code code)
+{
+    return code == PROXY_CODE_UPSTREAM_OVERLOADED ||
+           code == PROXY_CODE_UPSTREAM_CONCURRENCY_LIMITED ||
+           code == PROXY_CODE_NO_HEALTHY_UPSTREAM || code == PROXY_CODE_DESCRIPTORS_EXHAUSTED ||
+           code == PROXY_CODE_FILES_UNAVAILABLE || code == PROXY_CODE_BODY_MEMORY_EXHAUSTED ||
+           code == PROXY_CODE_AUTH_BUSY || code == PROXY_CODE_MODULE_OVERLOADED ||
+           code == PROXY_CODE_MODULE_DISABLED;
+}
+
+/* Returns false if the line is omitted. Otherwise *omitted counts those since the last one. */
+static bool may_log_shed(const struct proxy_request *r, uint64_t *omitted)
+{
+    struct proxy_shed_log *l = &r->proxy->shed_logs[r->failure.code];
+    const uint64_t second = proxy_request_now(r) / NS_PER_S;
+    if (second == l->second && l->lines >= SHED_LINES_PER_SECOND) {
+        l->omitted++;
+        return false;
+    }
+    *omitted = l->omitted;
+    *l = (struct proxy_shed_log){.second = second, .lines = second == l->second ? l->lines + 1 : 1};
+    return true;
 }
 
 static void log_failure(const struct proxy_request *r)
@@ -16,10 +44,14 @@ static void log_failure(const struct proxy_request *r)
     enum log_level level = f->status >= 500 ? LOG_WARN : LOG_DEBUG;
     if (proxy_error_report(r, f->detail) || !log_enabled(level))
         return;
+    uint64_t omitted = 0;
+    if (is_shed(f->code) && !may_log_shed(r, &omitted))
+        return;
+    char count[24];
     char status[8];
     (void)snprintf(status, sizeof(status), "%u", (unsigned)f->status);
     const struct model_route *route = r->route != NULL ? r->route->model : NULL;
-    const struct log_field fields[] = {
+    struct log_field fields[] = {
         {"request_id", r->id},
         {"status", str_of(status)},
         {"step", str_of(proxy_request_step_name(r))},
@@ -28,10 +60,15 @@ static void log_failure(const struct proxy_request *r)
         {"path", r->path},
         {"module", f->module},
         {"limit", str_of(f->limit != NULL ? f->limit : "")},
+        {0}, /* room for "omitted" */
     };
-    size_t n = ARRAY_LEN(fields);
+    size_t n = ARRAY_LEN(fields) - 1;
     if (f->limit == NULL)
         n -= f->module.len > 0 ? 1 : 2;
+    if (omitted > 0) {
+        (void)snprintf(count, sizeof(count), "%llu", (unsigned long long)omitted);
+        fields[n++] = (struct log_field){"omitted", str_of(count)};
+    }
     log_write_fields(level, "proxy", f->detail, fields, n);
 }
 

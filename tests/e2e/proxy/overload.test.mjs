@@ -1,7 +1,9 @@
 // Long polls and the connection pool, the descriptor budget, and the concurrency limits of services.
 import assert from 'node:assert/strict';
 import http from 'node:http';
+import http2 from 'node:http2';
 import test from 'node:test';
+import { TestCa } from '../lib/certificates.mjs';
 import { freePort, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 import { addNamespace, addService, silentServer, threadPool, withFiles } from '../lib/overload.mjs';
@@ -71,6 +73,60 @@ test('a service with a full pool does not block another at its address', (t) => 
         await assertFinding(gateway, 'pool_full', 'slow', /limits.upstream_connections/);
         for (const response of held) response.end();
         await until('it serves again', async () => (await gateway.proxy('/slow/page')).status === 200);
+    }));
+});
+
+const { cert, key } = new TestCa().issue(['localhost']);
+for (const secure of [false, true]) {
+    test(`a service with a full HTTP/2 pool does not block another, ${secure ? 'with ALPN' : 'without TLS'}`, async (t) => {
+        const held = [];
+        const settings = { maxConcurrentStreams: 1 };
+        const server = secure ? http2.createSecureServer({ cert, key, settings }, holding(held)) : http2.createServer({ settings }, holding(held));
+        await new Promise((done) => server.listen(0, '127.0.0.1', done));
+        t.after(() => void server.close());
+        const url = `${secure ? 'https' : 'h2c'}://127.0.0.1:${server.address().port}`;
+        const limits = { upstream_connections: 2, upstream_queue: 2 };
+        await withGateway({ workers: 1, limits, proxy: { client_transport: { force_attempt_http2: true } } }, async (gateway) => {
+            for (const name of ['slow', 'other']) await addService(gateway, { name, urls: [url], tlsSkipVerify: true });
+            await open(t, gateway, '/slow/poll', 2);
+            await until('the pool is full', () => held.length === 2);
+            await open(t, gateway, '/slow/poll', 3);
+            await counts(gateway, 'dgate_upstream_shed_total', 'limit="pool"');
+            assertShed(await gateway.proxy('/slow/page'), 'upstream_overloaded');
+            assert.equal((await gateway.proxy('/other/page')).text, 'page');
+            await assertFinding(gateway, 'pool_full', 'slow', /limits.upstream_connections/);
+            for (const response of held.splice(0)) response.end();
+            await until('the queued requests have arrived', () => held.length === 2);
+            for (const response of held) response.end();
+            assert.equal((await gateway.proxy('/slow/page')).text, 'page');
+        });
+    });
+}
+
+test('shed requests write at most ten log lines per second, and hide no other failure', (t) => {
+    const held = [];
+    return withUpstream(holding(held), (url) => withGateway({ workers: 1 }, async (gateway) => {
+        await addService(gateway, { name: 'a', urls: [url], maxConcurrent: 1 });
+        await addService(gateway, { name: 'down', urls: [`http://127.0.0.1:${await freePort()}`] });
+        await open(t, gateway, '/a/poll', 1);
+        await until('the limit is reached', () => held.length === 1);
+        const agent = new http.Agent({ keepAlive: true, maxSockets: 8 });
+        t.after(() => agent.destroy());
+        const began = performance.now();
+        await times(3000, () => gateway.proxy('/a/', { agent }));
+        await gateway.proxy('/down/');
+        await gateway.logged('route=down');
+        let shed = 3000;
+        await until('the lines count every request', async () => {
+            await gateway.proxy(`/a/${++shed}`);
+            return /path=\/a\/\d/.test(gateway.log);
+        });
+        const lines = gateway.log.split('\n').filter((line) => line.includes('(maxConcurrent)'));
+        const upTo = lines.findIndex((line) => /path=\/a\/\d/.test(line)) + 1;
+        const counted = lines.slice(0, upTo).reduce((sum, line) => sum + 1 + Number(/omitted=(\d+)/.exec(line)?.[1] ?? 0), 0);
+        assert.equal(counted, Number(/path=\/a\/(\d+)/.exec(lines[upTo - 1])[1]));
+        assert.ok(lines.length <= 10 * ((performance.now() - began) / 1000 + 2), `${lines.length} lines`);
+        held[0].end();
     }));
 });
 
