@@ -79,7 +79,7 @@ test('top-level code and what is exported are checked when the route links its m
     await gateway.put('route', { name: 'top', paths: ['/top'], methods: ['*'], modules: ['top.ts'] });
     assert.equal((await gateway.proxy('/top')).status, 500);
     await until('the place', () => /top\.ts:2:\d+: Error: at once/.test(gateway.log));
-    await gateway.module('top.ts', 'export const requestHandler = Number(5);');
+    await gateway.module('top.ts', untried('export const requestHandler = Number(5);'));
     assert.equal((await gateway.proxy('/top')).status, 500);
     await until('the name', () => /top\.ts: requestHandler is exported but is not a function/.test(gateway.log));
 });
