@@ -556,6 +556,9 @@ bool script_run_must_queue_cancel(const struct script_run *r, bool is_disconnect
 void script_finish_begin(struct script_run *r, struct str outcome, void (*release)(void *user),
                          void *user);
 
+/* Returns true if the run has no timer, fetch or other work that may still call its modules. */
+bool script_run_is_idle(const struct script_run *r);
+
 /* Returns the time that the run has spent in JavaScript. */
 uint64_t script_run_cpu_ns(const struct script_run *r);
 

@@ -681,6 +681,11 @@ void script_run_cancel(struct script_run *r)
     script_run_detach(r);
 }
 
+bool script_run_is_idle(const struct script_run *r)
+{
+    return r->unsettled == 0 && ilist_empty(&r->pending) && !r->x->watches_client;
+}
+
 uint64_t script_run_cpu_ns(const struct script_run *r)
 {
     return r->meter.all_ns;

@@ -103,9 +103,9 @@ enum proxy_action proxy_response_relay(struct proxy_request *r)
     struct proxy_attempt *a = &r->attempt;
     if (r->flow.is_watched)
         return module_events_relay(r);
-    /* A module that still runs may read the request body. */
+    /* A module with pending work may still read the request body. */
     if (r->upload.buffered && r->upload.buffer.len > BODY_BUDGET_FREE && !r->response.tunnel &&
-        r->run == NULL) {
+        (r->run == NULL || script_run_is_idle(r->run))) {
         module_buffer_release_request(r);
     }
     if (r->response.tunnel && r->timer_fired)

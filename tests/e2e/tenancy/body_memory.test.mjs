@@ -14,6 +14,10 @@ const SIZE = 2 * MIB; // four fill a namespace's share
 const MODULES = {
     read: 'export const requestHandler = async (ctx) => ctx.response().send(String((await ctx.request().readBody()).byteLength));',
     inspect: 'export const requestModifier = async (ctx) => { await ctx.request().readBody(); };',
+    late: `export const requestModifier = (ctx) => void (async () => {
+               await fetch(ctx.request().query.get('after'));
+               console.log('read', (await ctx.request().readBody()).byteLength);
+           })();`,
     both: `export const requestModifier = async (ctx) => { await ctx.request().readBody(); };
            export const responseModifier = async (ctx) => { await ctx.upstream().readBody(); };`,
     write: 'export const requestHandler = (ctx) => ctx.response().send(new Uint8Array(Number(ctx.request().query.get("n"))));',
@@ -182,6 +186,19 @@ describe('the body budget', { concurrency: 3 }, () => {
             await usedIs(g, 0);
             for (const upload of uploads) upload.destroy();
         }));
+
+    test('a module with pending work can read the request body during the response', () => {
+        let resolve;
+        const relayed = new Promise((done) => (resolve = done));
+        const handler = (req, res) => req.resume().on('end', () => (req.method === 'POST' ? res.write('data: 1\n\n') : relayed.then(() => res.end())));
+        return withRoutes(['late'], {}, handler, async (g, url) => {
+            const upload = open(g, `/late?after=${url}`, { 'content-length': SIZE }).end(Buffer.alloc(SIZE));
+            await once(await upload.response, 'data');
+            resolve();
+            await g.logged(`read ${SIZE}`);
+            upload.destroy();
+        });
+    });
 
     test('a watched response waits for memory, and does not pass unseen', () => {
         const body = JSON.stringify({ text: 'x'.repeat(SIZE), usage: { n: 7 } });

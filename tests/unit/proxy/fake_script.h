@@ -325,6 +325,12 @@ void script_finish_begin(struct script_run *r, struct str outcome, void (*releas
     fail_msg("no fake program has a requestFinished function");
 }
 
+bool script_run_is_idle(const struct script_run *r)
+{
+    (void)r;
+    return true;
+}
+
 uint64_t script_run_cpu_ns(const struct script_run *r)
 {
     (void)r;
