@@ -115,12 +115,20 @@ function missedHandler({ main }: Sources): string | undefined {
 // The entry points of Pages, Vercel, Next.js and Lambda.
 const FOREIGN_HANDLER = /^(onRequest\w*|middleware|handler|GET|HEAD|POST|PUT|PATCH|DELETE)$/;
 
-// Returns what a module without handlers exports in their place, if anything.
-function foreignHandler({ named, main }: Sources): string | undefined {
-    if (typeof main === "function" && !isClass(main)) return "the default export is a function";
+export interface ExportFault {
+    why: string;
+    isCertain: boolean; // false: the export may also be a helper, or be left out on purpose
+}
+
+// Returns what a module exports in place of a request's handler, if anything. called has its real handlers.
+function foreignHandler({ named, main }: Sources, called: readonly unknown[] = []): ExportFault | undefined {
+    const isUnused = (value: unknown): boolean => typeof value === "function" && !called.includes(value);
+    if (main !== undefined && isUnused(main) && !isClass(main) && !NAMES.some((name) => mainMember(main, name) !== undefined))
+        return { why: "the default export is a function", isCertain: true };
     for (const [name, value] of [...Object.entries(named), ...Object.entries(main ?? {})]) {
-        if (typeof value === "function" && FOREIGN_HANDLER.test(name)) return `${name} is not a handler`;
-        if (isObject(value) && typeof memberOf(value, "fetch") === "function") return `fetch is only inside ${name}`;
+        if (FOREIGN_HANDLER.test(name) && isUnused(Array.isArray(value) ? value[0] : value))
+            return { why: `${name} is not a handler name`, isCertain: name !== "handler" };
+        if (isObject(value) && typeof memberOf(value, "fetch") === "function") return { why: `fetch is only inside ${name}`, isCertain: false };
     }
     return undefined;
 }
@@ -154,9 +162,28 @@ export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions 
     if (missed !== undefined) found.warnings.push(missed);
     if (found.fetch !== undefined || found.functions.size > 0 || scheduledOf(exports) !== undefined) return found;
     const foreign = isOnly ? foreignHandler(sources) : undefined;
-    if (foreign !== undefined) return `${foreign}, so the module would never run: write export default { fetch }`;
+    if (foreign !== undefined) return `${foreign.why}, so the module would never run: write export default { fetch }`;
     found.warnings.push("the module exports no handler, so it has no effect on the route");
     return found;
+}
+
+// The handlers that can turn a request away.
+const GUARDS = ["requestModifier", "requestHandler", "fetchUpstream", FETCH_URL];
+
+// For the trial load, which is stricter than a worker: a module that runs today must keep running.
+export function exportFaultOf(exports: unknown): ExportFault | undefined {
+    const given = functionsOf(exports, true);
+    if (typeof given === "string") return { why: given, isCertain: true };
+    const sources = sourcesOf(exports);
+    const hasGuard = given.fetch !== undefined || GUARDS.some((name) => given.functions.has(name));
+    const missed = given.fetch === undefined ? missedHandler(sources) : undefined;
+    if (missed !== undefined) return { why: missed, isCertain: !hasGuard };
+    const foreign = hasGuard ? undefined : foreignHandler(sources, [...given.functions.values(), scheduledOf(exports)]);
+    if (foreign !== undefined) return { ...foreign, why: `${foreign.why}: write export default { fetch }` };
+    const isListed = (name: string): boolean => name in sources.named || (sources.main !== undefined && name in sources.main);
+    const absent = given.fetch === undefined ? GUARDS.find((name) => isListed(name) && !given.functions.has(name)) : undefined;
+    const why = absent !== undefined ? `${absent} is exported but has no value` : given.warnings[0];
+    return why === undefined ? undefined : { why, isCertain: false };
 }
 
 export function scheduledOf(exports: unknown): AnyFunction | undefined {

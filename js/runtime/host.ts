@@ -263,7 +263,7 @@ export interface Host {
     quotaSettle(handle: number, reservation: number, amount: number): void;
 
     inconclusive(): void; // the trial load proves nothing
-    unusable(why: string): void; // the trial load found an export that looks like a handler, but cannot run
+    unusable(why: string, isCertain: boolean): void; // the trial load found an export that looks like a handler, but does not run
     namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables
 

@@ -7,7 +7,7 @@ import { logLine } from "./console";
 import { calledOf } from "./called";
 import { currentContext, currentRequest } from "./current";
 import { describeLine } from "./errors";
-import { functionsOf, REQUEST_FINISHED } from "./exports";
+import { exportFaultOf, functionsOf, REQUEST_FINISHED } from "./exports";
 import { Finishers } from "./finished";
 import { host, Level, Outcome } from "./host";
 import { Instance, isOurs, setLoader, type Import, type Loader, type Wrapper } from "./instance";
@@ -183,8 +183,8 @@ export class Program implements Loader {
     #try(): number[] | string {
         try {
             for (const instance of this.#instances) {
-                const given = functionsOf(instance.load(), true);
-                if (typeof given === "string") host.unusable(given);
+                const fault = exportFaultOf(instance.load());
+                if (fault !== undefined) host.unusable(fault.why, fault.isCertain);
             }
         } catch (error) {
             return describeLine(error);

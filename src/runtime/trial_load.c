@@ -38,11 +38,13 @@ static json_t *problem_of(const struct model_module *m, const struct err *e)
     return problem;
 }
 
-static json_t *unusable_of(const char *why)
+static json_t *unusable_of(const struct script_trial_export *x)
 {
     char text[TEXT_MAX];
-    (void)snprintf(text, sizeof(text), "cannot run: %s", why);
-    return json_pack("{s:o}", "unusable", json_text_string(str_of(text)));
+    (void)snprintf(text, sizeof(text), "%s: %s",
+                   x->is_certain ? "cannot run" : "may skip a handler", x->why);
+    return json_pack("{s:o}", x->is_certain ? "unusable" : "doubtful",
+                     json_text_string(str_of(text)));
 }
 
 json_t *trial_load_run(const struct config *c, const json_t *environment,
@@ -52,13 +54,13 @@ json_t *trial_load_run(const struct config *c, const json_t *environment,
                                                  .bindings = host_bindings_table(),
                                                  .environment = environment};
     struct err e = {0};
-    char *unusable = NULL;
+    struct script_trial_export unusable = {0};
     hang_guard_set(HANG_FACTOR * (uint64_t)c->limits.hang_cpu_ms);
     const enum err_code rc = script_trial_run(&options, m, &unusable, &e);
     hang_guard_set(0);
-    if (unusable != NULL) {
-        json_t *problem = unusable_of(unusable);
-        free(unusable);
+    if (unusable.why != NULL) {
+        json_t *problem = unusable_of(&unusable);
+        free(unusable.why);
         return problem;
     }
     return rc == ERR_OK || rc == ERR_INTERNAL ? NULL : problem_of(m, &e);

@@ -7,7 +7,8 @@
  *              "namespace", "cpu": nanoseconds, "compiled"}}
  *   Response: {"id": n, "ok": true, "problems": [{"file", "line", "column", "text"}]}
  * There is at most one problem. It has no line if that is unknown, and a file only in a bundle.
- * A module that loads may have the problem {"unusable": text}, as in its compiled form. */
+ * A module that loads may have the problem {"unusable": text} or {"doubtful": text}, as in its
+ * compiled form. */
 #ifndef RUNTIME_TRIAL_LOAD_H
 #define RUNTIME_TRIAL_LOAD_H
 

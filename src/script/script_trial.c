@@ -23,7 +23,8 @@ static enum err_code load(struct script_vm *vm, const struct model_module *m, st
 }
 
 enum err_code script_trial_run(const struct script_trial_options *options,
-                               const struct model_module *m, char **ret_unusable, struct err *e)
+                               const struct model_module *m, struct script_trial_export *ret,
+                               struct err *e)
 {
     const struct script_host host = {0};
     char *names = options->environment != NULL ? json_dumps(options->environment, 0) : NULL;
@@ -31,10 +32,10 @@ enum err_code script_trial_run(const struct script_trial_options *options,
     struct script_vm *vm = script_vm_create(loop, &options->limits, &host, options->bindings);
     vm->trial = names != NULL ? names : "null";
     const enum err_code rc = load(vm, m, e);
-    *ret_unusable = vm->trial_unusable;
+    *ret = (struct script_trial_export){vm->trial_unusable, vm->is_trial_certain};
     if (rc != ERR_OK || vm->is_trial_inconclusive) {
-        free(*ret_unusable);
-        *ret_unusable = NULL;
+        free(ret->why);
+        ret->why = NULL;
     }
     script_vm_destroy(vm);
     loop_destroy(loop);

@@ -12,12 +12,16 @@ struct script_trial_options {
     const json_t *environment; /* array of the variable names that modules see; NULL: unknown */
 };
 
+/* An export that looks like a handler, but does not run. */
+struct script_trial_export {
+    char *why;       /* the caller frees it; NULL: there is none */
+    bool is_certain; /* false: the author may have meant it so */
+};
+
 /* Returns ERR_OK if m loads or is inconclusive. Otherwise returns an error as
- * script_program_create() does; ERR_INTERNAL says nothing about the module. Blocks the thread.
- * *ret_unusable says why an export that looks like a handler cannot run, or is NULL. The caller
- * frees it. */
+ * script_program_create() does; ERR_INTERNAL says nothing about the module. Blocks the thread. */
 enum err_code script_trial_run(const struct script_trial_options *options,
-                               const struct model_module *m, char **ret_unusable, struct err *e)
-    __attribute__((warn_unused_result));
+                               const struct model_module *m, struct script_trial_export *ret,
+                               struct err *e) __attribute__((warn_unused_result));
 
 #endif

@@ -50,7 +50,8 @@ struct script_vm {
     struct script_discard discard;
     const char *trial; /* the settings of js/runtime/trial.ts; NULL: the VM serves requests */
     bool is_trial_inconclusive;
-    char *trial_unusable; /* see script_trial_run(); may be NULL */
+    char *trial_unusable; /* see struct script_trial_export; may be NULL */
+    bool is_trial_certain;
     struct leak_guard leaks;
     struct heap_collector collector;
     uint64_t uses;                     /* source of realm.last_use */

@@ -172,8 +172,11 @@ static void check_functions(const struct chain *c, size_t index)
                       m->unusable);
         return;
     }
-    if (!m->knows_functions || (m->functions & ~never) != 0)
+    if (!m->knows_functions || (m->functions & ~never) != 0) {
+        if (m->doubtful != NULL && !may_be_library(c, index))
+            report_module(c, index, CHANGE_CHAIN_WARNING, m->doubtful);
         return;
+    }
     if (m->misspelt != NULL) {
         report(c, index, index,
                "route %s/%s: module \"%s\" has none of the functions that DGate calls, but %s: did "

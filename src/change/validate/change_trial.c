@@ -34,6 +34,11 @@ void change_trial_record(struct change_part *part, const json_t *problems, const
             (void)json_object_set(compiled, "unusable", unusable);
         return;
     }
+    json_t *doubtful = json_object_get(json_array_get(problems, 0), "doubtful");
+    if (error == NULL && doubtful != NULL) {
+        (void)json_object_set(compiled, "doubtful", doubtful);
+        return;
+    }
     struct buf text;
     buf_init(&text, TEXT_MAX);
     if (error != NULL)

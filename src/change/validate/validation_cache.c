@@ -41,6 +41,7 @@ void validation_cache_finish_module(struct change_module *m)
     free(m->misspelt);
     free(m->meant);
     free(m->unusable);
+    free(m->doubtful);
 }
 
 static void drop(struct validation_cache *f, struct fact *fact)
@@ -119,6 +120,8 @@ static void read_functions(const json_t *compiled, struct change_module *ret)
     const json_t *misspelt = json_object_get(compiled, "misspelt");
     const char *unusable = json_string_value(json_object_get(compiled, "unusable"));
     ret->unusable = unusable != NULL ? mem_strdup(unusable) : NULL;
+    const char *doubtful = json_string_value(json_object_get(compiled, "doubtful"));
+    ret->doubtful = doubtful != NULL ? mem_strdup(doubtful) : NULL;
     ret->knows_functions = json_is_array(names);
     for (size_t i = 0; i < json_array_size(names); i++)
         ret->functions |= function_of(json_text_str(json_array_get(names, i)));

@@ -59,6 +59,7 @@ struct change_module {
     char *misspelt;     /* an export that looks like a typo of meant; NULL: none */
     char *meant;
     char *unusable;        /* why an export that looks like a handler cannot run; NULL: none */
+    char *doubtful;        /* the same, if its author may have meant it so */
     bool chooses_upstream; /* exports fetchUpstream or fetchUpstreamUrl */
     bool exports_all;      /* has an "export * from" */
 };

@@ -129,7 +129,7 @@ static void check_load(struct check *c, const struct source *file)
     if (json_object_get(problem, "unusable") != NULL) {
         if (json_object_get(file->compiled, "unusable") == NULL)
             check_exports(c, file, problem);
-    } else if (problem != NULL) {
+    } else if (problem != NULL && json_object_get(problem, "doubtful") == NULL) {
         (void)printf("%s", origin != NULL ? origin : sources_display_path(c->sources, file));
         if (line > 0)
             (void)printf(":%d:%d", line,

@@ -16,7 +16,7 @@ static JSValueRef inconclusive(JSContextRef ctx, JSObjectRef function, JSObjectR
     return JSValueMakeUndefined(ctx);
 }
 
-/* unusable(why) */
+/* unusable(why, isCertain) */
 static JSValueRef unusable(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                            const JSValueRef argv[], JSValueRef *exception)
 {
@@ -25,8 +25,10 @@ static JSValueRef unusable(JSContextRef ctx, JSObjectRef function, JSObjectRef t
     (void)exception;
     struct script_vm *vm = vm_entry_vm();
     size_t length = 0;
-    if (argc == 1 && vm->trial != NULL && vm->trial_unusable == NULL)
+    if (argc == 2 && vm->trial != NULL && vm->trial_unusable == NULL) {
         vm->trial_unusable = jsvalue_copy(ctx, argv[0], &length);
+        vm->is_trial_certain = JSValueToBoolean(ctx, argv[1]);
+    }
     return JSValueMakeUndefined(ctx);
 }
 

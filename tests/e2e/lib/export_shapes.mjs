@@ -20,6 +20,8 @@ export const RUNNING = [
     `let requestModifier: unknown = 0; requestModifier = ${ARROW}; export { requestModifier };`,
     `export function requestModifiers${BODY} export const responseModifier = () => {}; export const requestModifier = () => requestModifiers();`,
     `export class Room { fetch() {} } export default { fetch${BODY} };`,
+    `export const middleware = ${ARROW}; export const requestModifier = () => middleware();`,
+    `export function responseModifier${BODY} export default responseModifier;`,
     `module.exports = { status: 403, fetch${OWN} };`,
     `exports.fetch = ${ARROW};`,
     `exports.default = { fetch${BODY} };`,
@@ -47,6 +49,25 @@ export const REJECTED = [
     [`export function* requestModifier${BODY}`, /exports a generator function as requestModifier/],
     [`export function requestModifer${BODY} export function responseModifier() {}`, /exports requestModifer, .* did you mean requestModifier\?/],
     [`export default class { RequestModifier${BODY} }`, /did you mean requestModifier\?/],
+];
+
+// Only the trial load rejects these, because a worker has another handler to run.
+const LATER = 'export function requestFinished() {}';
+export const BESIDE = [
+    [`const app = Object({ fetch: ${ARROW} }); export default app.fetch; ${LATER}`, /the default export is a function/],
+    [`export const onRequest = [${ARROW}]; export function responseModifier() {}`, /onRequest is not a handler/],
+    [`export function middleware${BODY} export function errorHandler() {}`, /middleware is not a handler/],
+    [`class Base { requestModifier = ${ARROW}; } export default class extends Base { responseModifier() {} }`, /requestModifier is a field/],
+];
+
+// The write warns, because the author may have meant it.
+export const DOUBTFUL = [
+    ['const lib = Object({}); export const requestModifier = lib.guard;', /requestModifier is exported but has no value/],
+    ['const make = () => {}; export default { requestModifier: make(), responseModifier() {} };', /requestModifier is exported but has no value/],
+    [`export const app = Object({ fetch: ${ARROW} }); ${LATER}`, /fetch is only inside app/],
+    [`export const handler = ${ARROW}; ${LATER}`, /handler is not a handler/],
+    [`export default [${ARROW}];`, /exports no handler/],
+    [`export function requestModifier() {} export default { requestModifier${BODY} };`, /the named export takes precedence/],
 ];
 
 export const SERVICE_WORKER = `addEventListener("fetch", (event) => event.respondWith(${NO}));`;

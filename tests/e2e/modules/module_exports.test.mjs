@@ -6,7 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
-import { FAILING, REJECTED, RUNNING, SERVICE_WORKER } from '../lib/export_shapes.mjs';
+import { BESIDE, DOUBTFUL, FAILING, REJECTED, RUNNING, SERVICE_WORKER } from '../lib/export_shapes.mjs';
 import { BIN, Gateway, temporaryDirectory, untried } from '../lib/gateway.mjs';
 
 const upstream = http.createServer((req, res) => res.end('private'));
@@ -62,7 +62,7 @@ test('a class gets one instance per request, with ctx and env', async () => {
 
 test('an export that cannot run is rejected by the write that would make a route call it', async () => {
     const { name: used } = await deploy(RUNNING[0]);
-    for (const [source, expected] of [...REJECTED, ...FAILING]) {
+    for (const [source, expected] of [...REJECTED, ...FAILING, ...BESIDE]) {
         const { written } = await deploy(source);
         const replaced = await gateway.admin('PUT', '/api/v1/module', { name: used, payloadRaw: source });
         for (const [response, path] of [[written, 'modules[0]'], [replaced, 'payload']]) {
@@ -74,6 +74,14 @@ test('an export that cannot run is rejected by the write that would make a route
     assert.equal(worker.status, 400);
     assert.match(worker.json.errors[0].error, /calls addEventListener\("fetch"\)/);
     assert.equal((await gateway.proxy(`/${used}`)).status, 403);
+});
+
+test('a write warns of an export that may have been meant as a handler', async () => {
+    for (const [source, expected] of DOUBTFUL) {
+        const { written } = await deploy(source);
+        assert.equal(written.status, 201, `${source}: ${written.text}`);
+        assert.match(written.json.warnings?.join() ?? '', expected, source);
+    }
 });
 
 test('a foreign handler is rejected beside other modules, unless import() may load it', async () => {
