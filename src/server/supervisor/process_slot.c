@@ -382,9 +382,12 @@ static void watch(struct process_slot_process *p, uint64_t now_ns)
     uint64_t cpu = child_cpu_ns(child_pid(p->child));
     if (p->late_cpu_ns == 0) {
         p->late_cpu_ns = cpu;
+        p->late_ns = now_ns;
         return;
     }
-    if (cpu < p->late_cpu_ns || cpu - p->late_cpu_ns < k->shared->hang_cpu_ms * 1000000u)
+    /* The threads of the garbage collector use CPU time faster than time passes. */
+    const uint64_t limit_ns = k->shared->hang_cpu_ms * 1000000u;
+    if (cpu < p->late_cpu_ns || cpu - p->late_cpu_ns < limit_ns || now_ns - p->late_ns < limit_ns)
         return;
     kill_hung(p, page);
     p->late_cpu_ns = 0;

@@ -27,6 +27,7 @@ struct process_slot_process {
     uint32_t generation;  /* of the launch settings that it received */
     bool foreign_page;    /* its page is in an older version's scoreboard */
     uint64_t late_cpu_ns; /* CPU time when its heartbeat became late; 0: not late */
+    uint64_t late_ns;     /* when that was */
     bool hung;            /* killed because it hung */
 };
 
