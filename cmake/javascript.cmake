@@ -84,7 +84,7 @@ add_custom_command(
 dgate_js_embed(DGATE_JS_OBJECTS runtime ${DGATE_JS_DIR}/runtime.js)
 # Packages that few modules need, as a function that js/runtime/node/packages.ts evaluates on first
 # use. Async functions are lowered to then() calls, which propagate the async context.
-dgate_js_bundle(DGATE_JS_OBJECTS packages packages/main.ts --format=cjs --target=safari16.4
+dgate_js_bundle(DGATE_JS_OBJECTS packages packages/main.ts --format=cjs --target=safari16.4 --external:dgate:host
     --supported:async-await=false --supported:async-generator=false --supported:for-await=false
     --external:buffer --external:process --external:abort-controller
     "--banner:js=(function(module,require){" "--footer:js=})")

@@ -22,6 +22,10 @@ export type Violation = [path: string, text: string, code?: string];
 // bytes is the size of a body, and 0 for the other parts.
 export type PartCheck = (value: unknown, bytes: number) => Violation | undefined;
 
+type Parser = (bytes: ArrayBuffer) => unknown;
+
+export const parseJson: Parser = (bytes) => JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+
 // Methods that may omit the body. A body that is present is still validated.
 const BODILESS = /^(?:GET|HEAD|DELETE|OPTIONS|TRACE)$/;
 
@@ -39,7 +43,7 @@ function isOtherType(request: DGateRequest, type: string, others: string[] = [])
 
 // Returns the body's validation error, or undefined if it is valid.
 // It reads the body only if src/proxy/modules/json_body.c has it buffered.
-function checkBody(request: DGateRequest, check: PartCheck, checks: Checks): Violation | undefined {
+function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, parse: Parser): Violation | undefined {
     const type = request.headers.get("Content-Type").split(";", 1)[0]?.trim() ?? "";
     const isJson = type === "" || /^application\/(?:[^/\s]+\+)?json$/i.test(type);
     const isOther = !isJson && isOtherType(request, type, checks.otherTypes);
@@ -53,7 +57,7 @@ function checkBody(request: DGateRequest, check: PartCheck, checks: Checks): Vio
     }
     let value: unknown;
     try {
-        value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+        value = parse(bytes);
     } catch (error) {
         return ["body", `is not JSON: ${(error as Error).message.slice(0, 200)}`];
     }
@@ -98,13 +102,13 @@ function checkParameters(ctx: DGateContext, part: Part, checks: Checks): Violati
     return check(parameters, 0);
 }
 
-export function modifier(checks: Checks): (ctx: DGateContext) => void {
+export function modifier(checks: Checks, parse = parseJson): (ctx: DGateContext) => void {
     const parts = PARTS.filter((part) => checks[part] !== undefined);
     return (ctx) => {
         const request = ctx.request();
         let wrong: Violation | undefined;
         for (const part of parts) wrong ??= checkParameters(ctx, part, checks);
-        wrong ??= checks.body && checkBody(request, checks.body, checks);
+        wrong ??= checks.body && checkBody(request, checks.body, checks, parse);
         if (wrong === undefined) return;
         const [path, text, code = "validation_failed"] = wrong;
         const id = request.headers.get("X-Request-Id");

@@ -1,8 +1,10 @@
 // Checks: what keywords compile to, and the state of the validation that is running.
 
+import type { Seen } from "./seen";
+import { memberOf, type Key } from "./values";
+
 export type SchemaObject = Record<string, unknown>;
 export type Schema = SchemaObject | boolean;
-export type Key = string | number;
 
 // value is holder[key], where type coercion stores its result. seen is set below a schema with unevaluatedProperties
 // or unevaluatedItems.
@@ -17,13 +19,6 @@ export interface Scope {
 
 // Returns undefined if the keyword has no effect.
 export type Keyword<T = unknown> = (argument: never, schema: SchemaObject, scope: Scope) => Check<T> | undefined;
-
-// The properties or items of one value that keywords have evaluated.
-export class Seen {
-    isAll = false;
-    prefix = 0; // of the items
-    readonly keys = new Set<Key>();
-}
 
 // The first violation. Its path grows, innermost key first, while the checks return.
 export const violation = {
@@ -44,15 +39,15 @@ export function fail(text: string, detail?: unknown): false {
 }
 
 export function checkMember(check: Check, holder: object, key: Key): boolean {
-    if (check((holder as Record<Key, unknown>)[key], holder, key, undefined)) return true;
+    if (check(memberOf(holder, key), holder, key, undefined)) return true;
     if (violation.muted === 0) violation.path.push(key);
     return false;
 }
 
 // Runs a check without recording its failure.
-export function passes(check: Check, holder: object, key: Key, seen: Seen | undefined): boolean {
+export function passes(check: Check, value: unknown, holder: object, key: Key, seen: Seen | undefined): boolean {
     violation.muted++;
-    const isValid = check((holder as Record<Key, unknown>)[key], holder, key, seen);
+    const isValid = check(value, holder, key, seen);
     violation.muted--;
     return isValid;
 }

@@ -1,27 +1,20 @@
 // Keywords for values of every type: references, constants and combinators.
 
-import { fail, passes, Seen, violation, type Check, type Key, type Keyword } from "./check";
+import { fail, passes, violation, type Check, type Keyword } from "./check";
 import { isEqual } from "./equality";
+import { Seen } from "./seen";
+import { reread, type Key } from "./values";
 import { spend } from "./work";
 
 const isContainer = (value: unknown): boolean => typeof value === "object" && value !== null;
 
-// Coercion may have replaced the value since the last check.
-const current = (holder: object, key: Key): unknown => (holder as Record<Key, unknown>)[key];
-
-function merge(into: Seen, from: Seen): void {
-    spend(4 + 4 * from.keys.size);
-    into.isAll ||= from.isAll;
-    into.prefix = Math.max(into.prefix, from.prefix);
-    for (const key of from.keys) into.keys.add(key);
-}
-
 // What a branch evaluates counts only if it passes.
-function tryBranch(check: Check, holder: object, key: Key, seen: Seen | undefined, isRecorded: boolean): boolean {
+function tryBranch(check: Check, before: unknown, holder: object, key: Key, seen: Seen | undefined, isRecorded: boolean): boolean {
+    const value = reread(before, holder, key);
     const own = seen && new Seen();
     if (own !== undefined) spend(8);
-    const isValid = isRecorded ? check(current(holder, key), holder, key, own) : passes(check, holder, key, own);
-    if (isValid && seen !== undefined) merge(seen, own as Seen);
+    const isValid = isRecorded ? check(value, holder, key, own) : passes(check, value, holder, key, own);
+    if (isValid && seen !== undefined) seen.merge(own as Seen);
     return isValid;
 }
 
@@ -41,34 +34,34 @@ const enumeration: Keyword = (allowed: unknown[]) => {
 
 const anyOf: Keyword = (schemas: unknown[], _, scope) => {
     const branches = schemas.map((schema) => scope.compile(schema));
-    return (_value, holder, key, seen) => {
+    return (value, holder, key, seen) => {
         let isValid = false;
         for (let i = 0; i < branches.length && (!isValid || seen !== undefined); i++)
-            isValid = tryBranch(branches[i] as Check, holder, key, seen, i === 0) || isValid;
+            isValid = tryBranch(branches[i] as Check, value, holder, key, seen, i === 0) || isValid;
         return isValid || failAlternatives();
     };
 };
 
 const oneOf: Keyword = (schemas: unknown[], _, scope) => {
     const branches = schemas.map((schema) => scope.compile(schema));
-    return (_value, holder, key, seen) => {
+    return (value, holder, key, seen) => {
         let count = 0;
-        for (let i = 0; i < branches.length && count < 2; i++) if (tryBranch(branches[i] as Check, holder, key, seen, i === 0)) count++;
+        for (let i = 0; i < branches.length && count < 2; i++) if (tryBranch(branches[i] as Check, value, holder, key, seen, i === 0)) count++;
         return count === 1 || (count === 0 ? failAlternatives() : fail("must match exactly one schema in oneOf"));
     };
 };
 
 const allOf: Keyword = (schemas: unknown[], _, scope) => {
     const parts = schemas.map((schema) => scope.compile(schema));
-    return (_value, holder, key, seen) => {
-        for (let i = 0; i < parts.length; i++) if (!(parts[i] as Check)(current(holder, key), holder, key, seen)) return false;
+    return (value, holder, key, seen) => {
+        for (let i = 0; i < parts.length; i++) if (!(parts[i] as Check)(reread(value, holder, key), holder, key, seen)) return false;
         return true;
     };
 };
 
 const condition: Keyword = (schema: unknown, parent, scope) => {
     const [test, then, otherwise] = [schema, parent.then ?? true, parent.else ?? true].map((s) => scope.compile(s)) as [Check, Check, Check];
-    return (_value, holder, key, seen) => (tryBranch(test, holder, key, seen, false) ? then : otherwise)(current(holder, key), holder, key, seen);
+    return (value, holder, key, seen) => (tryBranch(test, value, holder, key, seen, false) ? then : otherwise)(reread(value, holder, key), holder, key, seen);
 };
 
 export const ANY_KEYWORDS: Record<string, Keyword> = {
@@ -79,7 +72,7 @@ export const ANY_KEYWORDS: Record<string, Keyword> = {
     enum: enumeration,
     not: (schema: unknown, _, scope) => {
         const check = scope.compile(schema);
-        return (_value, holder, key) => !passes(check, holder, key, undefined) || fail("must NOT be valid");
+        return (value, holder, key) => !passes(check, value, holder, key, undefined) || fail("must NOT be valid");
     },
     anyOf,
     oneOf,

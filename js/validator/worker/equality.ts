@@ -1,18 +1,27 @@
 // Equality of JSON values, and a search for duplicates in linear time.
 
+import { hasMember, identityOf, isList, memberOf, namesOf, type List } from "./values";
 import { spend } from "./work";
 
-type Members = Record<string, unknown>;
+function areListsEqual(a: List, b: List): boolean {
+    if (a.length !== b.length) return false;
+    for (let i = 0; i < a.length; i++) if (!isEqual(memberOf(a, i), memberOf(b, i))) return false;
+    return true;
+}
 
 export function isEqual(a: unknown, b: unknown): boolean {
     spend(1);
     if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
-    if (Array.isArray(a) || Array.isArray(b))
-        return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
-    const keys = Object.keys(a);
-    const count = Object.keys(b).length;
-    spend(keys.length + count);
-    return keys.length === count && keys.every((key) => Object.hasOwn(b, key) && isEqual((a as Members)[key], (b as Members)[key]));
+    if (isList(a) || isList(b)) return isList(a) && isList(b) && areListsEqual(a, b);
+    const names = namesOf(a);
+    const count = namesOf(b).length;
+    spend(names.length + count);
+    if (names.length !== count) return false;
+    for (let i = 0; i < count; i++) {
+        const name = names.at(i) as string;
+        if (!hasMember(b, name) || !isEqual(memberOf(a, name), memberOf(b, name))) return false;
+    }
+    return true;
 }
 
 // Clients cannot predict the hashes. Collisions would only count against their own work limit.
@@ -38,7 +47,7 @@ const fractionWords = new Int32Array(fraction.buffer);
 
 // Nested lists with uniqueItems would hash their contents once per level, so costly hashes are kept.
 const KEEP_FROM_STEPS = 32;
-let kept: Map<object, number> | undefined;
+let kept: Map<unknown, number> | undefined;
 let steps = 0; // that hashing the same values again would take
 
 export function releaseHashes(): void {
@@ -55,15 +64,19 @@ function hashString(text: string): number {
 }
 
 function hashContainer(value: object): number {
-    const known = kept?.get(value);
+    const known = kept?.get(identityOf(value));
     if (known !== undefined) return known;
     const before = steps;
-    let hash = SEED + (Array.isArray(value) ? Tag.Array : Tag.Object);
-    if (Array.isArray(value)) for (let i = 0; i < value.length; i++) hash = mix(hash + 1, hashOf(value[i]));
-    else for (const key in value) hash = (hash + mix(hashString(key) + 1, hashOf((value as Members)[key]))) | 0; // in any order
+    let hash = SEED + (isList(value) ? Tag.Array : Tag.Object);
+    if (isList(value)) for (let i = 0; i < value.length; i++) hash = mix(hash + 1, hashOf(memberOf(value, i)));
+    else
+        for (let i = 0, names = namesOf(value); i < names.length; i++) {
+            const name = names.at(i) as string;
+            hash = (hash + mix(hashString(name) + 1, hashOf(memberOf(value, name)))) | 0; // in any order
+        }
     hash = mix(hash, Tag.Object);
     if (steps - before >= KEEP_FROM_STEPS) {
-        (kept ??= new Map()).set(value, hash);
+        (kept ??= new Map()).set(identityOf(value), hash);
         steps = before;
     }
     return hash;
@@ -85,21 +98,24 @@ const SHORT_LIST = 64;
 const zeros = (count: number): Int32Array | number[] => (count > SHORT_LIST ? new Int32Array(count) : new Array<number>(count).fill(0));
 
 // Returns the indexes of the first two equal items.
-export function findDuplicate(list: unknown[]): [number, number] | undefined {
+export function findDuplicate(list: List): [number, number] | undefined {
     if (list.length < 2) return undefined;
     const mask = (4 << (31 - Math.clz32(list.length))) - 1;
-    const slots = zeros(mask + 1); // an item's index + 1
+    const slots = zeros(mask + 1); // an item's index + 1, and above the mask the rest of its hash
     const hashes = zeros(list.length);
     spend(4 + (list.length >> 2));
+    // A loop of its own lets the CPU overlap the cache misses of the next one.
+    for (let i = 0; i < list.length; i++) hashes[i] = hashOf(memberOf(list, i));
     for (let i = 0; i < list.length; i++) {
-        const hash = (hashes[i] = hashOf(list[i]));
+        const hash = hashes[i] as number;
         let slot = hash & mask;
         for (; slots[slot] !== 0; slot = (slot + 1) & mask) {
-            const other = (slots[slot] as number) - 1;
+            const entry = slots[slot] as number;
+            const other = (entry & mask) - 1;
             spend(1);
-            if (hashes[other] === hash && isEqual(list[other], list[i])) return [other, i];
+            if (((entry ^ hash) & ~mask) === 0 && hashes[other] === hash && isEqual(memberOf(list, other), memberOf(list, i))) return [other, i];
         }
-        slots[slot] = i + 1;
+        slots[slot] = (hash & ~mask) | (i + 1);
     }
     return undefined;
 }

@@ -1,12 +1,24 @@
 // The "validate" policy in a worker. All routes of a namespace share this code; each has only its schemas.
 
-import { describe, modifier, SCHEMA_PARTS, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
+import { describe, modifier, parseJson, SCHEMA_PARTS, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
 import { violation, type Schema } from "./check";
 import { releaseHashes } from "./equality";
 import { compileSchema } from "./schema";
+import { readTape } from "./tape";
 import { allowWorkFor, resetWork, WorkLimit } from "./work";
 
+declare function require(name: "dgate:host"): {
+    jsonTape(bytes: ArrayBuffer): [cells: ArrayBuffer, chars: string];
+};
+
 const PATH_MAX = 1000;
+
+// The result of JSON.parse() can take 50 times the size of its text. Below this size, that is affordable.
+const TAPE_FROM_BYTES = 256 * 1024;
+
+function parseBody(bytes: ArrayBuffer): unknown {
+    return bytes.byteLength < TAPE_FROM_BYTES ? parseJson(bytes) : readTape(...require("dgate:host").jsonTape(bytes));
+}
 
 function recorded(part: string): Violation {
     const { text, detail, path, isAlternative } = violation;
@@ -34,6 +46,7 @@ function partCheck(part: string, schema: Schema): PartCheck {
         } finally {
             releaseHashes();
             violation.detail = undefined;
+            violation.path.length = 0; // a name may reference the whole body
         }
     };
 }
@@ -44,7 +57,7 @@ export function requestModifier(text: string): (ctx: DGateContext) => void {
     const { status = 400, separators, bodyOptional } = section;
     const checks: Checks = { status, separators, bodyOptional, otherTypes: section.otherTypes?.map((type) => type.toLowerCase()) };
     for (const part of SCHEMA_PARTS) if (section[part] !== undefined) checks[part] = partCheck(part, section[part] as Schema);
-    const check = modifier(checks);
+    const check = modifier(checks, parseBody);
     return (ctx) => {
         resetWork();
         check(ctx);

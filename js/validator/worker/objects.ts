@@ -1,30 +1,25 @@
 // Keywords for objects.
 
-import { checkMember, fail, passes, type Check, type Keyword, type Scope, type SchemaObject, type Seen } from "./check";
+import { checkMember, fail, passes, type Check, type Keyword, type Scope, type SchemaObject } from "./check";
 import { matcher } from "./pattern";
+import type { Seen } from "./seen";
+import { View } from "./tape";
+import { hasMember, isEmptyView, namesOf, type Names } from "./values";
 import { spend } from "./work";
-
-const { hasOwn } = Object;
 
 // Looking up more names than this costs more than listing those that the object has.
 const FEW_PROPERTIES = 12;
 
-function keysOf(object: object): string[] {
-    const keys = Object.keys(object);
+function keysOf(object: object): Names {
+    const keys = namesOf(object);
     spend(2 + 2 * keys.length);
     return keys;
-}
-
-function see(seen: Seen | undefined, name: string): void {
-    if (seen === undefined) return;
-    spend(4);
-    seen.keys.add(name);
 }
 
 function firstMissing(object: object, names: string[]): string | undefined {
     for (let i = 0; i < names.length; i++) {
         spend(1);
-        if (!hasOwn(object, names[i] as string)) return names[i];
+        if (!hasMember(object, names[i] as string)) return names[i];
     }
     return undefined;
 }
@@ -35,12 +30,13 @@ const properties: Keyword<object> = (schemas: SchemaObject, _, scope) => {
     const checks = names.map((name) => scope.compile(schemas[name]));
     if (names.length <= FEW_PROPERTIES)
         return (object, _holder, _key, seen) => {
-            spend(names.length);
-            for (let i = 0; i < names.length; i++) {
+            for (let i = 0, left = object instanceof View ? object.length : names.length; i < names.length && left > 0; i++) {
                 const name = names[i] as string;
-                if (!hasOwn(object, name)) continue;
+                spend(1);
+                if (!hasMember(object, name)) continue;
+                left--;
                 if (!checkMember(checks[i] as Check, object, name)) return false;
-                see(seen, name);
+                seen?.add(object, name);
             }
             return true;
         };
@@ -48,12 +44,13 @@ const properties: Keyword<object> = (schemas: SchemaObject, _, scope) => {
     return (object, _holder, _key, seen) => {
         const present: number[] = [];
         let isSorted = true;
-        for (const name of keysOf(object)) {
+        for (let k = 0, keys = keysOf(object); k < keys.length; k++) {
+            const name = keys.at(k) as string;
             const i = indexes.get(name);
             if (i === undefined) continue;
             isSorted &&= present.length === 0 || i > (present[present.length - 1] as number);
             present.push(i);
-            see(seen, name);
+            seen?.add(object, name);
         }
         if (!isSorted) {
             spend(4 * present.length);
@@ -66,25 +63,32 @@ const properties: Keyword<object> = (schemas: SchemaObject, _, scope) => {
 const patternProperties: Keyword<object> = (schemas: SchemaObject, _, scope) => {
     const rules = Object.keys(schemas).map((source) => ({ matches: matcher(source), check: scope.compile(schemas[source]) }));
     return (object, _holder, _key, seen) => {
-        for (const name of keysOf(object))
+        for (let k = 0, keys = keysOf(object); k < keys.length; k++) {
+            const name = keys.at(k) as string;
             for (const { matches, check } of rules) {
                 if (!matches(name)) continue;
                 if (!checkMember(check, object, name)) return false;
-                see(seen, name);
+                seen?.add(object, name);
             }
+        }
         return true;
     };
 };
 
 const additionalProperties: Keyword<object> = (schema: unknown, parent, scope) => {
     const declared = (parent.properties ?? {}) as object;
+    let declaredSet: Set<string> | undefined;
+    // hasOwn() interns its argument, which is slow for the many new names that a tape may have.
+    const isDeclared = (object: object, name: string): boolean =>
+        object instanceof View ? (declaredSet ??= new Set(Object.keys(declared))).has(name) : Object.hasOwn(declared, name);
     const patterns = Object.keys(parent.patternProperties ?? {}).map(matcher);
     const check = scope.compile(schema);
     return (object, _holder, _key, seen) => {
         if (seen !== undefined) seen.isAll = true;
         if (schema === true) return true;
-        for (const name of keysOf(object)) {
-            if (hasOwn(declared, name) || (patterns.length > 0 && patterns.some((matches) => matches(name)))) continue;
+        for (let k = 0, keys = keysOf(object); k < keys.length; k++) {
+            const name = keys.at(k) as string;
+            if (isDeclared(object, name) || (patterns.length > 0 && patterns.some((matches) => matches(name)))) continue;
             if (schema === false) return fail("must NOT have additional properties", name);
             if (!checkMember(check, object, name)) return false;
         }
@@ -96,9 +100,10 @@ const unevaluatedProperties: Keyword<object> = (schema: unknown, _, scope) => {
     if (!scope.is2020) return undefined;
     const check = scope.compile(schema);
     return (object, _holder, _key, seen) => {
-        const { isAll, keys } = seen as Seen;
-        for (const name of isAll ? [] : keysOf(object)) {
-            if (keys.has(name)) continue;
+        if ((seen as Seen).isAll) return true;
+        for (let k = 0, keys = keysOf(object); k < keys.length; k++) {
+            const name = keys.at(k) as string;
+            if ((seen as Seen).has(object, name)) continue;
             if (schema === false) return fail("must NOT have unevaluated properties", name);
             if (!checkMember(check, object, name)) return false;
         }
@@ -115,8 +120,9 @@ function dependency(name: string, wanted: unknown, scope: Scope): Check<object> 
 const dependencies: Keyword<object> = (all: SchemaObject, _, scope) => {
     const rules = Object.keys(all).map((name) => ({ name, check: dependency(name, all[name], scope) }));
     return (object, holder, key, seen) => {
+        if (isEmptyView(object)) return true;
         spend(rules.length);
-        return rules.every(({ name, check }) => !hasOwn(object, name) || check(object, holder, key, seen));
+        return rules.every(({ name, check }) => !hasMember(object, name) || check(object, holder, key, seen));
     };
 };
 
@@ -131,7 +137,13 @@ export const OBJECT_KEYWORDS: Record<string, Keyword<object>> = {
     },
     propertyNames: (schema: unknown, _, scope) => {
         const check = scope.compile(schema);
-        return (object) => keysOf(object).every((name) => passes(check, [name], 0, undefined) || fail("must NOT have this property name", name));
+        return (object) => {
+            for (let k = 0, keys = keysOf(object); k < keys.length; k++) {
+                const name = keys.at(k);
+                if (!passes(check, name, [name], 0, undefined)) return fail("must NOT have this property name", name);
+            }
+            return true;
+        };
     },
     additionalProperties,
     dependencies,

@@ -2,12 +2,14 @@
 // routes share the same few functions and their machine code. ajv has checked the schema when it was stored.
 
 import { ARRAY_KEYWORDS } from "./arrays";
-import { fail, Seen, type Check, type Key, type Keyword, type Schema, type SchemaObject, type Scope } from "./check";
+import { fail, type Check, type Keyword, type Schema, type SchemaObject, type Scope } from "./check";
 import { ANY_KEYWORDS } from "./combinators";
 import { OBJECT_KEYWORDS } from "./objects";
 import { References, type Resource, type Target } from "./references";
 import { NUMBER_KEYWORDS, STRING_KEYWORDS } from "./scalars";
+import { Seen } from "./seen";
 import { coerce, Type, typeMask, typeNames, typeOf } from "./types";
+import { isEmptyView, type Key } from "./values";
 import { spend } from "./work";
 
 // In the order of evaluation.
@@ -60,11 +62,14 @@ function coercing(names: string[], rules: Rule[]): Check {
     };
 }
 
+const NOTHING_TO_SEE = new Seen();
+
 // The unevaluated keywords see only what their own schema has evaluated. After them, nothing is left.
 function collecting(schema: SchemaObject, check: Check): Check {
     const types = (schema.unevaluatedItems === undefined ? 0 : Type.Array) | (schema.unevaluatedProperties === undefined ? 0 : Type.Object);
     if (types === 0) return check;
     return (value, holder, key, seen) => {
+        if (isEmptyView(value)) return check(value, holder, key, NOTHING_TO_SEE);
         spend(8);
         if (seen !== undefined && (typeOf(value) & types) === 0) return check(value, holder, key, seen);
         if (seen !== undefined) seen.isAll = true;

@@ -1,6 +1,7 @@
 // The keyword "type", and the coercion of parameters to it.
 
 import type { SchemaObject } from "./check";
+import { isList } from "./values";
 
 export const enum Type {
     Null = 1,
@@ -29,7 +30,7 @@ export function typeOf(value: unknown): Type {
     if (typeof value === "number") return Math.floor(value) === value ? Type.Integer : Type.Fraction;
     if (typeof value === "boolean") return Type.Boolean;
     if (value === null) return Type.Null;
-    return Array.isArray(value) ? Type.Array : Type.Object;
+    return isList(value) ? Type.Array : Type.Object;
 }
 
 // Empty if the schema allows every type. "nullable" is OpenAPI's.

@@ -1,11 +1,17 @@
-/* JSON member bindings: request().members() and patchJson(). Both return the reason as a string if
- * the body is not acceptable. It never quotes the body. */
+/* JSON bindings: request().members(), patchJson(), and the validator's tape. The first two return
+ * the reason as a string if the body is not acceptable. A reason never quotes the body. */
+#include <stdlib.h>
+
+#include "base/hash.h"
 #include "codec/content_coding.h"
 #include "codec/json/json_members.h"
+#include "codec/json/json_tape.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_module.h"
+#include "script/vm_entry.h"
 
 /* A body that was accepted at the limit can still get a small patch. */
 enum { PATCH_ALLOWANCE = 64 * 1024 };
@@ -150,5 +156,33 @@ static JSValueRef patch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     return reason != NULL ? jsvalue_text(ctx, str_of(reason)) : JSValueMakeUndefined(ctx);
 }
 
+/* jsonTape(bytes): [cells, characters] */
+static JSValueRef tape(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                       const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    const struct script_run *run = vm_entry_vm()->entry->run;
+    struct str text = {NULL, 0};
+    struct json_tape t;
+    size_t offset = 0;
+    if (run == NULL || !jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 0), &text) ||
+        text.len > run->module->limits.body_max)
+        return jsvalue_throw(ctx, exception, "a request body is expected");
+    if (!json_tape_parse(text, (uint32_t)hash_make_seed(), &t, &offset)) {
+        return jsvalue_throw(ctx, exception, "unexpected %s at byte %zu",
+                             offset < text.len ? "character" : "end", offset);
+    }
+    JSStringRef chars = JSStringCreateWithCharacters(t.chars, t.char_count);
+    free(t.chars);
+    const JSValueRef parts[] = {
+        heap_ledger_array_buffer(ctx, t.cells, t.cell_count * sizeof(t.cells[0]), exception),
+        JSValueMakeString(ctx, chars),
+    };
+    JSStringRelease(chars);
+    JSObjectRef result = JSObjectMakeArray(ctx, ARRAY_LEN(parts), parts, exception);
+    return result != NULL ? result : JSValueMakeUndefined(ctx);
+}
+
 const struct host_function host_json_functions[] = {
-    {"jsonMembers", members}, {"jsonPatch", patch}, {NULL, NULL}};
+    {"jsonMembers", members}, {"jsonPatch", patch}, {"jsonTape", tape}, {NULL, NULL}};

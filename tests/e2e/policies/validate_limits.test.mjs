@@ -44,6 +44,41 @@ test('valid bodies near the size limit pass uniqueItems, formats and patterns', 
     });
 });
 
+/** Returns a list, or with '{}' an object, of almost that size. */
+function fill(mib, member, brackets = '[]') {
+    const members = [];
+    for (let size = 1, next = member('0'); (size += next.length + 1) <= mib * MIB; next = member(members.length.toString(36))) members.push(next);
+    return brackets[0] + members.join() + brackets[1];
+}
+
+test('valid bodies with millions of values pass', () => {
+    const $schema = 'https://json-schema.org/draft/2020-12/schema';
+    const properties = Object.fromEntries([...'abcdefghijkl'].map((name) => [name, { type: 'integer' }]));
+    const record = { type: 'object', properties, additionalProperties: false };
+    const shapes = {
+        objects: [{ items: record }, () => fill(8, () => '{}')],
+        lists: [{ items: { type: 'array', items: false } }, () => fill(8, () => '[]')],
+        zeros: [{ items: { type: 'integer', minimum: 0 } }, () => fill(2, () => '0')],
+        strings: [{ items: { type: 'string', maxLength: 1 } }, () => fill(2, () => '""')],
+        escapes: [{ items: { const: '\n' } }, () => fill(2, () => '"\\n"')],
+        records: [{ items: { ...record, required: ['a'] } }, () => fill(2, () => '{"a":0}')],
+        indexes: [{ items: { required: ['999'] } }, () => fill(2, () => '{"999":0}')],
+        names: [{ properties, additionalProperties: { type: 'integer' } }, () => fill(2, (name) => `"${name}":0`, '{}')],
+        evaluated: [{ $schema, patternProperties: { '^k': true }, unevaluatedProperties: false }, () => fill(2, (name) => `"k${name}":0`, '{}')],
+        distinct: [{ uniqueItems: true }, () => fill(2, (name) => `{"${name}":0}`)],
+        deep: [{ type: 'array' }, () => '['.repeat(4 * MIB) + ']'.repeat(4 * MIB)],
+    };
+    return withRoutes(Object.fromEntries(Object.entries(shapes).map(([name, [body]]) => [name, { body }])), async (post, gateway) => {
+        for (const [name, [, make]] of Object.entries(shapes)) {
+            const body = make();
+            assert.equal((await post(`/${name}`, body)).text, String(body.length), name);
+        }
+        const wrong = await post('/records', `[${'{"a":0},'.repeat(250000)}{"a":"0"}]`);
+        assert.equal(wrong.json.error, 'body/250000/a must be integer');
+        assert.doesNotMatch(gateway.log, /module_heap_mb/);
+    });
+});
+
 test('a request that exceeds the work limit gets a 4xx, and the route keeps serving', () => {
     const nested = { items: { $ref: '#' } };
     const sections = {
