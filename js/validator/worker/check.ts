@@ -13,8 +13,10 @@ export type Check<T = unknown> = (value: T, holder: object, key: Key, seen: Seen
 // What a keyword needs from the schema compiler.
 export interface Scope {
     readonly is2020: boolean;
+    readonly coerces: boolean;
     compile(schema: unknown): Check;
     reference(uri: string, isDynamic: boolean): Check;
+    localTarget(uri: string): Schema | undefined; // undefined: it has another base URI
 }
 
 // Returns undefined if the keyword has no effect.

@@ -3,6 +3,7 @@
 import { fail, passes, violation, type Check, type Keyword } from "./check";
 import { isEqual } from "./equality";
 import { Seen } from "./seen";
+import { selector } from "./tags";
 import { reread, type Key } from "./values";
 import { spend } from "./work";
 
@@ -34,19 +35,24 @@ const enumeration: Keyword = (allowed: unknown[]) => {
 
 const anyOf: Keyword = (schemas: unknown[], _, scope) => {
     const branches = schemas.map((schema) => scope.compile(schema));
+    const select = selector(schemas, scope);
     return (value, holder, key, seen) => {
+        const chosen = select(value);
         let isValid = false;
-        for (let i = 0; i < branches.length && (!isValid || seen !== undefined); i++)
-            isValid = tryBranch(branches[i] as Check, value, holder, key, seen, i === 0) || isValid;
+        for (let i = 0; i < chosen.length && (!isValid || seen !== undefined); i++)
+            isValid = tryBranch(branches[chosen[i] as number] as Check, value, holder, key, seen, i === 0) || isValid;
         return isValid || failAlternatives();
     };
 };
 
 const oneOf: Keyword = (schemas: unknown[], _, scope) => {
     const branches = schemas.map((schema) => scope.compile(schema));
+    const select = selector(schemas, scope);
     return (value, holder, key, seen) => {
+        const chosen = select(value);
         let count = 0;
-        for (let i = 0; i < branches.length && count < 2; i++) if (tryBranch(branches[i] as Check, value, holder, key, seen, i === 0)) count++;
+        for (let i = 0; i < chosen.length && count < 2; i++)
+            if (tryBranch(branches[chosen[i] as number] as Check, value, holder, key, seen, i === 0)) count++;
         return count === 1 || (count === 0 ? failAlternatives() : fail("must match exactly one schema in oneOf"));
     };
 };

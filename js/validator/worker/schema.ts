@@ -122,12 +122,14 @@ class Document {
 
 class ResourceScope implements Scope {
     readonly is2020: boolean;
+    readonly coerces: boolean;
 
     constructor(
         private readonly document: Document,
         private readonly resource: Resource | undefined,
     ) {
         this.is2020 = document.is2020;
+        this.coerces = document.coerces;
     }
 
     compile(given: unknown): Check {
@@ -140,7 +142,7 @@ class ResourceScope implements Scope {
             const check = schema[name] === undefined ? undefined : compile(schema[name] as never, schema, this);
             if (check !== undefined) rules.push({ types, check });
         }
-        const check = (this.document.coerces ? coercing : typed)(typeNames(schema), rules);
+        const check = (this.coerces ? coercing : typed)(typeNames(schema), rules);
         return this.is2020 ? collecting(schema, check) : check;
     }
 
@@ -154,6 +156,11 @@ class ResourceScope implements Scope {
         if (!isDynamic || target.anchor === undefined || (target.schema as SchemaObject).$dynamicAnchor !== target.anchor)
             return document.compileTarget(target);
         return (value, holder, key, seen) => document.compileTarget(document.dynamicTarget(target))(value, holder, key, seen);
+    }
+
+    localTarget(uri: string): Schema | undefined {
+        const target = uri.startsWith("#") ? this.document.references?.resolve(this.resource as Resource, uri) : undefined;
+        return target?.resource === this.resource ? target?.schema : undefined;
     }
 
     // The target is compiled on first use: it may be recursive, and most requests reach few of a large schema's.

@@ -1,7 +1,7 @@
 // Work limit of one request's validation. A step is about one keyword, or one instruction of a pattern.
 
 const BASE_STEPS = 2_000_000;
-const STEPS_PER_BYTE = 16;
+const STEPS_PER_BYTE = 256; // each item of a list may be tried against hundreds of alternatives
 const STEPS_MAX = 30_000_000; // well within the validator's CPU limit, also on a slow machine
 
 // Thrown through all keywords, so that "not" cannot turn it into a success.

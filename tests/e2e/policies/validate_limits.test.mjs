@@ -79,6 +79,24 @@ test('valid bodies with millions of values pass', () => {
     });
 });
 
+test('long lists pass a union of many types', () => {
+    const tagged = Array.from({ length: 60 }, (_, k) => ({ type: 'object', required: ['type', 'v'], properties: { type: { const: `t${k}` }, v: { type: 'number' } } }));
+    const sections = {
+        inline: { body: { items: { oneOf: tagged } } },
+        referenced: { body: { definitions: { ...tagged }, items: { anyOf: tagged.map((_, k) => ({ $ref: `#/definitions/${k}` })) } } },
+        untagged: { body: { items: { oneOf: tagged.map((_, k) => ({ const: k })) } } },
+    };
+    const list = (length) => Array.from({ length }, (_, v) => ({ type: `t${v % 60}`, v }));
+    return withRoutes(sections, async (post) => {
+        for (const path of ['/inline', '/referenced']) {
+            for (const length of [10000, 100000]) assert.equal((await post(path, list(length))).status, 200, path);
+            const wrong = await post(path, [...list(10000), { type: 't7', v: '' }]);
+            assert.deepEqual([wrong.json.code, wrong.json.path], ['validation_failed', 'body/10000/type']);
+        }
+        assert.equal((await post('/untagged', list(20000).map(({ v }) => v % 60))).status, 200);
+    });
+});
+
 test('a request that exceeds the work limit gets a 4xx, and the route keeps serving', () => {
     const nested = { items: { $ref: '#' } };
     const sections = {

@@ -83,6 +83,31 @@ for (const [name, is2020, coerces] of [['draft-07', false, false], ['2020-12', t
         assert.ok(results.true > 500 && results.false > 500, JSON.stringify(results));
     });
 
+test('generated tagged unions', () => {
+    const ajv = ajvOf(Ajv);
+    const tag = () => pick([...'pqrstuvw']);
+    const results = { true: 0, false: 0 };
+    for (let i = 0; i < 100 * ROUNDS; i++) {
+        const definitions = {};
+        const wrap = (inner) => {
+            const name = `d${Object.keys(definitions).length}`;
+            definitions[name] = inner;
+            return pick([inner, inner, { $ref: `#/definitions/${name}` }, { allOf: [true, inner] }]);
+        };
+        const property = () => wrap(pick([{ const: tag() }, { const: tag() }, { enum: [...new Set([tag(), pick([tag(), 1])])] }]));
+        const alternative = () => (below(10) === 0 ? schema(false, 0) : wrap(wrap({ properties: { a: property(), ...byName(property, ['b']) } })));
+        const root = { [pick(['anyOf', 'oneOf'])]: some(5, 8, alternative), definitions };
+        const [theirs, ours] = [ajv.compile(root), limited(compileSchema(root, false))];
+        for (let k = 0; k < 30; k++) {
+            const data = below(4) === 0 ? value() : { a: tag(), ...byName(tag, ['b', 'c']) };
+            const wanted = theirs(data);
+            if (ours(data) !== wanted) assert.fail(`${JSON.stringify(data)} should be ${wanted} for ${JSON.stringify(root)}`);
+            results[wanted]++;
+        }
+    }
+    assert.ok(results.true > 500 && results.false > 500, JSON.stringify(results));
+});
+
 test('tuples, contains, unevaluated members and references', () => {
     const $schema = 'https://json-schema.org/draft/2020-12/schema';
     const tree = { $id: 'tree', $dynamicAnchor: 'node', properties: { children: { items: { $dynamicRef: '#node' } } } };
