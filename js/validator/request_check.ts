@@ -24,13 +24,15 @@ export type PartCheck = (value: unknown, bytes: number) => Violation | undefined
 
 type Parser = (bytes: ArrayBuffer) => unknown;
 
-export const parseJson: Parser = (bytes) => JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+export const textOf = (bytes: ArrayBuffer): string => new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+
+const parseJson: Parser = (bytes) => JSON.parse(textOf(bytes));
 
 // Methods that may omit the body. A body that is present is still validated.
 const BODILESS = /^(?:GET|HEAD|DELETE|OPTIONS|TRACE)$/;
 
-export function describe(message: string, detail: unknown, isAlternative: boolean): string {
-    const text = `${message}${detail === undefined ? "" : `: ${JSON.stringify(detail).slice(0, 200)}`}`;
+export function describe(message: string, detail: unknown, isAlternative: boolean, stringify: (value: unknown) => string = JSON.stringify): string {
+    const text = `${message}${detail === undefined ? "" : `: ${stringify(detail).slice(0, 200)}`}`;
     return isAlternative ? `${text}, or match another alternative` : text;
 }
 

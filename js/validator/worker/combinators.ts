@@ -2,6 +2,7 @@
 
 import { fail, passes, violation, type Check, type Keyword } from "./check";
 import { isEqual } from "./equality";
+import { rounded } from "./integers";
 import { Seen } from "./seen";
 import { selector } from "./tags";
 import { reread, type Key } from "./values";
@@ -28,8 +29,13 @@ function failAlternatives(): false {
 const enumeration: Keyword = (allowed: unknown[]) => {
     const scalars = new Set(allowed.filter((item) => !isContainer(item)));
     const containers = allowed.filter(isContainer);
+    const longs = allowed.filter((item) => typeof item === "bigint").map(rounded);
+    const nearLongs = longs.length > 0 ? new Set(longs) : undefined;
+    // Long integers are compared as in isEqual().
+    const hasScalar = (value: unknown): boolean =>
+        scalars.has(value) || (typeof value === "bigint" ? scalars.has(Number(value)) : nearLongs?.has(value) === true);
     return (value) =>
-        (isContainer(value) ? containers.some((item) => isEqual(item, value)) : scalars.has(value)) ||
+        (isContainer(value) ? containers.some((item) => isEqual(item, value)) : hasScalar(value)) ||
         fail("must be equal to one of the allowed values", allowed);
 };
 

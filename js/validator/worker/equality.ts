@@ -1,5 +1,6 @@
 // Equality of JSON values, and a search for duplicates in linear time.
 
+import { comparable } from "./integers";
 import { hasMember, identityOf, isList, memberOf, namesOf, type List } from "./values";
 import { spend } from "./work";
 
@@ -11,6 +12,7 @@ function areListsEqual(a: List, b: List): boolean {
 
 export function isEqual(a: unknown, b: unknown): boolean {
     spend(1);
+    if (typeof a === "bigint" || typeof b === "bigint") return comparable(a, b) === comparable(b, a);
     if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
     if (isList(a) || isList(b)) return isList(a) && isList(b) && areListsEqual(a, b);
     const names = namesOf(a);
@@ -82,11 +84,19 @@ function hashContainer(value: object): number {
     return hash;
 }
 
+// The same as for the number, if there is one with that value.
+function hashLong(value: bigint): number {
+    spend(8);
+    const nearest = Number(value);
+    return BigInt(nearest) === value ? hashOf(nearest) : hashString(String(value));
+}
+
 function hashOf(value: unknown): number {
     steps++;
     spend(1);
     if (typeof value === "string") return hashString(value);
     if (typeof value === "object" && value !== null) return hashContainer(value);
+    if (typeof value === "bigint") return hashLong(value);
     if (typeof value !== "number") return mix(mix(SEED, Tag.Constant), value === null ? 2 : Number(value));
     if ((value | 0) === value) return mix(mix(SEED, Tag.Integer), value);
     fraction[0] = value;

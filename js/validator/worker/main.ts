@@ -1,8 +1,11 @@
 // The "validate" policy in a worker. All routes of a namespace share this code; each has only its schemas.
 
-import { describe, modifier, parseJson, SCHEMA_PARTS, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
+import { mayHaveLong } from "../../shared/digits";
+import { exactText } from "../numbers";
+import { describe, modifier, SCHEMA_PARTS, textOf, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
 import { violation, type Schema } from "./check";
 import { releaseHashes } from "./equality";
+import { parseSchemas } from "./integers";
 import { compileSchema } from "./schema";
 import { readTape } from "./tape";
 import { allowWorkFor, resetWork, WorkLimit } from "./work";
@@ -16,14 +19,16 @@ const PATH_MAX = 1000;
 // The result of JSON.parse() can take 50 times the size of its text. Below this size, that is affordable.
 const TAPE_FROM_BYTES = 256 * 1024;
 
+// Only the tape keeps all digits of long integers.
 function parseBody(bytes: ArrayBuffer): unknown {
-    return bytes.byteLength < TAPE_FROM_BYTES ? parseJson(bytes) : readTape(...require("dgate:host").jsonTape(bytes));
+    const text = bytes.byteLength < TAPE_FROM_BYTES ? textOf(bytes) : undefined;
+    return text !== undefined && !mayHaveLong(text) ? JSON.parse(text) : readTape(...require("dgate:host").jsonTape(bytes));
 }
 
 function recorded(part: string): Violation {
     const { text, detail, path, isAlternative } = violation;
     const keys = path.slice(-PATH_MAX).map((key) => `/${String(key).slice(0, PATH_MAX).replaceAll("~", "~0").replaceAll("/", "~1")}`);
-    return [`${part}${keys.reverse().join("")}`.slice(0, PATH_MAX), describe(text, detail, isAlternative)];
+    return [`${part}${keys.reverse().join("")}`.slice(0, PATH_MAX), describe(text, detail, isAlternative, exactText)];
 }
 
 function exceeded(part: string, error: unknown): Violation {
@@ -53,7 +58,7 @@ function partCheck(part: string, schema: Schema): PartCheck {
 
 // Takes the policy's section as JSON. src/policies/validate/validate_policy.c writes the call.
 export function requestModifier(text: string): (ctx: DGateContext) => void {
-    const section = JSON.parse(text) as Section;
+    const section = parseSchemas(text) as Section;
     const { status = 400, separators, bodyOptional } = section;
     const checks: Checks = { status, separators, bodyOptional, otherTypes: section.otherTypes?.map((type) => type.toLowerCase()) };
     for (const part of SCHEMA_PARTS) if (section[part] !== undefined) checks[part] = partCheck(part, section[part] as Schema);

@@ -2,31 +2,37 @@
 
 import { fail, type Keyword } from "./check";
 import { formatOf } from "./formats";
+import { comparable, rounded, type Numeric } from "./integers";
 import { matcher } from "./pattern";
 import { spend } from "./work";
 
 const FORMAT_STEPS = 8;
 
-type Comparison = [sign: string, holds: (value: number, limit: number) => boolean];
+type Comparison = [sign: string, holds: (value: Numeric, limit: Numeric) => boolean];
 const AT_MOST: Comparison = ["<=", (a, b) => a <= b];
 const AT_LEAST: Comparison = [">=", (a, b) => a >= b];
 const BELOW: Comparison = ["<", (a, b) => a < b];
 const ABOVE: Comparison = [">", (a, b) => a > b];
 
-function bound([sign, holds]: Comparison): Keyword<number> {
-    return (limit: number) => {
+function bound([sign, holds]: Comparison): Keyword<Numeric> {
+    return (limit: Numeric) => {
         const text = `must be ${sign} ${limit}`;
-        return (value) => holds(value, limit) || fail(text);
+        const nearest = Number(limit);
+        return (value) => (typeof value === "number" ? holds(value, nearest) : holds(comparable(value, limit) as Numeric, limit)) || fail(text);
     };
 }
 
 // The quotient of a large value is too inexact, so decimals are also compared as integers: 0.01 has the scale 100.
-const multipleOf: Keyword<number> = (divisor: number) => {
+const multipleOf: Keyword<Numeric> = (exact: Numeric) => {
+    const divisor = Number(exact);
     const [, decimals = "", power = "0"] = /^\d+\.?(\d*)(?:e(.+))?$/.exec(String(divisor)) ?? [];
     const scale = 10 ** Math.max(decimals.length - Number(power), 0);
     const units = Math.round(divisor * scale);
-    const text = `must be multiple of ${divisor}`;
-    return (value) => {
+    const text = `must be multiple of ${exact}`;
+    const isWhole = typeof exact === "bigint" || Number.isSafeInteger(exact);
+    return (given) => {
+        if (typeof given === "bigint" && isWhole) return (spend(8), given % BigInt(exact) === 0n || fail(text));
+        const value = Number(given);
         const quotient = value / divisor;
         if (!Number.isFinite(quotient) || Math.abs(Math.round(quotient) - quotient) <= 1e-9) return true;
         const scaled = Math.round(value * scale);
@@ -42,7 +48,7 @@ function format<T>(type: string): Keyword<T> {
         const text = `must match format "${name}"`;
         return (value) => {
             if (typeof value === "string") spend(FORMAT_STEPS + value.length);
-            return test(value as never) || fail(text);
+            return test(rounded(value) as never) || fail(text);
         };
     };
 }
@@ -66,7 +72,7 @@ function codePoints(text: string): number {
     return count;
 }
 
-export const NUMBER_KEYWORDS: Record<string, Keyword<number>> = {
+export const NUMBER_KEYWORDS: Record<string, Keyword<Numeric>> = {
     maximum: bound(AT_MOST),
     minimum: bound(AT_LEAST),
     exclusiveMaximum: bound(BELOW),
@@ -79,7 +85,7 @@ export const STRING_KEYWORDS: Record<string, Keyword<string>> = {
     maxLength: (limit: number) => (value) =>
         value.length <= limit || codePoints(value) <= limit || fail(`must NOT have more than ${limit} characters`),
     minLength: (limit: number) => (value) =>
-        value.length >= 2 * limit || codePoints(value) >= limit || fail(`must NOT have fewer than ${limit} characters`),
+        value.length / 2 >= limit || codePoints(value) >= limit || fail(`must NOT have fewer than ${limit} characters`),
     pattern: (source: string) => {
         const matches = matcher(source);
         const text = `must match pattern "${source}"`;

@@ -4,6 +4,7 @@
 import { ARRAY_KEYWORDS } from "./arrays";
 import { fail, type Check, type Keyword, type Schema, type SchemaObject, type Scope } from "./check";
 import { ANY_KEYWORDS } from "./combinators";
+import { rounded } from "./integers";
 import { OBJECT_KEYWORDS } from "./objects";
 import { References, type Resource, type Target } from "./references";
 import { NUMBER_KEYWORDS, STRING_KEYWORDS } from "./scalars";
@@ -88,7 +89,8 @@ class Document {
         readonly coerces: boolean,
     ) {
         this.is2020 = String((schema as SchemaObject).$schema).includes("2020-12");
-        if (/"\$(?:ref|dynamicRef|recursiveRef)"/.test(JSON.stringify(schema))) this.references = new References(schema, this.is2020);
+        const text = JSON.stringify(schema, (_key, value: unknown) => rounded(value));
+        if (/"\$(?:ref|dynamicRef|recursiveRef)"/.test(text)) this.references = new References(schema, this.is2020);
     }
 
     compileTarget({ schema, resource }: Target): Check {

@@ -1,5 +1,6 @@
 // Reader of a JSON tape. src/codec/json/json_tape.h describes the format.
 
+import { parseNumber, type Numeric } from "./integers";
 import { spend } from "./work";
 
 const enum Kind {
@@ -53,9 +54,9 @@ class Tape {
         return this.chars.slice(start, start + (this.cells[position + 1] as number));
     }
 
-    private numeralAt(position: number): number {
-        spend(4);
-        if ((this.cells[position + 1] as number) < LONG_NUMERAL) return Number(this.textAt(position));
+    private numeralAt(position: number): Numeric {
+        spend(8);
+        if ((this.cells[position + 1] as number) < LONG_NUMERAL) return parseNumber(this.textAt(position));
         if (!this.longNumerals.has(position)) this.longNumerals.set(position, Number(this.textAt(position)));
         return this.longNumerals.get(position) as number;
     }

@@ -1,6 +1,7 @@
 // The keyword "type", and the coercion of parameters to it.
 
 import type { SchemaObject } from "./check";
+import { parseNumber, type Numeric } from "./integers";
 import { isList } from "./values";
 
 export const enum Type {
@@ -29,6 +30,7 @@ export function typeOf(value: unknown): Type {
     if (typeof value === "string") return Type.String;
     if (typeof value === "number") return Math.floor(value) === value ? Type.Integer : Type.Fraction;
     if (typeof value === "boolean") return Type.Boolean;
+    if (typeof value === "bigint") return Type.Integer;
     if (value === null) return Type.Null;
     return isList(value) ? Type.Array : Type.Object;
 }
@@ -43,8 +45,9 @@ export function typeMask(names: string[]): number {
     return names.length === 0 ? Type.Any : names.reduce((mask, name) => mask | (TYPES[name] ?? 0), 0);
 }
 
-function toNumber(value: unknown): number | undefined {
-    const number = value === "" ? NaN : Number(value);
+function toNumber(value: unknown): Numeric | undefined {
+    if (value === "") return undefined;
+    const number = typeof value === "string" ? parseNumber(value) : Number(value);
     return Number.isNaN(number) ? undefined : number;
 }
 
@@ -55,7 +58,7 @@ function convert(scalar: unknown, name: string): unknown {
         case "number":
             return toNumber(scalar);
         case "integer":
-            return typeOf(toNumber(scalar)) === Type.Integer ? Number(scalar) : undefined;
+            return typeOf(toNumber(scalar)) === Type.Integer ? toNumber(scalar) : undefined;
         case "boolean":
             if (scalar === "true" || scalar === 1) return true;
             return scalar === "false" || scalar === 0 || scalar === null ? false : undefined;

@@ -32,7 +32,7 @@ test('syntax', () => withSchemas({ any: { minItems: 0 } }, async (check) => {
 }));
 
 test('values', () => {
-    const texts = ['0', '-1', '268435455', '268435456', '-268435456', '0.1', '19.99', '-1.5e-7', '1e22', '1e23', '123456789012345', '9007199254740993', '0.30000000000000004', '5e-324',
+    const texts = ['0', '-1', '268435455', '268435456', '-268435456', '0.1', '19.99', '-1.5e-7', '1e22', '1e23', '123456789012345', '9007199254740991', '0.30000000000000004', '5e-324',
         `0.${'3'.repeat(80)}`, 'true', 'false', 'null', '""', '"é€😀"', '"\\"\\\\\\/\\b\\f\\n\\r\\t\\u00E9\\ud83d\\ude00"', '[]', '{}', '[[1],{"a":[]}]', '{"":1,"é":2,"__proto__":3}'];
     return withSchemas({ same: { items: texts.map((text) => ({ const: JSON.parse(text) })) }, unique: { uniqueItems: true } }, async (check) => {
         assert.equal(await check('same', `[${texts}]`), 'valid');
