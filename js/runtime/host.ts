@@ -215,6 +215,7 @@ export interface Host {
     // Lists of names are JSON. Both return the reason if the request body is not acceptable.
     jsonMembers(handle: number, names: string, lists?: string, having?: string): string; // else the text of an object
     jsonPatch(handle: number, changes: string, removed?: string): string | undefined;
+    jsonDecoded: () => ArrayBuffer | "size" | "coding"; // of the running request
     jsonTape: (bytes: ArrayBuffer) => [cells: ArrayBuffer, chars: string]; // throws if they are not JSON
 
     chooseService(handle: number, name: string): boolean;

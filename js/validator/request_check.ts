@@ -22,11 +22,22 @@ export type Violation = [path: string, text: string, code?: string];
 // bytes is the size of a body, and 0 for the other parts.
 export type PartCheck = (value: unknown, bytes: number) => Violation | undefined;
 
-type Parser = (bytes: ArrayBuffer) => unknown;
+// Reads a JSON body and passes its value to the check.
+export type BodyCheck = (bytes: ArrayBuffer, check: PartCheck, request: DGateRequest) => Violation | undefined;
 
 export const textOf = (bytes: ArrayBuffer): string => new TextDecoder("utf-8", { fatal: true }).decode(bytes);
 
-const parseJson: Parser = (bytes) => JSON.parse(textOf(bytes));
+export const notJson = (error: unknown): Violation => ["body", `is not JSON: ${(error as Error).message.slice(0, 200)}`];
+
+const checkPlainJson: BodyCheck = (bytes, check) => {
+    let value: unknown;
+    try {
+        value = JSON.parse(textOf(bytes));
+    } catch (error) {
+        return notJson(error);
+    }
+    return check(value, bytes.byteLength);
+};
 
 // Methods that may omit the body. A body that is present is still validated.
 const BODILESS = /^(?:GET|HEAD|DELETE|OPTIONS|TRACE)$/;
@@ -45,7 +56,7 @@ function isOtherType(request: DGateRequest, type: string, others: string[] = [])
 
 // Returns the body's validation error, or undefined if it is valid.
 // It reads the body only if src/proxy/modules/json_body.c has it buffered.
-function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, parse: Parser): Violation | undefined {
+function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, checkJson: BodyCheck): Violation | undefined {
     const type = request.headers.get("Content-Type").split(";", 1)[0]?.trim() ?? "";
     const isJson = type === "" || /^application\/(?:[^/\s]+\+)?json$/i.test(type);
     const isOther = !isJson && isOtherType(request, type, checks.otherTypes);
@@ -57,13 +68,7 @@ function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, pars
         const allowed = ["application/json", ...(checks.otherTypes ?? [])].join(" or ");
         return ["body", `must be JSON: its Content-Type is ${type.slice(0, 100)}, not ${allowed}`];
     }
-    let value: unknown;
-    try {
-        value = parse(bytes);
-    } catch (error) {
-        return ["body", `is not JSON: ${(error as Error).message.slice(0, 200)}`];
-    }
-    return check(value, bytes.byteLength);
+    return checkJson(bytes, check, request);
 }
 
 function cookiesOf(request: DGateRequest): [string, string[]][] {
@@ -104,13 +109,13 @@ function checkParameters(ctx: DGateContext, part: Part, checks: Checks): Violati
     return check(parameters, 0);
 }
 
-export function modifier(checks: Checks, parse = parseJson): (ctx: DGateContext) => void {
+export function modifier(checks: Checks, checkJson = checkPlainJson): (ctx: DGateContext) => void {
     const parts = PARTS.filter((part) => checks[part] !== undefined);
     return (ctx) => {
         const request = ctx.request();
         let wrong: Violation | undefined;
         for (const part of parts) wrong ??= checkParameters(ctx, part, checks);
-        wrong ??= checks.body && checkBody(request, checks.body, checks, parse);
+        wrong ??= checks.body && checkBody(request, checks.body, checks, checkJson);
         if (wrong === undefined) return;
         const [path, text, code = "validation_failed"] = wrong;
         const id = request.headers.get("X-Request-Id");

@@ -6,7 +6,7 @@ import { bufferModule } from "../web/buffer";
 type Packages = typeof import("../../packages/main");
 
 function external(name: string): unknown {
-    if (name === "dgate:host") return { jsonTape: host.jsonTape };
+    if (name === "dgate:host") return { jsonDecoded: host.jsonDecoded, jsonTape: host.jsonTape };
     if (name.startsWith("buffer")) return bufferModule;
     // The other one is abort-controller, whose classes are globals here.
     return name.startsWith("process") ? (globalThis as unknown as { process: unknown }).process : globalThis;

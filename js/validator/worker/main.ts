@@ -1,29 +1,15 @@
 // The "validate" policy in a worker. All routes of a namespace share this code; each has only its schemas.
 
-import { mayHaveLong } from "../../shared/digits";
 import { exactText } from "../numbers";
-import { describe, modifier, SCHEMA_PARTS, textOf, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
+import { describe, modifier, SCHEMA_PARTS, type Checks, type PartCheck, type Section, type Violation } from "../request_check";
+import { checkJson } from "./body";
 import { violation, type Schema } from "./check";
 import { releaseHashes } from "./equality";
 import { parseSchemas } from "./integers";
 import { compileSchema } from "./schema";
-import { readTape } from "./tape";
 import { allowWorkFor, resetWork, WorkLimit } from "./work";
 
-declare function require(name: "dgate:host"): {
-    jsonTape(bytes: ArrayBuffer): [cells: ArrayBuffer, chars: string];
-};
-
 const PATH_MAX = 1000;
-
-// The result of JSON.parse() can take 50 times the size of its text. Below this size, that is affordable.
-const TAPE_FROM_BYTES = 256 * 1024;
-
-// Only the tape keeps all digits of long integers.
-function parseBody(bytes: ArrayBuffer): unknown {
-    const text = bytes.byteLength < TAPE_FROM_BYTES ? textOf(bytes) : undefined;
-    return text !== undefined && !mayHaveLong(text) ? JSON.parse(text) : readTape(...require("dgate:host").jsonTape(bytes));
-}
 
 function recorded(part: string): Violation {
     const { text, detail, path, isAlternative } = violation;
@@ -62,7 +48,7 @@ export function requestModifier(text: string): (ctx: DGateContext) => void {
     const { status = 400, separators, bodyOptional } = section;
     const checks: Checks = { status, separators, bodyOptional, otherTypes: section.otherTypes?.map((type) => type.toLowerCase()) };
     for (const part of SCHEMA_PARTS) if (section[part] !== undefined) checks[part] = partCheck(part, section[part] as Schema);
-    const check = modifier(checks, parseBody);
+    const check = modifier(checks, checkJson);
     return (ctx) => {
         resetWork();
         check(ctx);

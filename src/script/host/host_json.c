@@ -1,4 +1,4 @@
-/* JSON bindings: request().members(), patchJson(), and the validator's tape. The first two return
+/* JSON bindings: request().members(), patchJson(), and the validator's input. The first two return
  * the reason as a string if the body is not acceptable. A reason never quotes the body. */
 #include <stdlib.h>
 
@@ -156,6 +156,30 @@ static JSValueRef patch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     return reason != NULL ? jsvalue_text(ctx, str_of(reason)) : JSValueMakeUndefined(ctx);
 }
 
+/* jsonDecoded(): the request body without its content coding. Otherwise what is wrong with it:
+ * "size" or "coding". */
+static JSValueRef decoded(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
+                          const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)argc;
+    (void)argv;
+    const struct script_run *run = vm_entry_vm()->entry->run;
+    const struct script_body *b = run != NULL && run->x != NULL ? &run->x->request_body : NULL;
+    if (b == NULL || (!b->buffered && !b->replaced))
+        return jsvalue_throw(ctx, exception, "the request body is not available here");
+    struct buf plain;
+    buf_init(&plain, run->module->limits.body_max);
+    const enum content_coding_result result = content_coding_decode(b->coding, b->bytes, &plain);
+    const JSValueRef v =
+        result == CONTENT_CODING_DONE
+            ? jsvalue_array_buffer(ctx, buf_str(&plain), exception)
+            : jsvalue_text(ctx, result == CONTENT_CODING_FULL ? STR("size") : STR("coding"));
+    buf_finish(&plain);
+    return v;
+}
+
 /* jsonTape(bytes): [cells, characters] */
 static JSValueRef tape(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                        const JSValueRef argv[], JSValueRef *exception)
@@ -184,5 +208,8 @@ static JSValueRef tape(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     return result != NULL ? result : JSValueMakeUndefined(ctx);
 }
 
-const struct host_function host_json_functions[] = {
-    {"jsonMembers", members}, {"jsonPatch", patch}, {"jsonTape", tape}, {NULL, NULL}};
+const struct host_function host_json_functions[] = {{"jsonMembers", members},
+                                                    {"jsonPatch", patch},
+                                                    {"jsonDecoded", decoded},
+                                                    {"jsonTape", tape},
+                                                    {NULL, NULL}};

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import test, { after, before } from 'node:test';
+import zlib from 'node:zlib';
 import { assertError, coded, invalid } from '../lib/errors.mjs';
 import { withGateway } from '../lib/gateway.mjs';
 
@@ -82,6 +83,39 @@ test('a namespace\'s validator covers all its routes, runs before modules, and h
         assert.deepEqual([await status('/a', '[]'), await status('/a', '{}'), await status('/b', '[]')], [422, 200, 200]);
         await gateway.put('namespace', { name: 'default', policies: { validate: { body: { type: 'array' } } } });
         assert.deepEqual([await status('/a', '[]'), await status('/a', '{}')], [200, 400]);
+    }));
+
+test('a compressed body is checked decoded, within the size limit, and forwarded unchanged', () =>
+    withGateway({}, async (gateway) => {
+        await gateway.module('echo', 'export const requestHandler = (ctx) => ctx.response().send(Buffer.from(ctx.request().readBody()).toString("hex"));');
+        await gateway.put('route', { name: 'r', paths: ['/r'], methods: ['POST'], modules: ['echo'], policies: { validate: { body: MOVIE } } });
+        const send = (coding, body) => gateway.proxy('/r', { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Content-Encoding': coding } });
+        const movie = Buffer.from('{"title":"Heat"}');
+        const padded = (mib) => zlib.gzipSync(`${movie}${' '.repeat(mib * 2 ** 20)}`);
+        for (const [coding, body] of [
+            ['gzip', zlib.gzipSync(movie)],
+            ['gzip', padded(7)],
+            ['deflate', zlib.deflateSync(movie)],
+            ['br', zlib.brotliCompressSync(movie)],
+            ['gzip, br', zlib.brotliCompressSync(zlib.gzipSync(movie))],
+            ['identity', movie],
+            ['utf-8', movie],
+            ['gzip', movie],
+        ])
+            assert.equal((await send(coding, body)).text, body.toString('hex'), coding);
+        for (const [coding, body, error] of [
+            ['gzip', zlib.gzipSync('{}'), /required property 'title'/],
+            ['gzip', '{}', /required property 'title'/],
+            ['gzip', zlib.gzipSync('{'), /is not JSON/],
+            ['gzip', zlib.gzipSync(''), /is not JSON/],
+            ['gzip', padded(9), /size limit .* Content-Encoding/],
+            ['gzip', zlib.gzipSync(movie).subarray(0, -4), /Content-Encoding: gzip$/],
+            ['compress', zlib.gzipSync(movie), /Content-Encoding: compress$/],
+        ]) {
+            const { json } = await send(coding, body);
+            assert.deepEqual([json.status, json.code], [400, 'validation_failed']);
+            assert.match(json.error, error);
+        }
     }));
 
 test('unusable schemas are rejected with the error location', () =>
