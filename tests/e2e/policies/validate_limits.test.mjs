@@ -110,7 +110,7 @@ test('a request that exceeds the work limit gets a 4xx, and the route keeps serv
     return withRoutes(sections, async (post) => {
         for (const [path, body, status, error] of [
             ['/exponential', `"${'a'.repeat(60)}!"`, 400, 'body exceeds the work limit of validation in pattern "^(a+)+$"'],
-            ['/quadratic', `"${'a'.repeat(4 * MIB)}"`, 400, 'body exceeds the work limit of validation in pattern "a+b"'],
+            ['/quadratic', `"${'a'.repeat(30000)}"`, 400, 'body exceeds the work limit of validation in pattern "a+b"'],
             [`/query?q=${'a'.repeat(60)}!`, '1', 422, 'query exceeds the work limit of validation in pattern "^(a|a?)+$"'],
             ['/alternatives', lists(60), 400, "body exceeds the work limit of validation in the schema's alternatives"],
             ['/deep', lists(200000), 400, 'body is nested too deeply to validate'],
