@@ -7,7 +7,11 @@
 #include "base/time_units.h"
 #include "script/script_pending.h"
 #include "script/script_wait_until.h"
+#include "script/stop_counts.h"
 #include "script/vm_entry.h"
+
+/* An offender's calls are shed after this fraction of the queue's limit (stop_counts.h). */
+enum { OFFENDER_DIVISOR = 32 };
 
 struct script_job {
     struct script_pending pending;
@@ -83,15 +87,26 @@ static void run_call(struct script_queue_item *item, uint64_t waited_ns)
 {
     const struct script_job j = take(item);
     struct script_run *r = j.run;
-    const uint64_t limit_ns = r->vm->limits.queue_ms * NS_PER_MS;
     if (!r->calling || r->call != j.call)
         return; /* the call was cancelled, or a limit ended it */
+    const uint64_t limit_ns =
+        r->vm->limits.queue_ms * NS_PER_MS / (stop_counts_is_offender(r) ? OFFENDER_DIVISOR : 1);
     if (limit_ns > 0 && waited_ns > limit_ns && may_shed(r)) {
         script_run_shed(r);
         return;
     }
     script_timing_resume(r);
     script_run_enter(r, j.error_text);
+}
+
+bool script_job_sheds_next(const struct realm *realm)
+{
+    struct script_queue_item *item =
+        container_of(realm->share.items.head.next, struct script_queue_item, node);
+    if (item->run != run_call)
+        return false;
+    const struct script_run *r = container_of(item, struct script_job, item)->run;
+    return may_shed(r) && stop_counts_is_offender(r);
 }
 
 void script_job_call(struct script_run *r, struct str error_text)

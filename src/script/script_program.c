@@ -559,7 +559,7 @@ uint32_t script_program_admit(const struct script_program *p)
         return 0;
     const uint64_t backlog_ns =
         script_queue_excess_ns(&p->realm->share, p->vm->limits.queue_ms * NS_PER_MS);
-    if (backlog_ns == 0)
+    if (backlog_ns == 0 || script_job_sheds_next(p->realm))
         return 0;
     p->vm->limit_hits[SCRIPT_LIMIT_QUEUE]++;
     return (uint32_t)((backlog_ns + NS_PER_S - 1) / NS_PER_S);

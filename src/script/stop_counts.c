@@ -4,6 +4,8 @@
 #include "script/script_run.h"
 #include "script/script_vm.h"
 
+enum { OFFENDER_STOPS = 2 };
+
 static uint64_t key_of(const struct script_run *r)
 {
     return r->program->site.program ^ script_run_client(r);
@@ -41,6 +43,16 @@ void stop_counts_add_stop(const struct script_run *r)
         return;
     s->until_ms = 0;
     trip(r, s->stops);
+}
+
+bool stop_counts_is_offender(const struct script_run *r)
+{
+    if (r->vm->stops.until_ms == 0)
+        return false;
+    const uint64_t key = key_of(r);
+    const struct stop_counts_slot *s = slot_of(r->vm, key);
+    return s->key == key && loop_now_ms(r->vm->loop) < s->until_ms && s->stops >= OFFENDER_STOPS &&
+           s->stops >= s->others;
 }
 
 void stop_counts_add_call(const struct script_run *r)

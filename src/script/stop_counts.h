@@ -3,6 +3,7 @@
 #ifndef SCRIPT_STOP_COUNTS_H
 #define SCRIPT_STOP_COUNTS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct script_run;
@@ -25,6 +26,9 @@ struct stop_counts {
 /* Counts a call whose own code was running when the CPU or heap limit terminated it. Calls that end
  * because a realm is released are not their client's fault, and must not be counted. */
 void stop_counts_add_stop(const struct script_run *r);
+
+/* Returns true if limits have lately terminated most calls of the run's client in its program. */
+bool stop_counts_is_offender(const struct script_run *r);
 
 /* Counts a finished call, unless a limit terminated it. */
 void stop_counts_add_call(const struct script_run *r);

@@ -46,6 +46,19 @@ test('exceeded limits disable a route only for their client, on all workers', ()
     assert.deepEqual(await listed(gateway), []);
 }));
 
+test('a client with many endless loops is shed before other clients of the namespace', () =>
+    withGateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 } }, async (gateway) => {
+        await serve(gateway);
+        const codes = new Set();
+        let left = 120;
+        const flood = Promise.all(Array.from({ length: 40 }, async () => {
+            while (left-- > 0) codes.add((await gateway.proxy('/r?loop=1', from('192.0.2.1'))).json.code);
+        }));
+        while (left > 0) assert.equal((await gateway.proxy('/r', from('192.0.2.2'))).text, 'ok');
+        await flood;
+        assert.deepEqual([...codes].sort(), ['module_cpu_limit', 'module_overloaded']);
+    }));
+
 test('an authenticated client is its caller, not its address', () => withStops({ module_backoff_ms: '1h' }, async (gateway) => {
     await gateway.put('collection', { name: 'keys', visibility: 'private' });
     const keyOf = async (name) => ({ headers: { 'X-API-Key': (await gateway.admin('POST', '/api/v1/credential', { collection: 'keys', caller: name })).json.data.key } });
