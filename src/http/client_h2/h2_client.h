@@ -34,10 +34,11 @@ struct h2_client {
     struct ilist_node node; /* while it can take a call */
     void *host;
     void *address_entry;
-    bool is_new;       /* calls wait for it */
-    bool is_exclusive; /* it takes one call at a time */
-    bool is_uncounted; /* excluded from the connection limit */
-    bool was_broken;   /* the upstream closed it while it carried calls */
+    bool is_new;          /* calls wait for it */
+    bool is_exclusive;    /* it takes one call at a time */
+    bool is_uncounted;    /* excluded from the connection limit */
+    bool was_broken;      /* the upstream closed it while it carried calls */
+    uint64_t attached_ms; /* when it got its last call */
     union resolver_address address;
 
     nghttp2_session *session;

@@ -22,8 +22,11 @@ struct h2_pool {
     struct h2_call_shared calls;
     struct client_hosts hosts;
     struct client_hosts exclusive;
+    struct timeout long_check; /* set while calls wait for a full exclusive host */
     bool closing;
 };
+
+enum { LONG_CHECKS = 4 }; /* per long_request_ms */
 
 static struct h2_pool *pool_of(const struct client_host *h)
 {
@@ -56,6 +59,7 @@ static void attach(struct client_host *h, struct h2_client *c, struct h2_call *c
 {
     if (c->was_used || c->count > 0)
         h->all->shared->stats->reused++;
+    c->attached_ms = client_hosts_now(h);
     h2_call_attach(call, c);
     if (!h2_client_has_capacity(c))
         ilist_remove(&c->node);
@@ -106,6 +110,32 @@ static void mark_delayed(const struct client_host *h)
     }
 }
 
+static void schedule_long_check(struct h2_pool *p)
+{
+    const uint64_t long_ms = p->shared->options->long_request_ms;
+    if (long_ms > 0 && !timeout_is_set(&p->long_check))
+        timeout_set(&p->long_check, (long_ms / LONG_CHECKS) + 1);
+}
+
+/* A long call gives up its exclusive slot while others wait for one, as in an HTTP/1 pool. */
+static void on_long_check(struct timeout *t)
+{
+    struct h2_pool *p = container_of(t, struct h2_pool, long_check);
+    const struct http_client_options *o = p->shared->options;
+    ilist_for_each (n, &p->connections.all) {
+        struct h2_client *c = container_of(n, struct h2_client, each);
+        const struct client_host *h = c->host;
+        if (!c->is_exclusive || c->count == 0 || c->retired || h->queued == 0)
+            continue;
+        if (client_hosts_now(h) - c->attached_ms >= o->long_request_ms &&
+            h->uncounted < o->streams_max) {
+            h2_client_retire(c);
+        } else {
+            schedule_long_check(p);
+        }
+    }
+}
+
 /* Attaches waiting calls to available connections, and dials another if calls remain. */
 /* NOLINTNEXTLINE(misc-no-recursion): one level; an exclusive host isolates no call */
 static void serve_queue(struct client_host *h)
@@ -120,8 +150,11 @@ static void serve_queue(struct client_host *h)
     }
     if (lacks_connection(h) && client_hosts_may_dial(h))
         dial(h, NULL, container_of(h->queue.head.next, struct h2_call, node)->connect_timeout_ms);
-    if (lacks_connection(h) && !client_hosts_may_dial(h))
-        mark_delayed(h);
+    if (!lacks_connection(h) || client_hosts_may_dial(h))
+        return;
+    mark_delayed(h);
+    if (is_exclusive(h))
+        schedule_long_check(pool_of(h));
 }
 
 /* Counts one connection less. */
@@ -438,6 +471,7 @@ void h2_pool_destroy(struct h2_pool *p)
         h2_call_fail(container_of(p->calls.all.head.next, struct h2_call, each), EXCHANGE_SHUTDOWN,
                      NULL);
     h2_client_free_all(&p->connections);
+    timeout_finish(&p->long_check);
     client_hosts_finish(&p->hosts);
     client_hosts_finish(&p->exclusive);
     free(p);
@@ -463,6 +497,7 @@ struct h2_pool *h2_pool_create(struct client_shared *shared)
         .on_abandoned = on_abandoned,
         .on_header_accepted = on_header_accepted,
     };
+    timeout_init(&p->long_check, shared->loop, on_long_check);
     client_hosts_init(&p->hosts, shared, p);
     client_hosts_init(&p->exclusive, shared, p);
     p->hosts.is_per_service = true;

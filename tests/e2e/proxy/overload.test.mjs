@@ -103,6 +103,22 @@ for (const secure of [false, true]) {
     });
 }
 
+test('long polls with large tokens leave the pool of exclusive HTTP/2 connections', async (t) => {
+    const held = [];
+    const server = http2.createServer(holding(held));
+    await new Promise((done) => server.listen(0, '127.0.0.1', done));
+    t.after(() => void server.close());
+    await withGateway({ workers: 1 }, async (gateway) => {
+        await addService(gateway, { name: 'a', urls: [`h2c://127.0.0.1:${server.address().port}`] });
+        const options = { agent: false, headers: { authorization: `Bearer ${'a'.repeat(5000)}` } };
+        const polls = times(300, () => gateway.proxy('/a/poll', options));
+        await until('all polls have arrived', () => held.length === 300);
+        assert.equal((await gateway.proxy('/a/page', options)).text, 'page');
+        for (const response of held) response.end();
+        for (const poll of await polls) assert.equal(poll.status, 200);
+    });
+});
+
 test('shed requests write at most ten log lines per second, and hide no other failure', (t) => {
     const held = [];
     return withUpstream(holding(held), (url) => withGateway({ workers: 1 }, async (gateway) => {
