@@ -4,7 +4,9 @@
 import { fetchUrl } from "./fetch_url";
 import { editsOf, Fields, type Headers } from "./fields";
 import { host, Num, Side, Text, type Bytes } from "./host";
-import { readAll, sourceOf, type Content } from "./web/body";
+import { sourceOf, type Content } from "./web/body";
+import { NativeStream } from "./web/native_stream";
+import { readAll } from "./web/read_all";
 import { ReceivedBody } from "./web/received_body";
 import type { Stream } from "./web/streams";
 import { partOf } from "./web/url_parts";
@@ -71,7 +73,7 @@ export function forward(handle: number, to: Forwarded): Promise<void> | undefine
     forwardHeaders(handle, to.headers);
     if (ReceivedBody.untouched(to.body)?.side === Side.Request) return undefined;
     const source = sourceOf(to.body as Content | Stream);
-    if (source !== undefined) return readAll(source).then((bytes) => writeBody(handle, bytes));
+    if (source !== undefined) return readAll(source, NativeStream.originOf(to.body)).then((bytes) => writeBody(handle, bytes));
     writeBody(handle, (to.body as Bytes | null) ?? "");
     return undefined;
 }

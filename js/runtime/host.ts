@@ -270,8 +270,14 @@ export interface Host {
     environment(): string[]; // host name, then names and values of variables
 
     // A chunk, null at the end, or undefined: then the ticket is settled with a chunk, or undefined at the end.
-    streamRead(handle: number, id: number, ticket: number): ArrayBuffer | null | undefined;
+    // With isPeek the chunk stays with the host, and the ID stands for it.
+    streamRead(handle: number, id: number, ticket: number, isPeek: boolean): ArrayBuffer | number | null | undefined;
     streamCancel(handle: number, id: number): void;
+    // The ID of a collector, or undefined if the body needs none. Without a side it is the response of a fetch().
+    collectorOpen(handle: number, side: Side | undefined, length: number, max: number, copies: number): number | undefined;
+    collectorAdd(handle: number, id: number, chunk: Uint8Array | number, ticket: number): boolean | string; // false: wait; a string: failed
+    collectorTake(handle: number, id: number, asText: boolean): ArrayBuffer | string;
+    collectorClose(handle: number, id: number): void;
     // The number of a stream, or undefined when the body is there as a whole.
     bodyStream(handle: number, side: Side): number | undefined;
     // For the coding of the upstream's body; undefined when it has none that is known.

@@ -12,9 +12,10 @@ import { Query } from "./query";
 import { encodeLocation, requireStatus } from "./response";
 import { decodedStream, UpstreamBody } from "./upstream_body";
 import { watchEvents, type OnEvent } from "./watch_events";
-import { hasBody, isUntouched, nativeSource, readAll, type Body } from "./web/body";
+import { hasBody, isUntouched, nativeSource, type Body } from "./web/body";
 import { NativeStream } from "./web/native_stream";
 import { pump, type Source } from "./web/pump";
+import { readAll } from "./web/read_all";
 import { ReceivedBody } from "./web/received_body";
 import { isDisturbed, isStream, type Stream } from "./web/streams";
 
@@ -163,7 +164,7 @@ export class Upstream {
 
     async #collect(out: Stream): Promise<void> {
         const saved = currentContext();
-        const bytes = resume(await readAll(out.getReader() as Source), saved);
+        const bytes = resume(await readAll(out.getReader() as Source, NativeStream.originOf(out)), saved);
         if (this.#out !== out) return;
         host.bodyCollected(this.#handle, bytes);
         this.#forgetBody();

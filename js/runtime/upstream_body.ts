@@ -5,8 +5,10 @@ import { host, Num, Side } from "./host";
 import { once } from "./once";
 import { wholeBody } from "./web/body";
 import { BodyDecoder } from "./web/body_decoder";
+import { BodyOrigin, origins } from "./web/body_origin";
 import { NativeStream } from "./web/native_stream";
 import type { Source } from "./web/pump";
+import { chunkOf } from "./web/read_all";
 import { byteStream, type Stream } from "./web/streams";
 
 // Returns the stream that an earlier module set without its content coding; itself if it has none. It stays unlocked until
@@ -20,12 +22,6 @@ export function decodedStream(handle: number, coded: Stream): Stream {
         () => decoding.next(),
         () => void source().cancel(undefined),
     );
-}
-
-function chunkOf({ done, value }: { done: boolean; value?: unknown }): Uint8Array | undefined {
-    if (done) return undefined;
-    if (!(value instanceof Uint8Array)) throw new TypeError("a chunk of the body is not a Uint8Array");
-    return value;
 }
 
 export class UpstreamBody {
@@ -43,10 +39,12 @@ export class UpstreamBody {
     }
 
     #open(): Stream {
-        return byteStream(
+        const stream = byteStream(
             () => this.#read(),
             () => this.claim()?.cancel(),
         );
+        origins.set(stream, new BodyOrigin(this.#handle, Side.Upstream, -1));
+        return stream;
     }
 
     // Whether that is the stream, and the body still the host's.

@@ -227,8 +227,10 @@ struct proxy_flow {
     bool feeds_upstream;     /* the upstream's body goes to a module */
     bool is_watched;         /* the upstream's body goes to module_events.c */
     bool upstream_abandoned; /* modules no longer wait for the upstream */
-    size_t credit;           /* response body bytes that modules may still write */
-    bool finished;           /* the module's response body has ended or failed */
+    bool is_body_rejected;   /* see script_stream_ops.reject_body */
+    bool is_body_slow;
+    size_t credit; /* response body bytes that modules may still write */
+    bool finished; /* the module's response body has ended or failed */
     bool failed;
 };
 

@@ -209,7 +209,9 @@ struct script_host {
     struct script_metrics *metrics; /* for dgate/metrics; borrowed; NULL: nothing is recorded */
     /* Names of the environment variables that modules may read. Borrowed; NULL: none. */
     const struct model_strings *environment;
-    struct body_budget *bodies; /* for the request bodies of fetch(); borrowed; may be NULL */
+    /* For the bodies that modules collect, or send with fetch(). Borrowed; may be NULL. */
+    struct body_budget *bodies;
+    uint64_t body_wait_ms; /* how long a body waits for that budget; 0: it does not wait */
     const struct fetch_options *fetch; /* read when the VM is created; NULL: modules cannot fetch */
 };
 
@@ -280,6 +282,9 @@ struct script_stream_ops {
     /* Returns false if there is no memory for the exchange's bodies and extra more bytes. May be
      * NULL. */
     bool (*hold_body)(void *user, size_t extra);
+    /* Fails the request, because the body budget has rejected its body, or evicted it as slow. May
+     * be NULL. */
+    void (*reject_body)(void *user, bool is_slow);
 };
 
 /* The arguments of upstream().watchEvents(). The lists are JSON arrays of member names. */
@@ -365,6 +370,7 @@ struct script_exchange {
     /* a module listens to request.signal: the run lasts as long as the response */
     bool watches_client;
     bool lacks_body_memory; /* the body budget has rejected a write or a fetch() of this call */
+    bool is_subrequest;     /* of ctx.fetchRoute() */
     /* For a program with SCRIPT_REQUEST_FINISHED, or if script_run_must_queue_cancel(): set before
      * the run is detached or cancelled. The run then switches to this copy, and waits for
      * script_finish_begin(). */
@@ -498,6 +504,8 @@ struct script_outcome {
     enum script_status status;
     bool is_repeatable; /* STRANDED: the request may start over on the next instance */
     bool responded;     /* a module sent the response, which is in x->response_* */
+    /* The body to start over with, if a module has consumed it; else NULL. done may take it. */
+    struct buf *request_body;
     /* FETCH_UPSTREAM: the URL, or empty to let the service choose. On failure: the message for the
      * log and the errorHandler. Valid during done. */
     struct str text;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/body_budget.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -190,7 +191,9 @@ bool script_run_is_repeatable(const struct script_run *r)
     const bool is_early = r->function == SCRIPT_REQUEST_MODIFIER ||
                           r->function == SCRIPT_FETCH_UPSTREAM ||
                           r->function == SCRIPT_REQUEST_HANDLER;
-    return is_early && !r->has_effects && r->program->may_await && !r->x->request_body.streamed;
+    const bool has_body = !r->x->request_body.streamed ||
+                          (r->received.is_complete && r->received.copy.len == r->received.len);
+    return is_early && !r->has_effects && r->program->may_await && has_body;
 }
 
 void script_run_strand(struct script_run *r)
@@ -202,12 +205,24 @@ void script_run_strand(struct script_run *r)
     end_failed(r, SCRIPT_STRANDED, mem_strdup(text));
 }
 
+/* Ends the call's hold on the request body. Returns the copy, which the caller finishes. */
+static struct buf take_received(struct script_run *r)
+{
+    const struct buf copy = r->received.copy;
+    r->received.copy = (struct buf){0};
+    body_budget_release(&r->received.claim);
+    return copy;
+}
+
 static void report(struct script_run *r)
 {
     char *text = r->text;
+    const bool is_repeatable = r->status == SCRIPT_STRANDED && script_run_is_repeatable(r);
+    struct buf body = take_received(r);
     const struct script_outcome outcome = {
         .status = r->status,
-        .is_repeatable = r->status == SCRIPT_STRANDED && script_run_is_repeatable(r),
+        .is_repeatable = is_repeatable,
+        .request_body = is_repeatable && r->x->request_body.streamed ? &body : NULL,
         .responded = r->status == SCRIPT_OK && r->x->response_sent,
         .text = {text, text != NULL ? r->text_len : 0},
         .limit = r->status == SCRIPT_THREW ? r->limit : limit_of(r->status),
@@ -222,6 +237,7 @@ static void report(struct script_run *r)
     r->ended = false;
     timeout_clear(&r->wall);
     r->done(r->user, &outcome); /* may destroy r */
+    buf_finish(&body);
     free(text);
 }
 
@@ -542,6 +558,8 @@ void script_run_stop_if_waiting(struct script_run *r)
 static void discard_call(struct script_run *r)
 {
     assert(r->vm->entry == NULL);
+    struct buf body = take_received(r);
+    buf_finish(&body);
     r->calling = false;
     ilist_remove(&r->finished_node);
 }

@@ -9,6 +9,7 @@
 #include "script/script.h"
 #include "script/script_timing.h"
 
+struct body_claim;
 struct host_stream;
 struct realm;
 struct script_module;
@@ -26,6 +27,14 @@ struct script_body_stream {
     size_t left;   /* bytes that JavaScript may write before the next pull */
     struct timeout idle;
     struct host_stream *in[SCRIPT_SIDE_COUNT]; /* incoming bodies that still have a source */
+};
+
+/* The request body, if the current call reads it from the client. */
+struct script_received {
+    size_t len; /* received so far */
+    bool is_complete;
+    struct buf copy;          /* to start over with; it is whole if it has len bytes */
+    struct body_claim *claim; /* once it is collected (host/host_collector.h); may be NULL */
 };
 
 struct script_run {
@@ -79,6 +88,7 @@ struct script_run {
     uint32_t fetch_count;  /* total started */
     uint32_t stream_count; /* total opened */
     struct script_body_stream body_stream;
+    struct script_received received;
     struct script_routes *routes; /* owned; NULL until script_run_routes() */
     struct script_quotas *quotas; /* a reference; may be NULL */
     struct script_finish *finish; /* owned; NULL until script_finish_begin() */
@@ -132,7 +142,7 @@ void script_run_abandon(struct script_run *r);
 void script_run_stop_if_waiting(struct script_run *r);
 
 /* Returns true if the request could start over: its modules have changed nothing outside it, and
- * neither its body nor the upstream has been used. */
+ * have not used the upstream, and its body is unread or was kept. */
 bool script_run_is_repeatable(const struct script_run *r);
 
 /* Ends the call with SCRIPT_STRANDED. The caller must report it. */

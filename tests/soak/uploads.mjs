@@ -1,5 +1,5 @@
-// 500 slow uploads of 8 MB to a validated route, under a memory limit of 512 MiB. No process may die, and neither a plain
-// route nor a neighbour's validated route may fail a request. Rejected uploads are sent again.
+// 500 slow uploads of 8 MB to a validated route and a program, under a memory limit of 512 MiB. No process may die, and
+// neither a plain route nor a neighbour's validated route may fail a request. Rejected uploads are sent again.
 // Without the right to create a cgroup, the server gets the limits that it would derive, and its memory is measured.
 //   UPLOADS_SECONDS (60), UPLOADS_CLIENTS (500), UPLOADS_WORKERS (auto)
 import { readFileSync } from 'node:fs';
@@ -14,6 +14,7 @@ const CLIENTS = Number(process.env.UPLOADS_CLIENTS ?? 500);
 const MIB = 1024 * 1024;
 const LIMIT = 512 * MIB;
 const BODY = Buffer.from(JSON.stringify({ text: 'x'.repeat(8e6 - 11) }));
+const PROGRAM = 'export default { fetch: async (request) => new Response(String((await request.json()).text.length)) };';
 const CHUNK = 100000; // ten per second
 
 const upstream = http.createServer((req, res) => req.resume().on('end', () => res.end('ok')));
@@ -34,13 +35,15 @@ async function addRoutes() {
         await gateway.put('service', { name: 'api', namespace, urls: [`http://127.0.0.1:${upstream.address().port}`] });
         await gateway.put('route', { ...route, name: 'plain', paths: ['/plain'] });
         await gateway.put('route', { ...route, name: 'api', paths: ['/api'], policies: { validate: { body: { type: 'object' } } } });
+        await gateway.module('program', PROGRAM, { namespace });
+        await gateway.put('route', { namespace, methods: ['*'], name: 'program', paths: ['/program'], modules: ['program'] });
     }
 }
 
 // A third of the clients send no Content-Length, and a third stop before the end.
-async function upload(kind) {
+async function upload(path, kind) {
     const headers = { host: 'flooded.test', 'content-type': 'application/json', ...(kind !== 'chunked' && { 'content-length': BODY.length }) };
-    const req = http.request(`${gateway.proxyUrl}/api`, { method: 'POST', agent: false, headers });
+    const req = http.request(`${gateway.proxyUrl}${path}`, { method: 'POST', agent: false, headers });
     let outcome;
     req.on('response', (res) => (outcome ??= res.statusCode));
     req.on('error', (error) => (outcome ??= error.code));
@@ -55,7 +58,7 @@ async function upload(kind) {
 }
 
 async function flood(i) {
-    for (; Date.now() < end; await sleep(2000)) await upload(['sized', 'chunked', 'stalled'][i % 3]);
+    for (; Date.now() < end; await sleep(2000)) await upload(i % 2 ? '/program' : '/api', ['sized', 'chunked', 'stalled'][i % 3]);
 }
 
 function send(host, path, body) {
@@ -88,9 +91,10 @@ try {
     const before = pids();
     end = Date.now() + SECONDS * 1000;
     const small = JSON.stringify({ text: 'x'.repeat(100000) });
-    const [plain, own, ...neighbour] = await Promise.all([
+    const [plain, own, program, ...neighbour] = await Promise.all([
         probe(20, 'flooded.test', '/plain'),
         probe(100, 'flooded.test', '/api', small),
+        probe(100, 'flooded.test', '/program', small),
         probe(100, 'neighbour.test', '/api', small),
         probe(2000, 'neighbour.test', '/api', BODY),
         Promise.all(Array.from({ length: CLIENTS }, (_, i) => flood(i))).then(() => []),
@@ -102,9 +106,10 @@ try {
     row('peak memory', `${Math.round(peak / MIB)} MiB`, peak < LIMIT);
     failuresRow("a plain route's failed requests", plain);
     failuresRow("the flooded route's failed requests of 100 kB", own);
+    failuresRow("the flooded program's failed requests of 100 kB", program);
     failuresRow("a neighbour's failed requests during the upload flood", neighbour.flat());
     await until('the budget is free', async () => (await metrics(gateway)).sum('dgate_body_memory_bytes') === 0, 30000);
-    failuresRow('failed uploads after the flood', [await send('flooded.test', '/api', BODY)]);
+    failuresRow('failed uploads after the flood', [await send('flooded.test', '/api', BODY), await send('flooded.test', '/program', BODY)]);
 } finally {
     await gateway.remove();
     await cgroup?.remove();

@@ -1,16 +1,17 @@
 // The body of a Request or Response: text or bytes that are there, a stream of the host, or a ReadableStream. It is only
 // made a ReadableStream when somebody asks for one.
 
-import { resume } from "../async_context";
-import { joinBytes, utf8, viewOf } from "../bytes";
-import { currentContext, requireCurrent, requireOwner } from "../current";
+import { utf8, viewOf } from "../bytes";
+import { requireOwner } from "../current";
 import type { Headers } from "../fields";
-import { host, Num, type Side } from "../host";
+import { host, type Side } from "../host";
 import { once } from "../once";
 import type { Blob } from "./blob";
+import { origins, type BodyOrigin } from "./body_origin";
 import type { FormData } from "./form_data";
 import { isInstance } from "./load";
 import { NativeStream } from "./native_stream";
+import { readAll } from "./read_all";
 import { ReceivedBody } from "./received_body";
 import { byteStream, isDisturbed, isStream, streams, type Stream } from "./streams";
 import type { Source } from "./pump";
@@ -67,26 +68,6 @@ export function extract(body: unknown): Extracted {
     return { content: `${body as string}`, type: "text/plain;charset=UTF-8" };
 }
 
-// Reads it to its end, within what a module may collect.
-export async function readAll(source: Source): Promise<Uint8Array> {
-    const max = host.number(requireCurrent("a body"), Num.BodyMax);
-    const pieces: Uint8Array[] = [];
-    const saved = currentContext();
-    let length = 0;
-    for (;;) {
-        const { done, value } = resume(await source.read(), saved);
-        if (done) return joinBytes(pieces); // not what may still be the producer's
-        if (!(value instanceof Uint8Array)) throw new TypeError("a chunk of the body is not a Uint8Array");
-        length += value.length;
-        if (length > max) {
-            const error = new TypeError(`the body is larger than ${max} bytes (limits.module_body_max)`);
-            void source.cancel(error);
-            throw error;
-        }
-        pieces.push(value);
-    }
-}
-
 export function nativeSource(native: NativeStream): Source {
     return {
         read: () =>
@@ -94,6 +75,7 @@ export function nativeSource(native: NativeStream): Source {
                 bytes === undefined ? { done: true } : { done: false, value: new Uint8Array(bytes) },
             ),
         cancel: () => native.cancel(),
+        peek: () => native.peek(),
     };
 }
 
@@ -142,6 +124,11 @@ export function wholeBody(owner: number, buffer: ArrayBuffer): Stream | null {
 export function sourceOf(content: Content | Stream | undefined): Source | undefined {
     if (isStream(content)) return content.getReader() as Source;
     return content instanceof NativeStream ? nativeSource(content) : undefined;
+}
+
+function withOrigin(stream: Stream, origin: BodyOrigin | undefined): Stream {
+    if (origin !== undefined) origins.set(stream, origin);
+    return stream;
 }
 
 const USED = "body already used";
@@ -222,7 +209,7 @@ export abstract class Body {
             b.#used = true;
             if (!isStream(content)) return content;
             const received = ReceivedBody.untouched(content);
-            if (received === undefined) return content.pipeThrough(new (streams().TransformStream)());
+            if (received === undefined) return withOrigin(content.pipeThrough(new (streams().TransformStream)()), NativeStream.originOf(content));
             content.getReader(); // as the one that reads it has
             return received;
         };
@@ -230,24 +217,26 @@ export abstract class Body {
             requireUsable(b);
             if (b.#stream === undefined && !(b.#content instanceof NativeStream))
                 return b.#content instanceof Uint8Array ? b.#content.slice() : b.#content;
+            const origin = NativeStream.originOf(b.body);
             const [own, other] = (b.body as Stream).tee();
-            b.#stream = own;
+            if (origin !== undefined) origin.copies++;
+            b.#stream = withOrigin(own, origin);
             b.#content = null;
-            return other as Stream;
+            return withOrigin(other, origin);
         };
     }
 
-    async #whole(): Promise<string | Uint8Array> {
+    async #whole(prefersText = false): Promise<string | Uint8Array> {
         const content = takeContent(this);
         const source = sourceOf(content);
-        return source !== undefined ? readAll(source) : ((content as string | Uint8Array | null) ?? "");
+        return source !== undefined ? readAll(source, NativeStream.originOf(content), prefersText) : ((content as string | Uint8Array | null) ?? "");
     }
 
     // Without waiting when the body is there: that is what most of a fetch's time in JavaScript would be.
     #read<T>(convert: (whole: string | Uint8Array) => T): Promise<T> {
         const content = this.#content;
         const isThere = typeof content === "string" || content instanceof Uint8Array;
-        if (!isThere || this.#stream !== undefined) return this.#whole().then(convert);
+        if (!isThere || this.#stream !== undefined) return this.#whole(true).then(convert);
         return new Promise((resolve) => {
             resolve(convert(takeContent(this) as string | Uint8Array));
         });

@@ -1,7 +1,8 @@
 // A body that the host has, and gives piece by piece.
 
 import { nextTicket, putWaiting, requireOwner } from "../current";
-import { host } from "../host";
+import { host, type Side } from "../host";
+import { BodyOrigin, origins } from "./body_origin";
 import { byteStream, isDisturbed, isStream, type Stream } from "./streams";
 
 const behind = new WeakMap<Stream, NativeStream>();
@@ -10,11 +11,13 @@ export class NativeStream {
     #failed: unknown;
     #hasFailed = false;
     #abort: ((reason: unknown) => void) | undefined; // of the read that waits
+    #origin: BodyOrigin | undefined;
 
     constructor(
         readonly handle: number,
         public id: number,
         private readonly headerLines = "", // of a fetched response, which end with its length if it has one
+        readonly side?: Side,
     ) {}
 
     // Returns the length of content if that is an unread body of the host; else -1.
@@ -23,18 +26,41 @@ export class NativeStream {
         return native instanceof NativeStream ? native.length() : -1;
     }
 
+    // Returns undefined unless content carries a body of the host.
+    static originOf(content: unknown): BodyOrigin | undefined {
+        const native = content instanceof NativeStream ? content : behind.get(content as Stream);
+        if (native === undefined) return origins.get(content as Stream);
+        try {
+            return (native.#origin ??= new BodyOrigin(native.handle, native.side, native.length(), native));
+        } catch {
+            return undefined; // its request has ended or is another one, which a read reports
+        }
+    }
+
     protected length(): number {
         const length = /(?:^|\n)content-length\n(\d+)\n$/.exec(this.headerLines)?.[1];
         return length === undefined ? -1 : Number(length);
     }
 
+    // Takes the body from the host as the first read would, but requests no data.
+    ensureOpen(): void {}
+
     // The next piece; undefined at the end.
     read(): Promise<ArrayBuffer | undefined> {
+        return this.#next(false) as Promise<ArrayBuffer | undefined>;
+    }
+
+    // Like read(), but the piece stays with the host, and the stream's ID stands for it.
+    peek(): Promise<number | ArrayBuffer | undefined> {
+        return this.#next(true);
+    }
+
+    #next(isPeek: boolean): Promise<number | ArrayBuffer | undefined> {
         return new Promise((resolve, reject) => {
             if (this.#hasFailed) throw this.#failed;
             requireOwner(this.handle, "the body");
             const ticket = nextTicket();
-            const now = host.streamRead(this.handle, this.id, ticket);
+            const now = host.streamRead(this.handle, this.id, ticket, isPeek);
             if (now !== undefined) {
                 resolve(now ?? undefined);
                 return;
@@ -43,7 +69,7 @@ export class NativeStream {
             putWaiting(this.handle, ticket, {
                 settle: (value) => {
                     this.#abort = undefined;
-                    resolve(value as ArrayBuffer | undefined);
+                    resolve(value as number | ArrayBuffer | undefined);
                 },
                 fail: (text) => {
                     this.#abort = undefined;
@@ -67,6 +93,7 @@ export class NativeStream {
         this.#hasFailed = true;
         this.#failed = reason;
         this.cancel();
+        this.#origin?.abort?.(reason);
         this.#abort?.(reason);
         this.#abort = undefined;
     }

@@ -13,6 +13,7 @@ const PIECE = 65536;
 export interface Source {
     read(): Promise<{ done: boolean; value?: unknown }>;
     cancel(reason: unknown): Promise<unknown> | void;
+    peek?(): Promise<number | ArrayBuffer | undefined>; // see NativeStream
 }
 
 class Pump implements Waiting {

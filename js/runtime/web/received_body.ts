@@ -14,11 +14,10 @@ export class ReceivedBody extends NativeStream {
     #decoder: BodyDecoder | undefined;
     #buffered: ArrayBuffer | undefined; // a fully buffered body, until it is read
 
-    constructor(
-        handle: number,
-        readonly side: Side,
-    ) {
-        super(handle, 0);
+    declare readonly side: Side;
+
+    constructor(handle: number, side: Side) {
+        super(handle, 0, "", side);
     }
 
     // Returns the ReceivedBody behind content if it is unread. Throws if it belongs to another
@@ -41,6 +40,10 @@ export class ReceivedBody extends NativeStream {
         if (decoder !== undefined && id !== undefined) this.#decoder = new BodyDecoder(decoder, () => super.read());
     }
 
+    override ensureOpen(): void {
+        if (!this.#opened) this.open();
+    }
+
     // Opens it now if next, the body that replaces it, may read it later, when the host no longer gives it.
     keepFor(next: unknown): void {
         if (!this.#opened && (this.#hasStream || next === this)) this.open();
@@ -48,11 +51,15 @@ export class ReceivedBody extends NativeStream {
 
     override async read(): Promise<ArrayBuffer | undefined> {
         requireOwner(this.handle, "the body");
-        if (!this.#opened) this.open();
+        this.ensureOpen();
         if (this.id > 0) return this.#decoder?.next() ?? super.read();
         const buffered = this.#buffered;
         this.#buffered = undefined;
         return buffered === undefined || buffered.byteLength === 0 ? undefined : buffered;
+    }
+
+    override peek(): Promise<number | ArrayBuffer | undefined> {
+        return this.id > 0 && this.#decoder === undefined ? super.peek() : this.read();
     }
 
     protected override length(): number {
@@ -64,7 +71,7 @@ export class ReceivedBody extends NativeStream {
     }
 
     override cancel(): void {
-        if (!this.#opened) this.open();
+        this.ensureOpen();
         if (this.id > 0) super.cancel();
         this.#buffered = undefined;
     }

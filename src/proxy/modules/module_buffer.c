@@ -38,8 +38,7 @@ bool module_buffer_wants_request(const struct proxy_request *r)
            (unread != NULL && json_body_is_read(&r->headers, head->content_length, unread));
 }
 
-static enum proxy_action read_request(struct proxy_request *r,
-                                      const struct module_memory_body *body)
+static enum proxy_action read_request(struct proxy_request *r, const struct body_growth *body)
 {
     struct proxy_upload *u = &r->upload;
     const bool is_starting = !u->buffering || r->modules->awaits_memory;
@@ -47,11 +46,8 @@ static enum proxy_action read_request(struct proxy_request *r,
     const enum body_budget_state state = module_memory_reserve(r, body);
     if (state == BODY_BUDGET_REJECTED)
         return module_memory_reject(r);
-    if (state == BODY_BUDGET_EVICTED) {
-        return proxy_error_reject(r, PROXY_CODE_BODY_TIMEOUT,
-                                  "request body is too slow, and others wait for its memory",
-                                  (struct str){0});
-    }
+    if (state == BODY_BUDGET_EVICTED)
+        return module_memory_reject_slow(r);
     if (state == BODY_BUDGET_WAITING)
         return PROXY_SUSPEND;
     if (is_starting) {
@@ -68,17 +64,17 @@ static enum proxy_action read_request(struct proxy_request *r,
 }
 
 /* Describes a body of which buffer has the start. */
-static struct module_memory_body describe(const struct proxy_request *r, const struct buf *buffer,
-                                          const struct http_head *head)
+static struct body_growth describe(const struct proxy_request *r, const struct buf *buffer,
+                                   const struct http_head *head)
 {
     const size_t max = module_memory_limit(r, buffer->len, script_program_body_max(r->program));
-    return (struct module_memory_body){.len = buffer->len,
-                                       .length = head->content_length,
-                                       .max = max,
-                                       .is_http2 = head->version == HTTP_2};
+    return (struct body_growth){.len = buffer->len,
+                                .length = head->content_length,
+                                .max = max,
+                                .is_http2 = head->version == HTTP_2};
 }
 
-static bool is_too_large(const struct module_memory_body *body)
+static bool is_too_large(const struct body_growth *body)
 {
     return body->len > body->max || body->length > (int64_t)body->max;
 }
@@ -86,7 +82,7 @@ static bool is_too_large(const struct module_memory_body *body)
 enum proxy_action module_buffer_request(struct proxy_request *r)
 {
     struct proxy_upload *u = &r->upload;
-    const struct module_memory_body body = describe(r, &u->buffer, r->down->request);
+    const struct body_growth body = describe(r, &u->buffer, r->down->request);
     if (u->over_limit || is_too_large(&body))
         return fail_too_large(r, PROXY_CODE_MODULE_BODY_TOO_LARGE,
                               "request body exceeds the size limit for modules");
@@ -144,7 +140,7 @@ enum proxy_action module_buffer_response(struct proxy_request *r)
         response->buffering = true;
         buf_init(&response->buffer, script_program_body_max(r->program));
     }
-    const struct module_memory_body body = describe(r, &response->buffer, &response->head);
+    const struct body_growth body = describe(r, &response->buffer, &response->head);
     if (response->over_limit || is_too_large(&body)) {
         proxy_attempt_cancel(r);
         return fail_too_large(r, PROXY_CODE_UPSTREAM_RESPONSE_TOO_LARGE,

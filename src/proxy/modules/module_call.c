@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "proxy/modules/module_bodies.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
@@ -17,6 +18,14 @@ struct str module_call_proto(uint8_t version)
     return version == HTTP_2 ? STR("HTTP/2.0") : STR("HTTP/1.1");
 }
 
+/* Makes the body that a module has read a buffered one, so that the request can start over. */
+static void adopt_request_body(struct proxy_request *r, struct buf *body)
+{
+    module_bodies_move(&r->upload.buffer, body);
+    r->upload.buffered = true;
+    r->flow.feeds_request = false;
+}
+
 /* A call may complete synchronously, and may complete the calls of other requests too. Their next
  * steps run from the event loop; otherwise the stack would grow with the number of requests. */
 static void on_call_done(void *user, const struct script_outcome *outcome)
@@ -29,6 +38,9 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
     r->times.module_ns += proxy_request_now(r) - r->times.call_ns;
     proxy_trace_call_end(r, outcome->status != SCRIPT_OK);
     m->outcome = *outcome;
+    m->outcome.request_body = NULL;
+    if (outcome->request_body != NULL)
+        adopt_request_body(r, outcome->request_body);
     module_memory_settle(r);
     if (text.len > ERROR_TEXT_MAX)
         text.len = ERROR_TEXT_MAX;

@@ -280,10 +280,10 @@ static enum body_budget_state reserve(struct proxy_request *r, const struct modu
 {
     if (r->attempt.failed || (has_ended(r, w) && !has_coded_data(w)))
         return BODY_BUDGET_GRANTED;
-    const struct module_memory_body event = {.len = w->held.len,
-                                             .length = HTTP_LENGTH_UNKNOWN,
-                                             .max = w->watch.event_max,
-                                             .is_http2 = r->response.head.version == HTTP_2};
+    const struct body_growth event = {.len = w->held.len,
+                                      .length = HTTP_LENGTH_UNKNOWN,
+                                      .max = w->watch.event_max,
+                                      .is_http2 = r->response.head.version == HTTP_2};
     return module_memory_reserve(r, &event);
 }
 

@@ -6,12 +6,7 @@
 #include "proxy/modules/module_events.h"
 #include "proxy/proxy_error.h"
 
-enum {
-    RETRY_AFTER_S = 2,
-    /* What an HTTP/2 peer may still send when a body stops being read after its first 32 KiB. */
-    HTTP2_BACKLOG = 512 * 1024,
-    WAITING_UPLOAD_PARTS = 4, /* a waiting upload asks for at most this part of the budget */
-};
+enum { RETRY_AFTER_S = 2 };
 
 static struct str namespace_of(const struct proxy_request *r)
 {
@@ -48,56 +43,28 @@ static void wake(void *user)
         loop_schedule(r->proxy->loop, &r->wake);
 }
 
-/* A body of unknown length gets one window, and then twice as much at each step. */
-static size_t next_size(const struct module_memory_body *body)
-{
-    if (body->length >= 0 && (uint64_t)body->length >= body->len)
-        return (size_t)body->length;
-    size_t size = PROXY_WINDOW;
-    while (size < body->len)
-        size *= 2;
-    return size < body->max || body->len > body->max ? size : body->max;
-}
-
-/* While a body of unknown length waits to grow, it must hold little of the share of small ones. */
-static bool is_large(const struct module_memory_body *body)
-{
-    return body->length < 0 && (body->is_http2 || body->len > PROXY_WINDOW);
-}
-
-/* An upload that has to wait asks for all that it may need. Otherwise a flood of them would fill the
- * share with fragments, and they would finish one at a time. */
-static size_t size_after_wait(const struct proxy_request *r, const struct module_memory_body *body)
-{
-    const size_t next = next_size(body);
-    const size_t part = body_budget_capacity(r->proxy->options.bodies) / WAITING_UPLOAD_PARTS;
-    const size_t all = body->max < part ? body->max : part;
-    const bool is_open_upload = body->length < 0 && r->step == PROXY_BUFFER_REQUEST;
-    return is_open_upload && is_large(body) && all > next ? all : next;
-}
-
 /* Returns the size of the request's claim if the body has that size. */
-static size_t claim_size(const struct proxy_request *r, const struct module_memory_body *body,
-                         size_t size)
+static size_t claim_size(const struct proxy_request *r, const struct body_growth *body, size_t size)
 {
     const size_t capacity = body_budget_capacity(r->proxy->options.bodies);
-    const size_t backlog = body->length < 0 && body->is_http2 ? HTTP2_BACKLOG : 0;
-    const size_t total = held(r) - body->len + size + backlog;
+    const size_t total = held(r) - body->len + size + body_growth_backlog(body);
     return total < capacity ? total : capacity;
 }
 
-static enum body_budget_state grow(struct proxy_request *r, const struct module_memory_body *body)
+static enum body_budget_state grow(struct proxy_request *r, const struct body_growth *body)
 {
     const struct proxy_options *o = &r->proxy->options;
     struct proxy_modules *m = r->modules;
-    m->reserved = next_size(body);
-    const size_t later = size_after_wait(r, body);
+    m->reserved = body_growth_next(body);
+    const bool is_upload = r->step == PROXY_BUFFER_REQUEST;
+    const size_t later =
+        is_upload ? body_growth_after_wait(body, body_budget_capacity(o->bodies)) : m->reserved;
     const struct body_budget_request q = {
         .ns = namespace_of(r),
         .size = claim_size(r, body, m->reserved),
         .size_after_wait = o->body_wait_ms > 0 ? claim_size(r, body, later) : 0,
-        .is_large = is_large(body),
-        .is_upload = r->step == PROXY_BUFFER_REQUEST,
+        .is_large = body_growth_is_large(body),
+        .is_upload = is_upload,
         .wake = wake,
         .user = r,
     };
@@ -123,7 +90,7 @@ static void end_wait(struct proxy_request *r)
 }
 
 enum body_budget_state module_memory_reserve(struct proxy_request *r,
-                                             const struct module_memory_body *body)
+                                             const struct body_growth *body)
 {
     struct proxy_modules *m = r->modules;
     const enum body_budget_state state = body_budget_state(m->claim);
@@ -138,7 +105,7 @@ enum body_budget_state module_memory_reserve(struct proxy_request *r,
     return fits ? BODY_BUDGET_GRANTED : grow(r, body);
 }
 
-size_t module_memory_window(const struct proxy_request *r, const struct module_memory_body *body)
+size_t module_memory_window(const struct proxy_request *r, const struct body_growth *body)
 {
     const size_t size = reserved(r->modules);
     return (size < body->max ? size : body->max) - body->len + 1;
@@ -172,4 +139,11 @@ enum proxy_action module_memory_reject(struct proxy_request *r)
         .skip_error_handler = true,
     };
     return proxy_error_fail(r, &f);
+}
+
+enum proxy_action module_memory_reject_slow(struct proxy_request *r)
+{
+    return proxy_error_reject(r, PROXY_CODE_BODY_TIMEOUT,
+                              "request body is too slow, and others wait for its memory",
+                              (struct str){0});
 }

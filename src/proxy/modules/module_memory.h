@@ -5,15 +5,8 @@
 #define PROXY_MODULES_MODULE_MEMORY_H
 
 #include "base/body_budget.h"
+#include "base/body_growth.h"
 #include "proxy/proxy_request.h"
-
-/* A body that is being read. */
-struct module_memory_body {
-    size_t len;     /* so far */
-    int64_t length; /* in all; HTTP_LENGTH_UNKNOWN: unknown */
-    size_t max;
-    bool is_http2;
-};
 
 /* Returns max, or less if the whole budget could not hold such a body beside the request's other
  * bodies. len of its bytes are buffered already. */
@@ -22,11 +15,11 @@ size_t module_memory_limit(const struct proxy_request *r, size_t len, size_t max
 /* Reserves memory for the body; call it before each read. While it returns WAITING, it uses the
  * step timer, and the step runs again when the wait is over. */
 enum body_budget_state module_memory_reserve(struct proxy_request *r,
-                                             const struct module_memory_body *body);
+                                             const struct body_growth *body);
 
 /* Returns how many more bytes to read after GRANTED. It is one more than is reserved, so that the
  * reader learns whether the body is larger. */
-size_t module_memory_window(const struct proxy_request *r, const struct module_memory_body *body);
+size_t module_memory_window(const struct proxy_request *r, const struct body_growth *body);
 
 /* Ends a reservation or a wait, and counts the bodies that the request holds now. */
 void module_memory_settle(struct proxy_request *r);
@@ -36,5 +29,8 @@ bool module_memory_hold(void *request, size_t extra);
 
 /* Fails the request with 503, because the budget has no memory for it. */
 enum proxy_action module_memory_reject(struct proxy_request *r);
+
+/* Fails the request with 408, because the budget has evicted its upload. */
+enum proxy_action module_memory_reject_slow(struct proxy_request *r);
 
 #endif

@@ -91,6 +91,33 @@ void module_stream_abandon_upstream(struct proxy_request *r)
     r->step = PROXY_ERROR_HANDLER;
 }
 
+static void reject_body(void *user, bool is_slow)
+{
+    struct proxy_request *r = user;
+    if (r->step == PROXY_CLOSED)
+        return;
+    r->flow.is_body_rejected = true;
+    r->flow.is_body_slow = is_slow;
+    loop_schedule(r->proxy->loop, &r->wake);
+}
+
+void module_stream_reject_body(struct proxy_request *r)
+{
+    r->flow.is_body_rejected = false;
+    if (r->step == PROXY_CLOSED || r->down->end_sent || r->run == NULL)
+        return;
+    proxy_request_timer_clear(r);
+    if (r->down->head_sent) {
+        log_warn("proxy", "request %.*s: aborted: no memory for its body (limits.body_memory)",
+                 STR_ARG(r->id));
+        (void)proxy_request_abort(r, EXCHANGE_CANCELED);
+    } else if (r->flow.is_body_slow) {
+        (void)module_memory_reject_slow(r);
+    } else {
+        (void)module_memory_reject(r);
+    }
+}
+
 /* Schedules the current step to run after JavaScript has returned. */
 static void wake(struct proxy_request *r)
 {
@@ -141,6 +168,7 @@ const struct script_stream_ops module_stream_flow = {
     .remove_credentials = module_credential_remove,
     .claim_header = module_headers_claim,
     .hold_body = module_memory_hold,
+    .reject_body = reject_body,
 };
 
 void module_stream_request_data(struct proxy_request *r, struct str data)

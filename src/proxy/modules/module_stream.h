@@ -16,6 +16,9 @@ enum proxy_action module_stream_pull(struct proxy_request *r);
  * at ERROR_HANDLER, which collects that response. */
 void module_stream_abandon_upstream(struct proxy_request *r);
 
+/* Fails the request because the body that a module collects has no memory. */
+void module_stream_reject_body(struct proxy_request *r);
+
 /* Feed body data to the module that reads it. */
 void module_stream_request_data(struct proxy_request *r, struct str data);
 void module_stream_upstream_data(struct proxy_request *r, struct str data);

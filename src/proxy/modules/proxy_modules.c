@@ -131,6 +131,7 @@ static bool fill_exchange(struct proxy_request *r)
     proxy_modules_show_service(r);
     x->stream_ops = r->proxy->flow;
     x->stream_user = r;
+    x->is_subrequest = r->subrequest != NULL;
     if (head->no_body || r->upload.buffered) {
         x->request_body.buffered = true;
         x->request_body.bytes = buf_str(&r->upload.buffer);

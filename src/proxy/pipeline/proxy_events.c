@@ -201,6 +201,8 @@ static void on_wake(struct loop_task *t)
     struct proxy_request *r = container_of(t, struct proxy_request, wake);
     if (r->flow.upstream_abandoned)
         module_stream_abandon_upstream(r);
+    if (r->flow.is_body_rejected)
+        module_stream_reject_body(r);
     proxy_steps_run(r);
 }
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/body_budget.h"
+#include "script/host/host_collector.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_message.h"
 #include "script/host/host_stream.h"
@@ -79,6 +81,7 @@ void host_body_stream_drop(struct script_run *r)
 void host_body_stream_detach(struct script_run *r, const struct script_exchange *x)
 {
     struct script_body_stream *f = &r->body_stream;
+    host_collector_detach(r);
     for (int side = 0; side < SCRIPT_SIDE_COUNT; side++) {
         if (f->in[side] == NULL)
             continue;
@@ -124,10 +127,24 @@ static const struct host_stream_source sources[SCRIPT_SIDE_COUNT] = {
     [SCRIPT_UPSTREAM_BODY] = {set_upstream_window, cancel_upstream},
 };
 
+/* Keeps a small request body, so that the request can start over. A collector keeps a larger one. */
+static void record(struct script_run *r, struct str data)
+{
+    struct script_received *received = &r->received;
+    if (received->len == 0)
+        buf_init(&received->copy, BODY_BUDGET_FREE);
+    received->len += data.len;
+    if (received->len > BODY_BUDGET_FREE || !r->calling || !buf_add(&received->copy, data))
+        buf_finish(&received->copy);
+}
+
 void host_body_stream_feed(struct script_run *r, enum script_side side, struct str data)
 {
-    if (r->body_stream.in[side] != NULL)
-        host_stream_push(r->body_stream.in[side], data);
+    if (r->body_stream.in[side] == NULL)
+        return;
+    if (side == SCRIPT_REQUEST_BODY && data.len > 0)
+        record(r, data);
+    host_stream_push(r->body_stream.in[side], data);
 }
 
 void host_body_stream_feed_end(struct script_run *r, enum script_side side, const char *error)
@@ -136,6 +153,8 @@ void host_body_stream_feed_end(struct script_run *r, enum script_side side, cons
     if (s == NULL)
         return;
     r->body_stream.in[side] = NULL;
+    if (side == SCRIPT_REQUEST_BODY)
+        r->received.is_complete = error == NULL;
     host_stream_end(s, error);
 }
 

@@ -19,6 +19,7 @@ extern const struct host_function host_trial_functions[];
 extern const struct host_function host_fetch_functions[];
 extern const struct host_function host_route_functions[];
 extern const struct host_function host_stream_functions[];
+extern const struct host_function host_collector_functions[];
 extern const struct host_function host_body_stream_functions[];
 extern const struct host_function host_decompress_functions[];
 extern const struct host_function host_compress_functions[];

@@ -23,6 +23,7 @@ struct host_stream {
     struct buf buffered;
     char *error;   /* NULL unless the stream failed */
     double ticket; /* of the waiting read; 0: none */
+    bool is_peek;  /* the last read leaves the data for host_stream_move() */
 };
 
 static void destroy(struct host_stream *s)
@@ -51,9 +52,11 @@ size_t host_stream_window(const struct host_stream *s)
     return buf_available(&s->buffered);
 }
 
-/* Moves all buffered data into an ArrayBuffer. */
+/* Moves all buffered data into an ArrayBuffer, unless the read only peeks. */
 static JSValueRef take_buffered(JSContextRef ctx, struct host_stream *s, JSValueRef *exception)
 {
+    if (s->is_peek)
+        return JSValueMakeNumber(ctx, s->id);
     size_t len = 0;
     char *bytes = buf_take(&s->buffered, &len);
     return heap_ledger_array_buffer(ctx, bytes, len, exception);
@@ -163,6 +166,16 @@ static struct host_stream *find(const struct script_run *r, double id)
     return NULL;
 }
 
+bool host_stream_move(const struct script_run *r, double id, struct buf *to)
+{
+    struct host_stream *s = find(r, id);
+    if (s == NULL)
+        return true;
+    const bool fits = buf_add(to, buf_str(&s->buffered));
+    buf_clear(&s->buffered);
+    return fits;
+}
+
 /* Returns the immediate result of a read: bytes, null at the end, or undefined if it must wait. */
 static JSValueRef read_now(JSContextRef ctx, struct host_stream *s, JSValueRef *exception)
 {
@@ -176,9 +189,9 @@ static JSValueRef read_now(JSContextRef ctx, struct host_stream *s, JSValueRef *
     return JSValueMakeNull(ctx);
 }
 
-/* streamRead(handle, id, ticket): an ArrayBuffer, null at the end, or undefined if the read must
+/* streamRead(handle, id, ticket, isPeek): an ArrayBuffer, null at the end, or undefined if the read must
  * wait. The ticket is then settled with an ArrayBuffer, or undefined at the end. One read at a
- * time. */
+ * time. A peek gets the stream's ID in place of an ArrayBuffer. */
 static JSValueRef read(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                        const JSValueRef argv[], JSValueRef *exception)
 {
@@ -192,6 +205,7 @@ static JSValueRef read(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
         return JSValueMakeNull(ctx);
     if (s->ticket > 0)
         return jsvalue_throw(ctx, exception, "the body is already being read");
+    s->is_peek = host_flag(ctx, argc, argv, 3);
     if (s->buffered.len == 0 && s->source != NULL)
         s->source->set_window(s->user, host_stream_window(s));
     const JSValueRef now = read_now(ctx, s, exception);

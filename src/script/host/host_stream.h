@@ -6,7 +6,7 @@
 #ifndef SCRIPT_HOST_HOST_STREAM_H
 #define SCRIPT_HOST_HOST_STREAM_H
 
-#include "base/str.h"
+#include "base/buf.h"
 
 struct host_stream;
 struct script_run;
@@ -38,6 +38,10 @@ size_t host_stream_window(const struct host_stream *s);
  * and no JavaScript is running. That may destroy the stream and its run, which calls the source's
  * cancel(). */
 void host_stream_push(struct host_stream *s, struct str data);
+
+/* Moves the buffered data of the stream with that ID, if it exists. Returns false if to is full. */
+bool host_stream_move(const struct script_run *r, double id, struct buf *to)
+    __attribute__((warn_unused_result));
 
 /* Ends the stream, or fails it if error is set. Buffered data stays readable after a normal end,
  * but not after a failure. The source must not use the stream afterwards. May destroy the run. */

@@ -196,6 +196,7 @@ void worker_scripts_open(struct worker *w)
                                .discarded = script_discarded,
                                .is_fair = true,
                                .bodies = w->bodies,
+                               .body_wait_ms = (uint64_t)w->launch->config->limits.body_wait_ms,
                                .fetch = &fetch};
     w->vm = script_vm_create(w->loop, &limits, &host, host_bindings_table());
 }

@@ -68,6 +68,26 @@ test('requests that await a terminated initialization start over, with their bod
     assert.deepEqual(findings.map(({ kind, name }) => [kind, name]), [['route', 'lazy']]);
 });
 
+for (const size of [10, 300000]) {
+    test(`a request that has read its body of ${size} bytes starts over with it`, async () => {
+        const name = `read-${size}`;
+        await deploy(name, `${lazy(name)}
+            export default { async fetch(request) {
+                const body = await request.text();
+                console.log("has read " + body.length + " bytes");
+                return new Response(await (ready ??= init(request.url)) + body);
+            } };`);
+        const looping = loop(name);
+        const release = await holding(name);
+        const body = 'abcdefghij'.repeat(size / 10);
+        const waiting = text(`/${name}`, { method: 'POST', body });
+        await gateway.logged(`has read ${size} bytes`);
+        release.end();
+        await looping;
+        assert.equal(await waiting, `ready${body}`);
+    });
+}
+
 test('a request that starts over is forwarded once, without the changes of its first call', async () => {
     await gateway.put('service', { name: 'up', urls: [url] });
     await deploy('modifier', `${lazy('modifier')}

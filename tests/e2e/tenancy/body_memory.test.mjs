@@ -4,6 +4,7 @@ import http from 'node:http';
 import http2 from 'node:http2';
 import { once } from 'node:events';
 import { describe, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics } from '../lib/metrics.mjs';
 
@@ -25,6 +26,28 @@ const MODULES = {
                const sent = await fetch(ctx.request().query.get('to'), { method: 'POST', body: new Uint8Array(${SIZE}) });
                ctx.response().send(String(sent.status));
            };`,
+    // Like frameworks, it turns exceptions into responses.
+    program: `export default { async fetch(request) {
+                  const query = new URL(request.url).searchParams;
+                  const how = query.get('how') ?? 'text';
+                  try {
+                      if (query.has('clone')) await request.clone().text();
+                      const body = await (query.has('move') && request.body ? new Request(request) : request)[how]();
+                      if (query.has('then')) await fetch(query.get('then'));
+                      return new Response(String(body.length ?? body.byteLength ?? body.size));
+                  } catch (error) {
+                      return new Response(error.message, { status: 500 });
+                  }
+              } };`,
+    download: `export default { async fetch(request) {
+                   await request.text();
+                   const abort = new AbortController();
+                   const query = new URL(request.url).searchParams;
+                   const text = (await fetch(query.get('from'), { signal: abort.signal })).text();
+                   if (query.has('abort')) abort.abort(new Error('gave up'));
+                   return new Response(await text.then(({ length }) => String(length), (error) => (query.has('abort') ? error.message : Promise.reject(error))));
+               } };`,
+    relay: 'export default { fetch: async (request) => new Response(String((await (await fetch(request)).text()).length)) };',
     watch: `export const responseModifier = (ctx) => ctx.upstream().watchEvents({ member: 'usage', only: ['usage'], onEvent: (e) => console.log('used', e.usage.n) });`,
 };
 
@@ -36,7 +59,7 @@ async function addNamespace(g, namespace, url, modules) {
     await g.put('route', { name: 'plain', namespace, paths: ['/plain'], methods: ['*'], service: 'up' });
     for (const name of modules) {
         await g.module(name, MODULES[name], { namespace });
-        const service = MODULES[name].includes('requestHandler') ? undefined : 'up';
+        const service = MODULES[name].includes('requestHandler') || ['program', 'download'].includes(name) ? undefined : 'up';
         await g.put('route', { name, namespace, paths: [`/${name}`], methods: ['*'], modules: [name], service });
     }
 }
@@ -65,8 +88,8 @@ function open(g, path, headers = {}, method = 'POST') {
 }
 
 // Fills the share of namespace a with uploads that are fast enough to stay. Returns a function that ends them.
-async function fill(g) {
-    const uploads = Array.from({ length: 4 }, () => open(g, '/read', { 'content-length': SIZE }));
+async function fill(g, path = '/read') {
+    const uploads = Array.from({ length: 4 }, () => open(g, path, { 'content-length': SIZE }));
     const timer = setInterval(() => uploads.forEach((upload) => upload.write(Buffer.alloc(2 * KIB))), 50).unref();
     await usedIs(g, 4 * SIZE);
     return () => {
@@ -233,6 +256,102 @@ describe('the body budget', { concurrency: 3 }, () => {
             await until('the last has arrived', () => held.length === 21);
             for (const res of held) res.end();
             for (const response of await Promise.all(posts)) assert.equal(response.status, 200);
+        });
+    });
+});
+
+describe('bodies that a program reads as a whole', { concurrency: 3 }, () => {
+    const get = (g, path) => g.proxy(path, { headers: { host: 'a.test' } });
+    const textOf = async (upload) => String(Buffer.concat(await (await upload.response).toArray()));
+
+    test('every method reserves the length before the first byte, and a clone twice that', () =>
+        withRoutes(['program'], {}, echo, async (g) => {
+            const json = JSON.stringify('x'.repeat(SIZE - 2));
+            const form = `size=${'x'.repeat(SIZE - 5)}`;
+            for (const [query, copies, body, expected] of [
+                ...['text', 'bytes', 'arrayBuffer', 'blob'].map((how) => [`how=${how}`, 1, json, SIZE]),
+                ['how=json', 1, json, SIZE - 2],
+                ['how=formData', 1, form, undefined],
+                ['move', 1, json, SIZE],
+                ['clone', 2, json, SIZE],
+            ]) {
+                const upload = open(g, `/program?${query}`, { 'content-length': SIZE, 'content-type': 'application/x-www-form-urlencoded' });
+                await usedIs(g, copies * SIZE);
+                assert.equal(await textOf(upload.end(body)), String(expected), query);
+                await usedIs(g, 0);
+            }
+        }));
+
+    test('an upload waits for memory, and small ones pass', () =>
+        withRoutes(['program'], {}, echo, async (g) => {
+            const end = await fill(g, '/program');
+            const waiting = open(g, '/program', { 'content-length': SIZE, expect: '100-continue' });
+            let wasInvited = false;
+            waiting.on('continue', () => (wasInvited = waiting.end(Buffer.alloc(SIZE))));
+            const gone = open(g, '/program', { 'content-length': SIZE });
+            await counted(g, 'waited', 2);
+            gone.destroy();
+            for (const size of [10, 500 * KIB]) assert.equal((await post(g, '/program', size)).text, String(size));
+            assert.equal(wasInvited, false);
+            end();
+            assert.equal(await textOf(waiting), String(SIZE));
+        }));
+
+    test('a wait ends with 503, though the program catches exceptions', () =>
+        withRoutes(['program', 'download', 'relay'], { body_wait_ms: 50 }, (req, res) => res.end(Buffer.alloc(SIZE)), async (g, url) => {
+            const end = await fill(g, '/program');
+            const upload = open(g, '/program', { 'content-length': SIZE });
+            const { statusCode, headers } = await upload.response;
+            assertExhausted({ status: statusCode, headers, json: JSON.parse(await textOf(upload)) });
+            upload.destroy();
+            assertExhausted(await get(g, `/download?from=${url}`));
+            assertExhausted(await get(g, '/relay'));
+            end();
+        }));
+
+    test('a stalled upload loses its memory', () =>
+        withRoutes(['program'], {}, echo, async (g) => {
+            const stalled = Array.from({ length: 4 }, () => open(g, '/program', { 'content-length': SIZE }));
+            await usedIs(g, 4 * SIZE);
+            assert.equal((await post(g, '/program', SIZE)).text, String(SIZE));
+            const first = await Promise.race(stalled.map((upload) => upload.response));
+            assert.deepEqual([first.statusCode, JSON.parse(Buffer.concat(await first.toArray())).code], [408, 'body_timeout']);
+            for (const upload of stalled) upload.destroy();
+        }));
+
+    test('half-read uploads of unknown length do not deadlock', () =>
+        withRoutes(['program'], {}, echo, async (g) => {
+            const uploads = Array.from({ length: 24 }, (_, i) => open(g, i % 3 ? '/program' : '/program?clone'));
+            for (const upload of uploads) upload.write(Buffer.alloc(600 * KIB));
+            await counted(g, 'waited', 1);
+            assert.ok((await used(g)) <= BUDGET);
+            const sizes = await Promise.all(uploads.map((upload) => textOf(upload.end(Buffer.alloc(MIB)))));
+            assert.deepEqual(sizes, Array(24).fill(String(MIB + 600 * KIB)));
+        }));
+
+    test('the request body counts until the handler returns, and does not block its fetches', () => {
+        const held = [];
+        const handler = (req, res) => (req.url === '/hold' ? held.push(res) : res.end(Buffer.alloc(SIZE)));
+        return withRoutes(['program', 'download'], {}, handler, async (g, url) => {
+            const posts = Array.from({ length: 3 }, () => post(g, `/program?then=${url}/hold`, SIZE));
+            await until('three bodies are read', () => held.length === 3);
+            await usedIs(g, 3 * SIZE);
+            assert.equal((await post(g, `/download?from=${url}`, SIZE)).text, String(SIZE));
+            for (const res of held) res.end();
+            for (const response of await Promise.all(posts)) assert.equal(response.text, String(SIZE));
+        });
+    });
+
+    test('responses of fetch() and of the service wait for memory, unless they are aborted', () => {
+        const gzipped = gzipSync(Buffer.alloc(SIZE), { level: 0 });
+        const handler = (req, res) => (req.url === '/plain' ? res.end(Buffer.alloc(SIZE)) : res.setHeader('content-encoding', 'gzip').end(gzipped));
+        return withRoutes(['program', 'download', 'relay'], {}, handler, async (g, url) => {
+            const end = await fill(g, '/program');
+            const responses = [`/download?from=${url}/plain`, `/download?from=${url}/gzip`, '/relay'].map((path) => get(g, path));
+            await counted(g, 'waited', 3);
+            assert.equal((await get(g, `/download?abort&from=${url}/plain`)).text, 'gave up');
+            end();
+            for (const response of await Promise.all(responses)) assert.equal(response.text, String(SIZE));
         });
     });
 });

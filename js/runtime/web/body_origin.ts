@@ -1,0 +1,20 @@
+// The body of the host that a stream carries. A body and its clones have the same origin.
+
+import type { Side } from "../host";
+import type { Stream } from "./streams";
+
+export class BodyOrigin {
+    copies = 1; // with its clones
+    counted: Promise<boolean> | undefined; // whether the reader that reserved memory got the whole body
+    abort: ((reason: unknown) => void) | undefined; // ends that reader's wait for memory
+
+    constructor(
+        readonly handle: number,
+        readonly side: Side | undefined, // undefined: the response of a fetch()
+        readonly length: number, // -1: unknown
+        readonly source?: { ensureOpen(): void },
+    ) {}
+}
+
+// Of the streams that pass such a body on unchanged.
+export const origins = new WeakMap<Stream, BodyOrigin>();

@@ -1,0 +1,90 @@
+// Reads a body as a whole. One that comes from the host and is not small is collected outside the
+// heap, within the body budget: src/script/host/host_collector.c.
+
+import { resume } from "../async_context";
+import { joinBytes } from "../bytes";
+import { currentContext, isCurrent, nextTicket, putWaiting, requireCurrent } from "../current";
+import { host, Num } from "../host";
+import type { BodyOrigin } from "./body_origin";
+import type { Source } from "./pump";
+import type { Whole } from "./whole_stream";
+
+const UNCOUNTED_MAX = 16384; // BODY_BUDGET_FREE
+
+// Returns undefined at the end.
+export function chunkOf({ done, value }: { done: boolean; value?: unknown }): Uint8Array | undefined {
+    if (done) return undefined;
+    if (!(value instanceof Uint8Array)) throw new TypeError("a chunk of the body is not a Uint8Array");
+    return value;
+}
+
+// Resolves when there is memory to read on.
+function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number): Promise<void> {
+    return new Promise((resolve, reject) => {
+        const ticket = nextTicket();
+        const fail = (text: string) => reject(new TypeError(text));
+        const added = host.collectorAdd(origin.handle, id, chunk, ticket);
+        if (added === true) resolve();
+        else if (added !== false) fail(added);
+        else {
+            origin.abort = reject;
+            putWaiting(origin.handle, ticket, { settle: () => resolve(), fail, abort: reject });
+        }
+    });
+}
+
+// Reads the rest of a body, whose start is first, into that collector.
+async function collect(source: Source, origin: BodyOrigin, id: number, first: Uint8Array, asText: boolean): Promise<Whole> {
+    const saved = currentContext();
+    const stop = (error: unknown): never => {
+        Promise.resolve(source.cancel(error)).catch(() => {});
+        throw error;
+    };
+    try {
+        for (let chunk: Uint8Array | ArrayBuffer | number | undefined = first; chunk !== undefined; ) {
+            resume(await add(origin, id, chunk instanceof ArrayBuffer ? new Uint8Array(chunk) : chunk).catch(stop), saved);
+            chunk = source.peek !== undefined ? resume(await source.peek(), saved) : chunkOf(resume(await source.read(), saved));
+        }
+        const whole = host.collectorTake(origin.handle, id, asText);
+        return typeof whole === "string" ? whole : new Uint8Array(whole);
+    } finally {
+        origin.abort = undefined;
+        host.collectorClose(origin.handle, id);
+    }
+}
+
+// Reads it to its end, within what a module may collect. Without an origin, a module produces it.
+// With prefersText the result may be decoded already.
+export function readAll(source: Source, origin?: BodyOrigin): Promise<Uint8Array>;
+export function readAll(source: Source, origin: BodyOrigin | undefined, prefersText: boolean): Promise<Whole>;
+export async function readAll(source: Source, origin?: BodyOrigin, prefersText = false): Promise<Whole> {
+    const max = host.number(requireCurrent("a body"), Num.BodyMax);
+    const pieces: Uint8Array[] = [];
+    const saved = currentContext();
+    let uncounted = origin !== undefined && isCurrent(origin.handle) ? origin : undefined;
+    let length = 0;
+    for (;;) {
+        if (uncounted !== undefined && Math.max(length, uncounted.length) > UNCOUNTED_MAX) {
+            uncounted.source?.ensureOpen(); // the host may not give it after a wait
+            // The first reader has reserved memory for the clones too.
+            const isCounted = uncounted.counted !== undefined && resume(await uncounted.counted, saved);
+            const { handle, side, copies } = uncounted;
+            const id = isCounted ? undefined : host.collectorOpen(handle, side, uncounted.length, max, copies);
+            if (id !== undefined) {
+                const whole = collect(source, uncounted, id, joinBytes(pieces.splice(0)), prefersText);
+                uncounted.counted = whole.then(() => true, () => false);
+                return resume(await whole, saved);
+            }
+            uncounted = undefined;
+        }
+        const chunk = chunkOf(resume(await source.read(), saved));
+        if (chunk === undefined) return joinBytes(pieces); // not what may still be the producer's
+        length += chunk.length;
+        if (length > max) {
+            const error = new TypeError(`the body is larger than ${max} bytes (limits.module_body_max)`);
+            void source.cancel(error);
+            throw error;
+        }
+        pieces.push(chunk);
+    }
+}

@@ -1,0 +1,27 @@
+/* Body growth: how much of the body budget (body_budget.h) to reserve for a body that is being
+ * read. */
+#ifndef BASE_BODY_GROWTH_H
+#define BASE_BODY_GROWTH_H
+
+#include "base/str.h"
+
+struct body_growth {
+    size_t len;     /* so far */
+    int64_t length; /* in all; negative: unknown */
+    size_t max;
+    bool is_http2;
+};
+
+/* Returns the size of the next reservation. */
+size_t body_growth_next(const struct body_growth *body);
+
+/* Returns the size to ask for if an upload has to wait for a budget of that capacity. */
+size_t body_growth_after_wait(const struct body_growth *body, size_t capacity);
+
+/* Returns how much the peer may still send while the body is not read. */
+size_t body_growth_backlog(const struct body_growth *body);
+
+/* Returns body_budget_request.is_large. */
+bool body_growth_is_large(const struct body_growth *body);
+
+#endif

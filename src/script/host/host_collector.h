@@ -1,0 +1,12 @@
+/* Body collectors: memory outside the JavaScript heap for a body that a module reads as a whole, as
+ * with request.text(). It is reserved from the body budget (base/body_budget.h). */
+#ifndef SCRIPT_HOST_HOST_COLLECTOR_H
+#define SCRIPT_HOST_HOST_COLLECTOR_H
+
+struct script_run;
+
+/* Fails the collection of the request body if it cannot complete, when the run detaches from its
+ * request. Does not enter JavaScript. */
+void host_collector_detach(struct script_run *r);
+
+#endif
