@@ -204,7 +204,7 @@ test('a bad regular expression ends by itself, or costs the worker, which is rep
 
 async function greedy(g, body) {
     await setUp(g);
-    return route(g, `const keep: any[] = [];\n${handler(body)}`);
+    return route(g, `const keep: any[] = [];\n${handler(`if (ctx.query().get("kept")) return ctx.response().send(String(keep.length)); ${body}`)}`);
 }
 
 // Each request is answered, others go on, and the process is as small as before.
@@ -251,6 +251,9 @@ for (const [name, body] of GREEDY) {
                     assert.ok(answer.status === 503 || answer.status === 500, answer.text);
                     if (answer.status === 503) assert.match(answer.json.limit, /^(cpu|heap)$/);
                 }
+                // What the last run has put in a variable is no garbage until a request replaces the discarded instance.
+                if (/\bkeep\b/.test(body))
+                    await until('the instance is replaced', async () => (await g.proxy(`${path}?kept=1`)).text === '0');
                 await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 60000);
             });
         });
