@@ -80,6 +80,7 @@ soak: deps-test release ## run the combination test for 200,000 exchanges, and l
 	node tests/soak/websockets.mjs
 	node tests/soak/bodies.mjs
 	node tests/soak/uploads.mjs
+	node tests/soak/leaks.mjs
 	node tests/soak/shared_promises.mjs
 	node tests/soak/llm.mjs
 	node tests/soak/cold_starts.mjs

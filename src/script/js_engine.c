@@ -217,14 +217,24 @@ static void end_reclaim(struct script_vm *vm)
         vm->wants_restart = true;
 }
 
+/* Returns the growth that may still belong to an old instance. */
+static size_t remainder_of(const struct script_vm *vm)
+{
+    const size_t growth = script_vm_growth(vm);
+    if (vm->current == NULL || vm->old != NULL || js_engine_is_releasing(vm))
+        return growth;
+    const size_t own = heap_handle_capacity(&vm->current->heap);
+    return growth > own ? growth - own : 0;
+}
+
 /* Lowers the allowance as memory returns to the kernel. Otherwise each instance in a series of
  * quick recycles could grow larger than the previous one. */
 static void on_reclaim_check(struct timeout *t)
 {
     struct script_vm *vm = container_of(t, struct script_vm, reclaim);
-    const size_t grown = script_vm_growth(vm);
-    if (grown < vm->retired_bytes)
-        vm->retired_bytes = grown;
+    const size_t remainder = remainder_of(vm);
+    if (remainder < vm->retired_bytes)
+        vm->retired_bytes = remainder;
     if (vm->old == NULL && --vm->reclaim_checks == 0)
         end_reclaim(vm);
     else
@@ -250,8 +260,8 @@ static void recycle(struct script_vm *vm)
         end_old(vm);
 }
 
-/* Calls that were queued before a recycle are innocent, so the old instance waits for them, but
- * briefly. */
+/* Calls that were queued before a recycle are innocent, unless their realm still leaks. The old
+ * instance waits for them, but briefly. */
 static bool awaits_queue(struct script_vm *vm)
 {
     enum { WAIT_MS = 500 };
@@ -259,7 +269,8 @@ static bool awaits_queue(struct script_vm *vm)
     if (vm->old == NULL)
         return false;
     hmap_for_each (n, &vm->old->realms) {
-        is_queued = is_queued || container_of(n, struct realm, node)->share.count > 0;
+        const struct realm *r = container_of(n, struct realm, node);
+        is_queued = is_queued || (r->share.count > 0 && !leak_guard_still_leaks(r));
     }
     return is_queued && vm->old->queue_waits++ < WAIT_MS / RETRY_MS;
 }

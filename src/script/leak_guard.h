@@ -12,6 +12,7 @@
 #include "io/timeout.h"
 
 struct realm;
+struct script_run;
 struct script_vm;
 
 struct leak_guard {
@@ -39,6 +40,13 @@ void leak_guard_finish(struct script_vm *vm);
 
 /* Accounts for a run of JavaScript in that realm. */
 void leak_guard_charge(struct realm *r, uint64_t took_ns);
+
+/* Accounts for a VM entry of r in an old instance. process_bytes is the size of the process when
+ * the entry began. */
+void leak_guard_charge_late(struct script_run *r, size_t process_bytes);
+
+/* Returns true if the realm's requests keep leaking in an old instance. */
+bool leak_guard_still_leaks(const struct realm *r);
 
 /* Returns true if the running code must be terminated, because it keeps adding to a heap that is
  * above its limit. Call it from the watchdog. */

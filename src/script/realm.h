@@ -55,7 +55,8 @@ struct realm {
     uint64_t last_use; /* higher: used more recently */
     bool is_busy;      /* scratch value of realm_eviction.c */
     struct heap_owner memory;
-    bool is_released; /* the leak guard retired it, and destroys it */
+    bool is_released;  /* the leak guard retired it, and destroys it */
+    size_t late_bytes; /* what its runs added after a recycle; see leak_guard_charge_late() */
 };
 
 /* Returns the realm of a namespace, and creates it if necessary. Returns NULL and fills e on

@@ -91,7 +91,8 @@ static void run_call(struct script_queue_item *item, uint64_t waited_ns)
         return; /* the call was cancelled, or a limit ended it */
     const uint64_t limit_ns =
         r->vm->limits.queue_ms * NS_PER_MS / (stop_counts_is_offender(r) ? OFFENDER_DIVISOR : 1);
-    if (limit_ns > 0 && waited_ns > limit_ns && may_shed(r)) {
+    const bool is_late = limit_ns > 0 && waited_ns > limit_ns;
+    if ((is_late || leak_guard_still_leaks(r->program->realm)) && may_shed(r)) {
         script_run_shed(r);
         return;
     }

@@ -356,6 +356,8 @@ static void end_entry(struct vm_entry *e, struct script_run *r)
     if (e->run != NULL)
         script_timing_pause(e->run);
     realm_charge(e->realm, e->began_ns, e->run != NULL ? r->vm->last_exit_ns : now_mono_ns());
+    if (e->process_bytes > 0)
+        leak_guard_charge_late(r, e->process_bytes);
     if (stopped == SCRIPT_OK)
         return;
     if (e->blamed != NULL)

@@ -82,6 +82,7 @@ struct script_run {
     struct script_timing meter;
     uint64_t shared_entry_ns; /* shared_ns of the last VM entry that it shared with other runs */
     uint64_t shared_used_ns;  /* its CPU time in that VM entry */
+    size_t late_bytes;        /* its part of the realm's late_bytes */
 
     struct ilist pending; /* of struct script_pending */
     uint32_t timer_count;

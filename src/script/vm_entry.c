@@ -16,6 +16,7 @@
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
+#include "script/jsc/process_memory.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
 
@@ -214,6 +215,8 @@ static void begin(struct vm_entry *e, struct realm *realm, struct script_program
     e->site.function = function;
     if (module != NULL)
         set_module(e, module);
+    if (realm->engine == vm->old)
+        e->process_bytes = process_memory_anonymous();
     vm->entry = e;
     vm->used = true;
     heap_ledger_select(realm->memory.account);

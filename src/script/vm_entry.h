@@ -27,6 +27,7 @@ struct vm_entry {
     uint64_t denials;           /* mmap_denials() at the start */
     bool failed;                /* a module function has failed */
     struct leak_guard_watch heap_watch;
+    size_t process_bytes; /* the size of the process at the start; only in an old instance */
     /* The request whose code runs now; NULL: none, or it has ended. */
     struct script_run *run;
     /* Like run, but no longer updated once a limit terminates the entry. */

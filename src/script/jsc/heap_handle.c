@@ -63,6 +63,17 @@ void heap_handle_measure(struct heap_handle *h)
     h->free_bytes = capacity > size ? capacity - size : 0;
 }
 
+size_t heap_handle_capacity(const struct heap_handle *h)
+{
+    void *lock[JSC_LOCK_WORDS] = {NULL};
+    if (h->heap == NULL)
+        return 0;
+    jsc_lock(lock, h->group);
+    const size_t capacity = jsc_heap_capacity(h->heap);
+    jsc_unlock(lock);
+    return capacity;
+}
+
 /* Runs on the thread that holds the lock. */
 static void on_collected(JSContextGroupRef group, void *user)
 {

@@ -31,6 +31,10 @@ void heap_handle_start_collection(struct heap_handle *h, bool is_full);
 /* Sets free_bytes. Call it soon after a collection. It takes milliseconds in a large heap. */
 void heap_handle_measure(struct heap_handle *h);
 
+/* Returns the size of the heap's blocks, and of the strings and buffers that collections have seen;
+ * 0 without the Heap. It visits no object. */
+size_t heap_handle_capacity(const struct heap_handle *h);
+
 /* Lets a concurrent collection end while no JavaScript runs. */
 void heap_handle_poll(const struct heap_handle *h);
 
