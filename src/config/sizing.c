@@ -61,6 +61,16 @@ void sizing_fit(struct config *c, uint32_t workers, int64_t memory)
         l->http2_window_memory = capped("limits.http2_window_memory", each / WINDOW_PARTS);
 }
 
+static const char *advice_for(const struct config *c)
+{
+    if (c->automatic.workers && c->automatic.module_heap_mb)
+        return "lower limits.http_cache_bytes, limits.cache_bytes or limits.body_memory";
+    if (c->automatic.workers)
+        return "set limits.module_heap_mb to auto";
+    return c->automatic.module_heap_mb ? "set workers to auto"
+                                       : "set workers and limits.module_heap_mb to auto";
+}
+
 bool sizing_check(const struct config *c, uint32_t workers, int64_t memory,
                   char text[SIZING_TEXT_SIZE])
 {
@@ -75,9 +85,9 @@ bool sizing_check(const struct config *c, uint32_t workers, int64_t memory,
     (void)snprintf(text, SIZING_TEXT_SIZE,
                    "the limits allow %" PRId64 " MiB of memory, but only %" PRId64
                    " MiB are available: %u worker%s with %" PRId64 " MiB of heap and %" PRId64
-                   " MiB of buffers%s, and %" PRId64 " MiB of caches",
+                   " MiB of buffers%s, and %" PRId64 " MiB of caches; %s",
                    needed / MIB, memory / MIB, workers, workers == 1 ? "" : "s", l->module_heap_mb,
                    (l->body_memory + l->http2_window_memory) / MIB, workers == 1 ? "" : " each",
-                   caches / MIB);
+                   caches / MIB, advice_for(c));
     return false;
 }

@@ -13,8 +13,8 @@ uint32_t sizing_workers(const struct config *c, uint32_t cpus, int64_t memory);
 /* Sets the automatic limits. */
 void sizing_fit(struct config *c, uint32_t workers, int64_t memory);
 
-/* Returns false, and describes the problem, if the limits together allow more than the memory.
- * Otherwise text is "". */
+/* Returns false, and describes the problem and a remedy, if the limits together allow more than
+ * the memory. Otherwise text is "". */
 bool sizing_check(const struct config *c, uint32_t workers, int64_t memory,
                   char text[SIZING_TEXT_SIZE]);
 

@@ -26,8 +26,7 @@ void memory_plan_log(const struct config *c, uint32_t workers)
     const int64_t memory = cgroup_usable_memory("");
     char problem[SIZING_TEXT_SIZE];
     if (!sizing_check(c, workers, memory, problem)) {
-        log_warn("server", "%s; set workers and limits.module_heap_mb to auto, or lower the limits",
-                 problem);
+        log_warn("server", "%s", problem);
     } else if (memory == cgroup_memory_limit("")) {
         log_info("server",
                  "memory limit of %" PRId64 " MiB: each worker gets %" PRId64

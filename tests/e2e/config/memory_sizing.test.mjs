@@ -31,7 +31,7 @@ test("auto follows the limit of a parent cgroup, also at a reload; the defaults 
         }, { command: cgroup.command });
         cgroup.setLimit(512 * MIB);
         await withGateway({ workers: 2, limits: { module_heap_mb: 256 } }, async (g) => {
-            assert.match((await overcommitted(g)).message, /only 512 MiB are available: 2 workers with 256 MiB of heap and 80 MiB of buffers each/);
+            assert.match((await overcommitted(g)).message, /only 512 MiB are available: 2 workers with 256 MiB of heap and 80 MiB of buffers each.*; set workers and limits.module_heap_mb to auto$/);
         }, { command: cgroup.command });
     } finally {
         await cgroup.remove();

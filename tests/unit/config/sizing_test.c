@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <string.h>
 
 #include "codec/json/yaml.h"
 #include "config/sizing.h"
@@ -22,6 +23,8 @@ static void expect(const char *text, uint32_t cpus, int64_t memory_mb, const cha
                    (int)(c->limits.body_memory >> 20), (int)(c->limits.http2_window_memory >> 20));
     assert_string_equal(got, expected);
     assert_int_equal(sizing_check(c, workers, memory_mb << 20, got), fits);
+    if (!fits) /* the advice must not name what is set already */
+        assert_int_equal(strstr(got, "to auto") == NULL, strcmp(text, AUTO) == 0);
     json_decref(json);
     config_destroy(c);
 }
