@@ -250,3 +250,9 @@ void node_failures_add_password_overflow(struct node_failures *f, struct str sou
     const struct node_failures_entry e = {.time_ms = now_wall_ms(), .source = source};
     node_failures_add(f, NODE_FAILURES_PASSWORD_QUEUE, &e);
 }
+
+void node_failures_add_worker_death(struct node_failures *f, struct str reason)
+{
+    const struct node_failures_entry e = {.time_ms = now_wall_ms(), .reason = reason};
+    node_failures_add(f, NODE_FAILURES_WORKER_DEATH, &e);
+}

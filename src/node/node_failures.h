@@ -22,6 +22,7 @@ enum {
     NODE_FAILURES_TEXT_MAX = 640,     /* all strings of a failure; the last ones are truncated */
     NODE_FAILURES_NO_NAMESPACE = 2,   /* the key for requests that reach no namespace */
     NODE_FAILURES_PASSWORD_QUEUE = 3, /* the key for overflows of a password queue */
+    NODE_FAILURES_WORKER_DEATH = 4,   /* the key for workers that died */
 };
 
 /* In place of a route name: the key for resets of a namespace's modules at the heap limit. */
@@ -61,6 +62,9 @@ void node_failures_add(struct node_failures *f, uint64_t key, const struct node_
 
 /* Records that a password queue was full. source is "proxy" or "admin API". */
 void node_failures_add_password_overflow(struct node_failures *f, struct str source);
+
+/* Records that a worker died. reason says how. */
+void node_failures_add_worker_death(struct node_failures *f, struct str reason);
 
 /* Returns false if the key has no failures. */
 bool node_failures_has(const struct node_failures *f, uint64_t key);

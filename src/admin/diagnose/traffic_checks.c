@@ -268,6 +268,25 @@ static void check_password_queues(struct job *j, const struct admin_node_env *en
     }
 }
 
+static void check_worker_deaths(struct job *j, const struct admin_node_env *env)
+{
+    const struct findings_subject server = {.kind = "server",
+                                            .name = str_of(env->name != NULL ? env->name : "")};
+    for (size_t i = 0; i < NODE_FAILURES_PER_KEY; i++) {
+        char text[NODE_FAILURES_TEXT_MAX];
+        char time[NOW_RFC3339_SIZE];
+        struct node_failures_entry e;
+        if (!node_failures_read(node_segment_failures(j->node), NODE_FAILURES_WORKER_DEATH, i, text,
+                                &e) ||
+            e.time_ms <= now_wall_ms() - NODE_SERIES_RECENT_MS)
+            continue;
+        now_rfc3339(e.time_ms, time);
+        (void)findings_add(&j->findings, FINDINGS_WORKER_DIED, server,
+                           "a worker ended with %.*s; %llu in all, last at %s", STR_ARG(e.reason),
+                           (unsigned long long)e.count, time);
+    }
+}
+
 json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args, struct err *e)
 {
     struct job j = {.node = env->node, .args = args};
@@ -284,6 +303,7 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
         overload_checks_namespace(&j.findings, j.node, STR(""));
         check_disk(&j, env);
         check_password_queues(&j, env);
+        check_worker_deaths(&j, env);
     }
     store_read_end(j.read);
     return json_pack("{s:o, s:I}", "items", j.findings.items, "omitted",

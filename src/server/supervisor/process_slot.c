@@ -14,6 +14,7 @@
 #include "io/loop.h"
 #include "node/node_breakers.h"
 #include "node/node_counts.h"
+#include "node/node_failures.h"
 #include "node/node_segment.h"
 #include "server/supervisor/crash_log.h"
 #include "server/worker/worker.h"
@@ -132,6 +133,24 @@ static void reset_counts(const struct process_slot_process *p)
     node_series_reset_worker(node_segment_series(node), p->slot);
 }
 
+/* Records a worker's death for `dgate-cli doctor`. */
+static void record_death(const struct process_slot_process *p, int64_t status, int signum)
+{
+    struct node_segment *node = p->owner->shared->node;
+    char how[64];
+    char reason[160];
+    const char *why = "";
+    if (page_of(p) == NULL || node == NULL || (status == 0 && signum == 0))
+        return;
+    if (p->hung)
+        why = ", because it hung (limits.hang_cpu_ms)";
+    else if (signum == SIGKILL)
+        why = ", which the kernel sends at the memory limit";
+    describe_exit(how, status, signum);
+    (void)snprintf(reason, sizeof(reason), "%s%s", how, why);
+    node_failures_add_worker_death(node_segment_failures(node), str_of(reason));
+}
+
 /* Handles the exit of the slot's only current or replacement process. */
 static void on_slot_empty(struct process_slot *k, int64_t status, int signum)
 {
@@ -197,8 +216,10 @@ static void on_child_exit(void *user, int64_t status, int signum)
     } else {
         k->now = k->next;
         k->next = NULL;
-        if (!stopping && k->now == NULL)
+        if (!stopping && k->now == NULL) {
+            record_death(p, status, signum);
             on_slot_empty(k, status, signum);
+        }
     }
     free(p);
     if (stopping) {

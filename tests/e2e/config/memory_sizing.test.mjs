@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { memoryCgroup } from '../lib/cgroup.mjs';
-import { withGateway } from '../lib/gateway.mjs';
+import { until, withGateway } from '../lib/gateway.mjs';
 
 const MIB = 1024 * 1024;
 const AUTO = { workers: 'auto', limits: { module_heap_mb: 'auto' } };
@@ -12,6 +12,14 @@ test("limits above the machine's memory give a warning and a finding", () =>
     withGateway({ workers: 1, limits: { body_memory: 2 ** 40 } }, async (g) => {
         await g.logged(/WARN.*the limits allow \d+ MiB of memory/i);
         assert.equal((await overcommitted(g)).kind, 'server');
+    }));
+
+test('a killed worker gives a finding that names the memory limit', () =>
+    withGateway({ workers: 1 }, async (g) => {
+        const died = async () => (await g.admin('GET', '/api/v1/doctor')).json.data.find((f) => f.check === 'worker_died');
+        assert.equal(await died(), undefined);
+        process.kill(g.children('worker')[0].pid, 'SIGKILL');
+        assert.match((await until('the finding', died)).message, /signal 9 .* memory limit; 1 in all/);
     }));
 
 test('a word other than auto is rejected', () =>
