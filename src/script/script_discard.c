@@ -164,8 +164,10 @@ static void strand_waiting(struct script_discard *d, struct script_program *p)
 /* Idle routes must not keep one generation each of a shared instance. */
 static bool is_unused(const struct script_program *p, uint64_t now)
 {
-    return now - p->discard.since_ms > QUIET_MS && p->refs == 1 && ilist_empty(&p->runs) &&
-           p->reload.next == NULL && p->reload.failures == 0;
+    if (p->refs > 1 || !ilist_empty(&p->runs))
+        return false;
+    return script_reload_has_loaded(p) || (now - p->discard.since_ms > QUIET_MS &&
+                                           p->reload.next == NULL && p->reload.failures == 0);
 }
 
 static void poll_programs(struct script_vm *vm)

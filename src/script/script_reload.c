@@ -98,6 +98,11 @@ struct script_program *script_reload_newest(struct script_program *p)
     return p->reload.next != NULL ? p->reload.next : p;
 }
 
+bool script_reload_has_loaded(const struct script_program *p)
+{
+    return has_started(p->reload.next);
+}
+
 bool script_reload_has_failed(const struct script_program *p)
 {
     return p->reload.is_replacement && p->start_error != NULL;

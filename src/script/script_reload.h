@@ -39,4 +39,7 @@ struct script_program *script_reload_newest(struct script_program *p);
 /* Returns true if p failed to start as a replacement, so that the route has another program. */
 bool script_reload_has_failed(const struct script_program *p);
 
+/* Returns true if p's replacement has loaded, so that p gets no more requests. */
+bool script_reload_has_loaded(const struct script_program *p);
+
 #endif
