@@ -156,6 +156,18 @@ static void check_conflicts(const struct chain *c)
     }
 }
 
+/* Returns why a module that the route calls may still skip a guard, or NULL. */
+static const char *doubt_about(const struct change_module *m, bool has_service)
+{
+    const unsigned early =
+        CHANGE_REQUEST_HANDLER | CHANGE_REQUEST_MODIFIER | CHANGE_FETCH_UPSTREAM | CHANGE_PROGRAM;
+    if (has_service && m->knows_functions && (m->functions & early) == CHANGE_REQUEST_HANDLER) {
+        return "has a requestHandler, which is not called on a route with a service: use a "
+               "requestModifier, which runs before the upstream request";
+    }
+    return m->doubtful;
+}
+
 /* Reports a module that is not a library, and has an export that only looks like a handler or no
  * function that the route calls. */
 static void check_functions(const struct chain *c, size_t index)
@@ -173,8 +185,9 @@ static void check_functions(const struct chain *c, size_t index)
         return;
     }
     if (!m->knows_functions || (m->functions & ~never) != 0) {
-        if (m->doubtful != NULL && !may_be_library(c, index))
-            report_module(c, index, CHANGE_CHAIN_WARNING, m->doubtful);
+        const char *doubt = doubt_about(m, has_service);
+        if (doubt != NULL && !may_be_library(c, index))
+            report_module(c, index, CHANGE_CHAIN_WARNING, doubt);
         return;
     }
     if (m->misspelt != NULL) {

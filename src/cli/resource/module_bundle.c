@@ -21,6 +21,39 @@ static const json_t *field_of(enum model_kind kind, json_t *entry, const char *n
     return key != NULL ? json_object_get(entry, key) : NULL;
 }
 
+/* Returns true if the only mention of name in source declares it without "export". */
+static bool is_unexported(struct str source, const char *name)
+{
+    static const char *const keywords[] = {"async function", "function", "const", "let", "var"};
+    const size_t len = strlen(name);
+    const char *at = source.len > 0 ? memmem(source.p, source.len, name, len) : NULL;
+    if (at == NULL)
+        return false;
+    const struct str before = str_slice(source, 0, (size_t)(at - source.p));
+    const struct str after = str_skip(source, before.len + len);
+    if (after.len == 0 || strchr(" (:<=", after.p[0]) == NULL || str_contains(after, str_of(name)))
+        return false;
+    const struct str head = str_trim(before);
+    for (size_t i = 0; i < ARRAY_LEN(keywords); i++) {
+        const struct str keyword = str_of(keywords[i]);
+        if (str_ends(head, keyword))
+            return !str_ends(str_trim(str_slice(head, 0, head.len - keyword.len)), STR("export"));
+    }
+    return false;
+}
+
+/* Such a guard runs until its file imports a package. The server never sees it in the bundle. */
+static void warn_of_unexported(const struct bundle_request *request)
+{
+    static const char *const guards[] = {"requestModifier", "requestHandler", "fetchUpstream"};
+    for (size_t i = 0; i < ARRAY_LEN(guards); i++) {
+        if (is_unexported(request->source, guards[i])) {
+            diag_note("warning: %s: %s will not run, because a bundle must export its handlers",
+                      request->path, guards[i]);
+        }
+    }
+}
+
 /* Replaces the module's source by its bundle, if it needs one. */
 static bool bundle_module(json_t *module, const struct bundle_request *request, json_t *inputs,
                           struct model_problems *problems)
@@ -34,6 +67,7 @@ static bool bundle_module(json_t *module, const struct bundle_request *request, 
                   request->path);
     }
     if (ok && b.code.len > 0) {
+        warn_of_unexported(request);
         (void)json_object_del(module, "payload");
         (void)json_object_del(module, "module_type");
         (void)json_object_set_new(module, "payloadRaw", json_text_string(buf_str(&b.code)));

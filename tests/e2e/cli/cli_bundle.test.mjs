@@ -36,6 +36,19 @@ function projectWithPackages(t, files) {
     return dir;
 }
 
+test('a guard that the bundle drops gets a warning', async (t) => {
+    for (const [guard, warns] of [
+        ['async function requestModifier(ctx) {}', true],
+        ['const requestModifier = () => {};', true],
+        ['export async function requestModifier(ctx) {}', false],
+        ['function requestModifier() {}\nexport { requestModifier };', false],
+    ]) {
+        const dir = projectWithPackages(t, { 'lib.ts': 'export const n = 1;', 'app.ts': `import { n } from "./lib";\n${guard}\nexport const responseModifier = () => void n;` });
+        const { stderr } = await succeeds(dir, ['module', 'create', 'dropped', '--file', 'app.ts']);
+        assert.equal(/app\.ts: requestModifier will not run/.test(stderr), warns, `${guard}: ${stderr}`);
+    }
+});
+
 const HONO = {
     'dgate.yaml': resources('hono', 'src/app.ts'),
     'src/app.ts': `import { Hono } from "hono";

@@ -25,6 +25,7 @@ test('hooks that a route never calls produce a warning in the response and the l
         [`export default { requestHandler: ${HANDLER} };`, service, /has only a requestHandler/],
         [`module.exports = { requestHandler: ${HANDLER} };`, service, /has only a requestHandler/],
         [`const requestHandler = ${HANDLER};`, service, /has only a requestHandler/],
+        [`export const requestHandler = ${HANDLER}; export function responseModifier() {}`, service, /has a requestHandler, which is not called/],
         [`export const responseModifier = ${HANDLER};`, {}, /called on routes with a service/],
         ['export const answer = 42;', {}, /none of the functions that DGate calls, and no other module/],
         [`export const requestHandler = ${HANDLER};`, {}, undefined],

@@ -114,7 +114,9 @@ static void uncalled_functions_are_reported(void **state)
     } cases[] = {
         {none, true, CHANGE_REQUEST_HANDLER, false, false, NULL},
         {backend, true, CHANGE_REQUEST_HANDLER, false, true, "has only a requestHandler"},
-        {backend, true, CHANGE_REQUEST_HANDLER | CHANGE_ERROR_HANDLER, false, false, NULL},
+        {backend, true, CHANGE_REQUEST_HANDLER | CHANGE_ERROR_HANDLER, false, true,
+         "has a requestHandler"},
+        {backend, true, CHANGE_REQUEST_HANDLER | CHANGE_REQUEST_MODIFIER, false, false, NULL},
         {backend, true, CHANGE_RESPONSE_MODIFIER, false, false, NULL},
         {none, true, CHANGE_RESPONSE_MODIFIER | CHANGE_FETCH_UPSTREAM, false, true,
          "called on routes with a service"},
