@@ -2,7 +2,7 @@
 
 enum {
     FIRST_STEP = 64 * 1024,
-    /* What an HTTP/2 peer may still send when a body stops being read after its first 32 KiB. */
+    /* The flow control window of an HTTP/2 stream that is paused after its first 32 KiB. */
     HTTP2_BACKLOG = 512 * 1024,
     WAITING_UPLOAD_PARTS = 4, /* a waiting upload asks for at most this part of the budget */
 };

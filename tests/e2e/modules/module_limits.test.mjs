@@ -251,7 +251,7 @@ for (const [name, body] of GREEDY) {
                     assert.ok(answer.status === 503 || answer.status === 500, answer.text);
                     if (answer.status === 503) assert.match(answer.json.limit, /^(cpu|heap)$/);
                 }
-                // What the last run has put in a variable is no garbage until a request replaces the discarded instance.
+                // The discarded instance retains its variables until a request loads its replacement.
                 if (/\bkeep\b/.test(body))
                     await until('the instance is replaced', async () => (await g.proxy(`${path}?kept=1`)).text === '0');
                 await until('the memory is back', () => residentMb(g) < level + HEAP_MB * 0.75, 60000);
