@@ -70,6 +70,7 @@ void config_destroy(struct config *c)
         finish_key(c, &keys_all[i]);
     config_set_certificate(&c->proxy.tls, NULL, NULL);
     config_set_certificate(&c->admin.tls, NULL, NULL);
+    json_decref(c->top_level);
     json_decref(c->certificate_files);
     json_decref(c->static_scopes);
     free(c->file);
@@ -112,10 +113,11 @@ static void read_certificate(struct config_tls *t, const json_t *json)
 json_t *config_to_json(const struct config *c)
 {
     json_t *file = c->file == NULL ? json_null() : json_text_string(str_of(c->file));
-    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*}", "file", file, "keys", reader_write(c),
-                     "certificate", write_certificate(&c->proxy.tls), "admin_certificate",
-                     write_certificate(&c->admin.tls), "certificate_files", c->certificate_files,
-                     "static_scopes", c->static_scopes);
+    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:O*}", "file", file, "keys",
+                     reader_write(c), "certificate", write_certificate(&c->proxy.tls),
+                     "admin_certificate", write_certificate(&c->admin.tls), "certificate_files",
+                     c->certificate_files, "static_scopes", c->static_scopes, "top_level",
+                     c->top_level);
 }
 
 enum err_code config_from_json(const json_t *json, struct config **ret, struct err *e)
@@ -131,6 +133,7 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     read_certificate(&c->proxy.tls, json_object_get(json, "certificate"));
     read_certificate(&c->admin.tls, json_object_get(json, "admin_certificate"));
     c->certificate_files = json_incref(json_object_get(json, "certificate_files"));
+    c->top_level = json_incref(json_object_get(json, "top_level"));
     c->static_scopes = json_incref(json_object_get(json, "static_scopes"));
     enum err_code rc = report_summary(&r, e);
     report_finish(&r);

@@ -350,8 +350,12 @@ struct config {
     struct config_automatic automatic;
 
     /* {"namespaces": [...], ...} with payload and certificate files inlined. Entries are in the
-     * MODEL_FROM_CONFIG form. JSON null if there are none. */
+     * MODEL_FROM_CONFIG form. JSON null if there are none. In each list, the entries of the file's
+     * top level follow those of proxy.init_resources. */
     json_t *init_resources;
+    /* "first": the index of the first top-level entry of each list that has one, such as
+     * {"routes": 0}. "ignored": see config/load/top_level.h. Each may be absent. May be NULL. */
+    json_t *top_level;
     /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
      * PATH, ...}}, ...]. May be NULL. */
     json_t *certificate_files;

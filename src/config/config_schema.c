@@ -314,6 +314,8 @@ static json_t *of_file(json_t *properties, enum dialect dialect)
 {
     json_t *root = of_map(properties);
     (void)json_object_set_new(properties, "$schema", of_type("string"));
+    (void)json_object_set_new(properties, "set", of_type("string"));
+    (void)json_object_set_new(properties, "exact", of_type("boolean"));
     for (size_t i = 0; i < keys_count; i++) {
         add_key(root, &keys_all[i], keys_all[i].path, dialect);
         if (keys_all[i].alias != NULL)
@@ -327,7 +329,7 @@ json_t *config_schema_for_server(void)
     json_t *root =
         json_pack("{s:s, s:s, s:s}", "$schema", "https://json-schema.org/draft/2020-12/schema",
                   "title", "DGate", "description", "the configuration of dgate-server");
-    (void)json_object_update_new(root, of_file(json_object(), DIALECT_SERVER));
+    (void)json_object_update_new(root, of_file(lists_of_resources(DIALECT_SERVER), DIALECT_SERVER));
     return root;
 }
 
@@ -335,9 +337,8 @@ json_t *config_schema_for_cli(void)
 {
     json_t *root = json_pack("{s:s, s:s}", "$schema", "http://json-schema.org/draft-07/schema#",
                              "title", "Configuration of DGate");
-    json_t *properties = lists_of_resources(DIALECT_CLI); /* as dgate-cli apply accepts them */
+    json_t *properties = lists_of_resources(DIALECT_CLI);
     json_t *definitions = json_object();
-    (void)json_object_set_new(properties, "set", of_type("string"));
     for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++)
         (void)json_object_set_new(definitions, model_kind_name(kind), of_kind(kind));
     (void)json_object_update_new(root, of_file(properties, DIALECT_CLI));

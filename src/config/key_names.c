@@ -57,6 +57,16 @@ void key_names_normalize_one(json_t *map, const char *path, struct report *r)
         (void)json_object_set_new(map, name, found);
 }
 
+bool key_names_is_setting(const char *name)
+{
+    bool found = strcmp(name, "$schema") == 0;
+    for (size_t i = 0; i < keys_count && !found; i++) {
+        const char *path = keys_all[i].path;
+        found = strcmp(name, path) == 0 || is_camel_case_of(str_of(name), path);
+    }
+    return found;
+}
+
 /* Moves the value of k's alias to k. */
 static void rename_alias(json_t *map, const struct keys_key *k, struct report *r)
 {

@@ -20,4 +20,7 @@ void key_names_normalize_one(json_t *map, const char *path, struct report *r);
 enum { KEY_NAMES_PATH_SIZE = 1024 };
 bool key_names_join(char out[KEY_NAMES_PATH_SIZE], const char *map, struct str name);
 
+/* Returns true if name is a top-level key of the server's settings. */
+bool key_names_is_setting(const char *name);
+
 #endif

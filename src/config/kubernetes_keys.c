@@ -225,8 +225,10 @@ static void imply(json_t *tree, struct config *c, struct report *r)
 }
 
 /* Each replica would order its own certificates, and fail the challenges of the others. */
-static void reject_acme(json_t *tree, const struct config *c, struct report *r)
+void kubernetes_keys_check_resources(json_t *tree, const struct config *c, struct report *r)
 {
+    if (!c->kubernetes.enabled)
+        return;
     const json_t *domains = json_object_get(c->init_resources, "domains");
     bool is_used = keys_value_at(tree, "acme") != NULL;
     for (size_t i = 0; i < json_array_size(domains); i++)
@@ -241,7 +243,6 @@ void kubernetes_keys_resolve(json_t *tree, struct config *c, struct report *r)
     if (!k->enabled)
         return;
     imply(tree, c, r);
-    reject_acme(tree, c, r);
     allow_ports(c, r);
     check_file("kubernetes.token_file", k->token_file, r);
     check_file("kubernetes.ca_file", k->ca_file, r);

@@ -30,4 +30,7 @@ json_t *kubernetes_keys_pod_selector(const struct config_kubernetes *k);
 /* Completes c, which was read from tree. No effect unless kubernetes.enabled is set. */
 void kubernetes_keys_resolve(json_t *tree, struct config *c, struct report *r);
 
+/* Rejects what the controller cannot serve, once c has its resources. */
+void kubernetes_keys_check_resources(json_t *tree, const struct config *c, struct report *r);
+
 #endif

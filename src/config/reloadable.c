@@ -124,6 +124,11 @@ static bool same_files(const json_t *a, const json_t *b)
     return json_array_size(a) + json_array_size(b) == 0 || json_equal(a, b) != 0;
 }
 
+static bool same_top_level(const json_t *a, const json_t *b)
+{
+    return json_object_size(a) + json_object_size(b) == 0 || json_equal(a, b) != 0;
+}
+
 bool reloadable_equal(const struct config *a, const struct config *b)
 {
     json_t *x = reader_write(a);
@@ -131,7 +136,8 @@ bool reloadable_equal(const struct config *a, const struct config *b)
     bool equal = json_equal(x, y) != 0 && same_certificate(&a->proxy.tls, &b->proxy.tls) &&
                  same_certificate(&a->admin.tls, &b->admin.tls) &&
                  same_files(a->certificate_files, b->certificate_files) &&
-                 same_files(a->static_scopes, b->static_scopes);
+                 same_files(a->static_scopes, b->static_scopes) &&
+                 same_top_level(a->top_level, b->top_level);
     json_decref(x);
     json_decref(y);
     return equal;

@@ -27,19 +27,9 @@ static int line_of(const struct report *r, const char *path)
     return line;
 }
 
-/* Returns path as the file has it, without r->root. */
-static const char *strip_root(const struct report *r, const char *path)
-{
-    const size_t len = r->root != NULL ? strlen(r->root) : 0;
-    if (len == 0 || strncmp(path, r->root, len) != 0)
-        return path;
-    return path + len + (path[len] == '.' ? 1 : 0);
-}
-
 char *report_location(const struct report *r, const char *path)
 {
     struct buf b;
-    path = strip_root(r, path);
     buf_init(&b, TEXT_MAX);
     int line = line_of(r, path);
     bool ok = line > 0 ? buf_addf(&b, "%s:%d", r->file, line) : buf_addf(&b, "%s", r->file);

@@ -7,7 +7,6 @@
 
 struct report {
     const char *file;                /* name for messages; borrowed */
-    const char *root;                /* a path prefix that the file omits; or NULL */
     const struct value_lines *lines; /* NULL until the file is parsed */
     int line;                        /* used while lines is NULL; 0: no line */
     bool strict; /* a misspelled list name is a problem, because its resources could be pruned */

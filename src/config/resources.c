@@ -11,6 +11,7 @@
 #include "config/file_text.h"
 #include "config/key_names.h"
 #include "config/text_checks.h"
+#include "model/fields.h"
 #include "model/scalar.h"
 #include "model/suggestion.h"
 
@@ -44,6 +45,7 @@ struct seen {
 struct loader {
     const char *dir;
     const char *default_ns;
+    size_t list_max;
     struct report *r;
     struct hmap seen;
 };
@@ -202,77 +204,115 @@ static json_t *load_entry(struct loader *d, enum model_kind kind, json_t *given,
     return entry;
 }
 
-static json_t *load_list(struct loader *d, enum model_kind kind, const json_t *given,
-                         const char *path)
+/* Appends the entries of given, which may be NULL, to the list of that kind in loaded. */
+static void load_list(struct loader *d, size_t k, const json_t *given, const char *path,
+                      json_t *loaded)
 {
-    json_t *list = json_array();
+    if (given == NULL || json_is_null(given))
+        return;
+    if (json_object_get(loaded, list_kinds[k].name) == NULL)
+        (void)json_object_set_new(loaded, list_kinds[k].name, json_array());
+    json_t *list = json_object_get(loaded, list_kinds[k].name);
     size_t n = json_array_size(given);
     if (!json_is_array(given))
         report_problem(d->r, path, "expected a list, got %s", scalar_type_name(given));
-    if (n > RESOURCES_LIST_MAX) {
+    if (n > d->list_max) {
         report_problem(d->r, path,
-                       "must have at most %d entries, not %zu; use the admin API for more",
-                       RESOURCES_LIST_MAX, n);
+                       "must have at most %zu entries, not %zu; use the admin API for more",
+                       d->list_max, n);
         n = 0;
     }
     for (size_t i = 0; i < n; i++) {
         char entry[ENTRY_PATH_BYTES];
         (void)snprintf(entry, sizeof(entry), "%s[%zu]", path, i);
-        (void)json_array_append_new(list, load_entry(d, kind, json_array_get(given, i), entry));
+        (void)json_array_append_new(
+            list, load_entry(d, list_kinds[k].kind, json_array_get(given, i), entry));
     }
-    return list;
+}
+
+const char *resources_similar_list(struct str name)
+{
+    struct suggestion n;
+    suggestion_init(&n, name);
+    for (size_t i = 0; i < ARRAY_LEN(list_kinds); i++)
+        suggestion_offer(&n, list_kinds[i].name);
+    return n.best;
+}
+
+void resources_normalize_names(json_t *lists, struct report *r)
+{
+    for (size_t i = 0; i < ARRAY_LEN(list_kinds); i++)
+        key_names_normalize_one(lists, list_kinds[i].name, r);
 }
 
 static void check_names(struct loader *d, json_t *lists)
 {
     for (void *it = json_object_iter(lists); it != NULL; it = json_object_iter_next(lists, it)) {
         struct str name = {json_object_iter_key(it), json_object_iter_key_len(it)};
-        struct suggestion n;
-        suggestion_init(&n, name);
-        for (size_t i = 0; i < ARRAY_LEN(list_kinds); i++)
-            suggestion_offer(&n, list_kinds[i].name);
-        bool known = n.best != NULL && str_eq(name, str_of(n.best));
-        if (known || str_eq(name, STR("skip_validation")))
+        const char *similar = resources_similar_list(name);
+        if ((similar != NULL && str_eq(name, str_of(similar))) ||
+            str_eq(name, STR("skip_validation")))
             continue;
         char path[PATH_BYTES];
         (void)snprintf(path, sizeof(path), ROOT ".%.*s", STR_ARG(utf8_cut(name, SHOWN_MAX)));
-        if (n.best != NULL && d->r->strict)
-            report_problem(d->r, path, "unknown key; did you mean %s?", n.best);
-        else if (n.best != NULL)
-            report_warning(d->r, path, "unknown key; did you mean %s?", n.best);
+        if (similar != NULL && d->r->strict)
+            report_problem(d->r, path, "unknown key; did you mean %s?", similar);
+        else if (similar != NULL)
+            report_warning(d->r, path, "unknown key; did you mean %s?", similar);
         else
             report_warning(d->r, path, "unknown key");
     }
 }
 
-json_t *resources_load(json_t *lists, const char *dir, const char *default_ns, struct report *r)
+json_t *resources_load(const struct resources_input *in, struct report *r)
 {
-    if (!json_is_object(lists)) {
-        if (lists != NULL && !json_is_null(lists))
-            report_problem(r, ROOT, "expected a map of lists, got %s", scalar_type_name(lists));
+    json_t *initial = in->initial;
+    if (initial != NULL && !json_is_null(initial) && !json_is_object(initial))
+        report_problem(r, ROOT, "expected a map of lists, got %s", scalar_type_name(initial));
+    if (!json_is_object(initial) && in->top_level == NULL)
         return json_null();
-    }
-    struct loader d = {.dir = dir, .default_ns = default_ns, .r = r};
+    struct loader d = {
+        .dir = in->dir, .default_ns = in->default_ns, .list_max = in->list_max, .r = r};
     hmap_init(&d.seen);
-    key_names_normalize_one(lists, ROOT ".skip_validation", r);
-    const json_t *skip = json_object_get(lists, "skip_validation");
+    key_names_normalize_one(initial, ROOT ".skip_validation", r);
+    const json_t *skip = json_object_get(initial, "skip_validation");
     if (skip != NULL && !json_is_false(skip) && !json_is_null(skip))
         report_problem(r, ROOT ".skip_validation",
                        "resources are always validated; remove the key");
     json_t *loaded = json_object();
     for (size_t i = 0; i < ARRAY_LEN(list_kinds); i++) {
         char path[LIST_PATH_BYTES];
-        (void)snprintf(path, sizeof(path), ROOT ".%s", list_kinds[i].name);
-        key_names_normalize_one(lists, path, r);
-        const json_t *given = json_object_get(lists, list_kinds[i].name);
-        if (given == NULL || json_is_null(given))
-            continue;
-        (void)json_object_set_new(loaded, list_kinds[i].name,
-                                  load_list(&d, list_kinds[i].kind, given, path));
+        const char *name = list_kinds[i].name;
+        (void)snprintf(path, sizeof(path), ROOT ".%s", name);
+        key_names_normalize_one(initial, path, r);
+        load_list(&d, i, json_object_get(initial, name), path, loaded);
+        load_list(&d, i, json_object_get(in->top_level, name), name, loaded);
     }
-    check_names(&d, lists);
+    check_names(&d, initial);
     clear_seen(&d);
     return loaded;
+}
+
+/* Returns the list of that name in any letter case, or NULL. */
+static json_t *list_in(json_t *lists, const char *name)
+{
+    for (void *it = json_object_iter(lists); it != NULL; it = json_object_iter_next(lists, it)) {
+        if (fields_is_spelling(name, str_of(json_object_iter_key(it))))
+            return json_object_iter_value(it);
+    }
+    return NULL;
+}
+
+json_t *resources_join(const struct resources_input *in)
+{
+    json_t *joined = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(list_kinds); i++) {
+        json_t *list = json_array();
+        (void)json_array_extend(list, list_in(in->initial, list_kinds[i].name));
+        (void)json_array_extend(list, list_in(in->top_level, list_kinds[i].name));
+        (void)json_object_set_new(joined, list_kinds[i].name, list);
+    }
+    return joined;
 }
 
 /* Returns {field: path} for the files that an entry names. */

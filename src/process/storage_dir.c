@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "config/load/top_level.h"
 #include "store/store_check.h"
 #include "store/store_lock.h"
 #include "store/store_view.h"
@@ -124,6 +125,8 @@ enum err_code storage_dir_acquire(const struct config *c, struct storage_dir *re
         d.path = mem_strdup(c->storage_dir);
     }
     enum err_code rc = store_lock(d.path, &d.lock_fd, e);
+    if (rc == ERR_OK)
+        top_level_write_marker(c, d.path); /* before a new store exists */
     if (rc == ERR_OK && !d.temporary)
         rc = prepare(&d, e);
     if (rc != ERR_OK) {

@@ -81,6 +81,7 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
     if (ok) {
         add_lists(in, f.lists);
         use_file_set(in, f.set);
+        in->exact_files += f.exact ? 1 : 0;
         (void)json_array_extend(in->sources, f.sources);
         (void)json_array_extend(in->folders, f.folders);
     }
@@ -178,6 +179,9 @@ static enum exit_status parse_option(struct plan_input *in, const struct argumen
 
 static enum exit_status check(const struct plan_input *in)
 {
+    const bool is_exact = json_object_get(in->body, "exact") != NULL;
+    if (!is_exact && in->exact_files > 0)
+        return diag_usage("only some of the files say exact: true; add it to all, or use --exact");
     if (in->files == 0)
         return diag_usage("missing resource file; use --file FILE");
     if (in->sets_differ && !in->has_set)
@@ -214,6 +218,8 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
         status = EXIT_STATUS_USAGE;
     if (status == EXIT_STATUS_OK && !in->help_shown)
         status = command_check_operands(&a, 0);
+    if (in->exact_files > 0 && in->exact_files == in->files)
+        (void)json_object_set_new(in->body, "exact", json_true());
     if (status == EXIT_STATUS_OK && !in->help_shown)
         status = check(in);
     if (status == EXIT_STATUS_OK && !in->help_shown)

@@ -10,8 +10,7 @@
 /* The shared options, in the order of enum plan_input_option. */
 #define PLAN_INPUT_OPTIONS                                                                         \
     {"--file", "-f", "FILE",                                                                       \
-     "resource file in the format of proxy.init_resources, a directory of such files, or - for "   \
-     "standard input; may be repeated"},                                                           \
+     "file with resources, a directory of such files, or - for standard input; may be repeated"},  \
         {"--set", NULL, "NAME", "name of the set that owns the applied resources"},                \
         {"--prune", NULL, NULL, "delete resources in the set that are not in the files"},          \
         {"--allow-empty", NULL, NULL, "prune even if the files contain no resources"},             \
@@ -52,6 +51,7 @@ struct plan_input {
     json_t *sources;      /* of its modules, as in struct resource_file */
     json_t *folders;      /* likewise */
     size_t files;         /* number of files read */
+    size_t exact_files;   /* those that say exact: true */
     bool has_set;         /* --set was given, which overrides the sets in files */
     bool sets_differ;     /* the files name different sets */
     int adopt_option;     /* PLAN_INPUT_ADOPT or PLAN_INPUT_TAKE_OVER once given, else 0 */

@@ -14,7 +14,9 @@
 #include "config/load/encryption_keys.h"
 #include "config/load/file_tree.h"
 #include "config/load/legacy_cluster.h"
+#include "config/load/module_bundles.h"
 #include "config/load/tls_files.h"
+#include "config/load/top_level.h"
 #include "config/reader.h"
 #include "config/report.h"
 #include "config/resources.h"
@@ -37,19 +39,62 @@ static enum err_code decode_data(struct buf *b, struct err *e)
     return ok ? ERR_OK : err_set(e, ERR_INVALID, DATA_NAME ": is not base64");
 }
 
-static struct config *build(json_t *tree, const char *path, struct report *r)
+/* Records where the top-level entries begin in each list. */
+static void mark_top_level(struct config *c, const struct resources_input *in)
 {
+    const char *name = NULL;
+    json_t *list = NULL;
+    json_t *first = json_object();
+    json_object_foreach(in->top_level, name, list)
+    {
+        const size_t n = json_array_size(json_object_get(in->initial, name));
+        if (json_array_size(list) > 0)
+            (void)json_object_set_new(first, name, json_integer((json_int_t)n));
+    }
+    if (json_object_size(first) > 0)
+        (void)json_object_set(c->top_level, "first", first);
+    json_decref(first);
+}
+
+static void load_resources(struct config *c, json_t *top_level, struct report *r)
+{
+    char *dir = file_text_directory(c->file == NULL ? "" : c->file);
+    const struct resources_input in = {
+        .initial = c->init_resources,
+        .top_level = top_level,
+        .dir = dir,
+        .default_ns = c->disable_default_namespace ? NULL : "default",
+        .list_max = RESOURCES_LIST_MAX,
+    };
+    c->init_resources = resources_load(&in, r);
+    json_t *given = resources_join(&in);
+    c->certificate_files = resources_certificate_files(given, dir);
+    mark_top_level(c, &in);
+    if (c->file != NULL)
+        module_bundles_use(c->file, json_object_get(c->init_resources, "modules"), r);
+    json_decref(given);
+    json_decref(in.initial);
+    free(dir);
+}
+
+/* text is the file's, and tree its parsed form or NULL. */
+static struct config *build(json_t *tree, struct str text, const char *path, struct report *r)
+{
+    struct top_level top;
     struct config *c = mem_alloc(sizeof(*c));
     c->file = path == NULL ? NULL : mem_strdup(path);
+    c->top_level = json_object();
+    top_level_take(&top, tree);
+    key_names_normalize(tree, r);
+    legacy_keys_translate(tree, r);
+    legacy_cluster_translate(tree, r);
     reader_read(tree, c, r);
     kubernetes_keys_resolve(tree, c, r);
-    char *dir = file_text_directory(path == NULL ? "" : path);
-    const char *default_ns = c->disable_default_namespace ? NULL : "default";
-    json_t *loaded = resources_load(c->init_resources, dir, default_ns, r);
-    c->certificate_files = resources_certificate_files(c->init_resources, dir);
-    json_decref(c->init_resources);
-    c->init_resources = loaded;
-    free(dir);
+    if (!top_level_is_ignored(&top, text, c, r))
+        top_level_read(&top, tree, r);
+    load_resources(c, top.lists, r);
+    kubernetes_keys_check_resources(tree, c, r);
+    top_level_finish(&top);
     tls_files_read(c, r);
     etcd_login_check(&c->cluster, r);
     encryption_keys_read(tree, c, r);
@@ -68,10 +113,7 @@ static enum err_code load_text(const char *file, struct str text, struct report 
     r->lines = lines;
     if (json_is_null(tree))
         report_problem(r, "", "has no keys: write {} to use the defaults");
-    key_names_normalize(tree, r);
-    legacy_keys_translate(tree, r);
-    legacy_cluster_translate(tree, r);
-    *ret = build(tree, file, r);
+    *ret = build(tree, text, file, r);
     r->lines = NULL;
     json_decref(tree);
     value_lines_destroy(lines);
@@ -83,7 +125,7 @@ static enum err_code load(const char *path, struct report *r, struct config **re
 {
     bool data = path == NULL && *environment("DG_CONFIG_DATA") != '\0';
     if (path == NULL && !data) {
-        *ret = build(NULL, NULL, r);
+        *ret = build(NULL, STR(""), NULL, r);
         return ERR_OK;
     }
     struct buf text;

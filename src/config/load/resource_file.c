@@ -1,15 +1,17 @@
 #include "config/load/resource_file.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "codec/json/json.h"
 #include "config/file_text.h"
+#include "config/key_names.h"
 #include "config/load/file_tree.h"
+#include "config/load/top_level.h"
 #include "config/resources.h"
 #include "model/fields.h"
+#include "model/scalar.h"
 
 #define ROOT "proxy.init_resources"
 
@@ -23,27 +25,18 @@ static bool is_resource(const char *path)
     return path[name] == '[' || strncmp(path, ROOT, sizeof(ROOT) - 1) == 0;
 }
 
-static bool has_lists(const json_t *tree)
+/* Warns about the keys of tree that are no settings of the server. */
+static void check_other_keys(json_t *tree, struct report *r)
 {
-    bool has = false;
-    for (int kind = 0; kind < MODEL_KIND_COUNT && !has; kind++) {
-        char name[32];
-        (void)snprintf(name, sizeof(name), "%ss", model_kind_name((enum model_kind)kind));
-        has = json_object_get(tree, name) != NULL;
+    const char *key = NULL;
+    json_t *value = NULL;
+    if (!json_is_object(tree) && !json_is_null(tree))
+        report_problem(r, "", "expected a map of lists, got %s", scalar_type_name(tree));
+    json_object_foreach(tree, key, value)
+    {
+        if (!key_names_is_setting(key))
+            report_warning(r, key, "unknown key");
     }
-    return has;
-}
-
-/* Returns the lists in tree, borrowed, and sets r->root to match their position. */
-static json_t *find_lists(json_t *tree, struct report *r)
-{
-    json_t *proxy = json_object_get(tree, "proxy");
-    const bool has_version = json_object_get(tree, "version") != NULL;
-    if (proxy == NULL && (!has_version || has_lists(tree))) {
-        r->root = ROOT;
-        (void)json_object_del(tree, "version");
-    }
-    return r->root != NULL ? tree : json_object_get(proxy, "init_resources");
 }
 
 /* Returns the source file path of each module. */
@@ -157,6 +150,49 @@ static void remove_placeholders(json_t *list, json_t *indexes)
     json_decref(indexes);
 }
 
+static void load_lists(const struct resources_input *in, struct report *r,
+                       struct resource_file *ret)
+{
+    json_t *lists = resources_join(in);
+    ret->sources = find_sources(json_object_get(lists, "modules"), in->dir);
+    ret->folders = json_array();
+    for (size_t i = 0; i < json_array_size(ret->sources); i++)
+        (void)json_array_append_new(ret->folders, json_text_string(str_of(in->dir)));
+    json_t *secrets = add_placeholders(json_object_get(lists, "secrets"));
+    json_t *documents = add_placeholders(json_object_get(lists, "documents"));
+    json_t *of_domains = take_certificates(MODEL_DOMAIN, json_object_get(lists, "domains"));
+    json_t *of_services = take_certificates(MODEL_SERVICE, json_object_get(lists, "services"));
+    json_t *of_listeners = take_certificates(MODEL_LISTENER, json_object_get(lists, "listeners"));
+    ret->lists = resources_load(in, r);
+    restore_certificates(MODEL_DOMAIN, json_object_get(ret->lists, "domains"), of_domains);
+    restore_certificates(MODEL_SERVICE, json_object_get(ret->lists, "services"), of_services);
+    restore_certificates(MODEL_LISTENER, json_object_get(ret->lists, "listeners"), of_listeners);
+    remove_placeholders(json_object_get(ret->lists, "secrets"), secrets);
+    remove_placeholders(json_object_get(ret->lists, "documents"), documents);
+    json_decref(lists);
+}
+
+static void read_tree(json_t *tree, const char *dir, struct report *r, struct resource_file *ret)
+{
+    struct top_level top;
+    top_level_take(&top, tree);
+    top_level_read(&top, tree, r);
+    check_other_keys(tree, r);
+    json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
+    json_t *inner_set = json_object_get(initial, "set");
+    ret->exact = top.exact;
+    ret->set = json_incref(json_is_string(inner_set) ? inner_set : top.set);
+    if (json_is_string(inner_set))
+        (void)json_object_del(initial, "set");
+    const struct resources_input in = {.initial = initial,
+                                       .top_level = top.lists,
+                                       .dir = dir,
+                                       .default_ns = "default",
+                                       .list_max = SIZE_MAX};
+    load_lists(&in, r, ret);
+    top_level_finish(&top);
+}
+
 static enum err_code load(const char *path, struct report *r, struct resource_file *ret,
                           struct err *e)
 {
@@ -175,27 +211,7 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
         return rc;
     char *dir = file_text_directory(path);
     r->lines = lines;
-    json_t *lists = find_lists(tree, r);
-    ret->set = json_is_string(json_object_get(lists, "set"))
-                   ? json_incref(json_object_get(lists, "set"))
-                   : NULL;
-    if (ret->set != NULL)
-        (void)json_object_del(lists, "set");
-    ret->sources = find_sources(json_object_get(lists, "modules"), dir);
-    ret->folders = json_array();
-    for (size_t i = 0; i < json_array_size(ret->sources); i++)
-        (void)json_array_append_new(ret->folders, json_text_string(str_of(dir)));
-    json_t *secrets = add_placeholders(json_object_get(lists, "secrets"));
-    json_t *documents = add_placeholders(json_object_get(lists, "documents"));
-    json_t *of_domains = take_certificates(MODEL_DOMAIN, json_object_get(lists, "domains"));
-    json_t *of_services = take_certificates(MODEL_SERVICE, json_object_get(lists, "services"));
-    json_t *of_listeners = take_certificates(MODEL_LISTENER, json_object_get(lists, "listeners"));
-    ret->lists = resources_load(lists, dir, "default", r);
-    restore_certificates(MODEL_DOMAIN, json_object_get(ret->lists, "domains"), of_domains);
-    restore_certificates(MODEL_SERVICE, json_object_get(ret->lists, "services"), of_services);
-    restore_certificates(MODEL_LISTENER, json_object_get(ret->lists, "listeners"), of_listeners);
-    remove_placeholders(json_object_get(ret->lists, "secrets"), secrets);
-    remove_placeholders(json_object_get(ret->lists, "documents"), documents);
+    read_tree(tree, dir, r, ret);
     r->lines = NULL;
     value_lines_destroy(lines);
     json_decref(tree);

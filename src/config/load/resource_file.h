@@ -1,5 +1,5 @@
-/* Resource files for "dgate-cli apply" and "dev": either a whole configuration, of which only
- * proxy.init_resources is used, or just the lists. */
+/* Resource files for "dgate-cli apply" and "dev": the lists at the top level and in
+ * proxy.init_resources. The server's settings are skipped. */
 #ifndef CONFIG_LOAD_RESOURCE_FILE_H
 #define CONFIG_LOAD_RESOURCE_FILE_H
 
@@ -12,6 +12,7 @@ struct resource_file {
      * Entries may omit the namespace; secrets and documents may omit their data. */
     json_t *lists;
     json_t *set;     /* the name of the set that owns the resources, or NULL */
+    bool exact;      /* the file asks for an exact apply */
     json_t *sources; /* per module, in order: the path of its source file, or null */
     json_t *folders; /* per module, in order: the folder of this file */
 };

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "config/load/top_level.h"
 #include "process/storage_dir.h"
 #include "store/store.h"
 #include "store/store_check.h"
@@ -52,5 +53,7 @@ enum err_code backup_write(const struct config *c, const char *dir, struct backu
     store_close(s);
     if (rc == ERR_OK)
         rc = store_check(dir, e);
+    if (rc == ERR_OK)
+        top_level_write_marker(c, dir);
     return rc == ERR_OK ? read_info(c, dir, ret, e) : rc;
 }

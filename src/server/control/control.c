@@ -25,6 +25,7 @@
 #include "cluster/replicated_engine.h"
 #include "common/change_setup.h"
 #include "common/http_setup.h"
+#include "config/load/top_level.h"
 #include "engine/local_engine.h"
 #include "http/client/http_client.h"
 #include "io/cgroup.h"
@@ -568,6 +569,7 @@ static void start_jobs(struct control *c)
 
 static void initialize(struct control *c)
 {
+    top_level_write_marker(c->launch->config, c->launch->config->storage_dir);
     if (c->cluster == NULL) {
         init_resources_apply(c->changes, c->store, c->launch->config, on_initialized, c);
         return;

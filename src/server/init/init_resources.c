@@ -308,10 +308,15 @@ static void collect(struct apply_run *a)
     size_t entries = 0;
     for (size_t l = 0; l < sizeof(LISTS) / sizeof(LISTS[0]); l++) {
         const json_t *list = json_object_get(a->config->init_resources, LISTS[l].list);
+        const json_t *first =
+            json_object_get(json_object_get(a->config->top_level, "first"), LISTS[l].list);
+        const size_t initial = first != NULL ? (size_t)json_integer_value(first) : SIZE_MAX;
         entries += json_array_size(list);
         for (size_t i = 0; i < json_array_size(list); i++) {
             char path[96];
-            (void)snprintf(path, sizeof(path), "proxy.init_resources.%s[%zu]", LISTS[l].list, i);
+            (void)snprintf(path, sizeof(path), "%s%s[%zu]",
+                           i < initial ? "proxy.init_resources." : "", LISTS[l].list,
+                           i < initial ? i : i - initial);
             add_entry(a, LISTS[l].kind, json_array_get(list, i), path);
         }
         if (l == 0)

@@ -1,0 +1,134 @@
+/* The file maps the hash of a module's entry, which includes its source, to the members that
+ * bundling changed. A removed member is null. */
+#include "config/load/module_bundles.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/private_file.h"
+#include "codec/json/json.h"
+#include "config/file_text.h"
+
+enum { HASH_SIZE = 17, TEXT_MAX = 256 * 1024 * 1024 };
+
+struct location {
+    char folder[PATH_MAX];
+    char file[PATH_MAX];
+};
+
+static bool locate(const char *path, struct location *ret)
+{
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path;
+    const int len = (int)(name - path);
+    const int n = snprintf(ret->file, PATH_MAX, "%.*s.dgate/%s.bundles.json", len, path, name);
+    (void)snprintf(ret->folder, PATH_MAX, "%.*s.dgate", len, path);
+    return n > 0 && n < PATH_MAX;
+}
+
+static void hash_entry(const json_t *entry, char out[HASH_SIZE])
+{
+    struct buf text;
+    buf_init(&text, TEXT_MAX);
+    (void)!json_text_write(&text, entry);
+    (void)snprintf(out, HASH_SIZE, "%016" PRIx64, str_hash(buf_str(&text)));
+    buf_finish(&text);
+}
+
+static json_t *changes_of(json_t *before, json_t *after)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_t *changes = json_object();
+    json_object_foreach(before, key, value)
+    {
+        if (json_object_get(after, key) == NULL)
+            (void)json_object_set_new(changes, key, json_null());
+    }
+    json_object_foreach(after, key, value)
+    {
+        if (!json_equal(value, json_object_get(before, key)))
+            (void)json_object_set(changes, key, value);
+    }
+    return changes;
+}
+
+/* The server may run as another user, so the file gets the permissions of the configuration. */
+static bool write_file(const char *path, const struct location *at, const json_t *bundles)
+{
+    struct buf text;
+    struct stat st;
+    buf_init(&text, TEXT_MAX);
+    errno = EFBIG;
+    const bool ok = json_text_write(&text, bundles) && stat(path, &st) == 0 &&
+                    (mkdir(at->folder, 0755) == 0 || errno == EEXIST) &&
+                    private_file_write(at->file, buf_str(&text)) &&
+                    chmod(at->file, st.st_mode & 0666) == 0;
+    if (ok)
+        (void)!chown(at->file, st.st_uid, st.st_gid);
+    buf_finish(&text);
+    return ok;
+}
+
+enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
+                                  struct err *e)
+{
+    struct location at;
+    if (!locate(path, &at))
+        return err_set(e, ERR_INVALID, "%s: the path is too long", path);
+    json_t *bundles = json_object();
+    for (size_t i = 0; i < json_array_size(before); i++) {
+        char hash[HASH_SIZE];
+        json_t *changes = changes_of(json_array_get(before, i), json_array_get(after, i));
+        hash_entry(json_array_get(before, i), hash);
+        if (json_object_size(changes) > 0)
+            (void)json_object_set(bundles, hash, changes);
+        json_decref(changes);
+    }
+    const bool ok = json_object_size(bundles) > 0
+                        ? write_file(path, &at, bundles)
+                        : access(at.file, F_OK) != 0 || unlink(at.file) == 0;
+    const enum err_code rc =
+        ok ? ERR_OK : err_set(e, ERR_IO, "cannot write %s: %s", at.file, strerror(errno));
+    json_decref(bundles);
+    return rc;
+}
+
+static void apply_changes(json_t *module, json_t *changes)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach(changes, key, value)
+    {
+        if (json_is_null(value))
+            (void)json_object_del(module, key);
+        else
+            (void)json_object_set(module, key, value);
+    }
+}
+
+void module_bundles_use(const char *path, json_t *modules, struct report *r)
+{
+    struct location at;
+    struct buf text;
+    struct err e = {0};
+    if (json_array_size(modules) == 0 || !locate(path, &at) || access(at.file, F_OK) != 0)
+        return;
+    buf_init(&text, TEXT_MAX);
+    json_t *bundles =
+        file_text_read(at.file, &text, &e) == ERR_OK ? json_text_parse(buf_str(&text), &e) : NULL;
+    buf_finish(&text);
+    if (bundles == NULL)
+        report_warning(r, "", "cannot read the bundled modules in %s: %s", at.file, e.msg);
+    for (size_t i = 0; i < json_array_size(modules); i++) {
+        char hash[HASH_SIZE];
+        hash_entry(json_array_get(modules, i), hash);
+        apply_changes(json_array_get(modules, i), json_object_get(bundles, hash));
+    }
+    json_decref(bundles);
+}

@@ -1,0 +1,18 @@
+/* Bundled modules for the server, which never bundles. The CLI saves them beside the configuration
+ * file, in .dgate/NAME.bundles.json. A bundle replaces a module only while the module's entry and
+ * source are those that it was made from. */
+#ifndef CONFIG_LOAD_MODULE_BUNDLES_H
+#define CONFIG_LOAD_MODULE_BUNDLES_H
+
+#include "config/report.h"
+
+/* Saves the modules that differ between the two lists, for the configuration file at path. before
+ * is the list as resource_file_load() returned it, and after has the bundles. Without a difference,
+ * removes the saved bundles. */
+enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
+                                  struct err *e) __attribute__((warn_unused_result));
+
+/* Replaces the entries of modules for which there is a saved bundle. */
+void module_bundles_use(const char *path, json_t *modules, struct report *r);
+
+#endif
