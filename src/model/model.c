@@ -143,7 +143,7 @@ void model_inherit_omitted(struct model_resource *r, const struct model_resource
     module_options_inherit(r, stored);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];
-        if ((r->omitted >> i & 1) != 0)
+        if ((r->omitted >> i & 1) != 0 && field_groups_may_keep(r->kind, f))
             inherit_field(r, stored != NULL && field_groups_keeps(r, stored, f) ? stored : NULL, f);
     }
     if (r->kind == MODEL_ROUTE)

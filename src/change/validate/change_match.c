@@ -13,9 +13,23 @@ enum {
     WARNINGS_MAX = 20,
 };
 
+/* Omitted methods mean all, which would widen a route that lists some. */
+static void check_omitted_methods(const struct change_part *part, struct model_problems *problems)
+{
+    const struct model_strings *stored = part->before != NULL ? &part->before->route.methods : NULL;
+    if (stored == NULL || stored->n == 0 || str_eq(str_of(stored->v[0]), STR("*")) ||
+        !model_field_was_omitted(part->resource, "methods"))
+        return;
+    CHANGE_CHECK_PROBLEM_AS(problems, MODEL_PROBLEM_REQUIRED, part->path, "methods",
+                            "is required, because %s lists methods: repeat them, or write \"*\" "
+                            "for all",
+                            part->label.p);
+}
+
 void change_match_check(const struct change_part *part, struct model_problems *problems)
 {
     const struct model_route *route = &part->resource->route;
+    check_omitted_methods(part, problems);
     struct route_rule *rule = route_rule_create(route);
     if (rule == NULL)
         return;

@@ -638,6 +638,24 @@ static void decode_module_options(struct decoding *d, const struct given *given)
     }
 }
 
+/* A route with paths and without methods gets "*", which every version reads. The write path needs
+ * the omitted bit, because an update must not widen a route by accident. */
+static void default_methods(struct decoding *d, const struct given *given)
+{
+    struct model_route *route = &d->r->route;
+    const struct fields_field *f = fields_find(MODEL_ROUTE, STR("methods"), MODEL_FROM_STORE);
+    const size_t i = (size_t)(f - d->table.v);
+    if (d->source == MODEL_FROM_STORE || d->bad[i] || route->paths.n == 0 || route->methods.n > 0)
+        return;
+    if (json_is_array(given[i].value)) {
+        report(d, STR("methods"), NO_INDEX, "must not be empty: list methods, or \"*\" for all");
+        model_problems_set_code(d->problems, MODEL_PROBLEM_REQUIRED);
+        return;
+    }
+    vec_push(&route->methods, mem_strdup("*"));
+    d->r->omitted |= UINT64_C(1) << i;
+}
+
 static void decode_fields(struct decoding *d, const json_t *input)
 {
     struct given given[FIELDS_COUNT_MAX] = {0};
@@ -661,6 +679,8 @@ static void decode_fields(struct decoding *d, const json_t *input)
     d->failed = failed;
     if (!failed)
         decode_module_options(d, given);
+    if (d->r->kind == MODEL_ROUTE)
+        default_methods(d, given);
     for (size_t i = 0; i < d->table.n; i++) {
         const struct fields_field *f = &d->table.v[i];
         if (fields_is_required_in(f, iterable(input)) && !d->bad[i] && is_missing(d, f)) {

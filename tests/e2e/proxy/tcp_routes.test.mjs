@@ -245,7 +245,7 @@ test('what cannot work on a TCP route is rejected at the write', async () => {
         ['backends[0].policies', { service: '', backends: [{ service: 'echo', policies: { rewrite: { path: '/' } } }] }],
         ['listeners[0]', { listeners: ['web'] }],
         ['listeners[0]', { paths: ['/'], methods: ['GET'] }],
-        ['methods', { listeners: ['web'], paths: ['/'] }, 'required'],
+        ['methods', { listeners: ['web'], paths: ['/'], methods: [] }, 'required'],
         ['paths', { listeners: [] }, 'required'],
         ['listeners', { listeners: ['echo'] }, 'route_conflict'],
     ];
