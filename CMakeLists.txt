@@ -101,6 +101,9 @@ add_executable(dgate-cli src/cli/main.c)
 dgate_compile_options(dgate-cli)
 target_link_options(dgate-cli PRIVATE -Wl,--as-needed)
 target_link_libraries(dgate-cli PRIVATE dgate_cli)
+# "dgate" is the same program under another name.
+add_custom_command(TARGET dgate-cli POST_BUILD
+    COMMAND ${CMAKE_COMMAND} -E create_symlink dgate-cli ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/dgate)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/server/commands/main.c)
     add_executable(dgate-server src/server/commands/main.c)

@@ -17,6 +17,7 @@ add_custom_target(manual ALL DEPENDS ${manual}/NOTICES)
 
 # The container image also uses the "programs" component.
 install(TARGETS dgate-server dgate-runtime dgate-cli COMPONENT programs)
+install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/dgate TYPE BIN COMPONENT programs) # stays a symlink
 install(FILES LICENSE CHANGELOG.md ${manual}/NOTICES ${manual}/sbom.cdx.json DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
 install(FILES packaging/monitoring/dgate-alerts.yaml packaging/monitoring/dgate-dashboard.json DESTINATION ${CMAKE_INSTALL_DOCDIR}/monitoring)
 install(FILES ${DGATE_JS_POLICIES} DESTINATION ${CMAKE_INSTALL_DATADIR}/dgate/policies COMPONENT programs)

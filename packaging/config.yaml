@@ -1,5 +1,5 @@
 # The configuration of dgate-server: "man dgate-config" describes every key.
-# After a change: dgate-server --check -c /etc/dgate/config.yaml && systemctl reload dgate
+# After a change: systemctl reload dgate
 version: v1
 
 # auto: from the CPUs and the memory limit of the container or service.

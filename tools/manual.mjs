@@ -103,6 +103,16 @@ function cliPage([cli, ...more]) {
         '.SH SEE ALSO', '\\fBdgate\\-server\\fR(8)']);
 }
 
+/** The commands that dgate-cli does not have in that form. @param {Program[]} programs @param {Program[]} cli */
+function frontPage([front, ...more], cli) {
+    const own = more.filter(p => p.name.split(' ').length === 2 && !cli.some(c => lastWord(c.name) === lastWord(p.name) && c.summary === p.summary));
+    page('dgate', 1, front.summary, [...synopsis(front), '.SH DESCRIPTION',
+        'Besides the commands below, \\fBdgate\\fR has all commands, kinds and options of \\fBdgate\\-cli\\fR(1).',
+        '.SH COMMANDS', ...own.flatMap(c => [`.SS "${roff(`${lastWord(c.name)} ${c.synopsis}`)}"`, roff([c.summary, c.text].map(sentence).join(' ')),
+            ...optionList(c.options), ...(c.status === '' ? [] : ['.PP', `Exit status: ${roff(sentence(c.status))}`])]),
+        '.SH SEE ALSO', '\\fBdgate\\-cli\\fR(1), \\fBdgate\\-config\\fR(5), \\fBdgate\\-runtime\\fR(1), \\fBdgate\\-server\\fR(8)']);
+}
+
 /** @param {Key[]} keys */
 function configPage(keys) {
     page('dgate-config', 5, 'configuration of dgate-server', ['.SH DESCRIPTION',
@@ -205,9 +215,13 @@ const server = describe('dgate-server');
 const runtime = describe('dgate-runtime');
 serverPage(server.programs[0]);
 runtimePage(runtime.programs);
-cliPage(describe('dgate-cli').programs);
-for (const [shell, name] of [['bash', 'dgate-cli'], ['zsh', '_dgate-cli'], ['fish', 'dgate-cli.fish']])
-    write(`${shell}/${name}`, execFileSync(join(bin, 'dgate-cli'), ['completion', shell], { encoding: 'utf8' }));
+const cli = describe('dgate-cli');
+cliPage(cli.programs);
+frontPage(describe('dgate').programs, cli.programs);
+for (const program of ['dgate', 'dgate-cli']) {
+    for (const [shell, name] of [['bash', program], ['zsh', `_${program}`], ['fish', `${program}.fish`]])
+        write(`${shell}/${name}`, execFileSync(join(bin, program), ['completion', shell], { encoding: 'utf8' }));
+}
 configPage(server.keys);
 for (const { programs } of [server, runtime]) {
     bash(programs);

@@ -123,7 +123,9 @@ function commandLine(program, part) {
     const actions = all.filter((p) => p.name.split(' ').length === 3);
     const kinds = all.filter((p) => actions.some((a) => a.name.startsWith(`${p.name} `)));
     if (part === 'options') return optionTable(top.options);
-    if (part === 'commands') return all.filter((p) => !actions.includes(p) && !kinds.includes(p)).map(commandSection).join('\n\n');
+    // Of dgate, only the commands that dgate-cli does not have in that form.
+    const shared = program === 'dgate' ? describe('dgate-cli').programs.map((p) => p.summary) : [];
+    if (part === 'commands') return all.filter((p) => !actions.includes(p) && !kinds.includes(p) && !shared.includes(p.summary)).map(commandSection).join('\n\n');
     if (part === 'kinds') return table(['Kind', 'Description'], kinds.map((k) => [code(k.name.split(' ')[1]), prose(k.summary)]));
     if (part !== 'actions') throw new Error('must end in options, commands, kinds or actions');
     const verbOf = (action) => action.name.split(' ')[2];
@@ -172,6 +174,7 @@ function requiredKeys() {
         ...policies.map((p) => `policy ${p.name.split('.')[0]}`),
         ...['options', 'commands', 'kinds', 'actions'].map((part) => `command dgate-cli ${part}`),
         ...['options', 'commands'].map((part) => `command dgate-runtime ${part}`),
+        'command dgate commands',
         'command dgate-server options',
         ...Object.keys(METRIC_GROUPS).map((group) => `metrics ${group}`),
         'admin operations',

@@ -705,7 +705,7 @@ static void *create_job(const struct job_env *env)
                                          .eab_kid = str_of(config->acme.eab_kid),
                                          .eab_hmac_key = str_of(config->acme.eab_hmac_key),
                                          .tls = config->proxy.tls.enabled};
-    return acme_create(&options);
+    return getenv(ACME_OFF_VARIABLE) == NULL ? acme_create(&options) : NULL;
 }
 
 static void on_applied(void *job, const struct engine_applied *applied)

@@ -9,6 +9,9 @@
 
 #include "base/str.h"
 
+/* With this environment variable, the job does not run. The server of "dgate dev" sets it. */
+#define ACME_OFF_VARIABLE "DGATE_DEV_NO_ACME"
+
 struct acme;
 struct engine;
 struct engine_applied;

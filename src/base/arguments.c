@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/program_name.h"
 
 enum { ALLOWED_MAX = 1024 };
 
@@ -21,11 +22,13 @@ void arguments_finish(struct arguments *a)
 int arguments_usage_error(const struct arguments *a, const char *fmt, ...)
 {
     va_list args;
-    (void)fprintf(stderr, "%s: ", a->usage->program);
+    char *program = program_name_replace(a->usage->program);
+    (void)fprintf(stderr, "%s: ", program);
     va_start(args, fmt);
     (void)vfprintf(stderr, fmt, args);
     va_end(args);
-    (void)fprintf(stderr, "\nTry: %s --help\n", a->usage->program);
+    (void)fprintf(stderr, "\nTry: %s --help\n", program);
+    free(program);
     return ARGUMENTS_USAGE;
 }
 

@@ -15,6 +15,7 @@
 #include "base/container.h"
 #include "base/control_char.h"
 #include "base/line_queue.h"
+#include "base/log_tap.h"
 #include "base/time_units.h"
 #include "base/utf8.h"
 
@@ -336,6 +337,8 @@ static void finish_line(struct line *l)
 void log_write_fields(enum log_level level, const char *module, struct str message,
                       const struct log_field *fields, size_t count)
 {
+    if (log_tap_wants(level))
+        log_tap_add(level, message);
     if (!log_enabled(level))
         return;
     struct line l;
@@ -352,7 +355,7 @@ void log_write_fields(enum log_level level, const char *module, struct str messa
 
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
 {
-    if (!log_enabled(level))
+    if (!log_enabled(level) && !log_tap_wants(level))
         return;
     char text[LINE_MAX_BYTES]; /* anything longer would not fit in the line either */
     va_list args;

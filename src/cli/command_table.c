@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/container.h"
+#include "base/program_name.h"
 #include "cli/account/change_password_command.h"
 #include "cli/account/context_command.h"
 #include "cli/account/credential_command.h"
@@ -21,6 +23,11 @@
 #include "cli/dev/dev_command.h"
 #include "cli/dev/schema_command.h"
 #include "cli/kong/import_command.h"
+#include "cli/local/check_command.h"
+#include "cli/local/local_dev_command.h"
+#include "cli/local/project_commands.h"
+#include "cli/local/reload_command.h"
+#include "cli/local/run_command.h"
 #include "cli/ops/cluster_command.h"
 #include "cli/ops/doctor_command.h"
 #include "cli/ops/encryption_command.h"
@@ -35,7 +42,12 @@
 #include "cli/ops/usage_command.h"
 #include "cli/ops/version_command.h"
 
-const struct command *const command_table[] = {&apply_command,
+/* Only "dgate" has these. Its dev replaces that of dgate-cli. */
+static const struct command *const LOCAL[] = {&project_commands_init, &local_dev_command,
+                                              &project_commands_test, &check_command,
+                                              &run_command,           &reload_command};
+
+static const struct command *const COMMON[] = {&apply_command,
                                                &diff_command,
                                                &plan_command,
                                                &export_command,
@@ -66,13 +78,25 @@ const struct command *const command_table[] = {&apply_command,
                                                &completion_command,
                                                &schema_command,
                                                &credential_command,
-                                               &hash_password_command,
-                                               NULL};
+                                               &hash_password_command};
+
+const struct command *command_table_at(size_t i)
+{
+    const size_t local = program_name_is_front() ? ARRAY_LEN(LOCAL) : 0;
+    if (i < local)
+        return LOCAL[i];
+    for (size_t k = 0, seen = local; k < ARRAY_LEN(COMMON); k++) {
+        if ((local == 0 || COMMON[k] != &dev_command) && seen++ == i)
+            return COMMON[k];
+    }
+    return NULL;
+}
 
 const struct command *command_table_find(const char *name)
 {
-    for (const struct command *const *c = command_table; *c != NULL; c++)
-        if (strcmp(name, strrchr((*c)->usage->program, ' ') + 1) == 0)
-            return *c;
+    const struct command *c = NULL;
+    for (size_t i = 0; (c = command_table_at(i)) != NULL; i++)
+        if (strcmp(name, strrchr(c->usage->program, ' ') + 1) == 0)
+            return c;
     return NULL;
 }

@@ -4,8 +4,8 @@
 
 #include "cli/client/command.h"
 
-/* In help order; ends with NULL. */
-extern const struct command *const command_table[];
+/* Returns the commands of the running program in help order, then NULL. */
+const struct command *command_table_at(size_t i);
 
 /* Returns NULL for an unknown name. */
 const struct command *command_table_find(const char *name);

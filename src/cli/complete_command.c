@@ -14,6 +14,10 @@
 #include "cli/command_table.h"
 #include "cli/kind_usage.h"
 #include "cli/kubectl_words.h"
+#include "cli/local/check_command.h"
+#include "cli/local/project_commands.h"
+#include "cli/local/reload_command.h"
+#include "cli/local/run_command.h"
 #include "cli/ops/events_command.h"
 #include "cli/ops/failures_command.h"
 #include "cli/ops/logs_command.h"
@@ -201,9 +205,9 @@ static void offer_kinds(const struct completion *c)
 static void offer_first_words(const struct completion *c)
 {
     offer_kinds(c);
-    for (size_t i = 0; command_table[i] != NULL; i++)
-        offer(c, str_of(strrchr(command_table[i]->usage->program, ' ') + 1),
-              command_table[i]->usage->summary);
+    for (size_t i = 0; command_table_at(i) != NULL; i++)
+        offer(c, str_of(strrchr(command_table_at(i)->usage->program, ' ') + 1),
+              command_table_at(i)->usage->summary);
 }
 
 static void offer_actions(const struct completion *c)
@@ -311,6 +315,17 @@ static void read_line(struct completion *c, char **args)
         read_rest(c, args);
 }
 
+static bool takes_files(const struct usage *u)
+{
+    return u == check_command.usage || u == project_commands_init.usage ||
+           u == project_commands_test.usage;
+}
+
+static bool takes_global_options(const struct usage *u)
+{
+    return !takes_files(u) && u != run_command.usage && u != reload_command.usage;
+}
+
 static void complete(struct completion *c, const char *before)
 {
     static const char *const topics[] = {"logs", "changes"};
@@ -321,13 +336,15 @@ static void complete(struct completion *c, const char *before)
         offer_option_values(c, o);
     } else if (str_starts(c->word, STR("-"))) {
         offer_options(c, c->usage);
-        offer_options(c, &global_options_usage);
+        offer_options(c, takes_global_options(c->usage) ? &global_options_usage : NULL);
     } else if (c->is_first) {
         offer_first_words(c);
     } else if (c->wants_kind) {
         offer_kinds(c);
     } else if (c->action != NULL) {
         offer_operands(c);
+    } else if (takes_files(c->usage)) {
+        (void)puts(":files");
     } else if (c->usage == context_command.usage) {
         offer_context_words(c);
     } else if (c->usage == trace_command.usage || c->usage == failures_command.usage) {

@@ -2,9 +2,11 @@
  * (cli/complete_command.h). */
 #include "cli/completion_command.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/container.h"
+#include "base/program_name.h"
 #include "cli/term/diag.h"
 
 static const struct usage USAGE = {
@@ -87,9 +89,14 @@ static enum exit_status print_script(const char *shell)
         const char *shell;
         const char *script;
     } scripts[] = {{"bash", BASH}, {"zsh", ZSH}, {"fish", FISH}};
-    for (size_t i = 0; i < ARRAY_LEN(scripts); i++)
-        if (strcmp(shell, scripts[i].shell) == 0)
-            return fputs(scripts[i].script, stdout) >= 0 ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
+    for (size_t i = 0; i < ARRAY_LEN(scripts); i++) {
+        if (strcmp(shell, scripts[i].shell) != 0)
+            continue;
+        char *script = program_name_replace(scripts[i].script);
+        const bool is_written = fputs(script, stdout) >= 0;
+        free(script);
+        return is_written ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
+    }
     return diag_usage("unsupported shell %s; expected bash, zsh or fish", shell);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "base/program_name.h"
 #include "base/vec.h"
 #include "cli/command_table.h"
 #include "cli/complete_command.h"
@@ -39,13 +40,24 @@ static void top_init(struct top *t)
             .status =
                 "0 success, 1 failure, 2 usage error, 3 unknown action, 4 unavailable, 5 conflict",
         }};
+    size_t count = 0;
+    while (command_table_at(count) != NULL)
+        count++;
+    assert(count <= COMMANDS_MAX);
+    const bool is_front = program_name_is_front(); /* lists the commands first */
     for (enum model_kind kind = 0; kind < MODEL_ALL_COUNT; kind++) {
         t->kinds[kind] = kind_usage_create(kind);
-        t->commands[kind] = kind_usage_top(t->kinds[kind]);
+        t->commands[(is_front ? count : 0) + kind] = kind_usage_top(t->kinds[kind]);
     }
-    for (size_t i = 0; command_table[i] != NULL; i++) {
-        assert(i < COMMANDS_MAX);
-        t->commands[MODEL_ALL_COUNT + i] = command_table[i]->usage;
+    for (size_t i = 0; i < count; i++)
+        t->commands[(is_front ? 0 : MODEL_ALL_COUNT) + i] = command_table_at(i)->usage;
+    if (is_front) {
+        t->usage.synopsis = "COMMAND [OPTION]... | KIND ACTION [NAME] [FIELD=VALUE]...";
+        t->usage.summary = "develop, run and manage a DGate gateway";
+        t->usage.text =
+            "Start with dgate init and dgate dev. The commands from init to reload work on "
+            "this machine. The others manage a gateway through its admin API, and take the options "
+            "below.";
     }
 }
 
@@ -125,8 +137,8 @@ static enum exit_status report_unknown_command(const char *word)
     suggestion_init(&n, str_of(word));
     for (enum model_kind k = 0; k < MODEL_ALL_COUNT; k++)
         suggestion_offer(&n, model_kind_name(k));
-    for (size_t i = 0; command_table[i] != NULL; i++)
-        suggestion_offer(&n, strrchr(command_table[i]->usage->program, ' ') + 1);
+    for (size_t i = 0; command_table_at(i) != NULL; i++)
+        suggestion_offer(&n, strrchr(command_table_at(i)->usage->program, ' ') + 1);
     if (kubectl_words_is_verb(word)) {
         (void)diag_usage("%s needs a kind, such as route: dgate-cli %s KIND", word, word);
     } else if (n.best != NULL) {

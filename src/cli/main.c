@@ -1,6 +1,7 @@
-/* dgate-cli: command-line client for the admin API. */
+/* dgate-cli: command-line client for the admin API. As "dgate", it has more commands. */
 #include <stdio.h>
 
+#include "base/program_name.h"
 #include "cli/dispatch.h"
 #include "cli/term/diag.h"
 #include "cli/term/terminal.h"
@@ -9,6 +10,7 @@
 int main(int argc, char **argv)
 {
     (void)argc;
+    program_name_init(argv[0]);
     terminal_init();
     json_text_init();
     const enum exit_status status = dispatch_run(argv + 1);

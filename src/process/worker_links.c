@@ -61,6 +61,7 @@ struct worker_links {
     struct ilist waiters; /* sorted by revision and by due_ms */
     struct timeout timer;
     uint64_t revision;
+    bool is_open;            /* until then, no worker can confirm */
     uint64_t quiet_until_ms; /* rate-limits warnings about lagging workers */
     uint32_t calls;
     uint32_t run_slot;             /* the slot that got the last MESSAGE_RUN */
@@ -264,7 +265,7 @@ static void skip_laggards(struct worker_links *l, uint64_t revision)
         if (!is_behind(l, i, revision))
             continue;
         scoreboard_require(&l->options.scoreboard->worker[i], revision);
-        if (loop_now_ms(l->loop) < l->quiet_until_ms)
+        if (!l->is_open || loop_now_ms(l->loop) < l->quiet_until_ms)
             continue;
         l->quiet_until_ms = loop_now_ms(l->loop) + QUIET_MS;
         log_warn("state",
@@ -276,7 +277,7 @@ static void skip_laggards(struct worker_links *l, uint64_t revision)
 
 static bool is_served(struct worker_links *l, const struct waiter *w)
 {
-    if (loop_now_ms(l->loop) >= w->due_ms)
+    if (!l->is_open || loop_now_ms(l->loop) >= w->due_ms)
         skip_laggards(l, w->revision);
     for (uint32_t i = 0; i < launch_slots(l->options.launch); i++) {
         if (is_behind(l, i, w->revision))
@@ -327,6 +328,7 @@ struct worker_links *worker_links_create(struct loop *loop,
 void worker_links_open(struct worker_links *l, uint64_t revision)
 {
     l->revision = revision;
+    l->is_open = true;
     poller_watch(l->poller, POLLER_READ);
 }
 

@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "cli/account/credential_list.h"
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
 #include "cli/term/diag.h"
 #include "cli/term/password_input.h"
 #include "codec/json/json.h"
 
-enum { CALLER, GROUPS, EXPIRES, RATE_LIMIT, QUOTA, USER };
+enum { CALLER, GROUPS, EXPIRES, RATE_LIMIT, QUOTA, USER, LIST, REVOKE };
 
 /* Request body fields, in the order of the options. */
 static const char *const fields[] = {"caller", "groups", "expires", "rateLimit", "quota", "user"};
@@ -24,13 +25,17 @@ static const struct usage_option OPTIONS[] = {
     [QUOTA] = {"--quota", NULL, "NAME=LIMIT", "the caller's own limit in a quota; repeatable"},
     [USER] = {"--user", NULL, "NAME",
               "create a basic auth user instead of an API key; prompts for the password"},
+    [LIST] = {"--list", NULL, NULL,
+              "list the credentials, or those of --caller, without their secrets"},
+    [REVOKE] = {"--revoke", NULL, "ID|KEY",
+                "revoke a credential by its ID or its API key; - reads standard input"},
 };
 
 static const struct usage USAGE = {
     .program = "dgate-cli credential",
     .synopsis = "COLLECTION [OPTION]...",
-    .summary = "create an API key or password for routes with an auth policy",
-    .text = "COLLECTION is the collection that the policy names in auth.credentials. An API key is "
+    .summary = "create, list or revoke the API keys and passwords of callers",
+    .text = "COLLECTION is the collection that a route names in auth.credentials. An API key is "
             "shown only once, because the server stores only its hash.",
     .options = OPTIONS,
     .option_count = ARRAY_LEN(OPTIONS),
@@ -104,23 +109,67 @@ static enum exit_status send(const struct global_options *g, struct client *c, c
     return status;
 }
 
-static enum exit_status create(const struct global_options *g, json_t *body)
+struct request {
+    json_t *body; /* of a new credential */
+    bool lists;
+    const char *revokes; /* NULL: nothing */
+};
+
+static enum exit_status call(const struct global_options *g, struct target *t,
+                             const struct request *r)
+{
+    const struct credential_list_filter filter = {
+        .ns = t->ns,
+        .collection = json_string_value(json_object_get(r->body, "collection")),
+        .caller = json_string_value(json_object_get(r->body, "caller"))};
+    struct client *c = client_create(t, g->verbose);
+    enum exit_status status = EXIT_STATUS_OK;
+    if (t->ns != NULL)
+        (void)json_object_set_new(r->body, "namespace", json_string(t->ns));
+    if (r->lists)
+        status = credential_list_print(c, &filter, g->format);
+    else if (r->revokes != NULL)
+        status = credential_list_revoke(c, &filter, r->revokes);
+    else
+        status = send(g, c, r->body);
+    client_destroy(c);
+    return status;
+}
+
+static enum exit_status perform(const struct global_options *g, const struct request *r,
+                                const char *collection)
 {
     struct target t = {0};
+    const size_t given = json_object_size(r->body);
+    if (r->revokes != NULL && (r->lists || given > 0))
+        return diag_usage("--revoke takes no other option of this command");
+    if (r->lists && given > (json_object_get(r->body, "caller") != NULL ? 1 : 0))
+        return diag_usage("--list takes only --caller");
+    if (*collection == '\0' ||
+        json_object_set_new(r->body, "collection", json_string(collection)) != 0)
+        return diag_usage("missing collection; usage: dgate-cli credential COLLECTION");
     enum exit_status status = target_resolve(g, &t);
-    if (status == EXIT_STATUS_OK)
+    if (status == EXIT_STATUS_OK && !r->lists)
         status = target_confirm_change(&t, g);
     if (status == EXIT_STATUS_OK)
-        status = set_password(body);
-    if (status == EXIT_STATUS_OK) {
-        struct client *c = client_create(&t, g->verbose);
-        if (t.ns != NULL)
-            (void)json_object_set_new(body, "namespace", json_string(t.ns));
-        status = send(g, c, body);
-        client_destroy(c);
-    }
+        status = set_password(r->body);
+    if (status == EXIT_STATUS_OK)
+        status = call(g, &t, r);
     target_finish(&t);
     return status;
+}
+
+static enum exit_status set_option(struct request *r, const struct arguments *a, int option)
+{
+    if (option == REVOKE && r->revokes != NULL)
+        return diag_usage("--revoke is given twice; revoke one credential at a time");
+    if (option == REVOKE)
+        r->revokes = a->value;
+    else if (option == LIST)
+        r->lists = true;
+    else
+        return set_field(r->body, a, option);
+    return EXIT_STATUS_OK;
 }
 
 static enum exit_status run(struct global_options *g, char **args)
@@ -128,21 +177,17 @@ static enum exit_status run(struct global_options *g, char **args)
     struct arguments a;
     int option = 0;
     enum exit_status status = EXIT_STATUS_OK;
-    json_t *body = json_object();
+    struct request r = {.body = json_object()};
     arguments_init(&a, &USAGE, args);
     a.common = &global_options_usage;
     while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)
-        status = set_field(body, &a, option);
+        status = set_option(&r, &a, option);
     const bool help_shown = global_options_print_info(option, &USAGE);
     if (status == EXIT_STATUS_OK)
         status = option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 1);
-    if (status == EXIT_STATUS_OK && !help_shown && a.operands.n == 0)
-        status = diag_usage("missing collection; usage: dgate-cli credential COLLECTION");
-    if (status == EXIT_STATUS_OK && !help_shown) {
-        (void)json_object_set_new(body, "collection", json_string(a.operands.v[0]));
-        status = create(g, body);
-    }
-    json_decref(body);
+    if (status == EXIT_STATUS_OK && !help_shown)
+        status = perform(g, &r, a.operands.n > 0 ? a.operands.v[0] : "");
+    json_decref(r.body);
     arguments_finish(&a);
     return status;
 }

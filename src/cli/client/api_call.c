@@ -43,7 +43,8 @@ static enum exit_status print_hint(long status, const json_t *body)
 {
     switch (status) {
     case UNAUTHORIZED:
-        diag_hint("authenticate with dgate-cli login, --auth USER:PASSWORD or $DGATE_ADMIN_AUTH");
+        diag_hint("authenticate with dgate-cli login, --auth USER:PASSWORD or $DGATE_ADMIN_AUTH, "
+                  "or set $DGATE_ADMIN_TOKEN");
         return EXIT_STATUS_FAILED;
     case FORBIDDEN:
         if (has_code(body, "address_not_allowed", "address is not allowed"))

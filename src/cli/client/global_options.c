@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "base/program_name.h"
 #include "cli/term/table.h"
 
 enum {
@@ -28,7 +29,8 @@ static const struct usage_option OPTIONS[] = {
                "admin API URL (default: $DGATE_ADMIN_API, then the current context, then "
                "http://localhost:9080)"},
     [AUTH] = {"--auth", "-a", "USER[:PASSWORD]",
-              "credentials (default: $DGATE_ADMIN_AUTH); prompts for an omitted password"},
+              "credentials (default: $DGATE_ADMIN_AUTH, or a token or key in $DGATE_ADMIN_TOKEN); "
+              "prompts for an omitted password"},
     [NAMESPACE] = {"--namespace", "-n", "NAME", "namespace to use; '*' lists all namespaces"},
     [ALL_NAMESPACES] = {"--all-namespaces", "-A", NULL, "same as --namespace '*'"},
     [OUTPUT] = {"--output", "-o", "FORMAT",
@@ -136,6 +138,6 @@ bool global_options_print_info(int option, const struct usage *usage)
     if (option == GLOBAL_OPTIONS_HELP)
         usage_print(usage, stdout);
     else if (option == GLOBAL_OPTIONS_VERSION)
-        (void)printf("dgate-cli version %s\n", DGATE_VERSION);
+        (void)printf("dgate%s version %s\n", program_name_is_front() ? "" : "-cli", DGATE_VERSION);
     return option == GLOBAL_OPTIONS_HELP || option == GLOBAL_OPTIONS_VERSION;
 }

@@ -48,9 +48,14 @@ enum exit_status target_parse_url(const char *text, const char *from, char **ret
     return diag_usage("%s: %s: %s; expected a URL such as %s", from, text, e.msg, DEFAULT_URL);
 }
 
+/* A token counts as one here too, because messages and prompts show a user name. */
 static void parse_auth(struct target *t, const char *text)
 {
     const size_t colon = strcspn(text, ":");
+    if (text[colon] == '\0' && str_starts(str_of(text), STR("dgt_"))) {
+        t->token = mem_dup(text, strcspn(text, "\r\n"));
+        return;
+    }
     t->user = mem_dup(text, colon);
     if (text[colon] == ':')
         t->password = mem_strdup(text + colon + 1);
@@ -125,12 +130,33 @@ void target_clear_credentials(struct target *t)
     }
 }
 
+/* Error messages never contain the token. */
+static enum exit_status use_token(struct target *t, const char *text)
+{
+    const struct str token = str_trim((struct str){text, strcspn(text, "\r\n")});
+    const char *rest = text + strcspn(text, "\r\n");
+    if (environment("DGATE_ADMIN_AUTH") != NULL)
+        return diag_usage("$DGATE_ADMIN_TOKEN and $DGATE_ADMIN_AUTH are both set; unset one");
+    if (token.len == 0 || str_has_control(token) || rest[strspn(rest, "\r\n")] != '\0')
+        return diag_usage("$DGATE_ADMIN_TOKEN must be one line without control characters");
+    char *header = t->token_header; /* a setting of the context's server */
+    t->token_header = NULL;
+    target_clear_credentials(t);
+    t->token_header = header;
+    t->token = mem_dup(token.p, token.len);
+    return EXIT_STATUS_OK;
+}
+
 enum exit_status target_resolve(const struct global_options *g, struct target *ret)
 {
     struct target t = {0};
     enum exit_status status = select_server(&t, g);
     if (status == EXIT_STATUS_OK)
         status = resolve_follow(&t, g->follow);
+    const char *token =
+        g->auth == NULL && g->context == NULL ? environment("DGATE_ADMIN_TOKEN") : NULL;
+    if (status == EXIT_STATUS_OK && token != NULL)
+        status = use_token(&t, token);
     if (status != EXIT_STATUS_OK) {
         target_finish(&t);
         return status;

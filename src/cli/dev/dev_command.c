@@ -4,8 +4,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/container.h"
@@ -17,11 +15,10 @@
 #include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 #include "cli/term/interrupt.h"
+#include "cli/term/sibling.h"
 #include "cli/term/terminal.h"
 
 enum { FILE_OPTION, TEST };
-
-enum { CLOCK_SIZE = 16 };
 
 static const struct usage_option OPTIONS[] = {
     [FILE_OPTION] = {"--file", "-f", "FILE",
@@ -46,14 +43,6 @@ struct dev {
     struct dev_upload *upload;
     struct dev_log *log;
 };
-
-static void read_clock(char out[CLOCK_SIZE])
-{
-    struct tm t = {0};
-    const time_t now = (time_t)(now_wall_ms() / MS_PER_S);
-    if (localtime_r(&now, &t) == NULL || strftime(out, CLOCK_SIZE, "%H:%M:%S", &t) == 0)
-        out[0] = '\0';
-}
 
 static void print_diagnostics(const struct config_warnings *warnings,
                               const struct model_problems *problems)
@@ -94,7 +83,7 @@ static bool bundle_modules(struct dev *d, struct resource_file *f, struct model_
  * as "greet.ts saved". */
 static enum exit_status send(struct dev *d, const char *what)
 {
-    char clock[CLOCK_SIZE];
+    char clock[TERMINAL_CLOCK_SIZE];
     struct resource_file f = {0};
     struct config_warnings warnings = {0};
     struct model_problems problems = {0};
@@ -102,7 +91,7 @@ static enum exit_status send(struct dev *d, const char *what)
     size_t sent = 0;
     enum exit_status status = EXIT_STATUS_OK;
     const uint64_t start_ns = now_mono_ns();
-    read_clock(clock);
+    terminal_clock(clock);
     bool ok = resource_file_load(d->path, &f, &warnings, &problems, &e) == ERR_OK;
     watch_sources(d, &f);
     ok = ok && bundle_modules(d, &f, &problems);
@@ -125,46 +114,6 @@ static enum exit_status send(struct dev *d, const char *what)
     return status;
 }
 
-/* Runs the dgate-runtime next to this program, where packages install it, or else from $PATH. */
-static enum exit_status run_tests(void)
-{
-    char self[PATH_MAX];
-    int status = 0;
-    const ssize_t len = readlink("/proc/self/exe", self, sizeof(self) - 1);
-    self[len > 0 ? len : 0] = '\0';
-    char *slash = strrchr(self, '/');
-    const pid_t child = slash != NULL ? fork() : -1;
-    if (child == 0) {
-        interrupt_release();
-        (void)snprintf(slash + 1, sizeof(self) - (size_t)(slash + 1 - self), "dgate-runtime");
-        (void)execl(self, "dgate-runtime", "test", (char *)NULL);
-        (void)execlp("dgate-runtime", "dgate-runtime", "test", (char *)NULL);
-        diag_error("cannot run dgate-runtime");
-        _exit(EXIT_STATUS_FAILED);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
-    return child > 0 ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
-}
-
-/* Describes a batch of file events: "greet.ts saved" or "greet.ts deleted". */
-static void describe_changes(struct file_watch *w, char *out, size_t size)
-{
-    const char *first = file_watch_next_saved(w);
-    const char *done = access(first, F_OK) == 0 ? "saved" : "deleted";
-    const char *other = NULL;
-    size_t others = 0;
-    while ((other = file_watch_next_saved(w)) != NULL) {
-        if (access(other, F_OK) != 0)
-            done = "saved or deleted";
-        others++;
-    }
-    if (others > 0)
-        (void)snprintf(out, size, "%s and %zu more %s", first, others, done);
-    else
-        (void)snprintf(out, size, "%s %s", first, done);
-}
-
 static enum exit_status watch_loop(struct dev *d)
 {
     char what[PATH_MAX];
@@ -173,9 +122,9 @@ static enum exit_status watch_loop(struct dev *d)
         return status;
     diag_note("watching for changes; press Ctrl-C to exit");
     while (file_watch_wait(d->watch, dev_log_poll, d->log)) {
-        describe_changes(d->watch, what, sizeof(what));
+        file_watch_describe(d->watch, what, sizeof(what));
         if (send(d, what) == EXIT_STATUS_OK && d->tests)
-            (void)run_tests();
+            (void)sibling_run(SIBLING_RUNTIME, (const char *[]){NULL, "test", NULL});
     }
     interrupt_release();
     if (dev_upload_has_changed(d->upload) && terminal_can_prompt() &&

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -158,4 +159,21 @@ const char *file_watch_next_saved(struct file_watch *w)
         }
     }
     return NULL;
+}
+
+void file_watch_describe(struct file_watch *w, char *out, size_t size)
+{
+    const char *first = file_watch_next_saved(w);
+    const char *done = access(first, F_OK) == 0 ? "saved" : "deleted";
+    const char *other = NULL;
+    size_t others = 0;
+    while ((other = file_watch_next_saved(w)) != NULL) {
+        if (access(other, F_OK) != 0)
+            done = "saved or deleted";
+        others++;
+    }
+    if (others > 0)
+        (void)snprintf(out, size, "%s and %zu more %s", first, others, done);
+    else
+        (void)snprintf(out, size, "%s %s", first, done);
 }

@@ -28,4 +28,7 @@ bool file_watch_wait(struct file_watch *w, file_watch_poll_fn wait, void *user);
  * file is returned once. */
 const char *file_watch_next_saved(struct file_watch *w);
 
+/* Consumes the batch, and describes it: "greet.ts saved" or "greet.ts deleted". */
+void file_watch_describe(struct file_watch *w, char *out, size_t size);
+
 #endif

@@ -2,9 +2,11 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/program_name.h"
 #include "cli/term/term_escape.h"
 #include "cli/term/terminal.h"
 
@@ -21,9 +23,16 @@ __attribute__((format(printf, 3, 0))) static void print_message(const char *pref
     const char *on = style != TERMINAL_PLAIN ? terminal_style(STDERR_FILENO, style) : "";
     const char *off = style != TERMINAL_PLAIN ? terminal_style(STDERR_FILENO, TERMINAL_PLAIN) : "";
     const bool fits = buf_vaddf(&text, fmt, args) && term_escape_add(&shown, buf_str(&text));
-    (void)fprintf(stderr, "%s%s%s%s%s\n", on, prefix, off, buf_cstr(&shown), fits ? "" : "…");
+    char *line = program_name_replace(buf_cstr(&shown));
+    (void)fprintf(stderr, "%s%s%s%s%s\n", on, prefix, off, line, fits ? "" : "…");
+    free(line);
     buf_finish(&text);
     buf_finish(&shown);
+}
+
+static const char *error_prefix(void)
+{
+    return program_name_is_front() ? PROGRAM_NAME_FRONT ": " : "dgate-cli: ";
 }
 
 void diag_note(const char *fmt, ...)
@@ -38,7 +47,7 @@ void diag_error(const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    print_message("dgate-cli: ", TERMINAL_RED, fmt, args);
+    print_message(error_prefix(), TERMINAL_RED, fmt, args);
     va_end(args);
 }
 
@@ -54,7 +63,7 @@ enum exit_status diag_usage(const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    print_message("dgate-cli: ", TERMINAL_RED, fmt, args);
+    print_message(error_prefix(), TERMINAL_RED, fmt, args);
     va_end(args);
     return EXIT_STATUS_USAGE;
 }

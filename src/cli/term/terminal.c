@@ -8,9 +8,12 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <termios.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "base/now.h"
 #include "base/str.h"
+#include "base/time_units.h"
 
 void terminal_init(void)
 {
@@ -126,4 +129,12 @@ bool terminal_confirm(const char *prompt)
                                        str_eq_nocase(str_of(input), STR("yes")));
     free(input);
     return yes;
+}
+
+void terminal_clock(char out[TERMINAL_CLOCK_SIZE])
+{
+    struct tm t = {0};
+    const time_t now = (time_t)(now_wall_ms() / MS_PER_S);
+    if (localtime_r(&now, &t) == NULL || strftime(out, TERMINAL_CLOCK_SIZE, "%H:%M:%S", &t) == 0)
+        out[0] = '\0';
 }

@@ -33,4 +33,9 @@ char *terminal_prompt(const char *prompt, bool secret);
 /* Prompts, and returns true for "y" or "yes". */
 bool terminal_confirm(const char *prompt);
 
+enum { TERMINAL_CLOCK_SIZE = 16 };
+
+/* Writes the local time for a status line: "14:03:59". */
+void terminal_clock(char out[TERMINAL_CLOCK_SIZE]);
+
 #endif

@@ -58,6 +58,20 @@ static json_t *changes_of(json_t *before, json_t *after)
     return changes;
 }
 
+/* An unchanged file is not written, so that a reload works in a read-only folder. */
+static bool is_saved(const struct location *at, const json_t *bundles)
+{
+    struct buf text;
+    struct err e = {0};
+    buf_init(&text, TEXT_MAX);
+    json_t *saved =
+        file_text_read(at->file, &text, &e) == ERR_OK ? json_text_parse(buf_str(&text), &e) : NULL;
+    buf_finish(&text);
+    const bool is_equal = json_equal(saved, bundles) != 0;
+    json_decref(saved);
+    return is_equal;
+}
+
 /* The server may run as another user, so the file gets the permissions of the configuration. */
 static bool write_file(const char *path, const struct location *at, const json_t *bundles)
 {
@@ -91,7 +105,7 @@ enum err_code module_bundles_save(const char *path, const json_t *before, const 
         json_decref(changes);
     }
     const bool ok = json_object_size(bundles) > 0
-                        ? write_file(path, &at, bundles)
+                        ? is_saved(&at, bundles) || write_file(path, &at, bundles)
                         : access(at.file, F_OK) != 0 || unlink(at.file) == 0;
     const enum err_code rc =
         ok ? ERR_OK : err_set(e, ERR_IO, "cannot write %s: %s", at.file, strerror(errno));

@@ -9,27 +9,7 @@
 
 #include "base/arguments.h"
 #include "base/container.h"
-
-enum { TEMPLATE, TYPES, OPTION_HELP };
-static const struct usage_option OPTIONS[] = {
-    [TEMPLATE] = {"--template", NULL, "hello|hono",
-                  "starter module: a request handler (default), or a Hono application"},
-    [TYPES] = {"--types", NULL, NULL, "write only the type declarations, replacing existing ones"},
-    [OPTION_HELP] = {"--help", "-h", NULL, "print this help and exit"},
-};
-
-const struct usage init_command_usage = {
-    .program = "dgate-runtime init",
-    .synopsis = "[OPTION]... [DIR]",
-    .summary = "create an npm project with a starter module and its test",
-    .text = "Writes a starter module, its test, tsconfig.json and the DGate type declarations to "
-            "DIR (default: the current folder), and creates DIR if necessary. If one of the files "
-            "exists, nothing is written. It adds package.json, dgate.yaml and .gitignore unless "
-            "they exist.",
-    .options = OPTIONS,
-    .option_count = ARRAY_LEN(OPTIONS),
-    .status = "0 success, 1 nothing was written, 2 usage error",
-};
+#include "bundle/project_usage.h"
 
 /* NUL-terminated: embedded by cmake/javascript.cmake */
 extern const char js_init_hello[];
@@ -65,7 +45,7 @@ TEMPLATES[] = {
     {"app.test.ts", js_init_hono_test, "hono", SOURCE},
     {"package.json", js_init_hono_package, "hono", OPTIONAL},
     {"dgate.yaml", js_init_hono_resources, "hono", OPTIONAL},
-    {".gitignore", "node_modules/\n", NULL, OPTIONAL},
+    {".gitignore", ".dgate/\nnode_modules/\n", NULL, OPTIONAL},
     {"tsconfig.json", js_init_project, NULL, SOURCE},
     {TYPES_FOLDER "/dgate.d.ts", js_types_dgate, NULL, DECLARATION},
     {TYPES_FOLDER "/test.d.ts", js_types_test, NULL, DECLARATION},
@@ -156,17 +136,18 @@ int init_command_run(char **args)
     struct arguments a;
     int option = 0;
     int status = ARGUMENTS_OK;
-    arguments_init(&a, &init_command_usage, args);
-    while ((option = arguments_next(&a)) == TYPES || option == TEMPLATE) {
-        if (option == TYPES)
+    arguments_init(&a, &project_usage_init, args);
+    while ((option = arguments_next(&a)) == PROJECT_USAGE_INIT_TYPES ||
+           option == PROJECT_USAGE_INIT_TEMPLATE) {
+        if (option == PROJECT_USAGE_INIT_TYPES)
             t.types_only = true;
         else
             t.starter = a.value;
     }
     if (a.operands.n > 0)
         t.folder = a.operands.v[0];
-    if (option == OPTION_HELP)
-        usage_print(&init_command_usage, stdout);
+    if (option == PROJECT_USAGE_INIT_HELP)
+        usage_print(&project_usage_init, stdout);
     else if (option == ARGUMENTS_BAD)
         status = ARGUMENTS_USAGE;
     else if (strcmp(t.starter, "hello") != 0 && strcmp(t.starter, "hono") != 0)

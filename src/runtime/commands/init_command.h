@@ -2,10 +2,6 @@
 #ifndef RUNTIME_COMMANDS_INIT_COMMAND_H
 #define RUNTIME_COMMANDS_INIT_COMMAND_H
 
-#include "base/usage.h"
-
-extern const struct usage init_command_usage;
-
 /* Runs the command and returns the exit status. args is NULL-terminated, without the command
  * name. */
 int init_command_run(char **args);

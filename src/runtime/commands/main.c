@@ -6,6 +6,8 @@
 
 #include "base/arguments.h"
 #include "base/container.h"
+#include "base/program_name.h"
+#include "bundle/project_usage.h"
 #include "codec/json/json.h"
 #include "runtime/commands/bench_command.h"
 #include "runtime/commands/check_command.h"
@@ -19,7 +21,7 @@ static const struct usage_option OPTIONS[] = {
     {"--help", "-h", NULL, "print this help and exit; see also \"dgate-runtime COMMAND --help\""},
 };
 
-static const struct usage *const USAGES[] = {&init_command_usage,  &test_command_usage,
+static const struct usage *const USAGES[] = {&project_usage_init,  &project_usage_test,
                                              &check_command_usage, &run_command_usage,
                                              &bench_command_usage, NULL};
 
@@ -61,6 +63,7 @@ int main(int argc, char **argv)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     json_text_init();
+    program_name_init(argv[0]);
     if (argc < 2)
         return usage_error(NULL);
     if (is_either(argv[1], "-h", "--help")) {

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
+#include "bundle/project_usage.h"
 #include "io/child.h"
 #include "runtime/compiler_client.h"
 #include "runtime/diagnostics.h"
@@ -26,26 +27,6 @@
 #include "runtime/test_session.h"
 
 enum { TIMEOUT_MS = 5000, MESSAGE_MAX = 8192 };
-
-enum { GREP, TIMEOUT, CONFIG, OPTION_HELP };
-static const struct usage_option OPTIONS[] = {
-    [GREP] = {"--grep", "-t", "TEXT", "run only tests whose name (\"suite > test\") contains TEXT"},
-    [TIMEOUT] = {"--timeout", NULL, "MS", "timeout per test (default 5000)"},
-    [CONFIG] = {"--config", "-c", "FILE",
-                "configuration file with the limits to apply (default: built-in limits)"},
-    [OPTION_HELP] = {"--help", "-h", NULL, "print this help and exit"},
-};
-
-const struct usage test_command_usage = {
-    .program = "dgate-runtime test",
-    .synopsis = "[OPTION]... [FILE|FOLDER]...",
-    .summary = "run test files, print TAP",
-    .text = "Runs test files (by default all *.test.ts and *.test.js below the current folder) as "
-            "DGate runs modules, and prints TAP version 14.",
-    .options = OPTIONS,
-    .option_count = ARRAY_LEN(OPTIONS),
-    .status = "0 all passed, 1 a test failed or none was found, 2 usage error",
-};
 
 struct counts {
     unsigned number; /* of the last result */
@@ -260,14 +241,14 @@ static int find_files(struct test_run *t, const struct arguments *a)
 static int read_option(struct test_run *t, const struct arguments *a, int option)
 {
     switch (option) {
-    case GREP:
+    case PROJECT_USAGE_TEST_GREP:
         t->grep = a->value;
         break;
-    case TIMEOUT:
+    case PROJECT_USAGE_TEST_TIMEOUT:
         if (!arguments_number(a, option, 1, 600000, &t->timeout_ms))
             return ARGUMENTS_USAGE;
         break;
-    case CONFIG:
+    case PROJECT_USAGE_TEST_CONFIG:
         t->config_file = a->value;
         break;
     default:
@@ -282,13 +263,14 @@ int test_command_run(char **args)
     struct arguments a;
     int option = 0;
     int status = ARGUMENTS_OK;
-    arguments_init(&a, &test_command_usage, args);
-    while (status == ARGUMENTS_OK && (option = arguments_next(&a)) >= 0 && option != OPTION_HELP)
+    arguments_init(&a, &project_usage_test, args);
+    while (status == ARGUMENTS_OK && (option = arguments_next(&a)) >= 0 &&
+           option != PROJECT_USAGE_TEST_HELP)
         status = read_option(&t, &a, option);
     if (option == ARGUMENTS_BAD)
         status = ARGUMENTS_USAGE;
-    else if (option == OPTION_HELP)
-        usage_print(&test_command_usage, stdout);
+    else if (option == PROJECT_USAGE_TEST_HELP)
+        usage_print(&project_usage_test, stdout);
     else if (status == ARGUMENTS_OK)
         status = find_files(&t, &a);
     source_files_finish(&t.files);

@@ -27,6 +27,7 @@ static const struct usage_option OPTIONS[] = {
     [COMMAND_LINE_TAKEOVER] = {"--takeover", NULL, "DESCRIPTOR", NULL},
     [COMMAND_LINE_UPGRADE_VERSION] = {"--upgrade-version", NULL, NULL, NULL},
     [COMMAND_LINE_DESCRIBE] = {"--describe", NULL, NULL, NULL},
+    [COMMAND_LINE_LOCAL] = {"--local", NULL, "PID,PORTS", NULL},
 };
 static_assert(ARRAY_LEN(OPTIONS) == COMMAND_LINE_COUNT, "an option has no row");
 

@@ -1,6 +1,6 @@
 /* Entry point of dgate-server: parses the arguments and runs the supervisor, one of its children
- * (--role), or a supervisor that takes over from another version (--takeover). These two options
- * and --upgrade-version are internal. */
+ * (--role), or a supervisor that takes over from another version (--takeover). Options without
+ * a help text are internal. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/log_tap.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "codec/json/json.h"
@@ -27,6 +28,8 @@
 #include "server/control/control.h"
 #include "server/log_reader.h"
 #include "server/supervisor/config_file.h"
+#include "server/supervisor/dev_mode.h"
+#include "server/supervisor/process_slot.h"
 #include "server/supervisor/readiness.h"
 #include "server/supervisor/supervisor.h"
 #include "server/supervisor/upgrade_check.h"
@@ -38,9 +41,26 @@ struct invocation {
     const char *takeover;
     const char *argv0;
     const char *backup;
+    const char *local;
     bool check;
     bool ready;
 };
+
+static bool parse_descriptor(const char *text, int *ret)
+{
+    uint64_t fd = 0;
+    const bool ok = str_to_u64(str_of(text), INT_MAX, &fd);
+    *ret = (int)fd;
+    return ok;
+}
+
+static void join_log_tap(void)
+{
+    int fd = -1;
+    if (parse_descriptor(getenv(PROCESS_SLOT_LOG_TAP), &fd))
+        log_tap_join(fd);
+    (void)unsetenv(PROCESS_SLOT_LOG_TAP);
+}
 
 static int run_child(const char *text)
 {
@@ -61,6 +81,7 @@ static int run_child(const char *text)
         (void)snprintf(name, sizeof(name), "%s",
                        identity.role == LAUNCH_CONTROL ? "control" : "compiler");
     launch_init_child(&l, parent, name);
+    join_log_tap();
     if (!launch_store_inherit(&l, identity.role, &files) ||
         !child_sandbox_enter(&l, identity.role)) {
         store_close(l.store);
@@ -184,12 +205,13 @@ static int check_ready(const char *flag)
 static int run(const struct invocation *args)
 {
     struct supervisor_options options = {.flag = args->file, .argv0 = args->argv0};
+    if (args->local != NULL && !dev_mode_enter(args->local)) {
+        (void)fprintf(stderr, "dgate-server: --local is for internal use only\n");
+        return EXIT_FAILURE;
+    }
     if (args->takeover != NULL) {
-        uint64_t fd = 0;
-        if (!str_to_u64(str_of(args->takeover), INT_MAX, &fd))
-            return EXIT_FAILURE;
-        options.takeover_fd = (int)fd;
-        return supervisor_run(&options);
+        return parse_descriptor(args->takeover, &options.takeover_fd) ? supervisor_run(&options)
+                                                                      : EXIT_FAILURE;
     }
     if (args->ready)
         return check_ready(args->file);
@@ -241,6 +263,9 @@ static int dispatch(const char *argv0, struct arguments *line)
             break;
         case COMMAND_LINE_TAKEOVER:
             args.takeover = line->value;
+            break;
+        case COMMAND_LINE_LOCAL:
+            args.local = line->value;
             break;
         case COMMAND_LINE_UPGRADE_VERSION:
             upgrade_check_print_version();

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/http_setup.h"
+#include "server/supervisor/dev_mode.h"
 
 enum err_code config_file_load(const char *flag, struct config **ret,
                                struct config_warnings *warnings, struct model_problems *problems,
@@ -14,6 +15,8 @@ enum err_code config_file_load(const char *flag, struct config **ret,
     char *path = config_find(flag);
     enum err_code rc = config_load(path, &c, warnings, problems, e);
     free(path);
+    if (rc == ERR_OK)
+        dev_mode_apply(c);
     if (rc == ERR_OK)
         rc = http_setup_check_access_log(c, e);
     if (rc == ERR_OK)

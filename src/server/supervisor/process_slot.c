@@ -7,6 +7,7 @@
 
 #include "base/container.h"
 #include "base/log.h"
+#include "base/log_tap.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
@@ -254,6 +255,13 @@ static struct process_slot_process *spawn(struct process_slot *k)
         .on_exit = on_child_exit,
         .user = p,
     };
+    char tap[sizeof(PROCESS_SLOT_LOG_TAP "=") + STR_DIGITS_MAX];
+    const char *const env[] = {tap, NULL};
+    if (k->role == LAUNCH_CONTROL && log_tap_descriptor() >= 0) {
+        (void)snprintf(tap, sizeof(tap), PROCESS_SLOT_LOG_TAP "=%zu", spec.fd_count);
+        fds[spec.fd_count++] = log_tap_descriptor();
+        spec.env = env;
+    }
     struct err e = {0};
     if (child_spawn(s->loop, &spec, &p->child, &e) != ERR_OK) {
         log_error("server", "%s: %s", k->name, e.msg);

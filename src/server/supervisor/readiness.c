@@ -1,24 +1,23 @@
 #include "server/supervisor/readiness.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <limits.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/hash.h"
 #include "base/mem.h"
 #include "config/config.h"
+#include "config/server_socket.h"
 #include "io/poller.h"
 
-enum { NAME_SIZE = 64, ACCEPT_BURST = 16, TIMEOUT_S = 5 };
+#define PURPOSE "ready"
+
+enum { ACCEPT_BURST = 16, TIMEOUT_S = 5 };
 
 struct readiness {
     struct poller *poller;
@@ -27,48 +26,19 @@ struct readiness {
     void *user;
 };
 
-/* Writes the socket name prefix shared by all servers in this PID namespace. */
-static void write_prefix(char name[NAME_SIZE])
-{
-    struct stat ns = {0};
-    (void)stat("/proc/self/ns/pid", &ns);
-    (void)snprintf(name, NAME_SIZE, "dgate-ready-%" PRIu64 "-", (uint64_t)ns.st_ino);
-}
-
-/* Resolves the directory but not the file, which may be a changing symlink, as in a ConfigMap. */
-static uint64_t hash_path(const char *file)
-{
-    char resolved[PATH_MAX];
-    const char *slash = strrchr(file, '/');
-    char *dir = slash != NULL ? mem_dup(file, (size_t)(slash - file) + 1) : mem_strdup(".");
-    const struct str dir_path = str_of(realpath(dir, resolved) != NULL ? resolved : dir);
-    const uint64_t hash = hash_bytes(0, dir_path);
-    free(dir);
-    return hash_bytes(hash, str_of(slash != NULL ? slash + 1 : file));
-}
-
-static void write_name(const char *flag, char name[NAME_SIZE])
+static void write_name(const char *flag, char name[SERVER_SOCKET_NAME_SIZE])
 {
     char *file = config_find(flag);
-    write_prefix(name);
-    const size_t len = strlen(name);
-    (void)snprintf(name + len, NAME_SIZE - len, "%016" PRIx64, hash_path(file != NULL ? file : ""));
+    server_socket_name(PURPOSE, file, name);
     free(file);
-}
-
-static socklen_t make_address(const char *name, struct sockaddr_un *ret)
-{
-    *ret = (struct sockaddr_un){.sun_family = AF_UNIX};
-    memcpy(ret->sun_path + 1, name, strlen(name));
-    return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + strlen(name));
 }
 
 enum err_code readiness_listen(const char *flag, int *ret, struct err *e)
 {
-    char name[NAME_SIZE];
+    char name[SERVER_SOCKET_NAME_SIZE];
     struct sockaddr_un address;
     write_name(flag, name);
-    const socklen_t len = make_address(name, &address);
+    const socklen_t len = server_socket_address(name, &address);
     const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && bind(fd, (struct sockaddr *)&address, len) == 0 && listen(fd, SOMAXCONN) == 0) {
         *ret = fd;
@@ -117,11 +87,11 @@ void readiness_destroy(struct readiness *r)
 }
 
 /* Finds the socket name of the only running server. Returns false if there are none or several. */
-static bool find_only_server(char name[NAME_SIZE], bool *several)
+static bool find_only_server(char name[SERVER_SOCKET_NAME_SIZE], bool *several)
 {
-    char prefix[NAME_SIZE];
+    char prefix[SERVER_SOCKET_NAME_SIZE];
     char line[PATH_MAX];
-    write_prefix(prefix);
+    server_socket_prefix(PURPOSE, prefix);
     name[0] = '\0';
     *several = false;
     FILE *f = fopen("/proc/net/unix", "re");
@@ -130,7 +100,7 @@ static bool find_only_server(char name[NAME_SIZE], bool *several)
         if (at == NULL || strncmp(at + 1, prefix, strlen(prefix)) != 0)
             continue;
         const size_t len = strcspn(at + 1, "\n");
-        char found[NAME_SIZE] = "";
+        char found[SERVER_SOCKET_NAME_SIZE] = "";
         if (len < sizeof(found))
             memcpy(found, at + 1, len);
         *several = *several || (name[0] != '\0' && strcmp(name, found) != 0);
@@ -146,7 +116,7 @@ static int connect_to(const char *name)
 {
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
     struct sockaddr_un address;
-    const socklen_t len = make_address(name, &address);
+    const socklen_t len = server_socket_address(name, &address);
     const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) == 0 &&
         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0 &&
@@ -159,7 +129,7 @@ static int connect_to(const char *name)
 
 static int find_server(const char *flag, char text[READINESS_TEXT_SIZE])
 {
-    char name[NAME_SIZE];
+    char name[SERVER_SOCKET_NAME_SIZE];
     bool several = false;
     write_name(flag, name);
     int fd = connect_to(name);

@@ -1,7 +1,6 @@
-/* Readiness check (dgate-server --ready). The supervisor responds on an abstract socket named after
- * the configuration file's path and the PID namespace, since containers may share a network
- * namespace. The file's contents are not used, so editing or breaking the file cannot fail the
- * check. */
+/* Readiness check (dgate-server --ready). The supervisor responds on a socket named after the
+ * configuration file (config/server_socket.h). The file's contents are not used, so editing or
+ * breaking the file cannot fail the check. */
 #ifndef SERVER_SUPERVISOR_READINESS_H
 #define SERVER_SUPERVISOR_READINESS_H
 

@@ -15,6 +15,7 @@
 #include "process/version.h"
 #include "sandbox/sandbox.h"
 #include "server/supervisor/config_reload.h"
+#include "server/supervisor/dev_mode.h"
 #include "server/supervisor/handover.h"
 #include "server/supervisor/systemd_notify.h"
 #include "server/supervisor/upgrade_check.h"
@@ -102,6 +103,7 @@ static void on_done(void *user)
         log_info("server", "upgraded from %s to %s: control and %u worker%s replaced",
                  r->upgraded_from, version_text(), workers, workers == 1 ? "" : "s");
     } else if (r->running == RECONFIGURE_RELOAD) {
+        r->outcome = RELOAD_SOCKET_RELOADED;
         log_info("server", "reloaded: control and %u worker%s replaced", workers,
                  workers == 1 ? "" : "s");
     } else {
@@ -123,9 +125,10 @@ void reconfigure_init(struct reconfigure *r, struct process_slot *process_slots,
                                           .user = r};
 }
 
-static void begin_reload(struct reconfigure *r)
+void reconfigure_reload(struct reconfigure *r, const char *cause)
 {
-    log_info("server", "reloading the configuration (SIGHUP)");
+    log_info("server", "reloading the configuration (%s)", cause);
+    r->outcome = RELOAD_SOCKET_FAILED;
     struct config *c = NULL;
     struct err e = {0};
     switch (config_reload_load(r->flag, r->launch, &c)) {
@@ -133,6 +136,7 @@ static void begin_reload(struct reconfigure *r)
         log_error("server", "the configuration is not reloaded: keeping the current one");
         return;
     case CONFIG_RELOAD_UNCHANGED:
+        r->outcome = RELOAD_SOCKET_UNCHANGED;
         log_info("server", "nothing to reload: the configuration has not changed");
         return;
     case CONFIG_RELOAD_CHANGED:
@@ -233,6 +237,10 @@ static void on_checked(void *user, const char *version, const struct err *e)
 
 static void begin_upgrade(struct reconfigure *r)
 {
+    if (dev_mode_owner() != 0) {
+        log_warn("server", "SIGUSR2 is ignored: start dgate dev again to use a new version");
+        return;
+    }
     if (r->program == NULL) {
         log_error("server", "upgrade failed: the server binary was not found at startup");
         return;
@@ -247,7 +255,7 @@ static void begin(struct reconfigure *r, enum reconfigure_kind kind)
     if (kind == RECONFIGURE_UPGRADE)
         begin_upgrade(r);
     else
-        begin_reload(r);
+        reconfigure_reload(r, "SIGHUP");
 }
 
 static bool is_busy(const struct reconfigure *r)
@@ -261,9 +269,14 @@ bool reconfigure_is_idle(const struct reconfigure *r)
     return r->check == NULL && r->waiting == RECONFIGURE_NONE && (!r->rolling.active || r->stuck);
 }
 
+bool reconfigure_can_begin(const struct reconfigure *r)
+{
+    return !is_busy(r) && r->waiting == RECONFIGURE_NONE;
+}
+
 void reconfigure_request(struct reconfigure *r, enum reconfigure_kind kind)
 {
-    if (!is_busy(r) && r->waiting == RECONFIGURE_NONE) {
+    if (reconfigure_can_begin(r)) {
         begin(r, kind);
     } else if (r->waiting >= kind || (r->check != NULL && kind == RECONFIGURE_UPGRADE)) {
         log_info("server", "%s: ignored, one is already running or queued", signal_of(kind));

@@ -3,6 +3,7 @@
 #ifndef SERVER_SUPERVISOR_RECONFIGURE_H
 #define SERVER_SUPERVISOR_RECONFIGURE_H
 
+#include "config/reload_socket.h"
 #include "process/storage_dir.h"
 #include "server/supervisor/rolling_restart.h"
 
@@ -29,7 +30,8 @@ struct reconfigure {
     struct upgrade_check *check;
     enum reconfigure_kind running; /* purpose of the rolling restart */
     enum reconfigure_kind waiting;
-    char *upgraded_from; /* old version, until the upgrade completes */
+    enum reload_socket_outcome outcome; /* of the last reload; FAILED until it has succeeded */
+    char *upgraded_from;                /* old version, until the upgrade completes */
     uint32_t last_generation;
     bool stuck; /* the rolling restart keeps failing */
 };
@@ -39,6 +41,12 @@ void reconfigure_init(struct reconfigure *r, struct process_slot *process_slots,
 
 /* Starts or queues a reload or an upgrade. */
 void reconfigure_request(struct reconfigure *r, enum reconfigure_kind kind);
+
+/* Returns true if a request would start at once. */
+bool reconfigure_can_begin(const struct reconfigure *r);
+
+/* Starts a reload; reconfigure_can_begin() must hold. cause is for the log. */
+void reconfigure_reload(struct reconfigure *r, const char *cause);
 
 /* Returns true if no request is running or queued. Replaced processes may still be draining. */
 bool reconfigure_is_idle(const struct reconfigure *r);

@@ -12,6 +12,7 @@
  * the same process, and inherits the sockets, the storage lock and the children. */
 #include "server/supervisor/supervisor.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -36,12 +37,14 @@
 #include "script/script.h"
 #include "server/server_keys.h"
 #include "server/supervisor/config_reload.h"
+#include "server/supervisor/dev_mode.h"
 #include "server/supervisor/handover.h"
 #include "server/supervisor/handover_store.h"
 #include "server/supervisor/memory_plan.h"
 #include "server/supervisor/port_broker.h"
 #include "server/supervisor/readiness.h"
 #include "server/supervisor/reconfigure.h"
+#include "server/supervisor/reload_requests.h"
 #include "server/supervisor/self_signed.h"
 #include "server/supervisor/systemd_notify.h"
 #include "server/supervisor/upgrade_check.h"
@@ -66,7 +69,8 @@ struct supervisor {
     struct signals *signals[6];
     struct timeout watch;
     struct timeout grace;
-    struct readiness *ready; /* NULL: --ready cannot find this server */
+    struct readiness *ready;         /* NULL: --ready cannot find this server */
+    struct reload_requests *reloads; /* NULL: "dgate reload" cannot find it */
     bool announced;
     bool is_aborting;   /* the grace period has expired */
     bool reconfiguring; /* the service manager was sent RELOADING=1 */
@@ -124,6 +128,8 @@ static void stop(struct supervisor *sv)
     systemd_notify_stopping("finishing what is in flight");
     notify_control_of_stop(sv);
     reconfigure_stop(&sv->reconfigure);
+    reload_requests_destroy(sv->reloads);
+    sv->reloads = NULL;
     port_broker_destroy(sv->ports);
     sv->ports = NULL;
     sockets_stop_listening(&sv->sockets);
@@ -309,6 +315,8 @@ static void on_watch(struct timeout *t)
     }
     if (!sv->shared.stopping)
         reconfigure_step(&sv->reconfigure);
+    if (sv->announced)
+        reload_requests_step(sv->reloads);
     publish_settled_keys(sv);
     if (sv->reconfiguring && !sv->shared.stopping && reconfigure_is_idle(&sv->reconfigure)) {
         sv->reconfiguring = false;
@@ -496,10 +504,19 @@ static void open_ready(struct supervisor *sv)
 {
     int *fd = &sv->sockets.fds[SOCKETS_READY];
     struct err e = {0};
+    if (dev_mode_owner() != 0) /* the real server may use the same file */
+        return;
     if (*fd < 0 && readiness_listen(sv->reconfigure.flag, fd, &e) != ERR_OK)
         log_warn("server", "dgate-server --ready will not find this server: %s", e.msg);
     else
         sv->ready = readiness_create(sv->loop, *fd, describe_readiness, sv);
+}
+
+static void open_reloads(struct supervisor *sv)
+{
+    sv->reloads = reload_requests_create(&sv->reconfigure);
+    if (sv->reloads == NULL)
+        log_warn("server", "dgate reload cannot reach this server: %s", strerror(errno));
 }
 
 static void finish(struct supervisor *sv)
@@ -509,6 +526,7 @@ static void finish(struct supervisor *sv)
     free(sv->process_slots);
     port_broker_destroy(sv->ports);
     readiness_destroy(sv->ready);
+    reload_requests_destroy(sv->reloads);
     reconfigure_finish(&sv->reconfigure);
     timeout_finish(&sv->watch);
     timeout_finish(&sv->grace);
@@ -582,6 +600,7 @@ int supervisor_run(const struct supervisor_options *options)
     }
     watch_signals(&sv);
     open_ready(&sv);
+    open_reloads(&sv);
     if (!takes_over) {
         init_slots(&sv);
         publish_settled_keys(&sv);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { BIN, temporaryDirectory } from '../lib/gateway.mjs';
 
-const PROGRAMS = ['dgate-cli', 'dgate-runtime', 'dgate-server'];
+const PROGRAMS = ['dgate', 'dgate-cli', 'dgate-runtime', 'dgate-server'];
 const SHARE = 'usr/local/share';
 
 /** What is there is installed; building is the matter of others. */
@@ -38,7 +38,7 @@ test('make install puts everything in its place, and make uninstall removes it b
         ...['CHANGELOG.md', 'LICENSE', 'NOTICES', 'sbom.cdx.json'].map((name) => `${SHARE}/doc/dgate/${name}`),
         `${SHARE}/doc/dgate/monitoring/dgate-alerts.yaml`, `${SHARE}/doc/dgate/monitoring/dgate-dashboard.json`,
         ...PROGRAMS.map((name) => `${SHARE}/fish/vendor_completions.d/${name}.fish`),
-        `${SHARE}/man/man1/dgate-cli.1`, `${SHARE}/man/man1/dgate-runtime.1`, `${SHARE}/man/man5/dgate-config.5`, `${SHARE}/man/man8/dgate-server.8`,
+        `${SHARE}/man/man1/dgate.1`, `${SHARE}/man/man1/dgate-cli.1`, `${SHARE}/man/man1/dgate-runtime.1`, `${SHARE}/man/man5/dgate-config.5`, `${SHARE}/man/man8/dgate-server.8`,
         ...PROGRAMS.map((name) => `${SHARE}/zsh/vendor-completions/_${name}`),
     ].sort());
 
@@ -54,8 +54,9 @@ test('make install puts everything in its place, and make uninstall removes it b
 test('the unit names the program and the configuration where they are, and systemd accepts it', () => withInstalled((root) => {
     const text = readFileSync(join(root, 'usr/local/lib/systemd/system/dgate.service'), 'utf8');
     assert.match(text, /^ExecStart=\/usr\/local\/bin\/dgate-server -c \/etc\/dgate\/config.yaml$/m);
+    assert.match(text, /^ExecReload=\/usr\/local\/bin\/dgate reload -c \/etc\/dgate\/config.yaml$/m);
     const unit = join(root, 'dgate.service');
-    writeFileSync(unit, text.replace('/usr/local/bin/', `${BIN}/`)); // verify looks whether the program is there
+    writeFileSync(unit, text.replaceAll('/usr/local/bin/', `${BIN}/`)); // verify looks whether the program is there
     const verify = spawnSync('systemd-analyze', ['verify', '--man=no', unit], { encoding: 'utf8' });
     if (verify.error === undefined)
         assert.equal(verify.stderr, '');

@@ -1,0 +1,18 @@
+/* Usage of the project commands, which dgate-runtime implements and "dgate" also offers. */
+#ifndef BUNDLE_PROJECT_USAGE_H
+#define BUNDLE_PROJECT_USAGE_H
+
+#include "base/usage.h"
+
+enum { PROJECT_USAGE_INIT_TEMPLATE, PROJECT_USAGE_INIT_TYPES, PROJECT_USAGE_INIT_HELP };
+extern const struct usage project_usage_init;
+
+enum {
+    PROJECT_USAGE_TEST_GREP,
+    PROJECT_USAGE_TEST_TIMEOUT,
+    PROJECT_USAGE_TEST_CONFIG,
+    PROJECT_USAGE_TEST_HELP
+};
+extern const struct usage project_usage_test;
+
+#endif

@@ -1,0 +1,116 @@
+#include "cli/account/credential_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "auth/credential.h"
+#include "base/container.h"
+#include "base/mem.h"
+#include "cli/client/api_call.h"
+#include "cli/client/api_query.h"
+#include "cli/client/print.h"
+#include "cli/term/diag.h"
+#include "cli/term/terminal.h"
+#include "codec/json/json.h"
+
+/* Returns the credential with all columns, so that the rows of a table match. */
+static json_t *make_row(const json_t *credential)
+{
+    static const char *const columns[] = {"id",      "type",      "caller",   "groups",
+                                          "expires", "rateLimit", "createdAt"};
+    json_t *row = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(columns); i++) {
+        json_t *value = json_object_get(credential, columns[i]);
+        (void)json_object_set(row, columns[i], value != NULL ? value : json_null());
+    }
+    return row;
+}
+
+/* A user without a caller name is its own caller. */
+static bool is_of_caller(const json_t *credential, const char *caller)
+{
+    const struct str id = json_text_member(credential, "id");
+    struct str name = json_text_member(credential, "caller");
+    if (name.len == 0 && str_starts(id, STR(CREDENTIAL_USER)))
+        name = str_skip(id, STR(CREDENTIAL_USER).len);
+    return caller == NULL || str_eq(name, str_of(caller));
+}
+
+static enum exit_status fetch_all(struct client *c, const struct credential_list_filter *f,
+                                  json_t *rows)
+{
+    for (size_t offset = 0;;) {
+        char number[STR_DIGITS_MAX + 1];
+        struct client_response response = {0};
+        (void)snprintf(number, sizeof(number), "%zu", offset);
+        const struct api_query_parameter parameters[] = {{"namespace", f->ns},
+                                                         {"collection", f->collection},
+                                                         {"limit", "1000"},
+                                                         {"offset", number},
+                                                         {NULL, NULL}};
+        const enum exit_status status =
+            api_query_get(c, "/api/v1/credential", parameters, &response);
+        const json_t *page = json_object_get(response.json, "data");
+        const size_t n = json_array_size(page);
+        for (size_t i = 0; i < n; i++) {
+            if (is_of_caller(json_array_get(page, i), f->caller))
+                (void)json_array_append_new(rows, make_row(json_array_get(page, i)));
+        }
+        client_response_finish(&response);
+        if (status != EXIT_STATUS_OK || n == 0)
+            return status;
+        offset += n;
+    }
+}
+
+static void print_all(enum global_options_format format, const json_t *rows)
+{
+    if (format != GLOBAL_OPTIONS_NAME) {
+        print_rows(format, rows);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        print_lines(json_text_member(json_array_get(rows, i), "id"));
+}
+
+enum exit_status credential_list_print(struct client *c, const struct credential_list_filter *f,
+                                       enum global_options_format format)
+{
+    json_t *rows = json_array();
+    const enum exit_status status = fetch_all(c, f, rows);
+    if (status == EXIT_STATUS_OK)
+        print_all(format, rows);
+    json_decref(rows);
+    return status;
+}
+
+static bool is_id(struct str text)
+{
+    return str_starts(text, STR(CREDENTIAL_KEY)) || str_starts(text, STR(CREDENTIAL_USER)) ||
+           str_starts(text, STR(CREDENTIAL_JWT));
+}
+
+/* Everything but an ID counts as a key. So only its hash is sent or printed, and no other document
+ * of the collection can be deleted. */
+enum exit_status credential_list_revoke(struct client *c, const struct credential_list_filter *f,
+                                        const char *which)
+{
+    char id[CREDENTIAL_ID_SIZE];
+    struct client_response response = {0};
+    const struct client_request delete = {.method = "DELETE"};
+    char *text = strcmp(which, "-") == 0 ? terminal_prompt("key or ID: ", true) : mem_strdup(which);
+    const struct str given = str_of(text);
+    const struct model_ref ref = {.kind = MODEL_DOCUMENT,
+                                  .ns = str_of(f->ns),
+                                  .collection = str_of(f->collection),
+                                  .name = is_id(given) ? given : credential_id(given, id)};
+    const enum exit_status status = given.len > 0 ? api_call_resource(c, &delete, &ref, &response)
+                                                  : diag_usage("--revoke: missing ID or key");
+    if (status == EXIT_STATUS_OK)
+        diag_note("%.*s revoked", STR_ARG(ref.name));
+    else if (status == EXIT_STATUS_FAILED)
+        diag_hint("nothing was revoked; --list shows the IDs");
+    client_response_finish(&response);
+    free(text);
+    return status;
+}

@@ -1,0 +1,77 @@
+#include "cli/local/check_command.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/local/server_file.h"
+#include "cli/term/diag.h"
+#include "cli/term/sibling.h"
+#include "config/file_text.h"
+
+static const struct usage USAGE = {
+    .program = "dgate check",
+    .synopsis = "[-c FILE] [FILE|FOLDER]...",
+    .summary = "validate the configuration, and check the types of modules",
+    .text = "Bundles the modules and validates the configuration file with its resources, as dgate "
+            "run would. The gateway's state does not change. "
+            "If the file's folder has a tsconfig.json, it also type-checks the sources there. With "
+            "FILE or FOLDER, it only type-checks these.",
+    .options = server_file_options,
+    .option_count = SERVER_FILE_OPTION_COUNT,
+    .status = "0 no problems, 1 problems, 2 usage error",
+};
+
+static enum exit_status check_types(const struct server_file *f, const char *const *paths, size_t n)
+{
+    struct {
+        VEC_OF(const char *);
+    } args = {0};
+    vec_push(&args, NULL);
+    vec_push(&args, "check");
+    if (f->is_given) {
+        vec_push(&args, "-c");
+        vec_push(&args, f->path);
+    }
+    vec_push(&args, "--");
+    for (size_t i = 0; i < n; i++)
+        vec_push(&args, paths[i]);
+    vec_push(&args, NULL);
+    const enum exit_status status = sibling_run(SIBLING_RUNTIME, args.v);
+    vec_finish(&args);
+    return status;
+}
+
+static enum exit_status check_project(const struct server_file *f)
+{
+    char marker[PATH_MAX];
+    char *dir = file_text_directory(f->path != NULL ? f->path : "");
+    const char *folder = *dir != '\0' ? dir : ".";
+    (void)snprintf(marker, sizeof(marker), "%s/tsconfig.json", folder);
+    const enum exit_status status =
+        access(marker, F_OK) == 0 ? check_types(f, &folder, 1) : EXIT_STATUS_OK;
+    free(dir);
+    return status;
+}
+
+static enum exit_status check(struct server_file *f, const struct arguments *a)
+{
+    const char *args[SERVER_FILE_ARGS_MAX];
+    if (a->operands.n > 0)
+        return check_types(f, a->operands.v, a->operands.n);
+    if (f->path == NULL && getenv("DG_CONFIG_DATA") == NULL)
+        return diag_usage(
+            "there is no dgate.yaml here; use --config FILE, or name files to type-check");
+    if (!server_file_bundle(f, NULL))
+        return EXIT_STATUS_FAILED;
+    server_file_args(f, "--check", args);
+    const enum exit_status status = sibling_run(SIBLING_SERVER, args);
+    return status == EXIT_STATUS_OK ? check_project(f) : status;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    return server_file_run(g, &USAGE, args, check);
+}
+
+const struct command check_command = {.usage = &USAGE, .run = run};

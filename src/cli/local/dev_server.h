@@ -1,0 +1,39 @@
+/* Development server: a dgate-server in development mode (server/supervisor/dev_mode.h), as a child
+ * process whose output is printed. It stops by itself if this process is killed. */
+#ifndef CLI_LOCAL_DEV_SERVER_H
+#define CLI_LOCAL_DEV_SERVER_H
+
+#include <poll.h>
+
+#include "cli/local/server_file.h"
+#include "config/reload_socket.h"
+
+enum { DEV_SERVER_PORT, DEV_SERVER_TLS_PORT, DEV_SERVER_ADMIN_PORT, DEV_SERVER_PORT_COUNT };
+
+struct dev_server {
+    struct server_file *file;              /* borrowed */
+    uint16_t ports[DEV_SERVER_PORT_COUNT]; /* 0: any; a start fills in those that it has bound */
+    int interrupt;                         /* cli/term/interrupt.h; ends all waiting */
+    /* The caller sets the members above, and may read the next three. */
+    pid_t pid; /* 0: not running */
+    bool has_tls;
+    bool needs_restart; /* the last reload could not apply a key */
+    bool is_ready;
+    int output;
+    struct buf line; /* incomplete */
+};
+
+/* Starts the server, and waits. Returns true if it is ready. */
+bool dev_server_start(struct dev_server *s);
+
+/* Reloads a running server, and waits. */
+enum reload_socket_outcome dev_server_reload(struct dev_server *s);
+
+/* Stops the server if it runs, and waits. It removes its data. */
+void dev_server_stop(struct dev_server *s);
+
+/* Like poll() for up to two descriptors, but prints the server's output while it waits, and may
+ * return 0 early. user is a struct dev_server. */
+int dev_server_poll(void *user, struct pollfd *fds, nfds_t n, int timeout_ms);
+
+#endif

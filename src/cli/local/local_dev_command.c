@@ -1,0 +1,223 @@
+/* The server reads the file itself, and each save is a reload. So the file means the same here as
+ * in "dgate run". */
+#include "cli/local/local_dev_command.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/container.h"
+#include "cli/dev/dev_command.h"
+#include "cli/dev/file_watch.h"
+#include "cli/local/dev_server.h"
+#include "cli/term/diag.h"
+#include "cli/term/interrupt.h"
+#include "cli/term/sibling.h"
+#include "cli/term/terminal.h"
+
+#define SYSTEM_FILE "/etc/dgate/config.yaml"
+
+enum { CONFIG = DEV_SERVER_PORT_COUNT, FILE_OPTION, TEST };
+
+static const uint16_t DEFAULT_PORTS[DEV_SERVER_PORT_COUNT] = {8080, 8443, 9080};
+
+static const struct usage_option OPTIONS[] = {
+    [DEV_SERVER_PORT] = {"--port", "-p", "PORT",
+                         "HTTP port; 0: any (default: 8080 if it is free, else any)"},
+    [DEV_SERVER_TLS_PORT] = {"--tls-port", NULL, "PORT",
+                             "HTTPS port, if the file uses TLS (default: 8443, likewise)"},
+    [DEV_SERVER_ADMIN_PORT] = {"--admin-port", NULL, "PORT",
+                               "port of the admin API and the console (default: 9080, likewise)"},
+    [CONFIG] = {"--config", "-c", "FILE",
+                "configuration file (default: as for dgate run, but never the one in /etc)"},
+    [FILE_OPTION] = {"--file", "-f", "FILE", "same as --config"},
+    [TEST] = {"--test", NULL, NULL, "run dgate test after each save"},
+};
+
+static const struct usage USAGE = {
+    .program = "dgate dev",
+    .synopsis = "[-c FILE] [--port PORT] [--test]",
+    .summary = "serve the configuration on this machine, and reload it on every save",
+    .text = "Starts a server on 127.0.0.1 with temporary data, and prints its requests and module "
+            "logs. After a save with errors, the previous version keeps serving. Ctrl-C stops the "
+            "server and removes the data. With --admin or --context, it starts no server, and "
+            "uploads the resources of --file to that one.",
+    .options = OPTIONS,
+    .option_count = ARRAY_LEN(OPTIONS),
+};
+
+struct dev {
+    const char *flag;
+    bool tests;
+    bool has_port[DEV_SERVER_PORT_COUNT];
+    struct server_file file;
+    struct dev_server server;
+    struct file_watch *watch;
+};
+
+/* Without SO_REUSEPORT, so that it also fails for the port of another gateway. */
+static bool is_free(uint16_t port)
+{
+    const int on = 1;
+    const struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const bool ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+                    bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
+    if (fd >= 0)
+        (void)close(fd);
+    return ok;
+}
+
+static bool choose_ports(struct dev *d)
+{
+    for (size_t i = 0; i < DEV_SERVER_PORT_COUNT; i++) {
+        uint16_t *port = &d->server.ports[i];
+        if (!d->has_port[i]) {
+            *port = is_free(DEFAULT_PORTS[i]) ? DEFAULT_PORTS[i] : 0;
+        } else if (!is_free(*port)) {
+            diag_error("%s: port %u is in use or not permitted; 0 selects a free one",
+                       OPTIONS[i].name, (unsigned)*port);
+            return false;
+        }
+    }
+    return true;
+}
+
+static void print_urls(const struct dev_server *s)
+{
+    const unsigned admin = s->ports[DEV_SERVER_ADMIN_PORT];
+    diag_hint("gateway  http://127.0.0.1:%u", (unsigned)s->ports[DEV_SERVER_PORT]);
+    if (s->has_tls)
+        diag_hint("gateway  https://127.0.0.1:%u", (unsigned)s->ports[DEV_SERVER_TLS_PORT]);
+    diag_hint("console  http://127.0.0.1:%u/ui/", admin);
+    if (admin != DEFAULT_PORTS[DEV_SERVER_ADMIN_PORT])
+        diag_hint("commands export DGATE_ADMIN_API=http://127.0.0.1:%u", admin);
+}
+
+/* Bundles the modules, and watches their files. A folder on the path may not exist yet. */
+static bool bundle(struct dev *d)
+{
+    json_t *inputs = json_array();
+    const bool ok = server_file_bundle(&d->file, inputs);
+    for (size_t i = 0; i < json_array_size(inputs); i++) {
+        const char *path = json_string_value(json_array_get(inputs, i));
+        if (path != NULL)
+            (void)!file_watch_add(d->watch, path);
+    }
+    json_decref(inputs);
+    return ok;
+}
+
+static enum reload_socket_outcome serve(struct dev_server *s)
+{
+    if (s->pid != 0) {
+        const enum reload_socket_outcome outcome = dev_server_reload(s);
+        if (!s->needs_restart || outcome == RELOAD_SOCKET_FAILED || outcome == RELOAD_SOCKET_LOST)
+            return outcome;
+        diag_note("this change needs a restart, which clears the temporary data");
+        dev_server_stop(s);
+    }
+    if (!dev_server_start(s))
+        return RELOAD_SOCKET_FAILED;
+    print_urls(s);
+    return RELOAD_SOCKET_RELOADED;
+}
+
+/* what is the trigger, such as "greet.ts saved". Returns true if the file is live. */
+static bool update(struct dev *d, const char *what)
+{
+    char clock[TERMINAL_CLOCK_SIZE];
+    const enum reload_socket_outcome outcome = bundle(d) ? serve(&d->server) : RELOAD_SOCKET_FAILED;
+    const char *text =
+        d->server.is_ready ? "not live; the previous version keeps serving" : "not live";
+    const bool is_live = outcome == RELOAD_SOCKET_RELOADED || outcome == RELOAD_SOCKET_UNCHANGED;
+    if (is_live)
+        text = outcome == RELOAD_SOCKET_RELOADED ? "live" : "nothing changed";
+    terminal_clock(clock);
+    diag_note("%s %s: %s", clock, what, text);
+    return is_live;
+}
+
+static void watch_loop(struct dev *d)
+{
+    char what[PATH_MAX];
+    (void)update(d, d->file.path);
+    diag_note("watching for changes; press Ctrl-C to exit");
+    while (file_watch_wait(d->watch, dev_server_poll, &d->server)) {
+        file_watch_describe(d->watch, what, sizeof(what));
+        if (update(d, what) && d->tests)
+            (void)sibling_run(SIBLING_RUNTIME, (const char *[]){NULL, "test", NULL});
+    }
+    dev_server_stop(&d->server);
+}
+
+static enum exit_status start(struct dev *d)
+{
+    char why[128];
+    const char *path = d->file.path;
+    if (path == NULL || (d->flag == NULL && strcmp(path, SYSTEM_FILE) == 0))
+        return diag_usage(
+            "there is no dgate.yaml here; dgate init creates one, and --config names another");
+    if (access(path, R_OK) != 0)
+        return diag_usage("cannot read %s: %s", path, strerror_r(errno, why, sizeof(why)));
+    if (!choose_ports(d))
+        return EXIT_STATUS_FAILED;
+    d->server.file = &d->file;
+    d->server.interrupt = interrupt_catch();
+    d->watch = d->server.interrupt >= 0 ? file_watch_create() : NULL;
+    const bool watches = d->watch != NULL && file_watch_add(d->watch, path);
+    if (watches)
+        watch_loop(d);
+    else
+        diag_error("cannot watch %s: %s", path, strerror_r(errno, why, sizeof(why)));
+    file_watch_destroy(d->watch);
+    if (d->server.interrupt >= 0)
+        (void)close(d->server.interrupt);
+    return watches ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
+}
+
+static bool set_option(struct dev *d, const struct arguments *a, int option)
+{
+    uint64_t port = 0;
+    if (option == TEST) {
+        d->tests = true;
+    } else if (option >= CONFIG) {
+        d->flag = a->value;
+    } else if (arguments_number(a, option, 0, UINT16_MAX, &port)) {
+        d->server.ports[option] = (uint16_t)port;
+        d->has_port[option] = true;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    struct dev d = {0};
+    struct arguments a;
+    int option = 0;
+    arguments_init(&a, &USAGE, args);
+    a.common = &global_options_usage;
+    while ((option = global_options_next(g, &a)) >= 0 && set_option(&d, &a, option))
+        continue;
+    enum exit_status status =
+        option >= 0 || option == ARGUMENTS_BAD ? EXIT_STATUS_USAGE : command_check_operands(&a, 0);
+    arguments_finish(&a);
+    if (global_options_print_info(option, &USAGE) || status != EXIT_STATUS_OK)
+        return status;
+    if (g->admin != NULL || g->context != NULL)
+        return dev_command.run(g, args);
+    if (g->auth != NULL || g->ns != NULL)
+        return diag_usage("--auth and --namespace need --admin or --context");
+    server_file_init(&d.file, d.flag);
+    status = start(&d);
+    server_file_finish(&d.file);
+    return status;
+}
+
+const struct command local_dev_command = {.usage = &USAGE, .run = run};

@@ -1,0 +1,36 @@
+#include "cli/local/project_commands.h"
+
+#include "base/program_name.h"
+#include "bundle/project_usage.h"
+#include "cli/local/server_file.h"
+#include "cli/term/sibling.h"
+
+static enum exit_status forward(const struct global_options *g, const char *command, char **args)
+{
+    struct {
+        VEC_OF(const char *);
+    } all = {0};
+    enum exit_status status = server_file_reject_remote(g, command);
+    vec_push(&all, PROGRAM_NAME_FRONT);
+    vec_push(&all, command);
+    while (*args != NULL)
+        vec_push(&all, *args++);
+    vec_push(&all, NULL);
+    if (status == EXIT_STATUS_OK)
+        status = sibling_exec(SIBLING_RUNTIME, all.v);
+    vec_finish(&all);
+    return status;
+}
+
+static enum exit_status run_init(struct global_options *g, char **args)
+{
+    return forward(g, "init", args);
+}
+
+static enum exit_status run_test(struct global_options *g, char **args)
+{
+    return forward(g, "test", args);
+}
+
+const struct command project_commands_init = {.usage = &project_usage_init, .run = run_init};
+const struct command project_commands_test = {.usage = &project_usage_test, .run = run_test};

@@ -1,0 +1,82 @@
+#include "cli/local/reload_command.h"
+
+#include <unistd.h>
+
+#include "cli/local/server_file.h"
+#include "cli/local/server_output.h"
+#include "cli/term/diag.h"
+#include "config/reload_socket.h"
+
+static const struct usage USAGE = {
+    .program = "dgate reload",
+    .synopsis = "[-c FILE]",
+    .summary = "reload the running gateway, and wait for the result",
+    .text = "Bundles the modules, and makes the server that runs with this file read it again. If "
+            "the server rejects the file or its resources, it keeps its configuration and this "
+            "command prints why. Run it as the server's user or as root.",
+    .options = server_file_options,
+    .option_count = SERVER_FILE_OPTION_COUNT,
+    .status = "0 reloaded or unchanged, 1 rejected, 2 usage error, 4 no server or no response",
+};
+
+static void print_report(struct server_file *f, struct str report)
+{
+    while (report.len > 0) {
+        const size_t end = str_index(report, '\n', 0);
+        const struct str line = str_slice(report, 0, end);
+        const bool is_error = str_starts(line, STR("error: "));
+        if (is_error)
+            server_output_error(f, str_skip(line, STR("error: ").len));
+        else
+            diag_note("%.*s", STR_ARG(line));
+        report = str_skip(report, end < report.len ? end + 1 : end);
+    }
+}
+
+static enum exit_status print_outcome(const char *name, enum reload_socket_outcome outcome)
+{
+    switch (outcome) {
+    case RELOAD_SOCKET_RELOADED:
+        diag_note("%s: reloaded", name);
+        return EXIT_STATUS_OK;
+    case RELOAD_SOCKET_UNCHANGED:
+        diag_note("%s: nothing to reload", name);
+        return EXIT_STATUS_OK;
+    case RELOAD_SOCKET_FAILED:
+        diag_error("%s is not reloaded; the previous configuration stays", name);
+        return EXIT_STATUS_FAILED;
+    case RELOAD_SOCKET_LOST:
+    default:
+        diag_error("the server ended or was upgraded before it responded; see its log");
+        return EXIT_STATUS_UNREACHABLE;
+    }
+}
+
+static enum exit_status reload(struct server_file *f, const struct arguments *a)
+{
+    struct buf report;
+    const char *name = f->path != NULL ? f->path : "the default configuration";
+    if (command_check_operands(a, 0) != EXIT_STATUS_OK)
+        return EXIT_STATUS_USAGE;
+    if (!server_file_bundle(f, NULL))
+        return print_outcome(name, RELOAD_SOCKET_FAILED);
+    const int fd = reload_socket_connect(f->path, 0);
+    if (fd < 0) {
+        diag_error("no server runs with %s", name);
+        diag_hint(
+            "name the server's file with --config; a server of an earlier release needs SIGHUP");
+        return EXIT_STATUS_UNREACHABLE;
+    }
+    const enum reload_socket_outcome outcome = reload_socket_read_response(fd, &report);
+    (void)close(fd);
+    print_report(f, buf_str(&report));
+    buf_finish(&report);
+    return print_outcome(name, outcome);
+}
+
+static enum exit_status run(struct global_options *g, char **args)
+{
+    return server_file_run(g, &USAGE, args, reload);
+}
+
+const struct command reload_command = {.usage = &USAGE, .run = run};

@@ -1,0 +1,121 @@
+#include "cli/local/server_file.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cli/resource/module_bundle.h"
+#include "cli/term/diag.h"
+#include "config/load/module_bundles.h"
+#include "config/load/resource_file.h"
+
+enum { CONFIG, HELP };
+
+const struct usage_option server_file_options[SERVER_FILE_OPTION_COUNT] = {
+    [CONFIG] =
+        {"--config", "-c", "FILE",
+         "configuration file (default: $DG_CONFIG_PATH, then config.dgate.yml, .yaml, .json, "
+         "dgate.yaml, /etc/dgate/config.yaml)"},
+    [HELP] = {"--help", "-h", NULL, "print this help and exit"},
+};
+
+enum exit_status server_file_reject_remote(const struct global_options *g, const char *command)
+{
+    if (g->admin == NULL && g->context == NULL && g->auth == NULL && g->ns == NULL)
+        return EXIT_STATUS_OK;
+    return diag_usage(
+        "%s works on this machine, and takes no --admin, --context, --auth or --namespace",
+        command);
+}
+
+enum exit_status server_file_run(const struct global_options *g, const struct usage *u, char **args,
+                                 server_file_fn fn)
+{
+    struct arguments a;
+    struct server_file f;
+    const char *flag = NULL;
+    int option = 0;
+    arguments_init(&a, u, args);
+    while ((option = arguments_next(&a)) == CONFIG)
+        flag = a.value;
+    enum exit_status status = option == ARGUMENTS_BAD
+                                  ? EXIT_STATUS_USAGE
+                                  : server_file_reject_remote(g, strrchr(u->program, ' ') + 1);
+    if (status == EXIT_STATUS_OK && flag != NULL && *flag == '\0')
+        status = diag_usage("--config: the file name is empty");
+    server_file_init(&f, flag);
+    if (status == EXIT_STATUS_OK && option == HELP)
+        usage_print(u, stdout);
+    else if (status == EXIT_STATUS_OK)
+        status = fn(&f, &a);
+    server_file_finish(&f);
+    arguments_finish(&a);
+    return status;
+}
+
+void server_file_init(struct server_file *f, const char *flag)
+{
+    *f = (struct server_file){.path = config_find(flag), .is_given = flag != NULL};
+}
+
+void server_file_finish(struct server_file *f)
+{
+    json_decref(f->sources);
+    f->sources = NULL;
+    free(f->path);
+    f->path = NULL;
+}
+
+static bool bundle(const struct server_file *f, const struct resource_file *file, json_t *inputs)
+{
+    struct model_problems problems = {0};
+    struct err e = {0};
+    const json_t *modules = json_object_get(file->lists, "modules");
+    json_t *before = json_deep_copy(modules);
+    bool ok = module_bundle_lists(file->lists, file->sources, file->folders, inputs, &problems);
+    for (size_t i = 0; i < problems.n; i++)
+        diag_error("%s: %s", problems.v[i].path, problems.v[i].text);
+    if (ok && module_bundles_save(f->path, before, modules, &e) != ERR_OK) {
+        diag_error("%s", e.msg);
+        ok = false;
+    }
+    json_decref(before);
+    model_problems_finish(&problems);
+    return ok;
+}
+
+bool server_file_bundle(struct server_file *f, json_t *inputs)
+{
+    struct resource_file file = {0};
+    struct config_warnings warnings = {0};
+    struct model_problems problems = {0};
+    struct err e = {0};
+    struct stat s = {0};
+    json_decref(f->sources);
+    f->sources = NULL;
+    f->has_errors = false;
+    if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
+        return true; /* a pipe can be read only once */
+    (void)!resource_file_load(f->path, &file, &warnings, &problems, &e);
+    f->sources = json_incref(file.sources);
+    if (inputs != NULL && file.sources != NULL)
+        (void)json_array_extend(inputs, file.sources);
+    const bool ok = json_array_size(file.sources) == 0 || bundle(f, &file, inputs);
+    config_warnings_finish(&warnings);
+    model_problems_finish(&problems);
+    resource_file_finish(&file);
+    return ok;
+}
+
+void server_file_args(const struct server_file *f, const char *option,
+                      const char *args[SERVER_FILE_ARGS_MAX])
+{
+    size_t n = 0;
+    args[n++] = NULL;
+    if (f->path != NULL) {
+        args[n++] = "-c";
+        args[n++] = f->path;
+    }
+    args[n++] = option;
+    args[n] = NULL;
+}

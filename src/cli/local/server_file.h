@@ -1,0 +1,41 @@
+/* Server file: the configuration file of the commands that work on this machine, and its bundles. */
+#ifndef CLI_LOCAL_SERVER_FILE_H
+#define CLI_LOCAL_SERVER_FILE_H
+
+#include "cli/client/command.h"
+#include "config/config.h"
+
+enum { SERVER_FILE_OPTION_COUNT = 2, SERVER_FILE_ARGS_MAX = 5 };
+
+/* --config and --help. */
+extern const struct usage_option server_file_options[SERVER_FILE_OPTION_COUNT];
+
+struct server_file {
+    char *path;      /* as the server finds it; NULL: there is none */
+    bool is_given;   /* by --config */
+    json_t *sources; /* as in struct resource_file; NULL before bundling */
+    bool has_errors; /* the server has reported one since the last bundling */
+};
+
+/* Reports a usage error if g names a server. */
+enum exit_status server_file_reject_remote(const struct global_options *g, const char *command);
+
+/* Implements run() for a command that has server_file_options: calls fn with the file. */
+typedef enum exit_status (*server_file_fn)(struct server_file *f, const struct arguments *a);
+enum exit_status server_file_run(const struct global_options *g, const struct usage *u, char **args,
+                                 server_file_fn fn);
+
+/* flag is as in config_find(). */
+void server_file_init(struct server_file *f, const char *flag);
+void server_file_finish(struct server_file *f);
+
+/* Bundles the modules that import files or packages, and saves them for the server. Appends the files that the modules depend on
+ * to inputs, which may be NULL. Returns false after it has reported a bundling error. It leaves all
+ * other errors to the server, whose environment may differ. */
+bool server_file_bundle(struct server_file *f, json_t *inputs) __attribute__((warn_unused_result));
+
+/* Fills in the arguments of dgate-server for sibling_exec(), with option last unless it is NULL. */
+void server_file_args(const struct server_file *f, const char *option,
+                      const char *args[SERVER_FILE_ARGS_MAX]);
+
+#endif

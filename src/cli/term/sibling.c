@@ -1,0 +1,64 @@
+#include "cli/term/sibling.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/term/diag.h"
+#include "cli/term/interrupt.h"
+
+static bool find_beside(const char *self, const char *program, char path[PATH_MAX])
+{
+    const char *slash = self != NULL ? strrchr(self, '/') : NULL;
+    return slash != NULL &&
+           snprintf(path, PATH_MAX, "%.*s/%s", (int)(slash - self), self, program) < PATH_MAX &&
+           access(path, X_OK) == 0;
+}
+
+/* The path that started this program comes first. Its symlinks are not resolved, so an upgrade of
+ * the server follows a link such as /opt/dgate/current. */
+static void find(const char *program, char path[PATH_MAX])
+{
+    char self[PATH_MAX];
+    const ssize_t len = readlink("/proc/self/exe", self, sizeof(self) - 1);
+    self[len > 0 ? len : 0] = '\0';
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the value is a pointer */
+    const char *started = (const char *)getauxval(AT_EXECFN);
+    if (!find_beside(started, program, path) && !find_beside(self, program, path))
+        (void)snprintf(path, PATH_MAX, "%s", program);
+}
+
+enum exit_status sibling_exec(const char *program, const char **args)
+{
+    char path[PATH_MAX];
+    char why[128];
+    char **writable = NULL;
+    const char *given = args[0];
+    find(program, path);
+    args[0] = given != NULL ? given : path;
+    memcpy(&writable, &args, sizeof(args)); /* execvp() does not modify the arguments */
+    interrupt_release();
+    (void)execvp(path, writable);
+    args[0] = given;
+    diag_error("cannot run %s: %s", program, strerror_r(errno, why, sizeof(why)));
+    diag_hint("install it in the folder of this program, or in $PATH");
+    return EXIT_STATUS_FAILED;
+}
+
+enum exit_status sibling_run(const char *program, const char **args)
+{
+    int status = -1;
+    (void)fflush(stdout);
+    const pid_t child = fork();
+    if (child == 0)
+        _exit((int)sibling_exec(program, args));
+    if (child < 0)
+        diag_error("cannot start %s", program);
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+        continue;
+    return status == 0 ? EXIT_STATUS_OK : EXIT_STATUS_FAILED;
+}

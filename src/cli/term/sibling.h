@@ -1,0 +1,17 @@
+/* Sibling programs: dgate-server and dgate-runtime, beside this program or else in $PATH. */
+#ifndef CLI_TERM_SIBLING_H
+#define CLI_TERM_SIBLING_H
+
+#include "cli/term/exit_status.h"
+
+#define SIBLING_SERVER  "dgate-server"
+#define SIBLING_RUNTIME "dgate-runtime"
+
+/* Replaces this process by the program. args ends with NULL; if args[0] is NULL, the program's path
+ * takes its place. Returns only after it has reported a failure. */
+enum exit_status sibling_exec(const char *program, const char **args);
+
+/* Runs the program likewise in a child process, and waits for it. */
+enum exit_status sibling_run(const char *program, const char **args);
+
+#endif

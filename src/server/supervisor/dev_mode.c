@@ -1,0 +1,93 @@
+#include "server/supervisor/dev_mode.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "acme/acme.h"
+#include "base/mem.h"
+
+#define LOOPBACK "127.0.0.1"
+
+enum { OWNER, PORT, TLS_PORT, ADMIN_PORT, COUNT };
+
+enum { GRACE_MS = 1000 }; /* open streams must not delay a save or Ctrl-C */
+
+enum { CONNECTIONS_MAX = 1000 }; /* fits the descriptor limit of a login shell */
+
+static uint64_t values[COUNT];
+
+bool dev_mode_enter(const char *text)
+{
+    struct str rest = str_of(text);
+    struct str item;
+    for (size_t i = 0; i < COUNT; i++) {
+        if (!str_next_item(&rest, &item) ||
+            !str_to_u64(item, i == OWNER ? INT32_MAX : UINT16_MAX, &values[i]))
+            return false;
+    }
+    return setenv(ACME_OFF_VARIABLE, "1", 1) == 0 && prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 &&
+           values[OWNER] != 0 && getppid() == dev_mode_owner();
+}
+
+pid_t dev_mode_owner(void)
+{
+    return (pid_t)values[OWNER];
+}
+
+static void set_text(char **member, const char *text)
+{
+    free(*member);
+    *member = mem_strdup(text);
+}
+
+static void set_loopback(struct model_strings *hosts)
+{
+    model_strings_finish(hosts);
+    vec_push(hosts, mem_strdup(LOOPBACK));
+}
+
+static void listen_on_loopback(struct config *c)
+{
+    set_loopback(&c->proxy.hosts);
+    set_loopback(&c->admin.hosts);
+    set_text(&c->test_server.host, LOOPBACK);
+    c->proxy.port = (int64_t)values[PORT];
+    c->proxy.tls.port = (int64_t)values[TLS_PORT];
+    c->proxy.tls.auto_generate = c->proxy.tls.enabled && c->proxy.tls.cert_file[0] == '\0';
+    c->proxy.proxy_protocol = CONFIG_PROXY_PROTOCOL_OFF;
+    c->admin.enabled = true;
+    c->admin.port = (int64_t)values[ADMIN_PORT];
+    c->admin.tls.enabled = false;
+    c->admin.health_port = -1;
+}
+
+/* "dgate dev" reads both logs from standard output. */
+static void log_to_owner(struct config *c)
+{
+    c->log_json = true;
+    c->log_level = LOG_DEBUG;
+    c->proxy.console_log_level = LOG_DEBUG;
+    c->proxy.access_log = CONFIG_ACCESS_LOG_JSON;
+    set_text(&c->proxy.access_log_file, "");
+    set_text(&c->otlp.endpoint, "");
+}
+
+void dev_mode_apply(struct config *c)
+{
+    if (dev_mode_owner() == 0)
+        return;
+    listen_on_loopback(c);
+    log_to_owner(c);
+    c->storage = CONFIG_STORAGE_MEMORY;
+    c->cluster.enabled = false;
+    c->kubernetes.enabled = false;
+    c->workers = 1;
+    c->automatic.workers = false;
+    if (c->limits.client_connections > CONNECTIONS_MAX)
+        c->limits.client_connections = CONNECTIONS_MAX;
+    c->limits.shutdown_delay_ms = 0;
+    c->limits.shutdown_grace_ms = GRACE_MS;
+    c->limits.replace_grace_ms = GRACE_MS;
+}

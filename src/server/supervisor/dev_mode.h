@@ -1,0 +1,20 @@
+/* Development mode: the server of "dgate dev". Whatever its file says, it is a single node on loopback
+ * with temporary data, orders no certificates, exports nothing, and ends with its owner. */
+#ifndef SERVER_SUPERVISOR_DEV_MODE_H
+#define SERVER_SUPERVISOR_DEV_MODE_H
+
+#include <sys/types.h>
+
+#include "config/config.h"
+
+/* Turns the mode on. text is "PID,PORT,TLS_PORT,ADMIN_PORT". Returns false if it is malformed, or if
+ * PID is not the parent process. */
+bool dev_mode_enter(const char *text) __attribute__((warn_unused_result));
+
+/* Returns the process ID of "dgate dev", or 0 if the mode is off. */
+pid_t dev_mode_owner(void);
+
+/* Overrides the settings of a loaded file, if the mode is on. */
+void dev_mode_apply(struct config *c);
+
+#endif

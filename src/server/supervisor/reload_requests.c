@@ -1,0 +1,142 @@
+#include "server/supervisor/reload_requests.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/container.h"
+#include "base/log_tap.h"
+#include "base/mem.h"
+#include "io/child.h"
+#include "io/poller.h"
+#include "server/supervisor/dev_mode.h"
+
+enum { WAITING_MAX = 16, ACCEPT_BURST = 16 };
+
+struct reload_requests {
+    struct reconfigure *reconfigure;
+    struct poller *poller;
+    int fd;
+    int waiting[WAITING_MAX]; /* clients, oldest first */
+    size_t waiting_count;
+    int running; /* the client whose reload runs; -1: none */
+    struct buf report;
+};
+
+static void respond(int client, enum reload_socket_outcome outcome, struct str report)
+{
+    reload_socket_send_response(client, outcome, report);
+    (void)close(client);
+}
+
+/* Workers have the server's user, but a module that escapes its VM must not read reports. */
+static bool is_own_process(const struct rolling_restart *r, pid_t pid)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        const struct process_slot *k = &r->process_slots[i];
+        const struct process_slot_process *const all[] = {k->now, k->next, k->old};
+        for (size_t p = 0; p < ARRAY_LEN(all); p++) {
+            if (all[p] != NULL && child_pid(all[p]->child) == pid)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool may_reload(const struct reload_requests *q, int client)
+{
+    struct ucred peer = {0};
+    socklen_t len = sizeof(peer);
+    return getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 &&
+           (peer.uid == 0 || peer.uid == geteuid()) &&
+           !is_own_process(&q->reconfigure->rolling, peer.pid);
+}
+
+static void on_connection(void *user, int events)
+{
+    (void)events;
+    struct reload_requests *q = user;
+    for (int i = 0; i < ACCEPT_BURST; i++) {
+        const int client = accept4(q->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (client < 0)
+            return;
+        if (!may_reload(q, client)) {
+            respond(client, RELOAD_SOCKET_FAILED,
+                    STR("error: only root and the server's user may reload it\n"));
+        } else if (q->waiting_count == WAITING_MAX) {
+            respond(client, RELOAD_SOCKET_FAILED, STR("error: too many reloads are waiting\n"));
+        } else {
+            q->waiting[q->waiting_count++] = client;
+        }
+    }
+}
+
+struct reload_requests *reload_requests_create(struct reconfigure *r)
+{
+    const int fd = reload_socket_listen(r->launch->config->file, dev_mode_owner());
+    if (fd < 0)
+        return NULL;
+    struct reload_requests *q = mem_alloc(sizeof(*q));
+    *q = (struct reload_requests){.reconfigure = r, .fd = fd, .running = -1};
+    buf_init(&q->report, LOG_TAP_MAX);
+    q->poller = poller_create(r->shared->loop, fd, on_connection, q);
+    poller_watch(q->poller, POLLER_READ);
+    return q;
+}
+
+static void end_running(struct reload_requests *q, enum reload_socket_outcome outcome)
+{
+    log_tap_end(&q->report);
+    log_flush();
+    respond(q->running, outcome, buf_str(&q->report));
+    buf_finish(&q->report);
+    buf_init(&q->report, LOG_TAP_MAX);
+    q->running = -1;
+}
+
+static void watch_running(struct reload_requests *q)
+{
+    const struct reconfigure *r = q->reconfigure;
+    if (r->running != RECONFIGURE_RELOAD)
+        log_tap_end(&q->report); /* what a rollback logs is not about this file */
+    if (!r->rolling.active || (r->stuck && r->running != RECONFIGURE_RELOAD))
+        end_running(q, r->outcome);
+}
+
+static void begin_next(struct reload_requests *q)
+{
+    q->running = q->waiting[0];
+    q->waiting_count--;
+    memmove(q->waiting, q->waiting + 1, q->waiting_count * sizeof(q->waiting[0]));
+    log_tap_begin();
+    reconfigure_reload(q->reconfigure, "dgate reload");
+}
+
+void reload_requests_step(struct reload_requests *q)
+{
+    if (q == NULL)
+        return;
+    if (q->running < 0 && q->waiting_count > 0 && reconfigure_can_begin(q->reconfigure))
+        begin_next(q);
+    if (q->running >= 0)
+        watch_running(q);
+}
+
+void reload_requests_destroy(struct reload_requests *q)
+{
+    const struct str why = STR("error: the server stops\n");
+    if (q == NULL)
+        return;
+    if (q->running >= 0) {
+        log_tap_end(&q->report);
+        (void)!buf_add(&q->report, why);
+        end_running(q, RELOAD_SOCKET_FAILED);
+    }
+    for (size_t i = 0; i < q->waiting_count; i++)
+        respond(q->waiting[i], RELOAD_SOCKET_FAILED, why);
+    poller_destroy(q->poller);
+    (void)close(q->fd);
+    buf_finish(&q->report);
+    free(q);
+}

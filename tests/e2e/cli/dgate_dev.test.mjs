@@ -1,0 +1,116 @@
+// dgate dev: a temporary server for the file in the current folder.
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import net from 'node:net';
+import { dirname, join } from 'node:path';
+import test from 'node:test';
+import { dgate, startDev } from '../lib/dgate.mjs';
+import { childrenOf, freePort, request, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
+import { npmProject, writeFiles } from '../lib/npm_project.mjs';
+
+const FILE = 'modules: [{ name: m, payloadFile: m.ts }]\nroutes: [{ name: r, paths: [/], methods: [GET], modules: [m] }]\n';
+const responding = (text) => `export const requestHandler = () => new Response(${text});\n`;
+const isRunning = (pid) => existsSync(`/proc/${pid}`) && !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+
+// The processes of the server, and the folder of its data.
+function serverOf(dev) {
+    const [{ pid }] = childrenOf(dev.child.pid);
+    const files = readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`));
+    const data = dirname(files.find((file) => file.endsWith('/data.mdb')));
+    assert.ok(existsSync(data));
+    return { pids: [pid, ...childrenOf(pid).map((c) => c.pid)], data };
+}
+
+test('init and dev serve a TypeScript module in an empty folder, and Ctrl-C leaves nothing', async (t) => {
+    const dir = temporaryDirectory();
+    t.after(() => rmSync(dir, { recursive: true }));
+    assert.equal((await dgate(dir, ['init'])).status, 0);
+    const files = readdirSync(dir);
+    const dev = await startDev(t, dir);
+    assert.deepEqual((await dev.get('/hello/you')).json, { message: 'Hello, you!' });
+    await dev.printed(/GET \/hello\/you 200 \d+ ms route=hello/);
+    assert.equal((await request(`${dev.url('console +http')}/ui/`)).status, 200);
+
+    const logs = 'export function requestHandler() {\n    console.debug("asked", 1);\n    throw new Error("boom");\n}\n';
+    assert.match(await dev.save(() => writeFiles(dir, { 'hello.ts': logs })), /hello\.ts saved: live\n/);
+    assert.equal((await dev.get('/hello/you')).status, 500);
+    await dev.printed(/debug hello: asked 1\n/);
+    await dev.printed(/GET \/hello\/you 500 .*:3:\d+: Error: boom\n/);
+    assert.doesNotMatch(dev.output, /"level"|not confirmed/);
+
+    const { pids, data } = serverOf(dev);
+    dev.child.kill('SIGINT');
+    assert.equal(await dev.exited, 0);
+    assert.deepEqual([pids.filter(isRunning), existsSync(data), readdirSync(dir)], [[], false, files]);
+});
+
+test('errors name the file and line, and the previous version keeps serving', async (t) => {
+    const dir = npmProject(t, { 'dgate.yaml': FILE, 'm.ts': '\nexport const = ;\n' });
+    const dev = await startDev(t, dir);
+    assert.match(dev.output, /m\.ts:2:\d+: [^]*dgate\.yaml: not live\n/);
+    await dev.save(() => writeFiles(dir, { 'm.ts': responding('"one"') }));
+    assert.equal((await dev.get('/')).text, 'one');
+
+    assert.match(await dev.save(() => writeFiles(dir, { 'm.ts': '\n\nlet = = 1;' })), /m\.ts:3:\d+: [^]*not live; the previous version keeps serving/);
+    assert.match(await dev.save(() => writeFiles(dir, { 'dgate.yaml': `${FILE}workers: many\n` })), /dgate\.yaml:3[^]*not live/);
+    assert.equal((await dev.get('/')).text, 'one');
+});
+
+test('imports are bundled and watched', async (t) => {
+    const dir = npmProject(t, { 'dgate.yaml': FILE, 'm.ts': `import { text } from "./lib/text";\n${responding('text')}`, 'lib/text.ts': 'export const text = "one";' });
+    const dev = await startDev(t, dir);
+    assert.equal((await dev.get('/')).text, 'one');
+    assert.match(await dev.save(() => writeFiles(dir, { 'lib/text.ts': 'export const text = "two";' })), /text\.ts saved: live/);
+    assert.equal((await dev.get('/')).text, 'two');
+});
+
+test('a killed dgate dev leaves no server and no data', async (t) => {
+    const dev = await startDev(t, npmProject(t, { 'dgate.yaml': FILE, 'm.ts': responding('"one"') }));
+    const { pids, data } = serverOf(dev);
+    dev.child.kill('SIGKILL');
+    await until('the server has ended', () => !pids.some(isRunning));
+    assert.equal(existsSync(data), false);
+});
+
+test('a production file stays on loopback, with temporary data and without ACME orders', async (t) => {
+    let calls = 0;
+    const ca = net.createServer((socket) => calls++ >= 0 && socket.destroy()).listen(await freePort(), '127.0.0.1');
+    t.after(() => ca.close());
+    const dir = npmProject(t, { 'dgate.yaml': FILE, 'm.ts': responding('"one"') });
+    const dev = await startDev(t, dir);
+    const url = dev.url('gateway +http');
+    const production = `${FILE}domains: [{ name: d, patterns: [app.example.com], acme: true }]
+proxy: { host: 0.0.0.0, port: 80, tls: { port: 443 }, access_log: text, access_log_file: access.log }
+storage: { dir: data }\nacme: { directory: "https://127.0.0.1:${ca.address().port}/" }\n`;
+    assert.match(await dev.save(() => writeFiles(dir, { 'dgate.yaml': production })), /needs a restart[^]*https:\/\/127\.0\.0\.1:[^]*: live/);
+    assert.equal(dev.url('gateway +http'), url);
+    assert.equal((await request(dev.url('gateway +https'), { rejectUnauthorized: false, headers: { Host: 'app.example.com' } })).text, 'one');
+    const port = Number(new URL(url).port).toString(16).toUpperCase().padStart(4, '0');
+    assert.doesNotMatch(readFileSync('/proc/net/tcp', 'utf8'), new RegExp(`: 00000000:${port} `));
+    assert.match(await dev.save(() => writeFiles(dir, { 'm.ts': responding('"two"') })), /saved: live/);
+    assert.deepEqual([calls, existsSync(join(dir, 'data')), existsSync(join(dir, 'access.log'))], [0, false, false]);
+    // "dgate reload" is for the real server of this file.
+    assert.equal((await dgate(dir, ['reload'])).status, 4);
+});
+
+test('bad arguments start nothing', (t) => withUpstream(() => {}, async (url) => {
+    const dir = npmProject(t, { 'other.yaml': FILE });
+    for (const [args, status, message] of [
+        [[], 2, /no dgate\.yaml here; dgate init creates one/],
+        [['-c', 'missing.yaml'], 2, /cannot read missing\.yaml/],
+        [['--port', '70000'], 2, /--port takes a whole number from 0 to 65535/],
+        [['-c', 'other.yaml', '--port', new URL(url).port], 1, /--port: port \d+ is in use/],
+    ]) {
+        const result = await dgate(dir, ['dev', ...args]);
+        assert.match(result.stderr, message);
+        assert.equal(result.status, status);
+    }
+}));
+
+test('with --admin, it uploads to that server', (t) => withGateway({ workers: 1 }, async (gateway) => {
+    const dir = npmProject(t, { 'dgate.yaml': FILE, 'm.ts': responding('"one"') });
+    const stop = new AbortController();
+    const running = dgate(dir, ['dev', '--admin', gateway.adminUrl], { signal: stop.signal });
+    t.after(() => stop.abort() ?? running);
+    await until('the module is live', async () => (await gateway.proxy('/')).text === 'one');
+}));
