@@ -6,6 +6,7 @@ import { ErrorBox, notify } from './components.js';
 import { SchemaFields } from './form.js';
 import { ago, timeLeft } from './format.js';
 import { Warnings } from './indicators.js';
+import { Attempts, RetryOrder, type JobFailure } from './job_failure.js';
 import { nameOf, namespaceOf } from './kinds.js';
 import { linkTo, selectedNamespace } from './list_page.js';
 import { reload, resources } from './lists.js';
@@ -25,6 +26,7 @@ interface Certificate {
     notAfter?: string;
     problem?: string;
     uncoveredHosts?: string[];
+    failure?: JobFailure & { error: string };
 }
 
 const POLL_MS = 10000;
@@ -35,15 +37,20 @@ const pem = (alias: string, description: string): Schema => ({ type: 'string', m
 const UPLOAD: Schema = { required: ['cert', 'key'], properties: { cert: pem('certificateChain', 'PEM, leaf first'), key: pem('privateKey', 'PEM; the API never returns it') } };
 
 function State({ c }: { c: Certificate }): JSX.Element {
-    const [text, level] = c.problem === undefined ? ['valid', 'good'] : PROBLEMS[c.problem] ?? [c.problem, 'poor'];
+    const [text, level] = c.failure && c.problem === 'pending' ? ['order failed', 'bad'] : c.problem === undefined ? ['valid', 'good'] : PROBLEMS[c.problem] ?? [c.problem, 'poor'];
     const expiry = c.notAfter && (Date.parse(c.notAfter) > Date.now() ? `expires ${timeLeft(c.notAfter)}` : ago(c.notAfter));
     return <><span class={`tag ${level}`}>{text}</span><div class="faint" title={c.notAfter}>{expiry}</div></>;
+}
+
+function OrderFailure({ c }: { c: Certificate }): JSX.Element | null {
+    if (!c.failure) return null;
+    return <><div class="error">{c.failure.error}</div><div class="faint"><Attempts of={c.failure} /> {c.failure.nextAttemptAt && <RetryOrder namespace={c.namespace!} name={c.name} />}</div></>;
 }
 
 const columns: Column<Certificate>[] = [
     {
         id: 'owner', label: 'Used by', wraps: true, sortKey: c => `${c.kind} ${c.name}`,
-        cell: c => <><span class="name">{c.kind === 'server' ? <b>{c.name}</b> : <a href={linkTo(c.kind, c.namespace ?? '', c.name)}>{c.name}</a>}</span><span class="faint">{c.kind}{c.namespace && c.namespace !== 'default' && ` in ${c.namespace}`}</span></>,
+        cell: c => <><span class="name">{c.kind === 'server' ? <b>{c.name}</b> : <a href={linkTo(c.kind, c.namespace ?? '', c.name)}>{c.name}</a>}</span><span class="faint">{c.kind}{c.namespace && c.namespace !== 'default' && ` in ${c.namespace}`}</span><OrderFailure c={c} /></>,
     },
     { id: 'names', label: 'Names', wraps: true, minor: 1, cell: c => <><span class="mono">{c.names?.join(', ') || c.subject}</span>{c.uncoveredHosts?.length ? <div class="error">does not cover {c.uncoveredHosts.join(', ')}</div> : null}</> },
     { id: 'issuer', label: 'Issuer', wraps: true, minor: 2, sortKey: c => c.issuer ?? '', cell: c => <>{c.issuer} {c.acme && <span class="tag">ACME</span>}</> },

@@ -7,6 +7,7 @@ import { cluster, refreshCluster } from './cluster_page.js';
 import { ErrorBox } from './components.js';
 import { HourGraphs, type Minute } from './graph.js';
 import { StatusCode, Warnings } from './indicators.js';
+import { Attempts, RetryOrder } from './job_failure.js';
 import { kindOf } from './kinds.js';
 import { linkTo, selectedNamespace } from './list_page.js';
 import { poll, type Stats } from './lists.js';
@@ -25,6 +26,9 @@ interface Finding {
     hint?: string;
     sourceObject?: string;
     failure?: RequestFailure;
+    job?: string;
+    failedAt?: string;
+    nextAttemptAt?: string;
 }
 
 const POLL_MS = 5000;
@@ -37,7 +41,7 @@ const LEVELS = { error: 'bad', warning: 'poor', info: 'unknown' };
 function subjectOf(f: Finding): [string, string] {
     if (f.check === 'unmatched_requests') return ['Requests without a route', '#/failures/unmatched'];
     if (f.check === 'tls_handshakes_failing') return ['TLS handshakes', '#/failures/unmatched'];
-    if (f.check.startsWith('certificate_')) return [`Certificate of ${f.kind} ${f.name ?? ''}`, '#/certificates'];
+    if (f.check.startsWith('certificate_') || f.job === 'acme') return [`Certificate of ${f.kind} ${f.name ?? ''}`, '#/certificates'];
     if (f.kind === 'cluster') return [(f.node ?? f.name) ? `Node ${f.node ?? f.name}` : 'Cluster', '#/cluster'];
     if (kindOf(f.kind) && f.name) return [`${f.kind[0].toUpperCase()}${f.kind.slice(1)} ${f.name}`, linkTo(f.kind, f.namespace ?? '', f.name)];
     return ['Server', '#/stats'];
@@ -51,9 +55,11 @@ function Item({ f }: { f: Finding }): JSX.Element {
             <div>
                 <p class="what"><a href={link}>{subject}</a> <span class="faint">{[f.namespace !== 'default' && f.namespace, f.kind !== 'cluster' && f.node && `node ${f.node}`].filter(Boolean).join(', ')}</span> <SourceObject of={f.sourceObject} /></p>
                 <p>{f.message}</p>
+                {f.job && <p class="details">{f.job} <Attempts of={f} /></p>}
                 {f.hint && !f.hint.startsWith(CLI_HINT) && <p class="details">{f.hint}</p>}
             </div>
             {f.failure && <StatusCode status={f.failure.status} />}
+            {f.job === 'acme' && f.nextAttemptAt && <RetryOrder namespace={f.namespace!} name={f.name!} />}
         </li>
     );
 }

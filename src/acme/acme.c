@@ -17,6 +17,7 @@
 #include "acme/acme_account.h"
 #include "acme/acme_ari.h"
 #include "acme/acme_client.h"
+#include "acme/acme_failure.h"
 #include "acme/acme_hosts.h"
 #include "acme/acme_lease.h"
 #include "acme/acme_order.h"
@@ -187,10 +188,12 @@ static void back_off(struct acme *a, const struct err *why, uint64_t retry_after
     const int64_t backoff_ms = acme_schedule_backoff_ms(a->failures + 1);
     const int64_t asked_ms = (int64_t)retry_after_s * MS_PER_S;
     a->retry_ms = now_ms + (backoff_ms > asked_ms ? backoff_ms : asked_ms);
-    json_t *failure = json_pack(
-        "{s:I, s:I, s:o, s:O, s:s, s:I}", "count", (json_int_t)a->failures + 1, "nextAt",
-        (json_int_t)a->retry_ms, "error", json_text_string(str_of(why->msg)), "names", a->names,
-        "settings", a->ca.settings, "hostsFailedAt", (json_int_t)(only_hosts ? now_ms : 0));
+    json_t *failure =
+        json_pack("{s:I, s:I, s:o, s:O, s:s, s:I, s:I, s:I}", "count", (json_int_t)a->failures + 1,
+                  "nextAt", (json_int_t)a->retry_ms, "error", json_text_string(str_of(why->msg)),
+                  "names", a->names, "settings", a->ca.settings, "hostsFailedAt",
+                  (json_int_t)(only_hosts ? now_ms : 0), "failedAt", (json_int_t)now_ms,
+                  "notBefore", (json_int_t)(asked_ms > 0 ? now_ms + asked_ms : 0));
     store(a,
           &(struct system_entries_write){.kind = SYSTEM_ENTRIES_ACME_FAILURE,
                                          .name = domain,
@@ -634,7 +637,9 @@ struct acme *acme_create(const struct acme_options *options)
     const uint64_t hashes[] = {str_hash(options->directory), str_hash(options->email),
                                str_hash(options->eab_kid), str_hash(options->eab_hmac_key)};
     *a = (struct acme){.options = *options,
-                       .ca = {.directory = options->directory, .since_ms = now_wall_ms()}};
+                       .ca = {.directory = options->directory,
+                              .since_ms = now_wall_ms(),
+                              .can_order = options->tls}};
     (void)snprintf(a->ca.settings, sizeof(a->ca.settings), "%016" PRIx64,
                    str_hash((struct str){(const char *)hashes, sizeof(hashes)}));
     a->lease = acme_lease_create(&(struct acme_lease_options){.loop = options->loop,
@@ -675,6 +680,12 @@ void acme_applied(struct acme *a, const struct engine_applied *applied)
         return;
     for (size_t i = 0; i < applied->key_count && !applied->reset; i++) {
         const struct engine_key *k = &applied->keys[i];
+        struct str domain = {0};
+        if (k->table == STORE_ENTRIES &&
+            system_entries_key_is(k->key, SYSTEM_ENTRIES_ACME_FAILURE, &domain)) {
+            acme_queue_reload(&a->queue, domain);
+            changed = true;
+        }
         if (k->table != STORE_RESOURCES || !str_starts(k->key, ACME_DOMAIN_KEY_PREFIX))
             continue;
         changed = true;
@@ -688,6 +699,98 @@ void acme_applied(struct acme *a, const struct engine_applied *applied)
         reload_queue(a);
     if (changed)
         schedule(a);
+}
+
+/* --- requested retries --- */
+
+struct retry {
+    acme_retry_fn done;
+    void *user;
+};
+
+static void on_retry_stored(void *user, const struct engine_result *result)
+{
+    struct retry *r = user;
+    struct err e = result->error;
+    if (result->outcome == ENGINE_CONFLICT)
+        (void)err_set(&e, ERR_CONFLICT, "another attempt has just started or ended");
+    r->done(r->user, result->outcome == ENGINE_COMMITTED ? NULL : &e, 0);
+    free(r);
+}
+
+/* Returns the failure entry of the domain, or NULL with e set. */
+static json_t *read_failure(const struct acme *a, struct store_read *read, struct str key,
+                            struct err *e)
+{
+    char label[MODEL_LABEL_SIZE];
+    struct str value = {0};
+    if (!store_get(read, STORE_RESOURCES, key, &value)) {
+        (void)err_set(e, ERR_NOT_FOUND, "%.*s not found", STR_ARG(label_of(key, label)));
+        return NULL;
+    }
+    json_t *domain = json_text_parse(store_value_json(value), NULL);
+    json_t *failure = NULL;
+    if (!json_is_true(json_object_get(domain, "acme"))) {
+        (void)err_set(e, ERR_CONFLICT, "%.*s does not use ACME", STR_ARG(label_of(key, label)));
+    } else if (!a->options.tls) {
+        (void)err_set(e, ERR_CONFLICT, "cannot order certificates: TLS is disabled (proxy.tls)");
+    } else {
+        failure = acme_schedule_failure(read, &a->ca, key, json_object_get(domain, "patterns"));
+        if (failure == NULL)
+            (void)err_set(e, ERR_CONFLICT, "%.*s has no failed order",
+                          STR_ARG(label_of(key, label)));
+    }
+    json_decref(domain);
+    return failure;
+}
+
+static void retry_domain(struct acme *a, struct store_read *read, struct str key, struct retry r)
+{
+    char when[NOW_RFC3339_SIZE];
+    struct err e = {0};
+    json_t *failure = read_failure(a, read, key, &e);
+    const int64_t now_ms = now_wall_ms();
+    const int64_t asked_ms = acme_failure_not_before(failure);
+    const int64_t allowed_ms = asked_ms > a->paused_until_ms ? asked_ms : a->paused_until_ms;
+    if (failure == NULL) {
+        r.done(r.user, &e, 0);
+    } else if (allowed_ms > now_ms) {
+        now_rfc3339(allowed_ms, when);
+        (void)err_set(&e, ERR_UNAVAILABLE, "the CA has asked for a pause until %s", when);
+        r.done(r.user, &e, allowed_ms - now_ms);
+    } else if (json_integer_value(json_object_get(failure, "nextAt")) <= now_ms) {
+        r.done(r.user, NULL, 0); /* it is due or running */
+    } else {
+        struct system_entries_write w = {.kind = SYSTEM_ENTRIES_ACME_FAILURE,
+                                         .name = key,
+                                         .value = failure,
+                                         .ttl_ms = MS_PER_DAY,
+                                         .guarded = true};
+        struct retry *pending = mem_alloc(sizeof(*pending));
+        *pending = r;
+        json_decref(system_entries_get(read, w.kind, key, &w.revision));
+        acme_failure_make_due(read, key, failure);
+        system_entries_write(a->options.engine, a->options.store, &w, on_retry_stored, pending);
+    }
+    json_decref(failure);
+}
+
+void acme_retry(struct acme *a, const struct model_ref *domain, acme_retry_fn done, void *user)
+{
+    struct store_read *read = NULL;
+    struct err e = {0};
+    struct buf key;
+    buf_init(&key, STORE_KEY_MAX);
+    if (a == NULL)
+        (void)err_set(&e, ERR_UNAVAILABLE, "the server is starting or stopping");
+    else if (!model_key(&key, domain))
+        (void)err_set(&e, ERR_NOT_FOUND, "domain not found");
+    else if (store_read_begin(a->options.store, &read, &e) == ERR_OK)
+        retry_domain(a, read, buf_str(&key), (struct retry){done, user});
+    store_read_end(read);
+    buf_finish(&key);
+    if (e.code != ERR_OK)
+        done(user, &e, 0);
 }
 
 /* The job (engine/job.h). */

@@ -15,8 +15,10 @@
 struct acme;
 struct engine;
 struct engine_applied;
+struct err;
 struct http_client;
 struct loop;
+struct model_ref;
 struct store;
 
 /* All members are borrowed. */
@@ -37,6 +39,13 @@ struct acme *acme_create(const struct acme_options *options);
 
 /* Call it while the commit engine still accepts proposals. a may be NULL. */
 void acme_destroy(struct acme *a);
+
+/* e is NULL on success. wait_ms is the rest of the CA's Retry-After, if that is the obstacle. */
+typedef void (*acme_retry_fn)(void *user, const struct err *e, int64_t wait_ms);
+
+/* Makes a domain's failed order due now, on all nodes. Calls done once, possibly at once. The error
+ * is CONFLICT if no order has failed. a is NULL while the job does not run. */
+void acme_retry(struct acme *a, const struct model_ref *domain, acme_retry_fn done, void *user);
 
 /* Handles the commit engine's on_applied event, which may concern domains. */
 void acme_applied(struct acme *a, const struct engine_applied *applied);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "acme/acme_failure.h"
 #include "acme/acme_schedule.h"
 #include "base/container.h"
 #include "base/log.h"
@@ -17,6 +18,7 @@ static void remove_entry(struct acme_queue *all, struct str key)
         return;
     struct acme_queue_entry *w = container_of(n, struct acme_queue_entry, node);
     hmap_remove(&all->all, n);
+    acme_failure_clear(buf_str(&w->key));
     buf_finish(&w->key);
     free(w);
 }
@@ -48,6 +50,7 @@ static bool on_domain(void *user, struct str key, struct str value)
     if (json_is_true(json_object_get(domain, "acme"))) {
         const struct acme_schedule due = acme_schedule_of(l->read, l->all->ca, key, domain);
         set_due(l->all, key, due.order_ms < due.poll_ms ? due.order_ms : due.poll_ms);
+        acme_failure_report(l->read, l->all->ca, key, domain, due.order_ms);
     } else {
         remove_entry(l->all, key);
     }

@@ -6,7 +6,12 @@
  *   "directory", "account"  who issued it, and to whom
  *   "issuedAt"              ms
  *   "early"                 how many certificates in a row were replaced soon after their issue
- *   "missing"               name -> reason, for those of "names" that it lacks */
+ *   "missing"               name -> reason, for those of "names" that it lacks
+ *
+ * A SYSTEM_ENTRIES_ACME_FAILURE entry may also have:
+ *   "failedAt"   ms
+ *   "notBefore"  ms, from the CA's Retry-After; 0: none
+ *   "retryOf"    after a requested retry: the certificate's "issuedAt" at that time, or 0 */
 #include "acme/acme_schedule.h"
 
 #include <sys/random.h>
@@ -170,6 +175,10 @@ struct acme_schedule acme_schedule_of(struct store_read *read, const struct acme
     const int64_t hosts_failed_ms = number(failure, "hostsFailedAt");
     if (hosts_failed_ms > 0 && hosts_failed_ms < due.renew_ms)
         due.order_ms = earlier(due.order_ms, due.renew_ms);
+    /* A requested retry is over once it has replaced the certificate. */
+    if (json_object_get(failure, "retryOf") != NULL &&
+        number(failure, "retryOf") == number(k.certificate, "issuedAt"))
+        due.order_ms = earlier(due.order_ms, number(failure, "nextAt"));
     json_decref(failure);
     free_entries(&k);
     return due;

@@ -16,6 +16,7 @@ struct acme_schedule_ca {
     struct str directory;
     char settings[17]; /* a hash of the directory and the credentials */
     int64_t since_ms;  /* when the process started */
+    bool can_order;    /* the proxy serves TLS */
 };
 
 struct acme_schedule {

@@ -140,6 +140,10 @@ struct admin_options {
     /* Returns a new array of the certificates that expire soon: [{"kind", "namespace",
      * "name", "endsMs"}]. May be NULL. */
     json_t *(*expiring_certificates)(void *user);
+    /* Same as acme_retry() (acme/acme.h). */
+    void (*retry_order)(void *user, const struct model_ref *domain,
+                        void (*done)(void *done_user, const struct err *e, int64_t wait_ms),
+                        void *done_user);
     struct http_client *client; /* for connection tests; borrowed; may be NULL */
     struct node_segment *node;  /* shared memory with upstream health; borrowed */
     struct journal *journal;    /* module logs; borrowed */

@@ -235,11 +235,17 @@ void admin_response_method_not_allowed(struct admin_request *rq, struct str allo
     reply_with_header(rq, ADMIN_CODE_METHOD_NOT_ALLOWED, header, "method not allowed");
 }
 
-void admin_response_throttled(struct admin_request *rq, unsigned retry_after_s)
+void admin_response_retry_later(struct admin_request *rq, enum admin_code code,
+                                unsigned retry_after_s, const char *text)
 {
     char seconds[16];
     (void)snprintf(seconds, sizeof(seconds), "%u", retry_after_s);
     struct http_header header = {STR("Retry-After"), str_of(seconds), HTTP_HEADER_OTHER};
-    reply_with_header(rq, ADMIN_CODE_TOO_MANY_AUTH_FAILURES, header,
-                      "too many failed logins from this address: try again later");
+    reply_with_header(rq, code, header, text);
+}
+
+void admin_response_throttled(struct admin_request *rq, unsigned retry_after_s)
+{
+    admin_response_retry_later(rq, ADMIN_CODE_TOO_MANY_AUTH_FAILURES, retry_after_s,
+                               "too many failed logins from this address: try again later");
 }

@@ -54,6 +54,10 @@ void admin_response_unauthorized(struct admin_request *rq, enum admin_code code,
                                  struct str challenge, const char *why);
 void admin_response_method_not_allowed(struct admin_request *rq, struct str allow);
 
+/* Sends an error with Retry-After. */
+void admin_response_retry_later(struct admin_request *rq, enum admin_code code,
+                                unsigned retry_after_s, const char *text);
+
 /* Sends 429 after too many failed logins from the client's address. */
 void admin_response_throttled(struct admin_request *rq, unsigned retry_after_s);
 

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/discarded_state.h"
@@ -322,6 +323,18 @@ static void schedule_next_snapshot(struct replicated *r, uint64_t bytes)
     r->snapshot_ms = loop_now_ms(r->loop) + SNAPSHOT_INTERVAL_MS;
 }
 
+static void report_compaction(const struct err *e)
+{
+    const struct job_failures_subject subject = {.job = JOB_FAILURES_CLUSTER_MAINTENANCE,
+                                                 .item = STR("compaction")};
+    if (e->code == ERR_OK || e->code == ERR_CONFLICT) {
+        job_failures_clear(&subject);
+    } else if (e->code != ERR_CANCELED) {
+        job_failures_set(&subject, JOB_FAILURES_NO_RETRY, "cannot compact the cluster log: %s",
+                         e->msg);
+    }
+}
+
 static void on_snapshot_written(void *user, uint64_t bytes, const struct err *e)
 {
     struct replicated *r = user;
@@ -330,6 +343,7 @@ static void on_snapshot_written(void *user, uint64_t bytes, const struct err *e)
     if (r->on_snapshot != NULL)
         r->on_snapshot(r->on_snapshot_user, e);
     r->on_snapshot = NULL;
+    report_compaction(e);
     if (e->code == ERR_OK)
         schedule_next_snapshot(r, bytes);
     else if (e->code == ERR_CONFLICT) /* another node was faster */

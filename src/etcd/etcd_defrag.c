@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "etcd/etcd_binary.h"
@@ -74,9 +75,16 @@ static void disarm_next(struct etcd_defrag *u)
 static void on_defragmented(void *user, const struct etcd_response *a)
 {
     struct etcd_defrag *u = user;
+    const struct job_failures_subject subject = {.job = JOB_FAILURES_CLUSTER_MAINTENANCE,
+                                                 .item = buf_str(&u->url)};
     u->request = NULL;
-    if (a->error.code != ERR_OK)
+    if (a->error.code == ERR_OK) {
+        job_failures_clear(&subject);
+    } else {
         log_warn("cluster", "cannot defragment %s: %s", buf_cstr(&u->url), a->error.msg);
+        job_failures_set(&subject, JOB_FAILURES_NO_RETRY, "cannot defragment %s: %s",
+                         buf_cstr(&u->url), a->error.msg);
+    }
     defragment_next(u);
 }
 

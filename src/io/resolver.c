@@ -20,6 +20,7 @@
 #include "base/container.h"
 #include "base/fair_pool.h"
 #include "base/hmap.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/time_units.h"
@@ -407,11 +408,16 @@ static void reopen_channel(struct resolver *r)
 {
     ares_channel old = r->channel;
     ares_channel new = NULL;
+    const struct job_failures_subject subject = {.job = JOB_FAILURES_RESOLVER};
     if (!open_channel(r, &new)) {
         log_warn("resolver", "cannot load %s; keeping the previous name servers",
                  resolv_conf_path(r));
+        job_failures_set(&subject, JOB_FAILURES_NO_RETRY,
+                         "cannot load %s, so the previous name servers stay in use",
+                         resolv_conf_path(r));
         return;
     }
+    job_failures_clear(&subject);
     log_info("resolver", "%s has changed: using its name servers", resolv_conf_path(r));
     r->channel = new;
     ares_destroy(old);

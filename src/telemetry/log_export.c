@@ -100,6 +100,7 @@ static void *create_job(const struct job_env *env)
                                                .config = env->config,
                                                .resolver = env->resolver,
                                                .path = "/v1/logs",
+                                               .job = JOB_FAILURES_OTLP_LOGS,
                                                .what = "module log lines",
                                                .names = {"resourceLogs", "scopeLogs", "logRecords"},
                                                .settled = on_settled,

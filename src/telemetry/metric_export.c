@@ -361,12 +361,15 @@ struct metric_export *metric_export_create(const struct metric_export_options *o
     if (options->config->otlp.metrics_interval_ms == 0)
         return NULL;
     struct metric_export *e = mem_alloc(sizeof(*e));
-    const struct otlp_sender_options sender = {.loop = options->loop,
-                                               .config = options->config,
-                                               .resolver = options->resolver,
-                                               .path = "/v1/metrics",
-                                               .done = on_sent,
-                                               .user = e};
+    const struct otlp_sender_options sender = {
+        .loop = options->loop,
+        .config = options->config,
+        .resolver = options->resolver,
+        .path = "/v1/metrics",
+        .job = JOB_FAILURES_OTLP_METRICS,
+        .interval_ms = (uint64_t)options->config->otlp.metrics_interval_ms,
+        .done = on_sent,
+        .user = e};
     *e = (struct metric_export){.options = *options, .sender = otlp_sender_create(&sender)};
     if (e->sender == NULL) {
         free(e);

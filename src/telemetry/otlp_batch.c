@@ -191,6 +191,7 @@ struct otlp_batch *otlp_batch_create(const struct otlp_batch_options *options)
                                                .config = options->config,
                                                .resolver = options->resolver,
                                                .path = options->path,
+                                               .job = options->job,
                                                .retry_forever = true,
                                                .done = on_sent,
                                                .user = b};

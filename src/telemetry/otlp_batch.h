@@ -7,6 +7,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "base/job_failures.h"
 #include "base/str.h"
 
 struct config;
@@ -21,6 +22,7 @@ struct otlp_batch_options {
     const char *path;     /* "/v1/traces" */
     const char *what;     /* item name for log messages: "spans" */
     const char *names[3]; /* enclosing JSON arrays: "resourceSpans", "scopeSpans", "spans" */
+    enum job_failures_job job;
     /* Called when all items up to number were delivered or dropped; may be NULL. */
     void (*settled)(void *user, uint64_t number);
     void *user;

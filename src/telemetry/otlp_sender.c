@@ -128,6 +128,20 @@ static void describe_failure(const struct otlp_sender *s,
     }
 }
 
+/* why is NULL on success. A process that is stopping leaves the report to its successor. */
+static void report(const struct otlp_sender *s, const char *why, uint64_t retry_ms)
+{
+    const struct job_failures_subject subject = {.job = s->options.job};
+    if (s->no_retries)
+        return;
+    if (why == NULL) {
+        job_failures_clear(&subject);
+    } else {
+        job_failures_set(&subject, retry_ms > 0 ? (int64_t)retry_ms : JOB_FAILURES_NO_RETRY,
+                         "cannot export to %s: %s", s->options.path, why);
+    }
+}
+
 static void finish_attempt(struct otlp_sender *s, const struct buffered_request_result *result)
 {
     char why[TEXT_SIZE] = "";
@@ -143,9 +157,12 @@ static void finish_attempt(struct otlp_sender *s, const struct buffered_request_
     if (!ok && should_retry(s)) {
         if (s->attempts == ATTEMPTS_MAX)
             log_warn("server", "%s: still retrying %s (otlp.endpoint)", why, s->options.path);
-        timeout_set(&s->timer, s->retry_after_ms > 0 ? s->retry_after_ms : backoff_ms(s->attempts));
+        const uint64_t ms = s->retry_after_ms > 0 ? s->retry_after_ms : backoff_ms(s->attempts);
+        report(s, why, ms);
+        timeout_set(&s->timer, ms);
         return;
     }
+    report(s, ok ? NULL : why, s->options.interval_ms);
     buf_finish(&s->body);
     s->options.done(s->options.user, ok ? NULL : why);
 }
@@ -223,6 +240,7 @@ struct otlp_sender *otlp_sender_create(const struct otlp_sender_options *options
 {
     const struct config *c = options->config;
     struct err why = {0};
+    job_failures_clear(&(struct job_failures_subject){.job = options->job}); /* of old settings */
     if (c->otlp.endpoint[0] == '\0')
         return NULL;
     struct otlp_sender *s = mem_alloc(sizeof(*s));

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #include "base/buf.h"
+#include "base/job_failures.h"
 
 struct config;
 struct loop;
@@ -23,6 +24,8 @@ struct otlp_sender_options {
     struct resolver *resolver;
     const char *path;   /* appended to the endpoint's path: "/v1/traces" */
     bool retry_forever; /* retry without limit instead of a few times */
+    enum job_failures_job job;
+    uint64_t interval_ms; /* between bodies; 0: irregular */
     otlp_sender_fn done;
     void *user;
 };

@@ -13,6 +13,7 @@ struct otlp_batch *trace_export_create(struct loop *loop, const struct config *c
                                                .resolver = resolver,
                                                .path = "/v1/traces",
                                                .what = "spans",
+                                               .job = JOB_FAILURES_OTLP_TRACES,
                                                .names = {"resourceSpans", "scopeSpans", "spans"}};
     return otlp_batch_create(&options);
 }

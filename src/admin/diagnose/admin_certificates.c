@@ -1,6 +1,7 @@
 #include "admin/diagnose/admin_certificates.h"
 
 #include "admin/admin_response.h"
+#include "admin/diagnose/job_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "base/now.h"
 #include "base/time_units.h"
@@ -95,7 +96,11 @@ static void add_acme(struct listing *l, const struct model_ref *ref)
     json_t *entry = model_key(&key, ref) ? system_entries_get(l->read, SYSTEM_ENTRIES_CERTIFICATE,
                                                               buf_str(&key), NULL)
                                          : NULL;
-    (void)add_row(l, owner_of(ref), json_text_str(json_object_get(entry, "cert")), true);
+    json_t *row = add_row(l, owner_of(ref), json_text_str(json_object_get(entry, "cert")), true);
+    json_t *failure = job_checks_describe(&(struct job_failures_subject){
+        .job = JOB_FAILURES_ACME, .kind = "domain", .ns = ref->ns, .name = ref->name});
+    if (failure != NULL)
+        (void)json_object_set_new(row, "failure", failure);
     json_decref(entry);
     buf_finish(&key);
 }

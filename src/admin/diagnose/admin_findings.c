@@ -7,6 +7,7 @@
 #include "admin/diagnose/endpoint_probe.h"
 #include "admin/diagnose/findings.h"
 #include "admin/diagnose/gap_checks.h"
+#include "admin/diagnose/job_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/source_objects.h"
 #include "admin/diagnose/traffic_checks.h"
@@ -48,9 +49,14 @@ static void check_listeners(const struct admin_options *o, struct findings *f)
         const struct findings_subject listener = {.kind = "listener",
                                                   .name = json_text_member(row, "name")};
         if (str_eq(json_text_member(row, "state"), STR("failed"))) {
-            (void)findings_add(f, FINDINGS_LISTENER_DOWN, listener, "port %d is not open: %.*s",
-                               (int)json_integer_value(json_object_get(row, "port")),
-                               STR_ARG(json_text_member(row, "error")));
+            json_t *finding =
+                findings_add(f, FINDINGS_LISTENER_DOWN, listener, "port %d is not open: %.*s",
+                             (int)json_integer_value(json_object_get(row, "port")),
+                             STR_ARG(json_text_member(row, "error")));
+            job_checks_annotate(finding,
+                                &(struct job_failures_subject){.job = JOB_FAILURES_LISTENER,
+                                                               .kind = "listener",
+                                                               .name = listener.name});
         }
     }
     json_decref(rows);

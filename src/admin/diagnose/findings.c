@@ -32,13 +32,17 @@ static json_t *text_or_null(struct str text)
 }
 
 /* Replaces the placeholder of a command in the hint with the subject. */
-static json_t *hint_of(enum findings_check check, const struct findings_subject *s)
+static json_t *hint_of(struct str hint, const struct findings_subject *s)
 {
-    const struct str hint = str_of(checks[check].hint);
+    static const char *const placeholders[] = {"ROUTE", "SERVICE", "DOMAIN", "MODULE"};
     const bool is_default = s->ns.len == 0 || str_eq(s->ns, STR("default"));
-    const struct str placeholder = str_ends(hint, STR("ROUTE")) ? STR("ROUTE") : STR("SERVICE");
+    struct str placeholder = {0};
     char text[MESSAGE_SIZE];
-    if (!str_ends(hint, placeholder))
+    for (size_t i = 0; i < ARRAY_LEN(placeholders); i++) {
+        if (str_ends(hint, str_of(placeholders[i])))
+            placeholder = str_of(placeholders[i]);
+    }
+    if (placeholder.len == 0)
         return json_text_string(hint);
     (void)snprintf(text, sizeof(text), "%.*s%.*s%s%.*s",
                    STR_ARG(str_slice(hint, 0, hint.len - placeholder.len)), STR_ARG(s->name),
@@ -58,13 +62,18 @@ json_t *findings_add(struct findings *f, enum findings_check check, struct findi
     va_start(args, fmt);
     (void)vsnprintf(message, sizeof(message), fmt, args);
     va_end(args);
-    json_t *finding =
-        json_pack("{s:s, s:s, s:s, s:o*, s:o*, s:o, s:o}", "check", checks[check].name, "severity",
-                  severities[checks[check].severity], "kind", subject.kind, "namespace",
-                  text_or_null(subject.ns), "name", text_or_null(subject.name), "message",
-                  json_text_string(str_of(message)), "hint", hint_of(check, &subject));
+    json_t *finding = json_pack(
+        "{s:s, s:s, s:s, s:o*, s:o*, s:o, s:o}", "check", checks[check].name, "severity",
+        severities[checks[check].severity], "kind", subject.kind, "namespace",
+        text_or_null(subject.ns), "name", text_or_null(subject.name), "message",
+        json_text_string(str_of(message)), "hint", hint_of(str_of(checks[check].hint), &subject));
     (void)json_array_append_new(f->items, finding);
     return finding;
+}
+
+void findings_set_hint(json_t *finding, const char *hint, const struct findings_subject *subject)
+{
+    (void)json_object_set_new(finding, "hint", hint_of(str_of(hint), subject));
 }
 
 void findings_set_severity(json_t *finding, enum findings_severity severity)
@@ -96,7 +105,7 @@ static int gravest_first(const json_t *a, const json_t *b)
     return rank_of(a) - rank_of(b);
 }
 
-/* The three states of a route's health count as one check. */
+/* The three states of a route's health count as one check. A subject can have several failed jobs. */
 static void format_identity(const json_t *finding, char out[MESSAGE_SIZE])
 {
     size_t check = check_of(finding);
@@ -105,7 +114,8 @@ static void format_identity(const json_t *finding, char out[MESSAGE_SIZE])
     (void)snprintf(
         out, MESSAGE_SIZE, "%zu\n%.*s\n%.*s\n%.*s\n%.*s", check,
         STR_ARG(json_text_member(finding, "kind")), STR_ARG(json_text_member(finding, "namespace")),
-        STR_ARG(json_text_member(finding, "name")), STR_ARG(json_text_member(finding, "url")));
+        STR_ARG(json_text_member(finding, "name")),
+        STR_ARG(json_text_member(finding, check == FINDINGS_JOB_FAILED ? "message" : "url")));
 }
 
 json_t *findings_merge(json_t *items, size_t *omitted)

@@ -35,6 +35,7 @@ json_t *findings_add(struct findings *f, enum findings_check check, struct findi
                      const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
 /* finding may be NULL. */
+void findings_set_hint(json_t *finding, const char *hint, const struct findings_subject *subject);
 void findings_set_severity(json_t *finding, enum findings_severity severity);
 
 /* Returns a new array of the findings of several nodes, the gravest first. Of those that say the

@@ -67,7 +67,8 @@ void node_gather_each_in(struct store_read *read, enum model_kind kind, struct s
 json_t *node_gather_run(struct admin_request *rq, admin_node_call_fn fn, const json_t *args)
 {
     const struct admin_options *o = &rq->admin->options;
-    const struct admin_node_env env = {.store = o->store,
+    const struct admin_node_env env = {.name = o->local != NULL ? o->local->name : NULL,
+                                       .store = o->store,
                                        .node = o->node,
                                        .memory_problem =
                                            o->local != NULL ? o->local->memory_problem : NULL};

@@ -4,6 +4,7 @@
 #include "admin/diagnose/admin_failures.h"
 #include "admin/diagnose/endpoint_probe.h"
 #include "admin/diagnose/findings.h"
+#include "admin/diagnose/job_checks.h"
 #include "admin/diagnose/memory_checks.h"
 #include "admin/diagnose/node_gather.h"
 #include "admin/diagnose/overload_checks.h"
@@ -229,11 +230,15 @@ static void on_service(void *user, const struct model_ref *ref, struct str value
     overload_checks_service(&j->findings, j->node, ref);
     if (json_is_object(error)) {
         const bool has_none = json_array_size(urls) == 0;
-        (void)findings_add(
+        json_t *finding = findings_add(
             &j->findings, has_none ? FINDINGS_SERVICE_UNREACHABLE : FINDINGS_DISCOVERY_FAILED,
             findings_subject_of(ref), "%sdiscovery of %.*s: %.*s", has_none ? "no endpoints: " : "",
             STR_ARG(json_text_member(discovery, "target")),
             STR_ARG(json_text_member(error, "message")));
+        job_checks_annotate(finding, &(struct job_failures_subject){.job = JOB_FAILURES_DISCOVERY,
+                                                                    .kind = "service",
+                                                                    .ns = ref->ns,
+                                                                    .name = ref->name});
     }
     json_decref(health);
     model_destroy(r);
@@ -295,6 +300,7 @@ json_t *traffic_checks_run(const struct admin_node_env *env, const json_t *args,
     j.findings.items = json_array();
     check_routes(&j);
     check_breakers(&j);
+    job_checks_run(env, args, &j.findings);
     memory_checks_run(env, j.read, args, &j.findings);
     node_gather_each(j.read, args, MODEL_SERVICE, on_service, &j);
     node_gather_each(j.read, args, MODEL_NAMESPACE, on_namespace, &j);

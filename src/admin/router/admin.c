@@ -20,6 +20,7 @@
 #include "admin/diagnose/admin_route_status.h"
 #include "admin/diagnose/admin_service_health.h"
 #include "admin/diagnose/admin_traces.h"
+#include "admin/ops/admin_acme.h"
 #include "admin/ops/admin_cache.h"
 #include "admin/ops/admin_cluster.h"
 #include "admin/ops/admin_console.h"
@@ -374,25 +375,40 @@ static const struct endpoint *find_node_local(struct admin_request *rq, struct s
     return NULL;
 }
 
-/* POST /api/v1/module/NAME/ACTION, or .../NAMESPACE/NAME/ACTION. */
-static const struct endpoint *find_module_action(struct admin_request *rq, struct str path)
+/* POST /api/v1/KIND/NAME/ACTION, or .../NAMESPACE/NAME/ACTION. */
+static const struct endpoint *find_action(struct admin_request *rq, struct str path)
 {
-    static const struct endpoint promotion = {.post = admin_promote_run,
-                                              .authorize = admin_authz_action};
-    static const struct endpoint run = {.post = admin_schedules_run,
-                                        .authorize = admin_authz_action};
-    const struct str prefix = STR("/api/v1/module");
-    const bool is_run = str_ends(path, STR("/run"));
-    const struct str suffix = is_run ? STR("/run") : STR("/promote");
-    const struct endpoint *action = is_run ? &run : &promotion;
-    if (!str_eq(rq->x->request->method, STR("POST")) || !str_ends(path, suffix) ||
-        !str_starts(path, STR("/api/v1/module/")) || path.len <= prefix.len + suffix.len)
-        return NULL;
-    rq->kind = MODEL_MODULE;
-    return split_parts(rq, str_slice(path, prefix.len, path.len - suffix.len)) &&
-                   rq->part_count <= 2
-               ? action
-               : NULL;
+    static const struct {
+        enum model_kind kind;
+        const char *prefix;
+        const char *suffix;
+        struct endpoint endpoint;
+    } actions[] = {
+        {MODEL_MODULE,
+         "/api/v1/module/",
+         "/promote",
+         {.post = admin_promote_run, .authorize = admin_authz_action}},
+        {MODEL_MODULE,
+         "/api/v1/module/",
+         "/run",
+         {.post = admin_schedules_run, .authorize = admin_authz_action}},
+        {MODEL_DOMAIN,
+         "/api/v1/domain/",
+         "/retry",
+         {.post = admin_acme_retry, .authorize = admin_authz_action}},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(actions); i++) {
+        const struct str prefix = str_of(actions[i].prefix);
+        const struct str suffix = str_of(actions[i].suffix);
+        if (!str_eq(rq->x->request->method, STR("POST")) || !str_ends(path, suffix) ||
+            !str_starts(path, prefix) || path.len < prefix.len + suffix.len)
+            continue;
+        rq->kind = actions[i].kind;
+        const bool is_named =
+            split_parts(rq, str_slice(path, prefix.len - 1, path.len - suffix.len));
+        return is_named && rq->part_count <= 2 ? &actions[i].endpoint : NULL;
+    }
+    return NULL;
 }
 
 /* /api/v1/stats/KIND/NAMESPACE/NAME, or any prefix of it. */
@@ -454,7 +470,7 @@ static const struct endpoint *find_endpoint(struct admin_request *rq, struct str
     if (e == NULL)
         e = find_stats(rq, path);
     if (e == NULL)
-        e = find_module_action(rq, path);
+        e = find_action(rq, path);
     return e != NULL ? e : find_resource(rq, path);
 }
 

@@ -21,7 +21,8 @@ static const struct usage USAGE = {
     .program = "dgate-cli doctor",
     .synopsis = "[OPTION]...",
     .summary = "list what fails now, and likely configuration mistakes",
-    .text = "Finds failing routes, shadowed routes and domains, open routes beside guarded ones, "
+    .text = "Finds failing routes and background jobs, shadowed routes and domains, open routes "
+            "beside guarded ones, "
             "unused or unreachable services, and certificates that do not fit or expire. The "
             "default is all namespaces that you may read.",
     .options = OPTIONS,
@@ -43,6 +44,15 @@ static size_t count_of(const json_t *findings, const char *severity)
     return n;
 }
 
+static void print_attempts(const json_t *f)
+{
+    const char *failed = report_text_of(f, "failedAt");
+    const char *next = report_text_of(f, "nextAttemptAt");
+    report_text_print(TERMINAL_PLAIN, INDENT, "%*s%s failed%s%s; %s%s", INDENT, "",
+                      report_text_of(f, "job"), failed[0] != '\0' ? " at " : "", failed,
+                      next[0] != '\0' ? "next attempt at " : "no attempt is planned", next);
+}
+
 static void print_finding(const json_t *f)
 {
     char name[REPORT_TEXT_PART_SIZE];
@@ -56,6 +66,8 @@ static void print_finding(const json_t *f)
                       subject, report_text_of(f, "check"), node[0] != '\0' ? ", on node " : "",
                       node);
     report_text_print(TERMINAL_PLAIN, INDENT, "%*s%s", INDENT, "", report_text_of(f, "message"));
+    if (json_object_get(f, "job") != NULL)
+        print_attempts(f);
     report_text_print_source(f, INDENT);
     report_text_print(TERMINAL_DIM, INDENT, "%*s%s", INDENT, "", report_text_of(f, "hint"));
 }

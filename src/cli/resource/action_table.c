@@ -15,14 +15,16 @@
 #include "cli/resource/promote_action.h"
 #include "cli/resource/purge_action.h"
 #include "cli/resource/resource_input.h"
+#include "cli/resource/retry_action.h"
 #include "cli/resource/run_action.h"
 #include "cli/resource/schedule_action.h"
 #include "cli/resource/status_action.h"
 
 const struct action *const action_table[] = {
-    &create_action,  &delete_action,  &list_action,      &get_action,    &patch_action,
-    &edit_action,    &promote_action, &purge_action,     &run_action,    &schedule_action,
-    &explain_action, &status_action,  &endpoints_action, &health_action, NULL};
+    &create_action,    &delete_action,   &list_action,    &get_action,
+    &patch_action,     &edit_action,     &promote_action, &purge_action,
+    &run_action,       &schedule_action, &explain_action, &status_action,
+    &endpoints_action, &health_action,   &retry_action,   NULL};
 
 const struct action *action_table_find(const char *name)
 {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -13,6 +14,9 @@
 #include "kube/client/kube_call.h"
 
 enum { PATH_SIZE = 256, RELEASE_TIMEOUT_MS = 1000, ATTEMPTS_PER_DURATION = 8 };
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_KUBERNETES,
+                                                    .item = {"lease", sizeof("lease") - 1}};
 
 struct api_lease {
     struct api_lease_options options;
@@ -72,6 +76,7 @@ static bool observe(struct api_lease *l, const struct kube_call_result *result)
     json_decref(l->seen);
     l->seen = lease;
     l->is_failing = false;
+    job_failures_clear(&SUBJECT);
     return true;
 }
 
@@ -82,8 +87,13 @@ static void wait_for_next(struct api_lease *l, const struct kube_call_result *re
                  l->options.name, result->error);
         l->is_failing = true;
     }
-    timeout_set(&l->next, result->retry_after_ms +
-                              api_backoff_jitter(l->options.duration_ms / ATTEMPTS_PER_DURATION));
+    const uint64_t ms =
+        result->retry_after_ms + api_backoff_jitter(l->options.duration_ms / ATTEMPTS_PER_DURATION);
+    if (!result->ok && result->status != 409) {
+        job_failures_set(&SUBJECT, (int64_t)ms, "cannot use the Lease %s/%s: %s", l->options.ns,
+                         l->options.name, result->error);
+    }
+    timeout_set(&l->next, ms);
 }
 
 static void send_request(struct api_lease *l, const char *method, const json_t *body,

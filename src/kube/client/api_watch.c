@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/time_units.h"
@@ -70,20 +71,38 @@ static void set_text(char **slot, struct str text)
     *slot = text.len > 0 ? mem_dup(text.p, text.len) : NULL;
 }
 
+static struct job_failures_subject subject_of(const struct api_watch *w)
+{
+    return (struct job_failures_subject){.job = JOB_FAILURES_KUBERNETES,
+                                         .item = str_of(w->options.kind->resource)};
+}
+
+static void end_failure(struct api_watch *w)
+{
+    const struct job_failures_subject subject = subject_of(w);
+    if (w->is_failing)
+        job_failures_clear(&subject);
+    w->is_failing = false;
+}
+
 static void retry(struct api_watch *w, const char *verb, const char *why, uint64_t retry_after_ms)
 {
     if (!w->is_failing)
         log_warn("kubernetes", "cannot %s %s, retrying: %s", verb, w->options.kind->resource, why);
     w->is_failing = true;
     w->stats.is_current = false;
-    timeout_set(&w->timer, api_backoff_ms(++w->failures, retry_after_ms));
+    const struct job_failures_subject subject = subject_of(w);
+    const uint64_t ms = api_backoff_ms(++w->failures, retry_after_ms);
+    job_failures_set(&subject, (int64_t)ms, "cannot %s %s: %s", verb, w->options.kind->resource,
+                     why);
+    timeout_set(&w->timer, ms);
 }
 
 static void recover(struct api_watch *w)
 {
     if (w->is_failing)
         log_info("kubernetes", "the API server serves %s again", w->options.kind->resource);
-    w->is_failing = false;
+    end_failure(w);
     if (!w->stats.is_current) {
         w->stats.is_current = true;
         w->options.events->resume(w->options.user);
@@ -115,7 +134,7 @@ static bool may_be_missing(const struct api_watch *w)
 
 static void on_missing(struct api_watch *w)
 {
-    w->is_failing = false;
+    end_failure(w);
     if (!w->is_missing) {
         log_info("kubernetes", "the API server has no %s: is their CRD installed?",
                  w->options.kind->resource);

@@ -2,6 +2,7 @@
 
 #include "base/hmap.h"
 #include "base/ilist.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/log_limit.h"
 #include "base/mem.h"
@@ -49,8 +50,15 @@ struct write_queue {
     struct slot slots[];
 };
 
+static struct job_failures_subject subject_of(const struct entry *e)
+{
+    return (struct job_failures_subject){.job = JOB_FAILURES_KUBERNETES, .item = e->node.key};
+}
+
 static void entry_destroy(struct entry *e)
 {
+    const struct job_failures_subject subject = subject_of(e);
+    job_failures_clear(&subject);
     hmap_remove(&e->queue->entries, &e->node);
     ilist_remove(&e->ready);
     timeout_finish(&e->timer);
@@ -81,12 +89,19 @@ static void on_failed(struct slot *s, struct entry *e, const struct kube_call_re
     }
     if (result->status == 0 || result->status == 429)
         timeout_set(&q->pause, api_backoff_ms(++q->server_failures, result->retry_after_ms));
-    if (e->is_added && result->retry_after_ms == 0)
+    const struct job_failures_subject subject = subject_of(e);
+    uint64_t ms = 0;
+    if (e->is_added && result->retry_after_ms == 0) {
         make_ready(e);
-    else if (e->failures <= FAST_RETRIES)
-        timeout_set(&e->timer, api_backoff_ms(e->failures, result->retry_after_ms));
-    else
-        timeout_set(&e->timer, api_backoff_jitter(SLOW_RETRY_MS));
+    } else {
+        ms = e->failures <= FAST_RETRIES ? api_backoff_ms(e->failures, result->retry_after_ms)
+                                         : api_backoff_jitter(SLOW_RETRY_MS);
+        timeout_set(&e->timer, ms);
+    }
+    if (result->status != 409) {
+        job_failures_set(&subject, (int64_t)ms, "%s %s failed: %s", s->method, buf_cstr(&s->target),
+                         result->error);
+    }
 }
 
 static void on_written(struct entry *e)

@@ -1,6 +1,7 @@
 #include "kube/control/object_fetcher.h"
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/log_limit.h"
 #include "base/mem.h"
@@ -10,6 +11,9 @@
 #include "kube/kube_state.h"
 
 enum { PARALLEL = 16, TIMEOUT_MS = 3000 };
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_KUBERNETES,
+                                                    .item = {"objects", sizeof("objects") - 1}};
 
 struct slot {
     struct kube_call call;
@@ -32,6 +36,16 @@ struct object_fetcher {
     struct slot slots[PARALLEL];
 };
 
+static void retry_after(const struct slot *s, const struct kube_call_result *result,
+                        struct timeout *timer, uint32_t failures)
+{
+    const uint64_t ms = api_backoff_ms(failures, result->retry_after_ms);
+    job_failures_set(&SUBJECT, (int64_t)ms, "cannot read %s %s/%s: %s",
+                     kube_kind_of(s->key.kind)->name, s->key.ns, s->key.name,
+                     result->ok ? "the response is malformed" : result->error);
+    timeout_set(timer, ms);
+}
+
 static void on_failed(struct slot *s, const struct kube_call_result *result)
 {
     struct object_fetcher *f = s->fetcher;
@@ -39,13 +53,13 @@ static void on_failed(struct slot *s, const struct kube_call_result *result)
               "cannot read %s %s/%s, retrying: %s", kube_kind_of(s->key.kind)->name, s->key.ns,
               s->key.name, result->ok ? "the response is malformed" : result->error);
     if (!f->is_serving && result->status != 400 && result->status != 403) {
-        timeout_set(&s->repeat, api_backoff_ms(++s->failures, result->retry_after_ms));
+        retry_after(s, result, &s->repeat, ++s->failures);
         return;
     }
     kube_state_fetch_failed(f->state, s->key);
     s->is_busy = false;
     if (!timeout_is_set(&f->retry))
-        timeout_set(&f->retry, api_backoff_ms(++f->retries, result->retry_after_ms));
+        retry_after(s, result, &f->retry, ++f->retries);
 }
 
 static void on_done(struct kube_call *call, const struct kube_call_result *result)
@@ -56,8 +70,10 @@ static void on_done(struct kube_call *call, const struct kube_call_result *resul
     if (object != NULL || result->status == 404) {
         kube_state_fetched(f->state, s->key, object);
         s->is_busy = false;
-        if (!timeout_is_set(&f->retry))
+        if (!timeout_is_set(&f->retry)) {
             f->retries = 0;
+            job_failures_clear(&SUBJECT);
+        }
     } else {
         on_failed(s, result);
     }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "change/pipeline/change.h"
@@ -11,6 +12,9 @@
 #include "kube/client/api_backoff.h"
 
 #define SET STR("kubernetes")
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_KUBERNETES,
+                                                    .item = {"changes", sizeof("changes") - 1}};
 
 enum { PATH_SIZE = 24, PROBLEM_SIZE = 1024, COMPILER_RETRIES = 1 };
 
@@ -93,6 +97,7 @@ static void on_done(void *user, const struct change_result *result)
     struct set_writer *w = user;
     if (result->error.code == ERR_OK) {
         w->changes++;
+        job_failures_clear(&SUBJECT);
         close_written(w);
         return;
     }
@@ -107,7 +112,10 @@ static void on_done(void *user, const struct change_result *result)
         w->options.on_idle(w->options.user);
     } else if (!is_stopping) {
         log_error("kubernetes", "cannot apply the changes, retrying: %s", result->error.msg);
-        timeout_set(&w->retry, api_backoff_ms(++w->failures, 0));
+        const uint64_t ms = api_backoff_ms(++w->failures, 0);
+        job_failures_set(&SUBJECT, (int64_t)ms, "cannot apply the changes from Kubernetes: %s",
+                         result->error.msg);
+        timeout_set(&w->retry, ms);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "base/container.h"
 #include "base/fair_pool.h"
 #include "base/hmap.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/log_limit.h"
 #include "base/mem.h"
@@ -101,9 +102,16 @@ struct jwks_fetcher *jwks_fetcher_create(struct loop *loop, struct store *store,
 
 static void reply_all(struct key_set *s);
 
+static struct job_failures_subject subject_of(const struct key_set *s, struct str ns)
+{
+    return (struct job_failures_subject){JOB_FAILURES_JWKS, "namespace", ns, ns, str_of(s->source)};
+}
+
 static void drop_user(struct jwks_fetcher *k, struct set_user *u)
 {
     struct key_set *s = u->set;
+    const struct job_failures_subject subject = subject_of(s, u->node.key);
+    job_failures_clear(&subject);
     hmap_remove(&s->users, &u->node);
     fair_pool_remove(&u->item);
     free(u);
@@ -279,10 +287,26 @@ static void add_user(struct key_set *s, struct str ns)
 
 /* --- the issuer --- */
 
+/* The next fetch needs a request that uses the set. */
+static void report(const struct key_set *s, const char *error_text)
+{
+    const int64_t left_ms = s->tried_ms + RETRY_MS - now_wall_ms();
+    hmap_for_each (n, &s->users) {
+        const struct job_failures_subject subject = subject_of(s, n->key);
+        if (error_text == NULL) {
+            job_failures_clear(&subject);
+        } else {
+            job_failures_set(&subject, left_ms > 0 ? left_ms : 0, "cannot fetch JWKS of %.*s: %s",
+                             STR_ARG(s->name), error_text);
+        }
+    }
+}
+
 static void end_fetch(struct key_set *s, const char *error_text)
 {
     if (error_text != NULL)
         log_warn("server", "cannot fetch JWKS of %.*s: %s", STR_ARG(s->name), error_text);
+    report(s, error_text);
     fair_pool_remove(&s->slot);
     s->fetch = NULL;
     s->is_from_store = false;

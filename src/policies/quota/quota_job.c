@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/log_limit.h"
 #include "base/mem.h"
@@ -38,8 +39,13 @@ struct quota_job {
 static void on_flushed(void *user, const struct err *e)
 {
     struct quota_job *j = user;
+    const struct job_failures_subject subject = {.job = JOB_FAILURES_QUOTA_FLUSH};
     j->is_flushing = false;
     j->has_failed = e != NULL;
+    if (e == NULL)
+        job_failures_clear(&subject);
+    else
+        job_failures_set(&subject, INTERVAL_MS, "cannot store the quota counts: %s", e->msg);
     if (e != NULL && log_limit_allows(&j->log))
         log_warn("quota", "cannot store the quota counts: %s", e->msg);
     if (j->is_due && j->drained == NULL)

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -26,7 +27,9 @@
 #include "server/cluster/cluster_secrets.h"
 #include "server/cluster/readmission.h"
 
-enum { RENEW_DAYS = CLUSTER_FILES_NODE_DAYS / 3, RECHECK_MS = 60 * 1000 };
+enum { RENEW_DAYS = CLUSTER_FILES_NODE_DAYS / 3, RECHECK_MS = 60 * 1000, RETRY_MS = 1000 };
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_CLUSTER_CERTIFICATES};
 
 struct node_certs {
     struct cluster *cluster;
@@ -60,6 +63,14 @@ static void set_problem(struct node_certs *n, const struct err *e)
     if (n->problem.code == ERR_OK || strcmp(n->problem.msg, e->msg) != 0)
         log_warn("cluster", "this node cannot update its certificates yet: %s", e->msg);
     n->problem = *e;
+    job_failures_set(&SUBJECT, RETRY_MS, "this node cannot update its certificates yet: %s",
+                     e->msg);
+}
+
+static void clear_problem(struct node_certs *n)
+{
+    n->problem = (struct err){0};
+    job_failures_clear(&SUBJECT);
 }
 
 static bool is_issued_by(const char *bundle, const char *cert)
@@ -139,7 +150,7 @@ static void on_checked(void *user, const struct err *e)
     if (e->code != ERR_OK) {
         set_problem(n, e);
     } else if (install_bundle(n)) {
-        n->problem = (struct err){0};
+        clear_problem(n);
         restart_etcd(n);
     }
 }
@@ -379,7 +390,7 @@ static bool follow_state(struct node_certs *n, json_t *changes)
         update_bundle(n) && has_certificate && (key != NULL || !runs_etcd || !is_trust_phase(n));
     const bool is_content = is_applied && n->csr.len == 0 && (key != NULL || !runs_etcd);
     if (is_content)
-        n->problem = (struct err){0};
+        clear_problem(n);
     publish(n, create_record(n, is_applied, key != NULL), changes);
     if (json_object_size(changes) == 0 && runs_etcd &&
         json_object_get(n->view->members, c->node) != NULL) {

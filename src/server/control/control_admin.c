@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "acme/acme.h"
 #include "admin/router/admin.h"
 #include "base/mem.h"
 #include "change/kv/apply_barrier.h"
@@ -26,6 +27,7 @@
 #include "server/jobs/scheduler.h"
 #include "server/listener_guard.h"
 #include "server/server_certs.h"
+#include "telemetry/job_metrics.h"
 #include "telemetry/metrics.h"
 
 enum { ADMIN_CONNECTIONS_MAX = 1024, ADMIN_DRAIN_MAX = 64 * 1024 };
@@ -43,7 +45,7 @@ static bool write_metrics(void *user, struct buf *out)
     const struct control *c = user;
     return metrics_write(out, c->scoreboard, c->node, version_text()) &&
            admin_write_metrics(c->admin, out) && job_runner_write_metrics(c->jobs, out) &&
-           cluster_admin_write_metrics(c->cluster_admin, out);
+           job_metrics_write(out, c->node) && cluster_admin_write_metrics(c->cluster_admin, out);
 }
 
 static void add_stats(void *user, json_t *row)
@@ -101,6 +103,13 @@ static json_t *expiring_certificates(void *user)
     return cert_expiry_due(job_runner_find(c->jobs, &cert_expiry_job));
 }
 
+static void retry_order(void *user, const struct model_ref *domain, acme_retry_fn done,
+                        void *done_user)
+{
+    const struct control *c = user;
+    acme_retry(job_runner_find(c->jobs, &acme_job), domain, done, done_user);
+}
+
 static void open_admin_api(struct control *c)
 {
     const struct config *config = c->launch->config;
@@ -147,6 +156,7 @@ static void open_admin_api(struct control *c)
         .proxy_cert = config->proxy.tls.enabled ? config->proxy.tls.cert : NULL,
         .admin_cert = config->admin.tls.enabled ? config->admin.tls.cert : NULL,
         .expiring_certificates = expiring_certificates,
+        .retry_order = retry_order,
         .client = c->client,
         .node = c->node,
         .journal = c->journal,

@@ -3,12 +3,15 @@
 #include <stdlib.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "engine/engine.h"
 #include "io/timeout.h"
 
 enum { POLL_MS = 500, RETRY_MS = 5000 };
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_INIT_RESOURCES};
 
 struct init_retry {
     struct init_node node;
@@ -26,6 +29,12 @@ static void on_applied(void *user, const struct err *e)
     struct init_retry *r = user;
     if (*r->node.is_stopping)
         return;
+    if (e == NULL) {
+        job_failures_clear(&SUBJECT);
+    } else {
+        job_failures_set(&SUBJECT, init_retry_is_transient(e) ? RETRY_MS : JOB_FAILURES_NO_RETRY,
+                         "the resources of the configuration file are not applied: %s", e->msg);
+    }
     if (e == NULL)
         log_info("state", "the quorum is back: proxy.init_resources is in effect");
     else if (init_retry_is_transient(e))
@@ -61,6 +70,9 @@ struct init_retry *init_retry_start(struct loop *loop, const struct init_node *n
     struct init_retry *r = mem_alloc(sizeof(*r));
     r->node = *node;
     timeout_init(&r->timer, loop, on_timer);
+    job_failures_set(
+        &SUBJECT, POLL_MS,
+        "the resources of the configuration file wait until the cluster accepts changes");
     timeout_set(&r->timer, POLL_MS);
     return r;
 }

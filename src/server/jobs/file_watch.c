@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/vec.h"
@@ -84,6 +85,21 @@ static bool are_files(json_t *paths)
     return true;
 }
 
+/* Paths of the server are not for the viewers of a namespace. */
+static struct job_failures_subject subject_of(const struct group *g)
+{
+    return (struct job_failures_subject){.job = JOB_FAILURES_FILE_WATCH, .item = str_of(g->label)};
+}
+
+static void report(const struct group *g, const struct err *why)
+{
+    const struct job_failures_subject subject = subject_of(g);
+    struct err e = *why;
+    err_context(&e, "%s keeps its certificates, because their files are unusable", g->label);
+    log_warn("tls", "%s", e.msg);
+    job_failures_set(&subject, JOB_FAILURES_NO_RETRY, "%s", e.msg);
+}
+
 static void load(struct group *g)
 {
     struct err e = {0};
@@ -95,11 +111,14 @@ static void load(struct group *g)
     if (rc == ERR_OK)
         rc = g->fn(g->user, texts, &e);
     json_decref(texts);
-    if (rc == ERR_UNAVAILABLE)
+    if (rc == ERR_UNAVAILABLE) {
         g->loaded = 0;
-    else if (rc != ERR_OK)
-        log_warn("tls", "%s keeps its certificates, because their files are unusable: %s", g->label,
-                 e.msg);
+    } else if (rc != ERR_OK) {
+        report(g, &e);
+    } else {
+        const struct job_failures_subject subject = subject_of(g);
+        job_failures_clear(&subject);
+    }
 }
 
 /* Loads changed files once they are the same in two passes: tools write them one after another. */
@@ -152,6 +171,13 @@ void file_watch_add(struct file_watch *w, const char *label, json_t *paths, file
     vec_push(&w->groups, g);
     load(&w->groups.v[w->groups.n - 1]);
     timeout_set(&w->timer, PASS_MS);
+}
+
+void file_watch_fail(struct file_watch *w, size_t group, const struct err *e)
+{
+    const struct job_failures_subject subject = subject_of(&w->groups.v[group]);
+    job_failures_set(&subject, JOB_FAILURES_NO_RETRY, "cannot store the changed files of %s: %s",
+                     w->groups.v[group].label, e->msg);
 }
 
 void file_watch_retry(struct file_watch *w, size_t group)

@@ -25,6 +25,9 @@ void file_watch_destroy(struct file_watch *w); /* w may be NULL */
 void file_watch_add(struct file_watch *w, const char *label, json_t *paths, file_watch_fn fn,
                     void *user);
 
+/* Reports that the contents which the group's function accepted could not be stored. */
+void file_watch_fail(struct file_watch *w, size_t group, const struct err *e);
+
 /* Calls the group's function again on the next pass, even if its files are unchanged. */
 void file_watch_retry(struct file_watch *w, size_t group);
 

@@ -4,6 +4,7 @@
 
 #include "admin/ops/admin_encryption.h"
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "change/change_log.h"
@@ -16,6 +17,8 @@
 
 /* Each attempt writes to the cluster log, so a long wait slows down. */
 enum { FAST_MS = 500, FAST_ATTEMPTS = 60, SLOW_MS = 5000 };
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_KEY_ROTATION};
 
 struct key_rotation {
     struct engine *engine;
@@ -65,7 +68,10 @@ static void retry(struct key_rotation *k, const char *why)
         (void)err_set(&k->reported, ERR_UNAVAILABLE, "%s", why);
     }
     k->is_busy = false;
-    timeout_set(&k->timer, k->attempts++ < FAST_ATTEMPTS ? FAST_MS : SLOW_MS);
+    const unsigned pause_ms = k->attempts++ < FAST_ATTEMPTS ? FAST_MS : SLOW_MS;
+    if (why != NULL && is_pending(k))
+        job_failures_set(&SUBJECT, pause_ms, "cannot change the encryption key yet: %s", why);
+    timeout_set(&k->timer, pause_ms);
 }
 
 static void on_proposed(void *user, const struct engine_result *result)
@@ -113,6 +119,8 @@ static void on_applied(void *job, const struct engine_applied *applied)
     read_active(k);
     if (strcmp(before.text, k->active.text) != 0)
         log_active(k);
+    if (!is_pending(k))
+        job_failures_clear(&SUBJECT);
     timeout_set(&k->timer, FAST_MS);
 }
 

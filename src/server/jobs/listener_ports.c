@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
@@ -143,9 +144,22 @@ static bool load(struct listener_ports *p)
         else if (old->state == LISTENING)
             log_info("server", "closing port %u: it has no listener", old->number);
     }
+    job_failures_clear_job(JOB_FAILURES_LISTENER); /* the next reply sets them again */
     table_finish(&p->table);
     p->table = fresh;
     return true;
+}
+
+static void report(const struct listener_ports *p, size_t at, const char *error, int64_t retry_ms)
+{
+    for (size_t i = 0; i < p->table.n; i++) {
+        const struct job_failures_subject subject = {
+            .job = JOB_FAILURES_LISTENER, .kind = "listener", .name = str_of(p->table.v[i].name)};
+        if (p->table.v[i].port == at && error[0] == '\0')
+            job_failures_clear(&subject);
+        else if (p->table.v[i].port == at)
+            job_failures_set(&subject, retry_ms, "%s", error);
+    }
 }
 
 /* Logs only changes. error is "" if the port is open. */
@@ -154,6 +168,7 @@ static void set_state(struct listener_ports *p, size_t at, const char *error)
     struct port *port = &p->table.ports.v[at];
     const enum state state = error[0] == '\0' ? LISTENING : FAILED;
     p->failures += state == FAILED;
+    report(p, at, error, port->is_requested ? RETRY_MS : JOB_FAILURES_NO_RETRY);
     if (state == port->state && strcmp(error, port->result.error) == 0)
         return;
     port->state = state;

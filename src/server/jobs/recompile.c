@@ -7,6 +7,7 @@
 
 #include "base/hmap.h"
 #include "base/ilist.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "change/pipeline/change.h"
@@ -115,6 +116,13 @@ static struct model_resource *read_module(struct recompile *c, const struct cand
     return NULL;
 }
 
+static struct job_failures_subject subject_of(struct str key)
+{
+    struct model_ref ref = {0};
+    (void)!model_key_parse(key, &ref);
+    return (struct job_failures_subject){JOB_FAILURES_RECOMPILE, "module", ref.ns, ref.name, {0}};
+}
+
 static void on_done(void *user, const struct change_result *result)
 {
     struct recompile *c = user;
@@ -122,6 +130,7 @@ static void on_done(void *user, const struct change_result *result)
     if (e->code == ERR_CANCELED)
         return;
     struct candidate *m = c->submitted;
+    const struct job_failures_subject subject = subject_of(m->key);
     uint64_t pause_ms = 0;
     c->submitted = NULL;
     if (e->code == ERR_OK) {
@@ -133,9 +142,12 @@ static void on_done(void *user, const struct change_result *result)
         c->retry_ms = pause_ms < LAST_RETRY_MS / 2 ? pause_ms * 2 : LAST_RETRY_MS;
         log_warn("state", "recompiling a module failed, next attempt in %llu ms: %s",
                  (unsigned long long)pause_ms, e->msg);
+        job_failures_set(&subject, (int64_t)pause_ms, "cannot recompile it: %s", e->msg);
         enqueue(c, m->key, m->any_compiler);
     } else if (e->code != ERR_CHANGED) { /* else a newer write replaced it */
         log_warn("state", "cannot recompile, keeping the previous compiled code: %s", e->msg);
+        job_failures_set(&subject, JOB_FAILURES_NO_RETRY,
+                         "cannot recompile it, so the previous compiled code runs: %s", e->msg);
     }
     free(m);
     timeout_set(&c->timer, pause_ms);
@@ -184,11 +196,17 @@ static void *create_job(const struct job_env *env)
 static void on_applied(void *job, const struct engine_applied *applied)
 {
     struct recompile *c = job;
-    if (applied->reset)
+    if (applied->reset) {
+        job_failures_clear_job(JOB_FAILURES_RECOMPILE);
         enqueue_all(c);
-    for (size_t i = 0; applied->others && i < applied->key_count; i++) {
+    }
+    for (size_t i = 0; i < applied->key_count; i++) {
         const struct engine_key *k = &applied->keys[i];
-        if (k->table == STORE_RESOURCES && str_starts(k->key, MODULE_KEYS))
+        if (k->table != STORE_RESOURCES || !str_starts(k->key, MODULE_KEYS))
+            continue;
+        const struct job_failures_subject subject = subject_of(k->key);
+        job_failures_clear(&subject);
+        if (applied->others)
             enqueue(c, k->key, false);
     }
 }

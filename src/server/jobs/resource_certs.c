@@ -50,6 +50,8 @@ static void on_written(void *user, const struct change_result *result)
     } else if (code != ERR_CANCELED) {
         log_warn("tls", "cannot store the changed certificate files of %s: %s", w->label,
                  result->error.msg);
+        if (w->all->watch != NULL)
+            file_watch_fail(w->all->watch, w->group, &result->error);
     }
     json_decref(written);
 }

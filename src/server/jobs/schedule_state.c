@@ -1,5 +1,6 @@
 #include "server/jobs/schedule_state.h"
 
+#include "base/job_failures.h"
 #include "base/now.h"
 #include "base/time_units.h"
 #include "change/kv/system_entries.h"
@@ -143,6 +144,7 @@ void schedule_state_end(json_t *state, const json_t *result)
     json_t *error = json_object_get(result, "error");
     const char *status = error != NULL ? "failed" : "succeeded";
     (void)json_object_del(state, "until");
+    set_number(state, "endedAt", now_wall_ms());
     (void)json_object_set_new(run, "status", json_string(result != NULL ? status : "lost"));
     if (result != NULL)
         set_number(run, "durationMs", schedule_state_number(result, "durationMs"));
@@ -151,7 +153,8 @@ void schedule_state_end(json_t *state, const json_t *result)
     add_number(state, "failures", result == NULL || error != NULL ? 1 : 0);
 }
 
-static json_t *next_run(const json_t *schedules)
+/* Returns the Unix time of the next run, or 0. */
+static int64_t next_run_ms(const json_t *schedules)
 {
     const int64_t minute = now_wall_ms() / MINUTE_MS;
     int64_t first = INT64_MAX;
@@ -160,7 +163,37 @@ static json_t *next_run(const json_t *schedules)
         const int64_t next = parse_at(schedules, i, &c) ? cron_next(&c, minute) : INT64_MAX;
         first = next < first ? next : first;
     }
-    return first != INT64_MAX ? time_text(first * MINUTE_MS) : json_null();
+    return first != INT64_MAX ? first * MINUTE_MS : 0;
+}
+
+static json_t *next_run(const json_t *schedules)
+{
+    const int64_t ms = next_run_ms(schedules);
+    return ms != 0 ? time_text(ms) : json_null();
+}
+
+void schedule_state_report(const struct model_ref *module, const json_t *state,
+                           const json_t *schedules)
+{
+    const json_t *run = json_object_get(state, "run");
+    const struct str status = json_text_member(run, "status");
+    const bool is_lost = str_eq(status, STR("lost"));
+    struct job_failures_entry failure = {
+        .subject = {JOB_FAILURES_SCHEDULE, "module", module->ns, module->name, {0}}};
+    if (json_array_size(schedules) > 0 && schedule_state_running(state) != NULL)
+        return; /* the last result stands until this run has one */
+    if (json_array_size(schedules) == 0 || (!is_lost && !str_eq(status, STR("failed")))) {
+        job_failures_clear(&failure.subject);
+        return;
+    }
+    json_t *error = json_sprintf(
+        "its last scheduled run failed: %.*s",
+        STR_ARG(is_lost ? STR("its worker reported no result") : json_text_member(run, "error")));
+    failure.error = json_text_str(error);
+    failure.failed_ms = schedule_state_number(state, "endedAt");
+    failure.next_ms = next_run_ms(schedules);
+    job_failures_put(&failure);
+    json_decref(error);
 }
 
 json_t *schedule_state_describe(struct store_read *read, struct str key, struct str value,

@@ -6,6 +6,7 @@
  *                   expressions in it, have been claimed or counted as missed
  *   runs, failures, missed   totals
  *   run             the last run, as the API shows it
+ *   endedAt         when a run last ended, in ms; earlier releases do not write it
  *   until           while it is running: when its lease ends, on the store clock */
 #ifndef SERVER_JOBS_SCHEDULE_STATE_H
 #define SERVER_JOBS_SCHEDULE_STATE_H
@@ -14,6 +15,7 @@
 
 #include "base/str.h"
 
+struct model_ref;
 struct store_read;
 
 /* The parts of a stored module that the scheduler needs. */
@@ -57,6 +59,10 @@ void schedule_state_begin(json_t *state, const struct schedule_state_run *run);
 /* Records the end of the run in progress. result has "durationMs", and "error" on failure. NULL:
  * the run is lost. */
 void schedule_state_end(json_t *state, const json_t *result);
+
+/* Sets or clears the module's job failure (base/job_failures.h). state and schedules may be NULL. */
+void schedule_state_report(const struct model_ref *module, const json_t *state,
+                           const json_t *schedules);
 
 /* Implements admin_scheduler_host.describe. */
 json_t *schedule_state_describe(struct store_read *read, struct str key, struct str value,

@@ -169,6 +169,7 @@ static void drop_claim(struct entry *e)
 static void destroy_entry(struct scheduler *s, struct entry *e)
 {
     drop_claim(e);
+    schedule_state_report(&e->ref, NULL, NULL);
     if (--e->share->modules == 0) {
         hmap_remove(&s->shares, &e->share->node);
         free(e->share->ns);
@@ -224,6 +225,7 @@ static struct step read_step(struct scheduler *s, struct entry *e, struct store_
     step.state = system_entries_get(read, SYSTEM_ENTRIES_SCHEDULE, e->key, &step.revision);
     if (step.state == NULL)
         step.state = json_object();
+    schedule_state_report(&e->ref, step.state, e->module.schedules);
     return step;
 }
 

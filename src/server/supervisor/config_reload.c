@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "config/reloadable.h"
 #include "process/launch_store.h"
@@ -11,6 +12,8 @@
 #include "server/supervisor/config_file.h"
 #include "server/supervisor/memory_plan.h"
 #include "server/supervisor/self_signed.h"
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_RELOAD};
 
 /* previous is the running value; 0: none. */
 static void lower(const char *key, int64_t *wanted, int64_t allowed, int64_t previous,
@@ -46,6 +49,12 @@ void config_reload_fit_fd_limit(struct config *c, uint32_t workers, const struct
           running != NULL ? running->limits.health_checks : 0, limit.rlim_cur);
 }
 
+void config_reload_report(const char *path, const char *why)
+{
+    job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY, "the configuration is not reloaded: %s%s%s",
+                     path, path[0] != '\0' ? ": " : "", why);
+}
+
 /* Logs the problems; each one starts with file:line. */
 static struct config *load(const char *flag)
 {
@@ -61,6 +70,12 @@ static struct config *load(const char *flag)
                   problems.v[i].text);
     if (!ok && problems.n == 0)
         log_error("config", "%s", e.msg);
+    if (ok)
+        job_failures_clear(&SUBJECT);
+    else if (problems.n > 0)
+        config_reload_report(problems.v[0].path, problems.v[0].text);
+    else
+        config_reload_report("", e.msg);
     config_warnings_finish(&warnings);
     model_problems_finish(&problems);
     return c;
@@ -102,6 +117,7 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
     reloadable_deferred_finish(&deferred);
     if (rc != ERR_OK) {
         log_error("config", "%s", e.msg);
+        config_reload_report("", e.msg);
         return CONFIG_RELOAD_INVALID;
     }
     const bool lost_dir = merged->storage == CONFIG_STORAGE_MEMORY && !launch_store_is_named(l);
@@ -110,6 +126,7 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
     if (server_keys_check(merged, l, &e) != ERR_OK ||
         self_signed_fill(merged, lost_dir ? NULL : l->store_dir, &e) != ERR_OK) {
         log_error("config", "%s", e.msg);
+        config_reload_report("", e.msg);
         config_destroy(merged);
         return CONFIG_RELOAD_INVALID;
     }

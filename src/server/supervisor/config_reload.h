@@ -15,4 +15,8 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
  * unless running (may be NULL) already has that value. */
 void config_reload_fit_fd_limit(struct config *c, uint32_t workers, const struct config *running);
 
+/* Records a failed reload (base/job_failures.h), until the file is loaded again. path names the
+ * key, or is "". */
+void config_reload_report(const char *path, const char *why);
+
 #endif

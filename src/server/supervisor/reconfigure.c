@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/container.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "io/child.h"
@@ -20,9 +21,18 @@
 #include "server/supervisor/systemd_notify.h"
 #include "server/supervisor/upgrade_check.h"
 
+static const struct job_failures_subject UPGRADE = {.job = JOB_FAILURES_UPGRADE};
+
 static const char *signal_of(enum reconfigure_kind kind)
 {
     return kind == RECONFIGURE_UPGRADE ? "SIGUSR2" : "SIGHUP";
+}
+
+static void fail_upgrade(const char *why)
+{
+    log_error("server", "upgrade failed, version %s keeps running: %s", version_text(), why);
+    job_failures_set(&UPGRADE, JOB_FAILURES_NO_RETRY, "version %s keeps running: %s",
+                     version_text(), why);
 }
 
 void reconfigure_apply(struct process_slot_shared *shared, const struct config *c)
@@ -85,6 +95,7 @@ static void on_failed(void *user, const struct process_slot *k)
         log_error("server",
                   "reload failed: %s does not start with the new configuration; rolling back",
                   k->name);
+        config_reload_report(k->name, "it does not start with the new configuration; see the log");
         roll_back(r);
         r->running = RECONFIGURE_NONE;
         return;
@@ -145,6 +156,7 @@ void reconfigure_reload(struct reconfigure *r, const char *cause)
     }
     if (!set_launch_config(r, c, &e)) {
         log_error("server", "the configuration is not reloaded: %s", e.msg);
+        config_reload_report("", e.msg);
         config_destroy(c);
         return;
     }
@@ -220,7 +232,7 @@ static void replace_program(struct reconfigure *r)
     }
     handover_finish(h);
     free(h);
-    log_error("server", "upgrade failed, version %s keeps running: %s", version_text(), e.msg);
+    fail_upgrade(e.msg);
 }
 
 static void on_checked(void *user, const char *version, const struct err *e)
@@ -228,7 +240,7 @@ static void on_checked(void *user, const char *version, const struct err *e)
     struct reconfigure *r = user;
     r->check = NULL;
     if (e != NULL) {
-        log_error("server", "upgrade failed, version %s keeps running: %s", version_text(), e->msg);
+        fail_upgrade(e->msg);
         return;
     }
     log_info("server", "upgrading from %s to %s", version_text(), version);
@@ -242,7 +254,7 @@ static void begin_upgrade(struct reconfigure *r)
         return;
     }
     if (r->program == NULL) {
-        log_error("server", "upgrade failed: the server binary was not found at startup");
+        fail_upgrade("the server binary was not found at startup");
         return;
     }
     log_info("server", "checking %s (SIGUSR2)", r->program);
@@ -302,6 +314,7 @@ bool reconfigure_control_failed(struct reconfigure *r)
     if (r->previous.config == NULL)
         return false;
     log_error("server", "reload failed: control rejected the new configuration; rolling back");
+    config_reload_report("", "the control process rejected it; see the log");
     roll_back(r);
     r->running = RECONFIGURE_NONE;
     return true;
@@ -312,6 +325,7 @@ void reconfigure_continue_upgrade(struct reconfigure *r, const char *from)
     struct config *c = NULL;
     struct err e = {0};
     r->upgraded_from = mem_strdup(from);
+    job_failures_clear(&UPGRADE);
     r->running = RECONFIGURE_UPGRADE;
     if (config_reload_load(r->flag, r->launch, &c) != CONFIG_RELOAD_CHANGED ||
         !set_launch_config(r, c, &e)) {

@@ -29,6 +29,7 @@
 #include "io/child.h"
 #include "io/loop.h"
 #include "io/signals.h"
+#include "node/node_job_failures.h"
 #include "node/node_segment.h"
 #include "process/launch_store.h"
 #include "process/version.h"
@@ -419,6 +420,7 @@ static void init_slots(struct supervisor *sv)
     sv->shared.scoreboard = sv->scoreboard;
     sv->shared.breakers = node_segment_breakers(sv->node);
     sv->shared.node = sv->node;
+    node_job_failures_share(sv->node);
     sv->shared.workers = sv->launch.workers;
     sv->shared.generation = 1;
     reconfigure_apply(&sv->shared, sv->launch.config);
@@ -533,6 +535,7 @@ static void finish(struct supervisor *sv)
     for (size_t i = 0; i < ARRAY_LEN(sv->signals); i++)
         signals_stop(sv->signals[i]);
     scoreboard_unmap(sv->scoreboard);
+    node_job_failures_share(NULL);
     node_segment_unmap(sv->node);
     storage_dir_release(&sv->storage);
     free(sv->storage_dir);

@@ -35,6 +35,7 @@
 #include "io/signals.h"
 #include "io/timeout.h"
 #include "node/node_counts.h"
+#include "node/node_job_failures.h"
 #include "node/node_segment.h"
 #include "process/scoreboard.h"
 #include "process/sockets.h"
@@ -461,6 +462,7 @@ static void finish(struct worker *w)
     free(w->global_headers);
     free(w->tags);
     scoreboard_unmap(w->scoreboard);
+    node_job_failures_share(NULL);
     node_segment_unmap(w->node);
     loop_destroy(w->loop);
 }
@@ -486,6 +488,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
         loop_destroy(w.loop);
         return EXIT_FAILURE;
     }
+    node_job_failures_share(w.node);
     if (l->config->proxy.io_uring && !loop_enable_send_batch(w.loop))
         log_debug("worker", "io_uring is unavailable, using one system call per write: %s",
                   strerrordesc_np(errno));

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/fair_pool.h"
+#include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
@@ -167,10 +168,24 @@ static bool publish(struct watched *w)
     return fits;
 }
 
+static struct job_failures_subject subject_of(const struct watched *w)
+{
+    struct model_ref ref = {0};
+    (void)!model_key_parse(w->node.key, &ref);
+    return (struct job_failures_subject){JOB_FAILURES_DISCOVERY, "service", ref.ns, ref.name, {0}};
+}
+
 static void on_report(struct discovery_source_watch *watch,
                       const struct discovery_source_result *result)
 {
     struct watched *w = container_of(watch, struct watched, watch);
+    const struct job_failures_subject subject = subject_of(w);
+    const int64_t retry_ms =
+        result->retry_ms > 0 ? (int64_t)result->retry_ms : JOB_FAILURES_NO_RETRY;
+    if (result->error == NODE_ENDPOINTS_OK)
+        job_failures_clear(&subject);
+    else
+        job_failures_set(&subject, retry_ms, "%s", result->message);
     if (result->error == NODE_ENDPOINTS_LOOKUP_FAILED) {
         w->all->failures++;
     } else {
@@ -245,6 +260,8 @@ static struct watched *watched_create(struct discovery *d, struct str key,
 
 static void watched_destroy(struct watched *w)
 {
+    const struct job_failures_subject subject = subject_of(w);
+    job_failures_clear(&subject);
     if (w->source != NULL)
         w->source->stop(w->state);
     hmap_remove(&w->all->services, &w->node);

@@ -28,6 +28,7 @@ struct discovery_source_result {
     size_t count;
     enum node_endpoints_error error;
     const char *message; /* explains the error */
+    uint64_t retry_ms;   /* until the source looks again; 0: when it is notified */
 };
 
 /* One service's subscription to a source. It is valid until stop(). */

@@ -58,8 +58,8 @@ static void end_round(struct srv *s, enum node_endpoints_error error, const char
     } else {
         wait_ms = INTERVAL_MIN_MS; /* an instance may be about to register */
     }
-    s->watch->report(s->watch,
-                     &(struct discovery_source_result){s->found.v, s->found.n, error, message});
+    s->watch->report(s->watch, &(struct discovery_source_result){s->found.v, s->found.n, error,
+                                                                 message, wait_ms});
     dns_srv_finish(&s->answer);
     vec_finish(&s->found);
     timeout_set(&s->timer, wait_ms);

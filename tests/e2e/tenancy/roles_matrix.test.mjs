@@ -90,6 +90,7 @@ const EXPECTED = {
     'DELETE /api/v1/disabled-routes/{namespace}/{name}': { needs: 'editor', status: 404 },
     'DELETE /api/v1/cache/{namespace}/{name}': { needs: 'editor' },
     'POST /api/v1/module/{namespace}/{name}/promote': { needs: 'editor', status: 409 },
+    'POST /api/v1/domain/{namespace}/{name}/retry': { needs: 'editor', status: 409 },
     'POST /api/v1/module/{namespace}/{name}/run': { needs: 'editor', body: { cron: 'never' }, status: 400 },
     'GET /api/v1/usage': { needs: 'viewer', query: IN_TEAM },
     'POST /api/v1/usage/reset': { needs: 'editor', query: IN_TEAM, body: { quota: 'x', caller: 'x' }, status: 404, inBody: true },

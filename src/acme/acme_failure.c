@@ -1,0 +1,77 @@
+#include "acme/acme_failure.h"
+
+#include "acme/acme_schedule.h"
+#include "base/job_failures.h"
+#include "base/now.h"
+#include "change/kv/system_entries.h"
+#include "codec/json/json.h"
+#include "model/model.h"
+
+static int64_t number(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+static struct job_failures_subject subject_of(struct str key)
+{
+    struct model_ref ref = {0};
+    (void)!model_key_parse(key, &ref);
+    return (struct job_failures_subject){
+        .job = JOB_FAILURES_ACME, .kind = "domain", .ns = ref.ns, .name = ref.name};
+}
+
+void acme_failure_clear(struct str key)
+{
+    const struct job_failures_subject subject = subject_of(key);
+    job_failures_clear(&subject);
+}
+
+void acme_failure_report(struct store_read *read, const struct acme_schedule_ca *ca, struct str key,
+                         const json_t *domain, int64_t order_ms)
+{
+    const struct job_failures_subject subject = subject_of(key);
+    if (!ca->can_order) {
+        job_failures_set(&subject, JOB_FAILURES_NO_RETRY,
+                         "cannot order a certificate: TLS is disabled (proxy.tls)");
+        return;
+    }
+    json_t *failure = acme_schedule_failure(read, ca, key, json_object_get(domain, "patterns"));
+    if (failure == NULL) {
+        job_failures_clear(&subject);
+        return;
+    }
+    json_t *certificate = system_entries_get(read, SYSTEM_ENTRIES_CERTIFICATE, key, NULL);
+    json_t *error = json_sprintf("the ACME order failed%s: %.*s",
+                                 number(failure, "hostsFailedAt") > 0 ? " for some hosts" : "",
+                                 STR_ARG(json_text_member(failure, "error")));
+    job_failures_put(&(struct job_failures_entry){.subject = subject,
+                                                  .error = json_text_str(error),
+                                                  .failed_ms = number(failure, "failedAt"),
+                                                  .next_ms = order_ms,
+                                                  .is_outage = certificate == NULL});
+    json_decref(error);
+    json_decref(certificate);
+    json_decref(failure);
+}
+
+/* Earlier releases stored only the later of the backoff and Retry-After. */
+int64_t acme_failure_not_before(const json_t *failure)
+{
+    const struct str error = json_text_member(failure, "error");
+    if (json_object_get(failure, "notBefore") != NULL)
+        return number(failure, "notBefore");
+    return str_contains(error, STR("responded 429")) || str_contains(error, STR("responded 503"))
+               ? number(failure, "nextAt")
+               : 0;
+}
+
+void acme_failure_make_due(struct store_read *read, struct str key, json_t *failure)
+{
+    json_t *certificate = system_entries_get(read, SYSTEM_ENTRIES_CERTIFICATE, key, NULL);
+    const int64_t count = number(failure, "count");
+    (void)json_object_update_new(failure, json_pack("{s:I, s:I, s:I}", "count",
+                                                    (json_int_t)(count > 0 ? count - 1 : 0),
+                                                    "nextAt", (json_int_t)now_wall_ms(), "retryOf",
+                                                    (json_int_t)number(certificate, "issuedAt")));
+    json_decref(certificate);
+}

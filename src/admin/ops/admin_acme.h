@@ -1,0 +1,9 @@
+/* POST /api/v1/domain/NAMESPACE/NAME/retry: repeats a failed ACME order now. */
+#ifndef ADMIN_OPS_ADMIN_ACME_H
+#define ADMIN_OPS_ADMIN_ACME_H
+
+struct admin_request;
+
+void admin_acme_retry(struct admin_request *rq);
+
+#endif
