@@ -12,6 +12,7 @@ interface Step {
     type: string;
     name: string;
     phase?: string;
+    path?: string;
     startMs: number;
     durationMs: number;
     outcome: string;
@@ -42,7 +43,7 @@ export interface Trace {
 }
 
 const CHANGES_SHOWN = 3; // a step with more shows them on a click
-const LEVELS: Record<string, string | undefined> = { failed: 'bad', aborted: 'bad', rejected: 'poor', retried: 'poor' };
+const LEVELS: Record<string, string | undefined> = { failed: 'bad', aborted: 'bad', rejected: 'poor', retried: 'poor', unfinished: 'poor' };
 
 const levelOf = (s: Step): string => LEVELS[s.outcome] ?? ((s.status ?? 0) >= 500 ? 'bad' : (s.status ?? 0) >= 400 ? 'poor' : '');
 /** Most steps take microseconds. */
@@ -55,7 +56,7 @@ function Row({ s, total }: { s: Step; total: number }): JSX.Element {
     const isNamed = s.name !== '' && s.name !== s.type;
     return (
         <li class={levelOf(s)}>
-            <span><span class="faint">{s.type}</span> {isNamed && <b>{s.type === 'policy' ? titleOf(s.name) : s.name}</b>} <span class="faint">{s.phase}</span></span>
+            <span><span class="faint">{s.type}</span> {isNamed && <b>{s.type === 'policy' ? titleOf(s.name) : s.name}</b>} <span class="faint">{s.phase}{s.path && `path ${s.path}`}</span></span>
             <span class="outcome">{s.outcome} {s.status}</span>
             <span class="track" role="img" aria-label={`starts at ${time(s.startMs)}`} title={`starts at ${time(s.startMs)}`}><i style={{ left: percent(s.startMs), width: percent(s.durationMs) }} /></span>
             <span class="took">{time(s.durationMs)}</span>

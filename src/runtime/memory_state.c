@@ -8,6 +8,7 @@
 #include "codec/json/json.h"
 #include "common/pagination.h"
 #include "model/model.h"
+#include "runtime/server_mode.h"
 
 enum { RESULT_MAX = 64 * 1024 * 1024 };
 
@@ -244,8 +245,10 @@ static json_t *run(struct memory_state *s, enum script_state_op op, const json_t
         return memory_storage_run(&s->storage, op, args, (uint64_t)now_ms(s), e);
     switch ((int)op) {
     case SCRIPT_GET_SECRET:
+        server_mode_note_withheld(text_of(args, "name"));
         return or_null(json_object_get(s->secrets, text_of(args, "name")));
     case SCRIPT_GET_SECRETS:
+        server_mode_note_withheld(NULL);
         return json_incref(s->secrets);
     case SCRIPT_GET_COLLECTION:
         return json_incref(require_collection(s, text_of(args, "name"), e));

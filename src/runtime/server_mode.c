@@ -1,5 +1,6 @@
 #include "runtime/server_mode.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "runtime/compiler_client.h"
@@ -19,4 +20,15 @@ enum err_code server_mode_enter(const struct config *c, struct err *e)
                                             .children = children,
                                             .child_count = COMPILER_CLIENT_RESERVED};
     return sandbox_enter(c, &profile, e);
+}
+
+void server_mode_note_withheld(const char *secret)
+{
+    static const char why[] = "test requests get no stored secrets";
+    if (getenv("DGATE_SANDBOX_DIR") == NULL)
+        return;
+    if (secret != NULL)
+        (void)fprintf(stderr, "note: secret %s is withheld: %s\n", secret, why);
+    else
+        (void)fprintf(stderr, "note: secrets are withheld from env: %s\n", why);
 }

@@ -11,4 +11,7 @@
 enum err_code server_mode_enter(const struct config *c, struct err *e)
     __attribute__((warn_unused_result));
 
+/* In server mode, logs that the module does not get this stored secret. NULL: all, as in env. */
+void server_mode_note_withheld(const char *secret);
+
 #endif

@@ -299,6 +299,14 @@ struct script_param {
     struct str value; /* percent-decoded */
 };
 
+/* Reports the fetch() calls of a traced request. Both functions get script_exchange.stream_user. */
+struct script_fetch_observer {
+    /* Returns the call's handle, or NULL if it is not recorded. */
+    void *(*begin)(void *user, struct str method, struct str url);
+    /* The response head has arrived, or with status 0 the call has failed. It may never come. */
+    void (*end)(void *user, void *call, uint16_t status, struct str error);
+};
+
 /* A request as modules see it. The proxy owns it; its contents live as long as the run. */
 struct script_exchange {
     struct arena *arena; /* for data that modules add to the messages */
@@ -364,6 +372,7 @@ struct script_exchange {
     void *stream_user;
     /* For traces: a chain leaves that module for another. It gets stream_user. May be NULL. */
     void (*module_done)(void *user, struct str module);
+    const struct script_fetch_observer *fetch_observer; /* may be NULL */
     /* A module streams the response body: that of its own response if response_sent, else a
      * replacement for the upstream body. script_run_pull() requests the data. */
     bool streams_body;

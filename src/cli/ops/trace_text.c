@@ -74,6 +74,7 @@ static void print_step(const json_t *step, const json_t *failure, bool with_head
     const char *type = report_text_of(step, "type");
     const char *name = report_text_of(step, "name");
     const char *phase = report_text_of(step, "phase");
+    const char *path = report_text_of(step, "path");
     const char *code = report_text_of(step, "code");
     const char *detail = report_text_of(step, "detail");
     const bool is_cause = code[0] != '\0' && strcmp(code, report_text_of(failure, "code")) == 0;
@@ -81,6 +82,7 @@ static void print_step(const json_t *step, const json_t *failure, bool with_head
     buf_init(&b, TEXT_MAX);
     (void)!(buf_add(&b, str_of(type)) && (strcmp(name, type) == 0 || buf_addf(&b, " %s", name)) &&
             (phase[0] == '\0' || buf_addf(&b, " (%s)", phase)) &&
+            (path[0] == '\0' || buf_addf(&b, " (path %s)", path)) &&
             buf_addf(&b, ": %s", report_text_of(step, "outcome")) && add_status(&b, step) &&
             (code[0] == '\0' || buf_addf(&b, " %s", code)) &&
             (detail[0] == '\0' || is_cause || buf_addf(&b, ", %s", detail)));

@@ -155,6 +155,7 @@ static json_t *step_of(const struct writer *w, const struct trace_recording_step
                           ms_of(s->end_ns - s->begin_ns), "outcome", s->outcome);
     set_text(w, o, "name", s->name);
     set_text(w, o, "phase", s->phase);
+    set_text(w, o, "path", s->path);
     if (s->status != 0)
         (void)json_object_set_new(o, "status", json_integer(s->status));
     set_text(w, o, "code", s->code);
@@ -193,7 +194,9 @@ static json_t *trace_of(const struct writer *w, const struct node_failures_entry
     struct trace_headers received = {0};
     char time[NOW_RFC3339_SIZE];
     json_t *steps = json_array();
-    const uint64_t end_ns = t->step_count > 0 ? t->steps[t->step_count - 1]->end_ns : now_mono_ns();
+    uint64_t end_ns = w->r->times.begin_ns;
+    for (uint32_t i = 0; i < t->step_count; i++)
+        end_ns = t->steps[i]->end_ns > end_ns ? t->steps[i]->end_ns : end_ns;
     now_rfc3339(outcome->time_ms - (int64_t)(outcome->duration_us / US_PER_MS), time);
     json_t *o =
         json_pack("{s:s, s:o}", "time", time, "durationMs", ms_of(end_ns - w->r->times.begin_ns));

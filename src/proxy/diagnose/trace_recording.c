@@ -11,8 +11,14 @@
 #include "catalog/catalog_route.h"
 #include "proxy/diagnose/request_failure.h"
 #include "proxy/modules/module_call.h"
+#include "proxy/modules/module_subrequest.h"
 
-enum { MEMORY_MAX = 128 * 1024, NOTABLE_NS = NS_PER_MS };
+enum {
+    MEMORY_MAX = 128 * 1024,
+    NOTABLE_NS = NS_PER_MS,
+    FETCHES_MAX = 24, /* so that the other steps fit */
+    TOKEN_MIN = 16,   /* bytes of a path segment that may be a credential */
+};
 
 enum kind { GATEWAY, LIMITS, POLICY, MODULE, ATTEMPT, BACKOFF, RESPONSE };
 
@@ -77,13 +83,49 @@ static struct str keep(struct trace_recording *t, struct str text)
     return copy;
 }
 
-/* Ends the step now. A hook that ran within a step was added before it. */
-static void add(struct trace_recording *t, const struct trace_recording_step *step)
+static bool looks_like_token(struct str segment)
+{
+    bool is_words = true;
+    for (size_t i = 0; i < segment.len; i++) {
+        const char c = segment.p[i];
+        is_words = is_words && ((c >= 'a' && c <= 'z') || c == '-' || c == '_' || c == '.');
+    }
+    return segment.len >= TOKEN_MIN && !is_words;
+}
+
+/* Like keep(), for text with a path that a module may have built. Webhook URLs have their credential
+ * there, so it hides the segments that look like one, unless the client has sent them. */
+static struct str keep_url(const struct proxy_request *r, struct trace_recording *t,
+                           struct str text)
+{
+    char cleaned[REQUEST_FAILURE_REASON_SIZE];
+    char masked[REQUEST_FAILURE_REASON_SIZE];
+    char *at = masked;
+    const struct str sent = module_subrequest_client_head(r)->target;
+    const struct str sent_path = str_slice(sent, 0, str_index(sent, '?', 0));
+    text = request_failure_clean(text, cleaned);
+    for (size_t i = 0, end = 0; i < text.len; i = end) {
+        const struct str before = str_slice(text, 0, i);
+        const bool is_segment = str_ends(before, STR("/")) && !str_ends(before, STR("://"));
+        while (end < text.len && text.p[end] != '/' && text.p[end] != ' ')
+            end++;
+        end += end == i;
+        const struct str part = str_slice(text, i, end);
+        const bool is_hidden =
+            is_segment && looks_like_token(part) && !str_contains(sent_path, part);
+        (void)str_copy_to(&at, is_hidden ? STR("***") : part);
+    }
+    return keep(t, (struct str){masked, (size_t)(at - masked)});
+}
+
+/* Ends the step now. A hook that ran within a step was added before it. Returns the copy, or NULL. */
+static struct trace_recording_step *insert(struct trace_recording *t,
+                                           const struct trace_recording_step *step)
 {
     struct trace_recording_step *copy = arena_alloc(&t->arena, sizeof(*copy));
     if (copy == NULL || t->step_count == TRACE_RECORDING_STEPS_MAX) {
         t->is_truncated = true;
-        return;
+        return NULL;
     }
     *copy = *step;
     copy->name = keep(t, step->name);
@@ -93,6 +135,12 @@ static void add(struct trace_recording *t, const struct trace_recording_step *st
     for (; i > 0 && t->steps[i - 1]->begin_ns > copy->begin_ns; i--)
         t->steps[i] = t->steps[i - 1];
     t->steps[i] = copy;
+    return copy;
+}
+
+static void add(struct trace_recording *t, const struct trace_recording_step *step)
+{
+    (void)insert(t, step);
 }
 
 static void update(struct trace_recording *t, struct trace_headers *snapshot,
@@ -189,6 +237,7 @@ static void add_attempt(struct proxy_request *r, struct trace_recording *t,
     struct trace_recording_step s = step_of(t, "upstream", t->name);
     compare_headers(r, t, &s);
     s.status = a->status;
+    s.path = keep_url(r, t, str_slice(a->target, 0, str_index(a->target, '?', 0)));
     if (action == PROXY_NEXT) {
         s.outcome = "responded";
     } else if (action == PROXY_SUSPEND || has_failed(r, action)) {
@@ -275,6 +324,41 @@ static void on_module_done(void *user, struct str module)
     t->begin_ns = now_mono_ns();
 }
 
+/* A call without a response keeps this outcome, and lasts until the trace ends. */
+static const char unfinished[] = "unfinished";
+
+static void *on_fetch_begin(void *user, struct str method, struct str url)
+{
+    const struct proxy_request *r = user;
+    struct trace_recording *t = trace_recording_of(r);
+    if (t == NULL)
+        return NULL;
+    if (t->fetch_count++ >= FETCHES_MAX) {
+        t->is_truncated = true;
+        return NULL;
+    }
+    return insert(t, &(struct trace_recording_step){.type = "fetch",
+                                                    .name = keep_url(r, t, url),
+                                                    .phase = keep(t, method),
+                                                    .outcome = unfinished,
+                                                    .begin_ns = now_mono_ns()});
+}
+
+static void on_fetch_end(void *user, void *call, uint16_t status, struct str error)
+{
+    const struct proxy_request *r = user;
+    struct trace_recording *t = trace_recording_of(r);
+    struct trace_recording_step *s = call;
+    if (t == NULL)
+        return;
+    s->outcome = status != 0 ? "responded" : "failed";
+    s->status = status;
+    s->detail = keep_url(r, t, error);
+    s->end_ns = now_mono_ns();
+}
+
+static const struct script_fetch_observer fetch_observer = {on_fetch_begin, on_fetch_end};
+
 void trace_recording_before(struct proxy_request *r)
 {
     struct trace_recording *t = trace_recording_of(r);
@@ -291,8 +375,10 @@ void trace_recording_before(struct proxy_request *r)
     } else if (r->step == PROXY_MODIFY_RESPONSE) { /* the response may come from the cache */
         update(t, &t->response, &r->response.head.headers, NULL);
     }
-    if (pipeline[r->step].kind == MODULE && r->modules != NULL)
+    if (pipeline[r->step].kind == MODULE && r->modules != NULL) {
         r->modules->x.module_done = on_module_done;
+        r->modules->x.fetch_observer = &fetch_observer;
+    }
 }
 
 void trace_recording_after(struct proxy_request *r, enum proxy_step step, enum proxy_action action)
@@ -353,6 +439,10 @@ void trace_recording_end(struct proxy_request *r)
     struct trace_recording *t = trace_recording_of(r);
     if (t->is_open)
         close_step(r, t, PROXY_SUSPEND);
+    for (uint32_t i = 0; i < t->step_count; i++) {
+        if (strcmp(t->steps[i]->outcome, unfinished) == 0)
+            t->steps[i]->end_ns = now_mono_ns();
+    }
     struct trace_recording_step s = step_of(t, "response", STR("response"));
     s.begin_ns = t->response_ns != 0 ? t->response_ns : now_mono_ns();
     s.status = r->response.status;

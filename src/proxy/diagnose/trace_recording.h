@@ -16,6 +16,7 @@ struct trace_recording_step {
     struct str phase;
     struct str code;
     struct str detail;
+    struct str path; /* sent to the upstream, without the query */
     uint64_t begin_ns;
     uint64_t end_ns;
     uint16_t status;
@@ -27,6 +28,7 @@ struct trace_recording {
     struct arena arena;
     struct trace_recording_step *steps[TRACE_RECORDING_STEPS_MAX]; /* ordered by begin_ns */
     uint32_t step_count;
+    uint32_t fetch_count;
     bool is_truncated;
 
     /* The step in progress. A module call and an attempt each span two pipeline steps. */

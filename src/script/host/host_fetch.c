@@ -35,6 +35,7 @@ struct host_fetch {
     struct fetch *fetch;
     struct body_claim *claim; /* for the request body; may be NULL */
     double ticket;
+    void *traced;            /* for script_fetch_observer.end; NULL: nothing to report */
     double write_ticket;     /* of a fetchWrite() that waits; 0: none */
     uint64_t first_write_ns; /* thread CPU clock; 0: no chunk yet */
     bool has_yielded;        /* see must_yield() */
@@ -55,6 +56,14 @@ static void destroy(struct host_fetch *h)
     buf_finish(&h->head);
     buf_finish(&h->body);
     free(h);
+}
+
+static void trace_end(struct host_fetch *h, uint16_t status, const char *error)
+{
+    const struct script_exchange *x = h->run->x;
+    if (h->traced != NULL && x != NULL && x->fetch_observer != NULL)
+        x->fetch_observer->end(x->stream_user, h->traced, status, str_of(error));
+    h->traced = NULL;
 }
 
 static bool add_line(struct buf *b, struct str s)
@@ -146,6 +155,7 @@ static void on_task(struct loop_task *t)
 static void on_head(void *user, const struct fetch_response *r)
 {
     struct host_fetch *h = user;
+    trace_end(h, r->status, NULL);
     if (!put_head(&h->head, r))
         abort();
     h->requested = HOST_STREAM_WINDOW;
@@ -183,6 +193,7 @@ static void on_failed(void *user, const char *text)
 {
     struct host_fetch *h = user;
     struct host_stream *s = h->stream;
+    trace_end(h, 0, text);
     if (s == NULL) {
         settle(h, SCRIPT_RUN_REJECT, jsvalue_text(script_run_context(h->run), str_of(text)));
         return;
@@ -287,6 +298,9 @@ static enum err_code begin(struct host_fetch *h, JSContextRef ctx, const JSValue
                        "the URL and the headers are too large: at most %d headers, %d bytes",
                        HEADER_COUNT_MAX, REQUEST_BYTES_MAX);
     }
+    const struct script_exchange *x = h->run->x;
+    if (x != NULL && x->fetch_observer != NULL)
+        h->traced = x->fetch_observer->begin(x->stream_user, q.method, q.url);
     JSValueRef conversion_error = NULL;
     if (q.has_body && !q.streams_body &&
         !jsvalue_add_data(ctx, argv[4], fetch_body(h->fetch), &conversion_error)) {
@@ -332,6 +346,7 @@ static JSValueRef fetch(JSContextRef ctx, JSObjectRef function, JSObjectRef this
     buf_init(&h->body, HOST_STREAM_WINDOW);
     struct err e = {0};
     if (begin(h, ctx, argv, routes != NULL ? routes->client : NULL, &e) != ERR_OK) {
+        trace_end(h, 0, e.msg);
         fetch_cancel(h->fetch);
         destroy(h);
         return jsvalue_throw(ctx, exception, "%s", e.msg);
@@ -356,6 +371,7 @@ static JSValueRef cancel(JSContextRef ctx, JSObjectRef function, JSObjectRef thi
         if (h->pending.kind != &kind || h->stream != NULL || h->ticket < ticket ||
             h->ticket > ticket)
             continue;
+        trace_end(h, 0, "the module aborted it");
         fetch_cancel(h->fetch);
         destroy(h);
     }
