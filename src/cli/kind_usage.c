@@ -100,8 +100,12 @@ static void add_action_options(struct kind_usage *u, struct options *to, unsigne
         "--tag", "-l", "TAG",
         "list only resources with this tag, or with !TAG without it; may be repeated"};
     const struct usage_option selector = {"--selector", NULL, "TAG", "same as --tag"};
+    const struct usage_option trim = {"--trim", NULL, NULL,
+                                      "remove the final newline of data, which echo appends"};
     if ((flags & ACTION_FILE) != 0)
         vec_push(to, file);
+    if ((flags & ACTION_FILE) != 0 && u->kind == MODEL_SECRET)
+        vec_push(to, trim);
     if ((flags & ACTION_ALL) != 0 && u->kind == MODEL_DOCUMENT)
         vec_push(to, all);
     if ((flags & ACTION_DRY_RUN) != 0)

@@ -61,3 +61,10 @@ char *file_text_directory(const char *path)
         return mem_strdup("");
     return mem_dup(path, slash == path ? 1 : (size_t)(slash - path));
 }
+
+struct str file_text_without_newline(struct str text)
+{
+    if (str_ends(text, STR("\r\n")))
+        return str_slice(text, 0, text.len - 2);
+    return str_ends(text, STR("\n")) ? str_slice(text, 0, text.len - 1) : text;
+}

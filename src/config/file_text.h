@@ -23,4 +23,7 @@ enum err_code file_text_read_utf8(const char *path, struct buf *b, struct err *e
  * it. */
 char *file_text_directory(const char *path);
 
+/* Returns text without one final LF or CRLF, which echo and editors append. */
+struct str file_text_without_newline(struct str text);
+
 #endif

@@ -12,6 +12,7 @@ struct report {
     bool strict; /* a misspelled list name is a problem, because its resources could be pruned */
     struct model_problems problems;
     struct config_warnings warnings;
+    json_t *variables; /* gets the environment variables that the file uses; borrowed; or NULL */
 };
 
 /* Returns a key's location, such as "config.dgate.yaml:12: proxy.prot". A key without a line gets

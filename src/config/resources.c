@@ -141,6 +141,7 @@ static const struct source {
     {MODEL_SERVICE, {"tlsCaFile", "tls_ca_file"}, "tlsCa", {"tlsCa", "tls_ca"}},
     {MODEL_SERVICE, {"tlsCertFile", "tls_cert_file"}, "tlsCert", {"tlsCert", "tls_cert"}},
     {MODEL_SERVICE, {"tlsKeyFile", "tls_key_file"}, "tlsKey", {"tlsKey", "tls_key"}},
+    {MODEL_SECRET, {"dataFile", "data_file"}, "data", {"data"}},
 };
 
 /* Replaces the file name with the file's contents. Returns false after reporting a problem. */
@@ -157,6 +158,10 @@ static bool inline_file(struct loader *d, json_t *entry, const char *path, const
         report_problem(d->r, where, "expected the path of a file");
     else
         text = read_source(d, json_string_value(file), where);
+    if (text != NULL && s->kind == MODEL_SECRET) {
+        const struct str data = file_text_without_newline(json_text_str(text));
+        (void)json_string_setn(text, data.p, data.len);
+    }
     for (size_t i = 0; i < ARRAY_LEN(s->exclusive) && s->exclusive[i] != NULL; i++) {
         if (json_object_get(entry, s->exclusive[i]) != NULL)
             report_problem(d->r, where, "must not be given together with %s", s->exclusive[i]);
@@ -185,6 +190,8 @@ static void inline_files(struct loader *d, enum model_kind kind, json_t *entry, 
             if (sources[i].kind == kind && sources[i].exclusive[k] != NULL)
                 (void)json_object_del(entry, sources[i].exclusive[k]);
     }
+    if (kind == MODEL_SECRET)
+        (void)json_object_set_new(entry, "data", json_string(" "));
 }
 
 /* Returns the entry in the form that struct config holds. */

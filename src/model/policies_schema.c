@@ -152,5 +152,8 @@ json_t *policies_schema_of_backends(void)
         if (!f->is_for_backends)
             (void)json_object_del(json_object_get(all, "properties"), f->path);
     }
+    /* The references of a backend's policies are not tracked. */
+    (void)json_object_del(
+        policies_value_at(all, "properties.headers.properties.request.properties"), "secrets");
     return all;
 }

@@ -166,6 +166,9 @@ struct proxy_attempt {
     const struct upstream_url *url;
     struct upstream_url module_url; /* the target of url if fetchUpstream chose it */
     struct str target;              /* the request target sent to the upstream */
+    /* Headers from secrets; NULL: none. They are added only to the head that is sent, so modules,
+     * mirrors, caches and traces cannot see them. */
+    const struct http_headers *secrets;
     struct proxy_balancer_state balancer;
     struct proxy_concurrency *concurrency; /* NULL: it counts toward no limit of the service */
     enum proxy_shed shed_by;

@@ -17,6 +17,7 @@ import { FILTERS, HANDLERS } from './modules.mjs';
 import { SERVICES } from './slots.mjs';
 
 export const PROVIDER_KEY = 'key-of-the-provider';
+export const UPSTREAM_KEY = 'key-of-the-upstream';
 export const FIXED = { status: 203, text: 'fixed' };
 
 const policy = (name, settings) => (route, r, world) => {
@@ -130,6 +131,13 @@ export const ROUTE_OPTIONS = {
             route.policies.headers = { request: { ...request, add: { 'x-added': '{client}' } }, response: { ...response, add: { 'x-path': '{request.path}' } } };
         },
         acted: hasHeader('x-path'),
+    },
+    secretHeader: {
+        fits: forwards,
+        add(route) {
+            const { request, ...others } = route.policies.headers ?? {};
+            route.policies.headers = { ...others, request: { ...request, secrets: [{ name: 'x-account', secret: 'upstream-key' }] } };
+        },
     },
     mirror: {
         fits: (slot, target) => target.forwards || slot.name === 'llm',

@@ -3,7 +3,7 @@ import { createReadStream, readdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../e2e/lib/gateway.mjs';
-import { PROVIDER_KEY } from './features.mjs';
+import { PROVIDER_KEY, UPSTREAM_KEY } from './features.mjs';
 import { fault } from './ledger.mjs';
 
 // Longer than the timeouts that end what the last requests left running.
@@ -42,7 +42,7 @@ export async function checkStore(world) {
 }
 
 export async function checkLogs(world) {
-    const secrets = [PROVIDER_KEY, ...world.callers.flatMap(({ key, password, token }) => [key, password, token])];
+    const secrets = [PROVIDER_KEY, UPSTREAM_KEY, ...world.callers.flatMap(({ key, password, token }) => [key, password, token])];
     for (const file of [world.logFile, world.accessLog]) {
         for await (const line of createInterface({ input: createReadStream(file) })) {
             if (secrets.some((secret) => line.includes(secret))) fault('a log has a credential', line);

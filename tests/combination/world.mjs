@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { TestCa } from '../e2e/lib/certificates.mjs';
 import { Gateway, freePort, request, temporaryDirectory } from '../e2e/lib/gateway.mjs';
 import { MockProvider, logIn } from '../e2e/lib/mock_provider.mjs';
-import { FEATURES, GUARDS, PROVIDER_KEY, ROUTE_OPTIONS, SERVICE_OPTIONS, TARGETS } from './features.mjs';
+import { FEATURES, GUARDS, PROVIDER_KEY, ROUTE_OPTIONS, SERVICE_OPTIONS, TARGETS, UPSTREAM_KEY } from './features.mjs';
 import { UNNAMED } from './invariants.mjs';
 import { count, fault } from './ledger.mjs';
 import { MODULES, prelude } from './modules.mjs';
@@ -101,6 +101,7 @@ export class World {
         await this.put('domain/team/team', { patterns: ['team.test'] });
         await this.put('collection/callers', { visibility: 'private' });
         await this.put('secret/provider-key', { data: PROVIDER_KEY });
+        await this.put('secret/upstream-key', { data: UPSTREAM_KEY });
         for (const name of ['provider', 'mirror']) await this.put(`service/${name}`, { urls: [this.upstreams[name]], failTimeout: '300ms' });
         for (const name of SERVICES) await this.putService(r, name, []);
         for (const name of Object.keys(MODULES)) await this.putModule(r, name);

@@ -30,6 +30,7 @@ static enum exit_status run(struct global_options *g, char **args)
                                    .plan_path = "/api/v1/plan",
                                    .path = "/api/v1/apply",
                                    .body = in.body,
+                                   .variables = in.variables,
                                    .max_deletes = in.max_deletes,
                                    .dry_run = in.dry_run};
         status = plan_run(&r);

@@ -1,6 +1,7 @@
 #include "cli/apply/diff_command.h"
 
 #include "base/container.h"
+#include "cli/apply/plan_credentials.h"
 #include "cli/apply/plan_input.h"
 #include "cli/apply/plan_takeover.h"
 #include "cli/apply/plan_text.h"
@@ -34,7 +35,8 @@ static enum exit_status show_diff(const struct global_options *g, const struct p
     target_finish(&t);
     if (status != EXIT_STATUS_OK)
         return status == EXIT_STATUS_FAILED ? (enum exit_status)DIFF_FAILED : status;
-    const json_t *plan = json_object_get(response.json, "data");
+    json_t *plan = json_object_get(response.json, "data");
+    plan_credentials_hide(plan, in->variables);
     if (!plan_takeover_check(in->body, plan)) {
         client_response_finish(&response);
         return (enum exit_status)DIFF_FAILED;

@@ -19,7 +19,8 @@ void plan_input_finish(struct plan_input *in)
     json_decref(in->body);
     json_decref(in->sources);
     json_decref(in->folders);
-    in->body = in->sources = in->folders = NULL;
+    json_decref(in->variables);
+    in->body = in->sources = in->folders = in->variables = NULL;
 }
 
 /* Older servers accept only the stored field names. name is the list's name, such as "routes". */
@@ -84,6 +85,7 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
         in->exact_files += f.exact ? 1 : 0;
         (void)json_array_extend(in->sources, f.sources);
         (void)json_array_extend(in->folders, f.folders);
+        (void)json_object_update(in->variables, f.variables);
     }
     config_warnings_finish(&warnings);
     model_problems_finish(&problems);
@@ -209,6 +211,7 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
     *in = (struct plan_input){.body = json_object(), .max_deletes = PLAN_INPUT_DELETES_DEFAULT};
     in->sources = json_array();
     in->folders = json_array();
+    in->variables = json_object();
     arguments_init(&a, u, args);
     a.common = &global_options_usage;
     while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)

@@ -50,6 +50,7 @@ struct plan_input {
     json_t *body;         /* request body for POST /api/v1/plan */
     json_t *sources;      /* of its modules, as in struct resource_file */
     json_t *folders;      /* likewise */
+    json_t *variables;    /* likewise */
     size_t files;         /* number of files read */
     size_t exact_files;   /* those that say exact: true */
     bool has_set;         /* --set was given, which overrides the sets in files */

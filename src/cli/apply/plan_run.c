@@ -1,5 +1,6 @@
 #include "cli/apply/plan_run.h"
 
+#include "cli/apply/plan_credentials.h"
 #include "cli/apply/plan_takeover.h"
 #include "cli/apply/plan_text.h"
 #include "cli/client/api_call.h"
@@ -32,7 +33,8 @@ static enum exit_status apply_plan(const struct plan_run *r, struct client *c, c
     (void)json_object_set(r->body, "plan", json_object_get(plan, "plan"));
     const enum exit_status status = api_call_plan(c, r->path, ns, r->body, &response);
     if (status == EXIT_STATUS_OK) {
-        const json_t *done = json_object_get(response.json, "data");
+        json_t *done = json_object_get(response.json, "data");
+        plan_credentials_hide(done, r->variables);
         if (is_machine_readable(r->globals))
             print_value(r->globals->format, done);
         diag_note("applied: revision %lld",
@@ -59,7 +61,8 @@ static enum exit_status plan_and_apply(const struct plan_run *r, struct client *
     enum exit_status status = request_plan(r, c, ns, &response);
     if (status != EXIT_STATUS_OK)
         return status;
-    const json_t *plan = json_object_get(response.json, "data");
+    json_t *plan = json_object_get(response.json, "data");
+    plan_credentials_hide(plan, r->variables);
     if (!plan_takeover_check(r->body, plan)) {
         client_response_finish(&response);
         return EXIT_STATUS_FAILED;

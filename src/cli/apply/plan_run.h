@@ -10,6 +10,7 @@ struct plan_run {
     const char *plan_path; /* NULL: path also creates the plan */
     const char *path;
     json_t *body;         /* the plan is added to it */
+    json_t *variables;    /* for plan_credentials_hide(); may be NULL */
     uint64_t max_deletes; /* limit when there is no confirmation prompt */
     bool dry_run;         /* only shows the plan */
     bool all_namespaces;  /* covers all namespaces, regardless of the context */

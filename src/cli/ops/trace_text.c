@@ -82,9 +82,9 @@ static void print_step(const json_t *step, const json_t *failure, bool with_head
     buf_init(&b, TEXT_MAX);
     (void)!(buf_add(&b, str_of(type)) && (strcmp(name, type) == 0 || buf_addf(&b, " %s", name)) &&
             (phase[0] == '\0' || buf_addf(&b, " (%s)", phase)) &&
-            (path[0] == '\0' || buf_addf(&b, " (path %s)", path)) &&
             buf_addf(&b, ": %s", report_text_of(step, "outcome")) && add_status(&b, step) &&
             (code[0] == '\0' || buf_addf(&b, " %s", code)) &&
+            (path[0] == '\0' || buf_addf(&b, ", path %s", path)) &&
             (detail[0] == '\0' || is_cause || buf_addf(&b, ", %s", detail)));
     report_text_print(code[0] != '\0' ? TERMINAL_RED : TERMINAL_PLAIN, STEP_INDENT,
                       "%10.2f%10.2f  %s", ms_of(step, "startMs"), ms_of(step, "durationMs"),

@@ -13,9 +13,10 @@
 #include "cli/term/terminal.h"
 #include "cli/term/value_file.h"
 #include "codec/json/json.h"
+#include "config/file_text.h"
 #include "model/operations/aliases.h"
 
-enum { COLLECTION, FILE_OPTION, ALL, DRY_RUN, TAG, SELECTOR };
+enum { COLLECTION, FILE_OPTION, ALL, DRY_RUN, TAG, SELECTOR, TRIM };
 
 /* Options that have a short form or are not fields. "--FIELD VALUE" needs no table. */
 static const struct usage_option OPTIONS[] = {
@@ -25,11 +26,13 @@ static const struct usage_option OPTIONS[] = {
     [DRY_RUN] = {"--dry-run", NULL, NULL, "validate only"},
     [TAG] = {"--tag", "-l", "TAG", "required tag"},
     [SELECTOR] = {"--selector", NULL, "TAG", "same as --tag"},
+    [TRIM] = {"--trim", NULL, NULL, "remove the final newline of a secret"},
 };
 
 struct parser {
     enum model_kind kind;
     unsigned flags;
+    bool trims;
     struct global_options *globals;
     struct resource_input *in;
     struct arguments arguments;
@@ -118,6 +121,11 @@ static enum exit_status parse_option(struct parser *r, int option)
         if ((r->flags & ACTION_DRY_RUN) == 0)
             return diag_usage("--dry-run is only valid for create, patch, edit and delete");
         r->in->dry_run = true;
+        return EXIT_STATUS_OK;
+    case TRIM:
+        if ((r->flags & ACTION_FILE) == 0 || kind != MODEL_SECRET)
+            return diag_usage("--trim is only valid for secret create and secret patch");
+        r->trims = true;
         return EXIT_STATUS_OK;
     case TAG:
     case SELECTOR:
@@ -218,6 +226,21 @@ static enum exit_status prompt_password(struct parser *r)
     return status;
 }
 
+/* A secret is never shown again, so a stray newline is hard to find. Text of several lines, such as
+ * PEM, usually ends with one. */
+static void check_newline(const struct parser *r)
+{
+    const struct str data = json_text_member(r->in->fields, "data");
+    const struct str trimmed = file_text_without_newline(data);
+    if (r->kind != MODEL_SECRET || trimmed.len == data.len)
+        return;
+    if (r->trims)
+        (void)json_object_set_new(r->in->fields, "data", json_text_string(trimmed));
+    else if (!str_contains(trimmed, STR("\n")))
+        diag_note("warning: the secret ends with a newline, which is part of its value; --trim "
+                  "removes it");
+}
+
 static enum exit_status complete(struct parser *r)
 {
     enum exit_status status = target_resolve(r->globals, &r->in->target);
@@ -233,6 +256,8 @@ static enum exit_status complete(struct parser *r)
         status = prompt_password(r);
     if (status == EXIT_STATUS_OK && (r->flags & ACTION_REQUIRED) != 0)
         status = field_values_check(r->in->fields, r->kind);
+    if (status == EXIT_STATUS_OK)
+        check_newline(r);
     json_t *typed = r->in->fields;
     r->in->fields = aliases_resolve(r->kind, typed); /* older servers need stored names */
     json_decref(typed);

@@ -36,8 +36,11 @@ static bool is_truthy(const char *text)
 
 static const char *lookup(void *user, const char *name)
 {
-    (void)user;
-    return getenv(name);
+    const struct report *r = user;
+    const char *value = getenv(name);
+    if (value != NULL && r->variables != NULL)
+        (void)json_object_set_new(r->variables, name, json_text_string(str_of(value)));
+    return value;
 }
 
 /* Returns true if the last segment of path starts with "payload": source code is never expanded. */
@@ -87,7 +90,7 @@ static bool on_scalar(void *user, const char *path, int line, struct str text, c
     buf_init(&out, text.len + GROWTH_MAX);
     if (!expands_variables() || str_index(text, '$', 0) == text.len) {
         buf_finish(&out);
-    } else if (env_expand_text(text, lookup, NULL, &out, &why) != ERR_OK) {
+    } else if (env_expand_text(text, lookup, r, &out, &why) != ERR_OK) {
         report_problem(r, path, "%s", why.msg);
     } else if (!str_eq(buf_str(&out), text)) {
         *ret = buf_take(&out, NULL);

@@ -73,7 +73,9 @@ static json_t *add_placeholders(json_t *list)
         const json_t *data = json_object_get(entry, "data");
         const char *text = json_string_value(data);
         const bool is_omitted = data == NULL || (text != NULL && strcmp(text, MODEL_REDACTED) == 0);
-        if (!json_is_object(entry) || !is_omitted)
+        const bool has_file = json_object_get(entry, "dataFile") != NULL ||
+                              json_object_get(entry, "data_file") != NULL;
+        if (!json_is_object(entry) || !is_omitted || has_file)
             continue;
         (void)json_object_set_new(entry, "data", json_string(" "));
         (void)json_array_append_new(indexes, json_integer((json_int_t)i));
@@ -223,8 +225,8 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct config_warnings *warnings, struct model_problems *problems,
                                  struct err *e)
 {
-    struct report r = {.file = path, .strict = true};
-    *ret = (struct resource_file){0};
+    *ret = (struct resource_file){.variables = json_object()};
+    struct report r = {.file = path, .strict = true, .variables = ret->variables};
     const enum err_code rc = load(path, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);
@@ -239,6 +241,7 @@ void resource_file_finish(struct resource_file *f)
     json_decref(f->set);
     json_decref(f->sources);
     json_decref(f->folders);
+    json_decref(f->variables);
     *f = (struct resource_file){0};
 }
 

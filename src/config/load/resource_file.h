@@ -11,10 +11,11 @@ struct resource_file {
     /* {"namespaces": [...], ...} as in struct config, with files inlined and variables expanded.
      * Entries may omit the namespace; secrets and documents may omit their data. */
     json_t *lists;
-    json_t *set;     /* the name of the set that owns the resources, or NULL */
-    bool exact;      /* the file asks for an exact apply */
-    json_t *sources; /* per module, in order: the path of its source file, or null */
-    json_t *folders; /* per module, in order: the folder of this file */
+    json_t *set;       /* the name of the set that owns the resources, or NULL */
+    bool exact;        /* the file asks for an exact apply */
+    json_t *sources;   /* per module, in order: the path of its source file, or null */
+    json_t *folders;   /* per module, in order: the folder of this file */
+    json_t *variables; /* {name: value} of the environment variables that were substituted */
 };
 
 /* Loads path; "-" is standard input. On failure, problems has every problem with its location and e

@@ -100,6 +100,19 @@ static bool copy_url(const struct proxy_request *from, struct proxy_request *to)
 
 /* Copies the upstream request, including the changes by modules and policies. HEAD becomes GET,
  * because the response replaces the stored body. */
+static bool copy_secrets(const struct proxy_request *from, struct proxy_request *to)
+{
+    if (from->attempt.secrets == NULL)
+        return true;
+    struct http_head *copy = arena_alloc(&to->down->arena, sizeof(*copy));
+    if (copy == NULL ||
+        !http_head_copy(&to->down->arena, &(struct http_head){.headers = *from->attempt.secrets},
+                        copy))
+        return false;
+    to->attempt.secrets = &copy->headers;
+    return true;
+}
+
 static bool copy_request(const struct proxy_request *from, struct proxy_request *to)
 {
     struct arena *a = &to->down->arena;
@@ -110,7 +123,8 @@ static bool copy_request(const struct proxy_request *from, struct proxy_request 
         !arena_copy(a, from->upstream_path, &to->upstream_path) ||
         !arena_copy(a, from->stripped_prefix, &to->stripped_prefix) ||
         !arena_copy(a, from->query, &to->query) ||
-        !arena_copy(a, from->upstream_host, &to->upstream_host) || !copy_url(from, to))
+        !arena_copy(a, from->upstream_host, &to->upstream_host) || !copy_url(from, to) ||
+        !copy_secrets(from, to))
         return false;
     to->method = copy.method;
     to->headers = copy.headers;

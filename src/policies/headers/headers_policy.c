@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "model/backends.h"
 #include "policies/headers/headers_config.h"
+#include "policies/headers/secret_headers.h"
 #include "policies/policy_table.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
@@ -13,6 +14,7 @@ enum direction { REQUEST, RESPONSE, DIRECTION_COUNT };
 
 /* Row 0 is the route's, and the backends follow. NULL: no changes in that direction. */
 struct changes {
+    const json_t *secrets; /* headers.request.secrets; NULL: none */
     size_t n;
     struct headers_config *rows[][DIRECTION_COUNT];
 };
@@ -22,6 +24,7 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     const size_t n = 1 + backends_count(scope->route);
     struct changes *c = mem_alloc(sizeof(*c) + n * sizeof(c->rows[0]));
     c->n = n;
+    c->secrets = json_object_get(json_object_get(section, "request"), "secrets");
     for (size_t i = 0; i < n; i++) {
         const json_t *own =
             i == 0 ? section
@@ -68,7 +71,10 @@ static bool apply(const struct proxy_request *r, const struct changes *c, enum d
 
 static enum proxy_action change_request(struct proxy_request *r, const void *config)
 {
-    return apply(r, config, REQUEST, &r->headers) ? PROXY_NEXT : proxy_error_out_of_memory(r);
+    const struct changes *c = config;
+    if (!apply(r, c, REQUEST, &r->headers))
+        return proxy_error_out_of_memory(r);
+    return secret_headers_apply(r, c->secrets);
 }
 
 static bool change_response(const struct proxy_request *r, const void *config,
@@ -84,7 +90,7 @@ static bool owns_header(const void *config, struct str name)
         if (c->rows[i][REQUEST] != NULL && headers_config_owns(c->rows[i][REQUEST], name))
             return true;
     }
-    return false;
+    return secret_headers_owns(c->secrets, name);
 }
 
 const struct policy_type headers_policy = {

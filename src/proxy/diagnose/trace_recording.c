@@ -194,6 +194,19 @@ static void compare_headers(const struct proxy_request *r, struct trace_recordin
         update(t, &t->response, &r->response.head.headers, s);
 }
 
+static struct str describe_secrets(struct trace_recording *t, const struct http_headers *secrets)
+{
+    struct buf names;
+    bool ok = true;
+    buf_init(&names, REQUEST_FAILURE_REASON_SIZE);
+    for (uint32_t i = 0; i < secrets->n; i++)
+        ok = ok && buf_addf(&names, "%s%.*s", i == 0 ? "from secrets: " : ", ",
+                            STR_ARG(secrets->v[i].name));
+    const struct str text = keep(t, buf_str(&names));
+    buf_finish(&names);
+    return text;
+}
+
 static void add_policy(struct proxy_request *r, struct trace_recording *t, enum proxy_action action)
 {
     struct trace_recording_step s = step_of(t, "policy", t->name);
@@ -205,6 +218,8 @@ static void add_policy(struct proxy_request *r, struct trace_recording *t, enum 
         (void)!arena_printf(&t->arena, &s.detail, "service %s", r->service_model->name);
     if (action == PROXY_NEXT && t->step == PROXY_REWRITE)
         (void)!arena_printf(&t->arena, &s.detail, "path %.*s", STR_ARG(r->upstream_path));
+    if (action == PROXY_NEXT && t->step == PROXY_REQUEST_HEADERS && r->attempt.secrets != NULL)
+        s.detail = describe_secrets(t, r->attempt.secrets);
     add(t, &s);
 }
 

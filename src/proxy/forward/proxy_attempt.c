@@ -126,6 +126,20 @@ static uint64_t head_timeout_ms(const struct proxy_request *r)
                                                 : r->proxy->options.request_timeout_ms);
 }
 
+/* Sets the headers of the head, which shares no list with r->headers if it has secrets. */
+static bool set_headers(struct proxy_request *r, struct http_head *head)
+{
+    const struct http_headers *secrets = r->attempt.secrets;
+    struct arena *a = &r->down->arena;
+    bool ok = true;
+    head->headers = secrets == NULL ? r->headers : (struct http_headers){0};
+    for (uint32_t i = 0; secrets != NULL && i < r->headers.n; i++)
+        ok = ok && http_head_add(&head->headers, a, r->headers.v[i].name, r->headers.v[i].value);
+    for (uint32_t i = 0; secrets != NULL && i < secrets->n; i++)
+        ok = ok && http_head_set(&head->headers, a, secrets->v[i].name, secrets->v[i].value);
+    return ok;
+}
+
 static bool build_head(struct proxy_request *r, struct http_head *head)
 {
     const struct http_head *received = r->down->request;
@@ -150,8 +164,7 @@ static bool build_head(struct proxy_request *r, struct http_head *head)
     r->attempt.target = head->target;
     if (!proxy_trace_attempt_begin(r))
         return false;
-    head->headers = r->headers;
-    return proxy_grpc_rewrite_request(r, head);
+    return set_headers(r, head) && proxy_grpc_rewrite_request(r, head);
 }
 
 static void start_head_timer(struct proxy_request *r)

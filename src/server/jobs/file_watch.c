@@ -95,8 +95,10 @@ static void report(const struct group *g, const struct err *why)
 {
     const struct job_failures_subject subject = subject_of(g);
     struct err e = *why;
-    err_context(&e, "%s keeps its certificates, because their files are unusable", g->label);
-    log_warn("tls", "%s", e.msg);
+    const bool is_secret = json_object_get(g->paths, "data") != NULL;
+    err_context(&e, "%s keeps its %s unusable", g->label,
+                is_secret ? "value, because its file is" : "certificates, because their files are");
+    log_warn(is_secret ? "state" : "tls", "%s", e.msg);
     job_failures_set(&subject, JOB_FAILURES_NO_RETRY, "%s", e.msg);
 }
 

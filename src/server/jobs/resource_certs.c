@@ -1,5 +1,5 @@
-/* Resource certificates: watches the certificate, key and CA files that the domains and services of
- * proxy.init_resources name. When they change, it writes only those fields into the stored
+/* Resource certificates: watches the certificate, key, CA and secret files that the resources of the
+ * configuration file name. When they change, it writes only those fields into the stored
  * resource, from where workers and other nodes get them. */
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "change/pipeline/change.h"
 #include "codec/json/json.h"
 #include "config/config.h"
+#include "config/file_text.h"
 #include "engine/job.h"
 #include "model/fields.h"
 #include "model/operations/relations.h"
@@ -23,6 +24,7 @@ struct entry {
     json_t *writing; /* the same for the pending write; NULL: none */
     size_t group;
     char *label;
+    const char *secret_file; /* NULL: it is no secret; borrowed */
 };
 
 struct resource_certs {
@@ -33,6 +35,16 @@ struct resource_certs {
     struct entry entries[];
 };
 
+static const char *topic_of(const struct entry *w)
+{
+    return w->kind == MODEL_SECRET ? "state" : "tls";
+}
+
+static const char *files_of(const struct entry *w)
+{
+    return w->kind == MODEL_SECRET ? "file" : "certificate files";
+}
+
 static void on_written(void *user, const struct change_result *result)
 {
     struct entry *w = user;
@@ -41,14 +53,14 @@ static void on_written(void *user, const struct change_result *result)
     w->writing = NULL;
     w->all->writes--;
     if (code == ERR_OK) {
-        log_info("tls", "loaded the changed certificate files of %s", w->label);
+        log_info(topic_of(w), "loaded the changed %s of %s", files_of(w), w->label);
         json_decref(w->current);
         w->current = json_incref(written);
     } else if (code == ERR_CHANGED || code == ERR_UNAVAILABLE || code == ERR_UNKNOWN_OUTCOME) {
         if (w->all->watch != NULL)
             file_watch_retry(w->all->watch, w->group);
     } else if (code != ERR_CANCELED) {
-        log_warn("tls", "cannot store the changed certificate files of %s: %s", w->label,
+        log_warn(topic_of(w), "cannot store the changed %s of %s: %s", files_of(w), w->label,
                  result->error.msg);
         if (w->all->watch != NULL)
             file_watch_fail(w->all->watch, w->group, &result->error);
@@ -137,11 +149,29 @@ static enum err_code write_texts(struct entry *w, json_t *entry, json_t *texts, 
     return ERR_OK;
 }
 
+/* The watch has read bytes. A secret is text, and gets the same treatment as at the start. */
+static enum err_code read_secret(const char *path, json_t *texts, struct err *e)
+{
+    struct buf text;
+    buf_init(&text, MODEL_SOURCE_MAX);
+    const enum err_code rc = file_text_read_utf8(path, &text, e);
+    if (rc == ERR_OK) {
+        (void)json_object_set_new(texts, "data",
+                                  json_text_string(file_text_without_newline(buf_str(&text))));
+    } else {
+        err_context(e, "cannot read %s", path);
+    }
+    buf_finish(&text);
+    return rc;
+}
+
 static enum err_code on_files(void *user, json_t *texts, struct err *e)
 {
     struct entry *w = user;
     if (w->writing != NULL)
         return ERR_UNAVAILABLE;
+    if (w->secret_file != NULL && read_secret(w->secret_file, texts, e) != ERR_OK)
+        return ERR_INVALID;
     json_t *entry = json_copy(w->current);
     (void)json_object_update(entry, texts);
     const enum err_code rc =
@@ -157,6 +187,7 @@ static void watch_entry(struct resource_certs *all, const json_t *source)
     const size_t index = (size_t)json_integer_value(json_object_get(source, "index"));
     json_t *entry = json_array_get(json_object_get(all->env.config->init_resources, list), index);
     const char *ns = json_string_value(json_object_get(entry, "namespace"));
+    json_t *files = json_object_get(source, "files");
     char label[MODEL_LABEL_SIZE];
     enum model_kind kind = MODEL_DOMAIN;
     if (entry == NULL || !model_kind_parse((struct str){list, strlen(list) - 1}, &kind))
@@ -170,8 +201,9 @@ static void watch_entry(struct resource_certs *all, const json_t *source)
                         .kind = ref.kind,
                         .current = json_incref(entry),
                         .group = all->count++,
-                        .label = mem_strdup(label)};
-    file_watch_add(all->watch, label, json_object_get(source, "files"), on_files, w);
+                        .label = mem_strdup(label),
+                        .secret_file = json_string_value(json_object_get(files, "data"))};
+    file_watch_add(all->watch, label, files, on_files, w);
 }
 
 /* The job (engine/job.h). */

@@ -69,6 +69,7 @@ const policyNeeds = () => [
     [/^cors/, { 'cors.origins': ['https://app.example'] }],
     [/^cors\.anyOrigin/, { 'cors.origins': ['*'], 'cors.credentials': true, 'cors.anyOriginWithCredentials': true }],
     [/^headers/, { 'headers.request.remove': ['X-Old'], 'headers.response.remove': ['X-Old'] }],
+    [/^headers\.request\.secrets/, { 'headers.request.secrets[0].name': 'X-Account', 'headers.request.secrets[0].secret': 'other' }],
     [/^llm/, { 'llm.models': { fast: [{ service: 'other', model: 'm' }] } }],
     [/^mcp/, { 'mcp.tools': ['tool'] }],
     [/^mirror/, { 'mirror.service': 'other' }],

@@ -40,6 +40,10 @@ test("a module can neither read nor change the keys of its Gateway's Policy", as
     assert.deepEqual(JSON.parse((await send('reader.test', '/')).text), [null, 'mine', 'rejected', 'rejected', 'rejected', 'rejected']);
     await api.until('Module', 'team', 'policies.llm', (each) => verdict(each.status?.conditions, 'Accepted') === 'Invalid');
 
+    api.put(httpRoute('shop/signed', 'provider'),
+        policy('shop/sign', { targetRefs: [{ kind: 'HTTPRoute', name: 'signed' }], headers: { request: { secrets: [{ name: 'X-Account', secret: 'hmac/key', prefix: 'Key ' }] } } }));
+    await until('a header has the entry of a Secret', async () => (await send('signed.test', '/')).text.includes(`Key ${'k'.repeat(32)}`), 30000);
+
     api.put(policy('shop/models', { targetRefs: [{ kind: 'Gateway', name: 'main' }], llm: { models: { m: [{ service: 'provider:80', secret: 'hmac/key' }] } } }));
     await until('the provider gets its key', async () => {
         const { text } = await send('chat.test', '/v1/chat/completions', { method: 'POST', body: '{"model":"m","messages":[]}' });

@@ -645,6 +645,30 @@ spec:
                         items:
                           type: string
                           maxLength: 100
+                      secrets:
+                        description: up to 16 headers whose values come from secrets, replacing any of the same name
+                        type: array
+                        minItems: 1
+                        maxItems: 16
+                        items:
+                          type: object
+                          required:
+                          - name
+                          - secret
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              description: name of the header
+                              type: string
+                              maxLength: 100
+                            secret:
+                              description: entry of a Secret in the same namespace, as NAME/KEY
+                              type: string
+                              maxLength: 100
+                            prefix:
+                              description: literal text before the value, such as "Bearer "
+                              type: string
+                              maxLength: 100
                   response:
                     description: changes to responses, including the gateway's own errors
                     type: object

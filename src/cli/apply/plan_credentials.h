@@ -1,0 +1,15 @@
+/* Plan credentials: hides credentials in a plan, because plans end up in CI logs.
+ *
+ * A value is hidden, before and after the change, if
+ * - it contains a variable whose name is that of a credential, such as ${API_TOKEN};
+ * - it contains any variable, and is a header's or has the name of a credential; or
+ * - it belongs to a header with the name of a credential. */
+#ifndef CLI_APPLY_PLAN_CREDENTIALS_H
+#define CLI_APPLY_PLAN_CREDENTIALS_H
+
+#include <jansson.h>
+
+/* variables is {name: value} of what the files substituted, or NULL. */
+void plan_credentials_hide(json_t *plan, json_t *variables);
+
+#endif

@@ -1,0 +1,93 @@
+#include "policies/headers/secret_headers.h"
+
+#include "catalog/catalog_route.h"
+#include "catalog/catalog_service.h"
+#include "codec/json/json.h"
+#include "policies/headers/headers_schema.h"
+#include "policy/header_names.h"
+#include "policy/policy_caller.h"
+#include "proxy/proxy_error.h"
+#include "proxy/proxy_request.h"
+
+enum { STORED_MAX = 1024 * 1024 };
+
+bool secret_headers_owns(const json_t *list, struct str name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (header_names_equivalent(json_text_member(json_array_get(list, i), "name"), name))
+            return true;
+    }
+    return false;
+}
+
+/* An upstream echoes a TRACE request (RFC 9110 section 9.3.8). fetchUpstream may choose any URL. */
+static bool may_send(const struct proxy_request *r)
+{
+    const struct upstream_url *url = r->attempt.url;
+    if (str_eq(r->method, STR("TRACE")))
+        return false;
+    if (url != &r->attempt.module_url)
+        return true;
+    for (size_t i = 0; i < r->service->url_count; i++) {
+        const struct upstream_url *own = &r->service->urls[i];
+        if (!own->is_socket && own->secure == url->secure && own->port == url->port &&
+            str_eq_nocase(own->host, url->host))
+            return true;
+    }
+    return false;
+}
+
+static enum proxy_action reject(struct proxy_request *r, struct str secret, const char *why)
+{
+    struct str detail = {0};
+    if (!arena_printf(&r->down->arena, &detail, "secret %.*s %s", STR_ARG(secret), why))
+        return proxy_error_out_of_memory(r);
+    return proxy_error_reject(r, PROXY_CODE_SECRET_UNAVAILABLE,
+                              "a credential for the upstream is unavailable", detail);
+}
+
+static enum proxy_action add_header(struct proxy_request *r, const json_t *entry,
+                                    struct http_headers *to)
+{
+    const struct proxy_options *o = &r->proxy->options;
+    const struct model_ref ref = {.kind = MODEL_SECRET,
+                                  .ns = str_of(r->route->model->ns),
+                                  .name = json_text_member(entry, "secret")};
+    struct arena *a = &r->down->arena;
+    enum proxy_action action = PROXY_NEXT;
+    struct str value = {0};
+    struct buf stored;
+    json_t *json = NULL;
+    buf_init(&stored, STORED_MAX);
+    if (o->read_resource == NULL || !o->read_resource(o->store_user, &ref, &stored)) {
+        action = reject(r, ref.name, "does not exist");
+    } else if (!headers_schema_secret_value(policy_caller_read_secret(buf_str(&stored), &json),
+                                            &value)) {
+        action = reject(r, ref.name, HEADERS_SCHEMA_BAD_SECRET);
+    } else if (!arena_printf(a, &value, "%.*s%.*s", STR_ARG(json_text_member(entry, "prefix")),
+                             STR_ARG(value)) ||
+               !http_head_add(to, a, json_text_member(entry, "name"), value)) {
+        action = proxy_error_out_of_memory(r);
+    }
+    json_decref(json);
+    buf_finish(&stored);
+    return action;
+}
+
+enum proxy_action secret_headers_apply(struct proxy_request *r, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        header_names_remove(&r->headers, json_text_member(json_array_get(list, i), "name"));
+    if (list == NULL || !may_send(r))
+        return PROXY_NEXT;
+    struct http_headers *secrets = arena_alloc(&r->down->arena, sizeof(*secrets));
+    if (secrets == NULL)
+        return proxy_error_out_of_memory(r);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const enum proxy_action action = add_header(r, json_array_get(list, i), secrets);
+        if (action != PROXY_NEXT)
+            return action;
+    }
+    r->attempt.secrets = secrets;
+    return PROXY_NEXT;
+}
