@@ -245,6 +245,20 @@ static json_t *lists_of_resources(enum dialect dialect)
     return lists;
 }
 
+/* The top-level lists are those of proxy.init_resources, whose schemas are large. */
+static json_t *references_to_lists(void)
+{
+    json_t *lists = json_object();
+    for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
+        char name[NAME_SIZE];
+        (void)snprintf(name, sizeof(name), "%ss", model_kind_name(kind));
+        json_t *target =
+            json_sprintf("#/properties/proxy/properties/init_resources/properties/%s", name);
+        (void)json_object_set_new(lists, name, json_pack("{s:o}", "$ref", target));
+    }
+    return lists;
+}
+
 static json_t *default_of(const struct keys_key *k)
 {
     if (k->type == KEYS_BOOL)
@@ -329,7 +343,7 @@ json_t *config_schema_for_server(void)
     json_t *root =
         json_pack("{s:s, s:s, s:s}", "$schema", "https://json-schema.org/draft/2020-12/schema",
                   "title", "DGate", "description", "the configuration of dgate-server");
-    (void)json_object_update_new(root, of_file(lists_of_resources(DIALECT_SERVER), DIALECT_SERVER));
+    (void)json_object_update_new(root, of_file(references_to_lists(), DIALECT_SERVER));
     return root;
 }
 
