@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "engine/set_members.h"
+#include "engine/writer_records.h"
 #include "store/store_encryption.h"
 
 /* Returns false if the key would be too long, which no range of the model is. */
@@ -120,6 +121,8 @@ enum err_code state_machine_op_write(struct state_machine *r, const struct engin
         code = store_encryption_rewrite(r->w, e);
     if (code == ERR_OK)
         code = set_members_remove(r->w, op, e);
+    if (code == ERR_OK)
+        code = writer_records_remove(r->w, op, e);
     if (code == ERR_OK)
         code = record_format(r, op, e);
     return code == ERR_OK ? touch_ranges(r, op, e) : code;

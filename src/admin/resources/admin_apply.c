@@ -21,6 +21,7 @@ enum { SHOWN_MAX = 80 };
 /* Options of the body, in camelCase or snake_case. */
 struct options {
     struct str set;
+    struct str writer;
     struct str plan;
     bool prune;
     bool allow_empty;
@@ -101,6 +102,7 @@ static bool read_option(struct options *o, const char *name, const json_t *value
         struct str *text;
     } known[] = {
         {"set", "set", NULL, &o->set},
+        {"writer", "writer", NULL, &o->writer},
         {"plan", "plan", NULL, &o->plan},
         {"prune", "prune", &o->prune, NULL},
         {"allowEmpty", "allow_empty", &o->allow_empty, NULL},
@@ -144,7 +146,7 @@ static void report_unknown_key(const char *path, const char *name, struct model_
     static const char *const known[] = {
         "set",         "plan",       "prune",   "allowEmpty", "takeOver", "adopt",
         "resources",   "namespaces", "domains", "services",   "routes",   "modules",
-        "collections", "documents",  "secrets", "listeners",  "exact"};
+        "collections", "documents",  "secrets", "listeners",  "exact",    "writer"};
     const struct str shown = utf8_cut(str_of(name), SHOWN_MAX);
     struct suggestion n;
     suggestion_init(&n, str_of(name));
@@ -195,7 +197,11 @@ static void check_options(const struct options *o, struct model_problems *proble
     struct err e = {0};
     if (o->set.len > 0 && checks_name(o->set, &e) != ERR_OK)
         model_problems_add(problems, "set", "%s", e.msg);
-    if (o->set.len == 0 && o->prune)
+    if (o->writer.len > 0 && checks_name(o->writer, &e) != ERR_OK)
+        model_problems_add(problems, "writer", "%s", e.msg);
+    if (o->writer.len > 0 && (o->set.len > 0 || o->exact))
+        model_problems_add(problems, "writer", "cannot be combined with set or exact");
+    if (o->set.len == 0 && o->writer.len == 0 && o->prune)
         model_problems_add(problems, "prune", "has no effect without a set");
     if (o->set.len == 0 && o->take_over)
         model_problems_add(problems, "takeOver", "has no effect without a set");
@@ -234,6 +240,7 @@ static void start(struct admin_request *rq, json_t *lists, const struct options 
         .lists = lists,
         .default_ns = admin_request_ns(rq),
         .set = o->set,
+        .writer = o->writer,
         .prune = o->prune,
         .allow_empty = o->allow_empty,
         .adopt = o->take_over,

@@ -4,14 +4,19 @@
 #include "change/apply/change_apply.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "change/apply/change_authz.h"
 #include "change/apply/change_members.h"
 #include "change/apply/change_omitted.h"
 #include "change/apply/change_rollback.h"
 #include "change/apply/change_storage.h"
+#include "change/apply/change_writer.h"
 #include "change/change_log.h"
 #include "change/change_memory.h"
 #include "change/change_reader.h"
@@ -20,7 +25,7 @@
 #include "model/roles.h"
 #include "store/store.h"
 
-enum { ATTEMPTS_MAX = 20 };
+enum { ATTEMPTS_MAX = 20, WRITER_ID_SIZE = 17 };
 
 struct apply {
     struct change_sink *sink;
@@ -38,6 +43,8 @@ struct apply {
     json_t *storage;               /* plan entries for module storage */
     uint64_t revision;             /* of the planned state */
     uint64_t last_change;          /* likewise */
+    struct change_writer writer;
+    char writer_id[WRITER_ID_SIZE];
     unsigned attempts;
     change_apply_fn done;
     void *user;
@@ -74,6 +81,8 @@ static void end(struct apply *a, const struct err *error, const struct model_pro
     buf_finish(&a->changes);
     if (shown && a->request.plan.len == 0) /* otherwise the plan's response had the warning */
         change_omitted_warn(a->plan, &all_warnings);
+    if (shown)
+        copy_problems(&all_warnings, &a->writer.notes);
     if (warnings != NULL)
         copy_problems(&all_warnings, warnings);
     const struct change_apply_result result = {
@@ -86,6 +95,8 @@ static void end(struct apply *a, const struct err *error, const struct model_pro
     model_problems_finish(&all_warnings);
     model_problems_finish(&a->problems);
     change_members_finish(&a->members);
+    change_writer_finish(&a->writer);
+    json_decref(a->writer.kept);
     json_decref(a->storage);
     json_decref(a->plan);
     json_decref(a->request.lists);
@@ -94,6 +105,7 @@ static void end(struct apply *a, const struct err *error, const struct model_pro
     str_free(a->request.source);
     str_free(a->request.default_ns);
     str_free(a->request.set);
+    str_free(a->request.writer);
     str_free(a->request.plan);
     str_free(a->request.author);
     free(a);
@@ -113,7 +125,7 @@ static void check_prune(struct apply *a, const struct change_target *t)
             &a->problems, "",
             "there are no resources, so everything would be deleted; set allowEmpty to allow that");
     }
-    if (r->prune && !r->allow_empty && t->n == 0 && a->problems.n == 0) {
+    if (r->prune && r->set.len > 0 && !r->allow_empty && t->n == 0 && a->problems.n == 0) {
         model_problems_add(&a->problems, "",
                            "there are no resources, so the whole set %.*s would be deleted; set "
                            "allowEmpty to allow that",
@@ -140,13 +152,17 @@ static bool is_out_of_date(const struct apply *a, const struct change_result *re
 static void on_changed(void *user, const struct change_result *result)
 {
     struct apply *a = user;
-    if (++a->attempts < ATTEMPTS_MAX && is_out_of_date(a, result)) {
+    if (++a->attempts < ATTEMPTS_MAX &&
+        (is_out_of_date(a, result) || change_writer_keep_rejected(&a->writer, result))) {
         attempt(a);
         return;
     }
     copy_problems(&a->problems, &result->problems);
-    if (result->error.code == ERR_OK && !a->request.dry_run)
+    if (result->error.code == ERR_OK && !a->request.dry_run) {
         (void)json_object_set_new(a->plan, "revision", json_integer((json_int_t)result->revision));
+        for (size_t i = 0; i < a->writer.notes.n; i++)
+            log_warn("change", "%s", a->writer.notes.v[i].text);
+    }
     end(a, &result->error, &result->warnings);
 }
 
@@ -175,11 +191,37 @@ static void submit(struct apply *a, struct change_differences *d, uint64_t set_r
         .is_restore = a->request.is_restore,
         .is_rollback = a->request.lists == NULL,
         .last_change = a->last_change,
-        .meta_ops = a->members.v,
-        .meta_op_count = a->members.n,
+        .meta_ops = a->request.is_restore ? a->members.v : a->writer.ops.v,
+        .meta_op_count = a->request.is_restore ? a->members.n : a->writer.ops.n,
     };
     change_submit(a->sink, &request, on_changed, a);
     free(items);
+}
+
+static const char *on_unlisted(void *user, struct str key, struct model_resource *replacement,
+                               const char *path)
+{
+    change_diff_add(user, key, replacement, path);
+    return NULL;
+}
+
+/* Compares the lists of a writer with the store. Empty lists prune nothing, unless allowed. */
+static void compare_written(struct apply *a, struct change_differences *d, struct change_target *t)
+{
+    struct change_writer *w = &a->writer;
+    change_writer_finish(w);
+    w->read = d->read;
+    for (size_t i = 0; i < t->n; i++) {
+        const struct change_writer_entry entry = {.key = change_target_key(t->v[i]),
+                                                  .resource = &t->v[i]->resource,
+                                                  .stated = t->v[i]->stated,
+                                                  .path = t->v[i]->path,
+                                                  .is_owned = true};
+        change_writer_merge(w, &entry, &a->problems);
+    }
+    change_diff_compare(d, t);
+    if (a->request.prune && (t->n > 0 || a->request.allow_empty))
+        change_writer_prune(w, on_unlisted, d);
 }
 
 /* Compares the lists with the store. */
@@ -194,11 +236,14 @@ static void compare_lists(struct apply *a, struct change_differences *d,
         check_prune(a, &t);
     const bool is_valid = a->problems.n == 0 && a->rejection.code == ERR_OK;
     d->is_exact = a->request.exact;
-    d->kept = json_array();
-    if (is_valid)
+    if (is_valid && a->request.writer.len > 0) {
+        compare_written(a, d, &t);
+    } else if (is_valid) {
+        d->kept = json_array();
         change_diff_compare(d, &t);
-    if (is_valid && a->request.prune)
-        change_diff_prune(d, &t);
+        if (a->request.prune)
+            change_diff_prune(d, &t);
+    }
     change_target_finish(&t);
 }
 
@@ -287,7 +332,7 @@ static void on_planned(void *user, bool is_closed)
         (void)err_set(&a->rejection, ERR_CANCELED, "the server is stopping");
     const bool planned = a->planned && !is_closed;
     const bool expected = planned && is_as_planned(a);
-    const bool differs = d->n > 0 || a->members.n > 0;
+    const bool differs = d->n > 0 || a->members.n > 0 || a->writer.ops.n > 0;
     if (expected && differs)
         submit(a, d, a->set_revision);
     change_diff_finish(d);
@@ -315,6 +360,16 @@ static void attempt(struct apply *a)
     on_planned(a, false);
 }
 
+/* All clients share one slot, which bounds the records. Each account has its own writers. */
+static void init_writer(struct apply *a)
+{
+    (void)snprintf(a->writer_id, sizeof(a->writer_id), "%016" PRIx64,
+                   hash_bytes(str_hash(a->request.author), a->request.writer));
+    a->writer = (struct change_writer){
+        .slot = STR("api"), .id = str_of(a->writer_id), .kept = json_object()};
+    a->lists.wants_stated = true;
+}
+
 void change_apply(struct change_sink *sink, struct store *store,
                   const struct change_apply_request *request, change_apply_fn done, void *user)
 {
@@ -330,5 +385,8 @@ void change_apply(struct change_sink *sink, struct store *store,
     a->request.set = copy(request->set);
     a->request.plan = copy(request->plan);
     a->request.author = copy(request->author);
+    a->request.writer = copy(request->writer);
+    if (request->writer.len > 0)
+        init_writer(a);
     attempt(a);
 }

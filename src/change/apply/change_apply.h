@@ -22,7 +22,8 @@ struct change_apply_request {
     json_t *lists;
     struct str default_ns; /* for resources without a namespace; "": each must have one */
     struct str set;        /* "": none */
-    bool prune;            /* delete set members that are not in the lists */
+    struct str writer;     /* the name of the file (change_writer.h), without a set; "": none */
+    bool prune;            /* delete what the set or the writer has, and the lists lack */
     bool allow_empty;      /* prune even if the lists are empty */
     bool adopt;            /* adopt members of other sets */
     bool exact;            /* omitted fields get their defaults (change_omitted.h) */

@@ -39,7 +39,10 @@ static bool reject_viewer(struct change_authz *a, const char *verb, const struct
 bool change_authz_listed(void *user, const struct model_ref *ref)
 {
     struct change_authz *a = user;
-    if (roles_check(a->request->roles, ref, ROLES_READ, a->rejection) != ERR_OK)
+    /* A writer records even the resources that it does not change. */
+    const bool writes = a->request->writer.len > 0 && !a->request->dry_run;
+    if (roles_check(a->request->roles, ref, writes ? ROLES_WRITE : ROLES_READ, a->rejection) !=
+        ERR_OK)
         return false;
     if (!is_editor(a, ref) && change_visibility_is_private(&a->visibility_cache, a->read, ref))
         return reject_viewer(a, "plan", ref);
@@ -216,7 +219,7 @@ static bool may_change(struct change_authz *a, const struct change_diff *one)
     if (!model_key_parse_all((struct str){one->key, one->key_len}, &ref))
         return true;
     /* Only a prune finds resources that were not checked before. */
-    if (!is_put && r->prune &&
+    if (!is_put && r->prune && r->set.len > 0 &&
         !change_visibility_may_see(&a->visibility_cache, a->read, r->roles, &ref))
         return reject_set(a, "prune");
     if (roles_check(r->roles, &ref, r->dry_run ? ROLES_READ : ROLES_WRITE, a->rejection) != ERR_OK)

@@ -213,7 +213,7 @@ void change_diff_compare(struct change_differences *d, struct change_target *t)
 }
 
 /* Adds the deletion of key, if it exists. */
-static void add_delete(struct change_differences *d, struct str key)
+static void add_delete(struct change_differences *d, struct str key, const char *path)
 {
     struct model_ref ref = {0};
     struct str value = {0};
@@ -222,7 +222,7 @@ static void add_delete(struct change_differences *d, struct str key)
         return;
     const uint64_t revision = store_value_revision(value);
     d->memory += change_memory_of(value);
-    add(d, (struct change_item){.command = CHANGE_DELETE, .path = "", .revision = revision}, key,
+    add(d, (struct change_item){.command = CHANGE_DELETE, .path = path, .revision = revision}, key,
         describe(d, CHANGE_DIFF_DELETE, &ref, revision));
 }
 
@@ -230,7 +230,7 @@ void change_diff_add(struct change_differences *d, struct str key, struct model_
                      const char *path)
 {
     if (wanted == NULL)
-        add_delete(d, key);
+        add_delete(d, key, path);
     else if (!compare(d, key, wanted, path, d->set))
         model_destroy(wanted);
 }
@@ -246,7 +246,7 @@ static bool on_member(void *user, struct str key)
 {
     const struct prune *p = user;
     if (hmap_get(&p->target->keys, key) == NULL)
-        add_delete(p->differences, key);
+        add_delete(p->differences, key, "");
     return true;
 }
 

@@ -74,7 +74,7 @@ static bool restore(void *user, struct str key)
         if (former == NULL)
             model_problems_add(b->problems, label, "cannot read its earlier version: %s", e.msg);
     }
-    change_diff_add(b->differences, key, former, label);
+    change_diff_add(b->differences, key, former, former != NULL ? label : "");
     return !change_diff_is_too_large(b->differences);
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "change/apply/change_merge.h"
 #include "change/validate/change_check.h"
 #include "codec/json/json.h"
 #include "model/fields.h"
@@ -25,6 +26,7 @@ struct reader {
     change_target_allow_fn allow; /* used by read_entry() */
     void *user;
     bool is_rejected;
+    bool wants_stated;
 };
 
 enum store_table change_target_table(enum model_kind kind)
@@ -181,6 +183,8 @@ static void read_entry(struct reader *d, enum model_kind kind, json_t *given, co
     }
     if (r != NULL)
         add(d, r, path, inherited ? hidden : NULL);
+    if (r != NULL && d->wants_stated)
+        d->target->v[d->target->n - 1]->stated = change_merge_stated(kind, given);
     if (r != NULL && is_key)
         restore_certificate(d, d->target->v[d->target->n - 1], hidden, cert);
     json_decref(cert);
@@ -267,7 +271,7 @@ void change_target_init(struct change_target *t, struct store_read *read,
                         struct change_target_lists *lists, const char *default_ns,
                         change_target_allow_fn allow, void *user, struct model_problems *problems)
 {
-    struct reader d = {t, read, default_ns, problems, allow, user, false};
+    struct reader d = {t, read, default_ns, problems, allow, user, false, lists->wants_stated};
     read_lists(&d, lists, MODEL_KIND_COUNT, read_entry);
 }
 

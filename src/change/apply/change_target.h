@@ -13,7 +13,8 @@ struct change_target_item {
     char *path;                      /* "routes[0]" */
     char *key;                       /* store key */
     size_t key_len;
-    char *set; /* restore only: its set; NULL: none */
+    uint64_t stated; /* with lists.wants_stated: see change_merge_stated() */
+    char *set;       /* restore only: its set; NULL: none */
 };
 
 struct change_target {
@@ -27,6 +28,7 @@ struct change_target_lists {
     json_t *json;    /* borrowed */
     struct buf text; /* one line per entry */
     bool is_packed;
+    bool wants_stated;
 };
 
 void change_target_lists_init(struct change_target_lists *l, json_t *json);

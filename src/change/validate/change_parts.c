@@ -45,7 +45,7 @@ static void copy_items(struct change_parts *p, const struct change_request *requ
             change_check_problem(&result->problems, item->path, "name", "invalid name");
         }
     }
-    if (request->item_count == 0 && !request->is_restore)
+    if (request->item_count == 0 && request->meta_op_count == 0 && !request->is_restore)
         change_check_problem(&result->problems, "", "", "there is nothing to change");
     qsort(p->v, p->n, sizeof(p->v[0]), compare);
 }

@@ -86,8 +86,7 @@ enum exit_status api_call_check(const struct client_response *a)
                                                                   : api_call_report_error(a);
 }
 
-/* Prints the warnings of a successful response. */
-static void print_warnings(const json_t *warnings)
+void api_call_print_warnings(const json_t *warnings)
 {
     size_t i = 0;
     const json_t *warning = NULL;
@@ -106,7 +105,7 @@ enum exit_status api_call_send(struct client *c, const struct client_request *r,
         client_response_finish(&response);
         return status;
     }
-    print_warnings(json_object_get(response.json, "warnings"));
+    api_call_print_warnings(json_object_get(response.json, "warnings"));
     *ret = response;
     return EXIT_STATUS_OK;
 }

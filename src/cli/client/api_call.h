@@ -29,4 +29,7 @@ enum exit_status api_call_plan(struct client *c, const char *path, const char *n
 /* Reports an error response with a hint, and returns the matching exit status. */
 enum exit_status api_call_report_error(const struct client_response *a);
 
+/* Prints the "warnings" of a response. */
+void api_call_print_warnings(const json_t *warnings);
+
 #endif

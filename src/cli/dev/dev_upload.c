@@ -1,9 +1,14 @@
+/* A save is one apply. Its "writer" makes the server remove what the file no longer has. If the
+ * apply is rejected, the changed entries are sent one by one, so that the valid ones go live and
+ * each error has its entry. */
 #include "cli/dev/dev_upload.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/container.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "cli/client/api_call.h"
 #include "cli/client/resource_path.h"
@@ -15,16 +20,19 @@ enum { PATH_MAX_BYTES = 8192, NAME_SIZE = 32 };
 /* A resource that was sent. */
 struct sent {
     enum model_kind kind;
-    json_t *entry;  /* as last sent */
-    json_t *before; /* the original resource; NULL: there was none */
-    char *revision; /* ETag of the original; NULL: none */
-    bool is_live;   /* the server accepted the entry */
+    json_t *entry;     /* as last sent */
+    json_t *before;    /* the original resource; NULL: there was none */
+    char *revision;    /* ETag of the original; NULL: none */
+    bool is_live;      /* the server accepted the entry */
+    bool is_collected; /* it has changed, and is part of the pending apply */
     bool has_changed;
 };
 
 struct dev_upload {
     struct client *client;
     const char *ns;
+    char writer[NAME_SIZE];
+    bool is_old_server; /* it does not know "writer" */
     struct {
         VEC_OF(struct sent);
     } sent;
@@ -55,9 +63,15 @@ void dev_upload_destroy(struct dev_upload *u)
     free(u);
 }
 
+static struct str namespace_of(const struct model_ref *ref)
+{
+    return ref->ns.len > 0 ? ref->ns : STR("default");
+}
+
 static bool is_same(const struct model_ref *a, const struct model_ref *b)
 {
-    return str_eq(a->name, b->name) && str_eq(a->ns, b->ns) && str_eq(a->collection, b->collection);
+    return str_eq(a->name, b->name) && str_eq(namespace_of(a), namespace_of(b)) &&
+           str_eq(a->collection, b->collection);
 }
 
 static struct sent *find(struct dev_upload *u, enum model_kind kind, const struct model_ref *ref)
@@ -133,6 +147,7 @@ struct upload_pass {
     const char *source; /* the module's source file; NULL: none */
     size_t sent;
     struct model_problems *problems;
+    json_t *body; /* collects the entries, which are then not sent; may be NULL */
 };
 
 /* Adds each error at the location where it can be fixed: the module source or the resource file. */
@@ -146,7 +161,10 @@ static void add_problems(const struct upload_pass *pass, const struct model_ref 
     resource_path_label(ref, label);
     json_array_foreach(problems, i, problem)
     {
-        const struct str field = json_text_str(json_object_get(problem, "path"));
+        struct str field = json_text_str(json_object_get(problem, "path"));
+        if (!pass->u->is_old_server) /* skip "routes[0]." */
+            field =
+                str_skip(field, str_index(field, '.', 0) + (str_contains(field, STR(".")) ? 1 : 0));
         const struct str text = json_text_str(json_object_get(problem, "error"));
         if (!add_source_error(pass->problems, pass->source, text))
             model_problems_add(pass->problems, pass->path, "%s: %.*s%s%.*s", label, STR_ARG(field),
@@ -157,25 +175,82 @@ static void add_problems(const struct upload_pass *pass, const struct model_ref 
                            STR_ARG(json_text_str(json_object_get(a->json, "error"))));
 }
 
+static void list_name(enum model_kind kind, char out[NAME_SIZE])
+{
+    (void)snprintf(out, NAME_SIZE, "%ss", model_kind_name(kind));
+}
+
+/* Applies the lists in body. Takes ownership of it. */
+static enum exit_status apply(struct dev_upload *u, json_t *body, const char *writer,
+                              struct client_response *ret)
+{
+    const struct client_request request = {.method = "POST", .path = "/api/v1/apply", .body = body};
+    (void)json_object_set_new(body, "writer", json_string(writer));
+    const enum exit_status status = client_send(u->client, &request, ret);
+    json_decref(body);
+    return status;
+}
+
+/* Writes one resource; to an older server with a PUT. */
+static enum exit_status write_one(struct dev_upload *u, enum model_kind kind, json_t *entry,
+                                  const char *writer, struct client_response *ret)
+{
+    char name[NAME_SIZE];
+    struct buf location;
+    list_name(kind, name);
+    if (!u->is_old_server)
+        return apply(u, json_pack("{s:[O]}", name, entry), writer, ret);
+    buf_init(&location, PATH_MAX_BYTES);
+    const bool ok = resource_path_write(&location, &(struct model_ref){.kind = kind});
+    const struct client_request request = {
+        .method = "PUT", .path = buf_cstr(&location), .body = entry};
+    const enum exit_status status = ok ? client_send(u->client, &request, ret) : EXIT_STATUS_USAGE;
+    buf_finish(&location);
+    return status;
+}
+
+/* Takes note of what an apply changed, and prints its warnings. Returns the number of changes. */
+static size_t note_changes(struct dev_upload *u, const struct client_response *response)
+{
+    size_t i = 0;
+    const json_t *one = NULL;
+    const json_t *changes = json_object_get(json_object_get(response->json, "data"), "changes");
+    json_array_foreach(changes, i, one)
+    {
+        enum model_kind kind = MODEL_ROUTE;
+        if (!model_kind_parse(json_text_str(json_object_get(one, "resource")), &kind))
+            continue;
+        const struct model_ref ref = {
+            .ns = model_kind_has_namespace(kind) ? json_text_str(json_object_get(one, "namespace"))
+                                                 : STR(""),
+            .collection = json_text_str(json_object_get(one, "collection")),
+            .name = json_text_str(json_object_get(one, "name"))};
+        struct sent *s = find(u, kind, &ref);
+        const bool is_deleted =
+            str_eq(json_text_str(json_object_get(one, "action")), STR("delete"));
+        if (s != NULL) {
+            s->is_live = !is_deleted;
+            s->has_changed = !is_deleted || s->before != NULL;
+        }
+    }
+    api_call_print_warnings(json_object_get(response->json, "warnings"));
+    return json_array_size(changes);
+}
+
 /* Uploads s->entry. */
 static enum exit_status put(struct upload_pass *pass, struct sent *s)
 {
+    struct dev_upload *u = pass->u;
     struct client_response response = {0};
-    struct buf location;
-    const struct model_ref list = {.kind = s->kind};
     const struct model_ref ref = resource_path_ref(s->entry, s->kind);
-    buf_init(&location, PATH_MAX_BYTES);
-    const bool ok = resource_path_write(&location, &list);
-    const struct client_request request = {
-        .method = "PUT", .path = buf_cstr(&location), .body = s->entry};
-    const enum exit_status status =
-        ok ? client_send(pass->u->client, &request, &response) : EXIT_STATUS_USAGE;
-    buf_finish(&location);
+    const enum exit_status status = write_one(u, s->kind, s->entry, u->writer, &response);
     if (status != EXIT_STATUS_OK)
         return status;
     s->is_live = response.status < 300;
     if (!s->is_live)
         add_problems(pass, &ref, &response);
+    else if (!u->is_old_server)
+        (void)note_changes(u, &response);
     else if (s->revision == NULL || response.etag == NULL ||
              strcmp(s->revision, response.etag) != 0)
         s->has_changed = true;
@@ -184,12 +259,25 @@ static enum exit_status put(struct upload_pass *pass, struct sent *s)
     return EXIT_STATUS_OK;
 }
 
+static void collect(json_t *body, enum model_kind kind, json_t *entry)
+{
+    char name[NAME_SIZE];
+    list_name(kind, name);
+    if (json_object_get(body, name) == NULL)
+        (void)json_object_set_new(body, name, json_array());
+    (void)json_array_append(json_object_get(body, name), entry);
+}
+
 static enum exit_status send_entry(struct upload_pass *pass, enum model_kind kind, json_t *entry)
 {
     const struct model_ref ref = resource_path_ref(entry, kind);
     struct sent *s = find(pass->u, kind, &ref);
     enum exit_status status = EXIT_STATUS_OK;
-    if (s != NULL && s->is_live && json_equal(s->entry, entry))
+    const bool is_current = s != NULL && s->is_live && json_equal(s->entry, entry);
+    /* Modules may have changed a document since. */
+    if (pass->body != NULL && (!is_current || kind != MODEL_DOCUMENT))
+        collect(pass->body, kind, entry);
+    if (is_current)
         return EXIT_STATUS_OK;
     if (s == NULL) {
         status = save_original(pass->u, kind, entry);
@@ -200,7 +288,9 @@ static enum exit_status send_entry(struct upload_pass *pass, enum model_kind kin
     (void)json_incref(entry);
     json_decref(s->entry);
     s->entry = entry;
-    return put(pass, s);
+    s->is_live = false;
+    s->is_collected = pass->body != NULL;
+    return s->is_collected ? EXIT_STATUS_OK : put(pass, s);
 }
 
 static enum exit_status send_list(struct upload_pass *pass, enum model_kind kind,
@@ -210,7 +300,7 @@ static enum exit_status send_list(struct upload_pass *pass, enum model_kind kind
     size_t i = 0;
     json_t *given = NULL;
     enum exit_status status = EXIT_STATUS_OK;
-    (void)snprintf(name, sizeof(name), "%ss", model_kind_name(kind));
+    list_name(kind, name);
     json_array_foreach(json_object_get(f->lists, name), i, given)
     {
         json_t *entry = json_copy(given);
@@ -228,9 +318,9 @@ static enum exit_status send_list(struct upload_pass *pass, enum model_kind kind
 
 /* A rejected module may be accepted once the route that lists its imports exists. So rejected
  * entries are retried as long as a pass makes progress. */
-enum exit_status dev_upload_send(struct dev_upload *u, const char *path,
-                                 const struct resource_file *f, size_t *sent,
-                                 struct model_problems *problems)
+static enum exit_status send_each(struct dev_upload *u, const char *path,
+                                  const struct resource_file *f, size_t *sent,
+                                  struct model_problems *problems)
 {
     enum exit_status status = EXIT_STATUS_OK;
     bool again = true;
@@ -248,6 +338,60 @@ enum exit_status dev_upload_send(struct dev_upload *u, const char *path,
     return status;
 }
 
+/* The name is the same in every session with this file and namespace. */
+static void name_writer(struct dev_upload *u, const char *path)
+{
+    char *full = realpath(path, NULL);
+    (void)snprintf(u->writer, sizeof(u->writer), "dev-%016" PRIx64,
+                   hash_bytes(str_hash(str_of(u->ns)), str_of(full != NULL ? full : path)));
+    free(full);
+}
+
+static enum exit_status send_all(struct dev_upload *u, const struct resource_file *f,
+                                 struct client_response *ret)
+{
+    enum exit_status status = EXIT_STATUS_OK;
+    struct upload_pass pass = {.u = u, .body = json_pack("{s:b}", "prune", 1)};
+    for (size_t i = 0; i < ARRAY_LEN(ORDER) && status == EXIT_STATUS_OK; i++)
+        status = send_list(&pass, ORDER[i], f);
+    if (status == EXIT_STATUS_OK)
+        status = apply(u, json_incref(pass.body), u->writer, ret);
+    json_decref(pass.body);
+    for (size_t i = 0; i < u->sent.n; i++) {
+        struct sent *s = &u->sent.v[i];
+        s->is_live =
+            s->is_live || (s->is_collected && status == EXIT_STATUS_OK && ret->status < 300);
+        s->is_collected = false;
+    }
+    return status;
+}
+
+enum exit_status dev_upload_send(struct dev_upload *u, const char *path,
+                                 const struct resource_file *f, size_t *sent,
+                                 struct model_problems *problems)
+{
+    struct client_response response = {0};
+    if (u->writer[0] == '\0')
+        name_writer(u, path);
+    enum exit_status status = send_all(u, f, &response);
+    if (status != EXIT_STATUS_OK)
+        return status;
+    u->is_old_server =
+        response.status == 400 && str_contains(buf_str(&response.text), STR("unknown key writer"));
+    if (response.status < 300) {
+        *sent += note_changes(u, &response);
+    } else {
+        const size_t before = problems->n;
+        status = send_each(u, path, f, sent, problems);
+        if (problems->n == before && !u->is_old_server) {
+            model_problems_add(problems, path, "what the file no longer has was not deleted: %.*s",
+                               STR_ARG(json_text_str(json_object_get(response.json, "error"))));
+        }
+    }
+    client_response_finish(&response);
+    return status;
+}
+
 bool dev_upload_has_changed(const struct dev_upload *u)
 {
     for (size_t i = 0; i < u->sent.n; i++)
@@ -260,18 +404,19 @@ static enum exit_status undo(struct dev_upload *u, const struct sent *s)
 {
     char label[MODEL_LABEL_SIZE];
     struct client_response response = {0};
-    const struct model_ref list = {.kind = s->kind};
     const struct model_ref ref = resource_path_ref(s->entry, s->kind);
     const struct client_request delete = {.method = "DELETE"};
-    const struct client_request put = {.method = "PUT", .body = s->before};
     resource_path_label(&ref, label);
     if (s->before != NULL && s->kind == MODEL_SECRET) {
         diag_note("%s not restored: secrets cannot be read back", label);
         return EXIT_STATUS_OK;
     }
-    const enum exit_status status = s->before == NULL
-                                        ? api_call_resource(u->client, &delete, &ref, &response)
-                                        : api_call_resource(u->client, &put, &list, &response);
+    /* Another writer restores it, so that this file no longer owns it. */
+    enum exit_status status = s->before == NULL
+                                  ? api_call_resource(u->client, &delete, &ref, &response)
+                                  : write_one(u, s->kind, s->before, "dev-undo", &response);
+    if (status == EXIT_STATUS_OK && s->before != NULL)
+        status = api_call_check(&response);
     if (status == EXIT_STATUS_OK)
         diag_note("%s %s", label, s->before == NULL ? "deleted" : "restored");
     client_response_finish(&response);

@@ -12,8 +12,8 @@ struct dev_upload;
 struct dev_upload *dev_upload_create(struct client *c, const char *ns);
 void dev_upload_destroy(struct dev_upload *u);
 
-/* Sends the entries that are new or have changed since the server last accepted them. Adds the
- * number of accepted entries to *sent. Adds rejections to problems, located in the module source or
+/* Applies the file, and removes what it wrote earlier and now omits. Adds the
+ * number of changed resources to *sent. Adds rejections to problems, located in the module source or
  * in the file at path. Fails if the server does not respond. */
 enum exit_status dev_upload_send(struct dev_upload *u, const char *path,
                                  const struct resource_file *f, size_t *sent,

@@ -93,6 +93,8 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     if (!top_level_is_ignored(&top, text, c, r))
         top_level_read(&top, tree, r);
     load_resources(c, top.lists, r);
+    if (top.set != NULL && top.lists != NULL)
+        (void)json_object_set(c->top_level, "set", top.set);
     kubernetes_keys_check_resources(tree, c, r);
     top_level_finish(&top);
     tls_files_read(c, r);

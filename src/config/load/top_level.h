@@ -1,7 +1,7 @@
 /* Top-level resources: the resource lists beside the settings of a file, and its keys "set" and
  * "exact".
  *
- * Servers up to 0.1.0 ignored these lists. On a store of such a server they stay ignored until the
+ * Earlier releases ignored these lists. On a store of such a release they stay ignored until the
  * file changes. A marker file in storage.dir tells the cases apart. */
 #ifndef CONFIG_LOAD_TOP_LEVEL_H
 #define CONFIG_LOAD_TOP_LEVEL_H

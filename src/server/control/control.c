@@ -370,7 +370,7 @@ static void on_initialized(void *user, const struct err *e)
                   e->msg);
         defer_init(c);
     } else if (e != NULL) {
-        log_error("state", "proxy.init_resources was rejected: %s", e->msg);
+        log_error("state", "%s was rejected: %s", init_resources_name(c->launch->config), e->msg);
         reject_config(c);
         return;
     }

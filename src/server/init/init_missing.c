@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "change/apply/change_writer.h"
 #include "change/validate/change_set.h"
 #include "model/model.h"
 
@@ -67,7 +68,8 @@ static bool add_if_missing(void *user, struct str key, struct str value)
     if (!model_key_parse(resource, &ref) || hmap_get(&s->file->has, key) != NULL ||
         !store_get(s->read, ref.kind == MODEL_DOCUMENT ? STORE_DOCUMENTS : STORE_RESOURCES,
                    resource, &stored) ||
-        is_member(s, resource))
+        is_member(s, resource) ||
+        (s->file->prunes_owned && change_writer_is_owned(s->read, resource)))
         return true;
     if (s->count++ >= NAMED_MAX)
         return true;
@@ -86,9 +88,9 @@ void init_missing_log(const struct init_missing *m, struct store_read *read, str
         (void)snprintf(more, sizeof(more), " and %zu more", s.count - NAMED_MAX);
     if (s.count > 0) {
         log_warn("state",
-                 "proxy.init_resources no longer has %.*s%s: these remain until deleted through "
+                 "%s no longer has %.*s%s: these remain until deleted through "
                  "the admin API",
-                 STR_ARG(buf_str(&s.names)), more);
+                 m->name, STR_ARG(buf_str(&s.names)), more);
     }
     buf_finish(&s.names);
 }

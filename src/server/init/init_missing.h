@@ -1,4 +1,4 @@
-/* Missing initial resources: warns about resources that were removed from proxy.init_resources but
+/* Missing initial resources: warns about resources that were removed from the file but
  * remain in the store. */
 #ifndef SERVER_INIT_INIT_MISSING_H
 #define SERVER_INIT_INIT_MISSING_H
@@ -9,6 +9,8 @@
 /* The set of entries in the file, by their META keys. A zeroed struct is empty. */
 struct init_missing {
     struct hmap has;
+    const char *name;  /* of the resources, for the message */
+    bool prunes_owned; /* skip what a file wrote at its top level: pruning reports that */
 };
 
 void init_missing_finish(struct init_missing *m);

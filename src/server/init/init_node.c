@@ -21,9 +21,11 @@ struct init_run {
 static void hash_file(const struct config *config, char out[HASH_SIZE])
 {
     struct buf text;
+    const json_t *first = json_object_get(config->top_level, "first");
     buf_init(&text, FILE_MAX);
     if (buf_addf(&text, "%d %s ", (int)config->disable_default_namespace, config->proxy.init_set) &&
-        (config->init_resources == NULL || json_text_write(&text, config->init_resources)))
+        (config->init_resources == NULL || json_text_write(&text, config->init_resources)) &&
+        (first == NULL || json_text_write(&text, first)))
         (void)snprintf(out, HASH_SIZE, "%016llx", (unsigned long long)str_hash(buf_str(&text)));
     buf_finish(&text);
 }
@@ -82,6 +84,22 @@ static void on_applied(void *user, const struct err *e)
         record_hash(s);
 }
 
+static void on_only_recorded(void *user, const struct err *e)
+{
+    (void)e;
+    finish(user, NULL);
+}
+
+static void run(struct init_run *s, bool only_records, init_resources_done done)
+{
+    const struct init_resources_request request = {.sink = s->node.sink,
+                                                   .store = s->node.store,
+                                                   .config = s->node.config,
+                                                   .node = s->node.node_id,
+                                                   .only_records = only_records};
+    init_resources_run(&request, done, s);
+}
+
 void init_node_apply(const struct init_node *node, init_resources_done done, void *user)
 {
     struct store_read *read = NULL;
@@ -98,14 +116,17 @@ void init_node_apply(const struct init_node *node, init_resources_done done, voi
     hash_file(node->config, s->file);
     const struct str hash = json_text_str(json_object_get(last, "hash"));
     if (hash.len > 0 && str_eq(hash, str_of(s->file))) {
-        finish(s, NULL);
+        run(s, true, on_only_recorded);
     } else if (joins) {
-        if (json_object_size(node->config->init_resources) > 0)
-            log_info("state", "proxy.init_resources is not applied: this node adopts the cluster's "
-                              "state; later changes to it will be applied");
-        record_hash(s);
+        if (json_object_size(node->config->init_resources) > 0) {
+            log_info("state",
+                     "%s is not applied: this node adopts the cluster's "
+                     "state; later changes to it will be applied",
+                     init_resources_name(node->config));
+        }
+        run(s, true, on_applied);
     } else {
-        init_resources_apply(node->sink, node->store, node->config, on_applied, s);
+        run(s, false, on_applied);
     }
     json_decref(last);
 }

@@ -3,11 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "change/apply/change_merge.h"
+#include "change/apply/change_writer.h"
 #include "change/validate/change_set.h"
 #include "codec/json/json.h"
 #include "server/init/init_missing.h"
+#include "server/join/node_identity.h"
 
 /* Entries are applied in this order, so that referenced resources come first. */
 static const struct {
@@ -21,8 +25,12 @@ static const struct {
     {"listeners", MODEL_LISTENER},
 };
 
+#define HASH_PREFIX STR("init\0")
+
 /* META key that marks the first start as done. It cannot collide with a resource kind. */
 #define DEFAULT_CREATED_KEY STR("init\0default-made")
+
+enum { SLOT_SIZE = NODE_IDENTITY_NAME_SIZE + 8 };
 
 struct items {
     VEC_OF(struct change_item);
@@ -46,6 +54,10 @@ struct apply_run {
     struct str set;   /* proxy.init_set; "": none */
     size_t deletes;   /* items that delete set members missing from the file */
     bool keep_others; /* deleting them failed, so keep them */
+    size_t pruned;    /* items for top-level entries that the file no longer has */
+    bool only_records;
+    char slot[SLOT_SIZE];
+    struct change_writer writer;
     init_resources_done done;
     void *user;
 };
@@ -57,6 +69,8 @@ static void apply_run_destroy(struct apply_run *a)
     for (size_t i = 0; i < a->strings.n; i++)
         free(a->strings.v[i]);
     vec_finish(&a->strings);
+    change_writer_finish(&a->writer);
+    json_decref(a->writer.kept);
     init_missing_finish(&a->file);
     model_problems_finish(&a->problems);
     free(a);
@@ -113,9 +127,43 @@ static void add_member(struct apply_run *a, const struct model_ref *ref, struct 
         vec_push(&a->items, item);
 }
 
-/* Adds an entry unless it is unchanged since it was last applied. */
-static void add_entry(struct apply_run *a, enum model_kind kind, const json_t *entry,
-                      const char *path)
+/* Writes an entry, unless it is unchanged since a file last applied it. Takes its resource if it
+ * does. init_key is the key of its hash. */
+static void write_entry(struct apply_run *a, const struct change_writer_entry *e,
+                        struct str init_key, const char *hash)
+{
+    struct str applied = {0};
+    const struct change_writer_state state = change_writer_inspect(&a->writer, e);
+    const bool was_applied = store_get(a->read, STORE_META, init_key, &applied);
+    const bool is_same = str_eq(applied, str_of(hash)) || state.has_same_hash;
+    if (a->only_records) {
+        if (was_applied && state.revision != 0 && !state.is_recorded)
+            change_writer_record(&a->writer, e);
+        return;
+    }
+    const bool is_missing = state.revision == 0;
+    const bool is_document = (*e->resource)->kind == MODEL_DOCUMENT;
+    if (is_same && !state.has_dropped && !(is_missing && e->is_owned && !is_document)) {
+        const struct model_ref ref = model_ref_of(*e->resource);
+        if (!is_missing)
+            change_writer_record(&a->writer, e);
+        add_member(a, &ref, e->key, e->path);
+        return;
+    }
+    change_writer_merge(&a->writer, e, &a->problems);
+    const struct change_item item = {.command = CHANGE_PUT,
+                                     .resource = *e->resource,
+                                     .path = copy_string(a, str_of(e->path)).p,
+                                     .revision = is_document  ? CHANGE_ANY
+                                                 : is_missing ? CHANGE_ABSENT
+                                                              : state.revision};
+    vec_push(&a->items, item);
+    *e->resource = NULL;
+    add_meta(a, init_key, str_of(hash));
+}
+
+static void add_entry(struct apply_run *a, enum model_kind kind, json_t *entry, const char *path,
+                      bool is_top_level)
 {
     const char *default_ns = a->config->disable_default_namespace ? NULL : "default";
     struct model_resource *r =
@@ -124,27 +172,22 @@ static void add_entry(struct apply_run *a, enum model_kind kind, const json_t *e
         return;
     struct buf key;
     buf_init(&key, STORE_KEY_MAX);
-    struct model_ref ref = model_ref_of(r);
+    const struct model_ref ref = model_ref_of(r);
     char hash[17];
-    struct str applied = {0};
-    bool ok = hash_entry(entry, hash) && buf_add(&key, (struct str){"init\0", 5}) &&
-              model_key(&key, &ref);
-    if (ok)
+    if (hash_entry(entry, hash) && buf_add(&key, HASH_PREFIX) && model_key(&key, &ref)) {
+        const struct change_writer_entry e = {.key = str_skip(buf_str(&key), HASH_PREFIX.len),
+                                              .resource = &r,
+                                              .stated = change_merge_stated(kind, entry),
+                                              .path = path,
+                                              .is_owned = is_top_level,
+                                              .hash = is_top_level ? hash : NULL};
         init_missing_add(&a->file, buf_str(&key));
-    if (!ok) {
+        write_entry(a, &e, buf_str(&key), hash);
+    } else {
         model_problems_add(&a->problems, path,
                            "the entry is too large, or its names are too long for a store key");
-        model_destroy(r);
-    } else if (store_get(a->read, STORE_META, buf_str(&key), &applied) &&
-               str_eq(applied, str_of(hash))) {
-        add_member(a, &ref, str_skip(buf_str(&key), 5), path);
-        model_destroy(r);
-    } else {
-        struct change_item item = {
-            .command = CHANGE_PUT, .resource = r, .path = copy_string(a, str_of(path)).p};
-        vec_push(&a->items, item);
-        add_meta(a, buf_str(&key), str_of(hash));
     }
+    model_destroy(r);
     buf_finish(&key);
 }
 
@@ -164,7 +207,7 @@ static bool has_default_namespace(const struct apply_run *a)
 static void add_default_namespace(struct apply_run *a)
 {
     struct str made = {0};
-    if (a->config->disable_default_namespace ||
+    if (a->only_records || a->config->disable_default_namespace ||
         store_get(a->read, STORE_META, DEFAULT_CREATED_KEY, &made))
         return;
     if (has_default_namespace(a)) {
@@ -195,6 +238,50 @@ static void delete_entry_hash(struct apply_run *a, struct str init_key)
     vec_push(&a->ops, op);
 }
 
+static void note_deletion(struct apply_run *a, const struct model_ref *ref)
+{
+    char label[MODEL_LABEL_SIZE];
+    model_ref_label(ref, label);
+    model_problems_add(&a->writer.notes, "", "deleted %s%s, which the file no longer has", label,
+                       ref->kind == MODEL_NAMESPACE ? " and its module storage" : "");
+}
+
+/* Returns false if the resource has since joined a set that is not the file's. */
+static bool is_in_own_set(const struct apply_run *a, struct str key)
+{
+    uint64_t joined = 0;
+    char *set = change_set_of(a->read, key, &joined);
+    const struct str own = json_text_str(json_object_get(a->config->top_level, "set"));
+    const bool is_own =
+        a->set.len > 0 ? str_eq(str_of(set), a->set) : set == NULL || str_eq(str_of(set), own);
+    free(set);
+    return is_own;
+}
+
+/* Prunes a top-level entry that the file no longer has. */
+static const char *on_unlisted(void *user, struct str key, struct model_resource *replacement,
+                               const char *path)
+{
+    struct apply_run *a = user;
+    struct str value = {0};
+    struct buf init_key;
+    struct change_item item = {.command = replacement != NULL ? CHANGE_PUT : CHANGE_DELETE,
+                               .resource = replacement,
+                               .path = copy_string(a, str_of(path)).p};
+    if (replacement == NULL && !is_in_own_set(a, key))
+        return "it is not in the file's set";
+    if (store_get(a->read, STORE_RESOURCES, key, &value))
+        item.revision = store_value_revision(value);
+    (void)!model_key_parse(copy_string(a, key), &item.ref);
+    vec_push(&a->items, item);
+    a->pruned++;
+    buf_init(&init_key, STORE_KEY_MAX);
+    if (buf_add(&init_key, HASH_PREFIX) && buf_add(&init_key, key))
+        delete_entry_hash(a, buf_str(&init_key));
+    buf_finish(&init_key);
+    return NULL;
+}
+
 static bool on_member(void *user, struct str key)
 {
     struct apply_run *a = user;
@@ -202,22 +289,43 @@ static bool on_member(void *user, struct str key)
     struct change_item item = {.command = CHANGE_DELETE, .path = ""};
     if (str_eq(key, STR("namespace\0\0default"))) /* exists independently of the file */
         return true;
+    if (change_writer_is_owned(a->read, key)) /* a top-level entry: see on_unlisted() */
+        return true;
     buf_init(&init_key, STORE_KEY_MAX);
-    if (buf_add(&init_key, (struct str){"init\0", 5}) && buf_add(&init_key, key) &&
+    if (buf_add(&init_key, HASH_PREFIX) && buf_add(&init_key, key) &&
         !init_missing_contains(&a->file, buf_str(&init_key)) &&
         model_key_parse(copy_string(a, key), &item.ref)) {
         delete_entry_hash(a, buf_str(&init_key));
         vec_push(&a->items, item);
         a->deletes++;
+        note_deletion(a, &item.ref);
     }
     buf_finish(&init_key);
     return true;
 }
 
-/* Deletes the set members that are missing from the file. An empty file is assumed to be a mistake
- * and deletes nothing. */
+static bool has_top_level(const struct config *config)
+{
+    return json_object_get(config->top_level, "first") != NULL;
+}
+
+const char *init_resources_name(const struct config *config)
+{
+    size_t entries = 0;
+    for (size_t l = 0; l < ARRAY_LEN(LISTS); l++)
+        entries += json_array_size(json_object_get(config->init_resources, LISTS[l].list));
+    return has_top_level(config) || entries == 0 ? "the configuration file"
+                                                 : "proxy.init_resources";
+}
+
+/* Deletes the top-level resources and the set members that are missing from the file. An empty file
+ * is assumed to be a mistake and deletes nothing. */
 static void prune(struct apply_run *a, size_t entries)
 {
+    if (a->only_records)
+        return;
+    if (has_top_level(a->config))
+        change_writer_prune(&a->writer, on_unlisted, a);
     if (a->set.len == 0 || a->keep_others)
         return;
     if (entries > 0) {
@@ -259,8 +367,11 @@ static void retry(struct apply_run *a, bool keep_others)
                                .config = a->config,
                                .set = a->set,
                                .keep_others = keep_others,
+                               .only_records = a->only_records,
+                               .writer.kept = json_incref(a->writer.kept),
                                .done = a->done,
                                .user = a->user};
+    memcpy(next->slot, a->slot, sizeof(next->slot));
     apply_run_destroy(a);
     start(next);
 }
@@ -273,11 +384,27 @@ static void keep_members(struct apply_run *a, const struct change_result *result
     retry(a, true);
 }
 
+static void log_notes(const struct apply_run *a)
+{
+    for (size_t i = 0; i < a->writer.notes.n; i++)
+        log_warn("state", "%s", a->writer.notes.v[i].text);
+}
+
+/* Records alone are not worth a failed start: the next one writes them. */
+static void on_recorded(void *user, const struct change_result *result)
+{
+    if (result->error.code != ERR_OK)
+        log_warn("state", "cannot record what the file wrote: %s", result->error.msg);
+    log_notes(user);
+    finish(user, NULL);
+}
+
 static void on_changed(void *user, const struct change_result *result)
 {
     struct apply_run *a = user;
     if (result->error.code == ERR_CHANGED ||
-        (result->error.code == ERR_NOT_FOUND && a->deletes > 0)) {
+        (result->error.code == ERR_NOT_FOUND && a->deletes + a->pruned > 0) ||
+        change_writer_keep_rejected(&a->writer, result)) {
         retry(a, a->keep_others);
         return;
     }
@@ -287,7 +414,8 @@ static void on_changed(void *user, const struct change_result *result)
         return;
     }
     if (result->error.code == ERR_OK) {
-        const size_t applied = a->items.n - a->deletes;
+        const size_t applied = a->items.n - a->deletes - a->pruned;
+        log_notes(a);
         log_info("state", "applied %zu resource%s from the configuration", applied,
                  applied == 1 ? "" : "s");
         if (a->deletes > 0)
@@ -317,7 +445,7 @@ static void collect(struct apply_run *a)
             (void)snprintf(path, sizeof(path), "%s%s[%zu]",
                            i < initial ? "proxy.init_resources." : "", LISTS[l].list,
                            i < initial ? i : i - initial);
-            add_entry(a, LISTS[l].kind, json_array_get(list, i), path);
+            add_entry(a, LISTS[l].kind, json_array_get(list, i), path, i >= initial);
         }
         if (l == 0)
             add_default_namespace(a);
@@ -327,6 +455,8 @@ static void collect(struct apply_run *a)
 
 static void submit(struct apply_run *a)
 {
+    for (size_t i = 0; i < a->writer.ops.n; i++)
+        vec_push(&a->ops, a->writer.ops.v[i]);
     struct change_request request = {
         .items = a->items.v,
         .item_count = a->items.n,
@@ -335,7 +465,7 @@ static void submit(struct apply_run *a)
         .meta_op_count = a->ops.n,
         .set = a->set,
     };
-    change_submit(a->sink, &request, on_changed, a);
+    change_submit(a->sink, &request, a->items.n > 0 ? on_changed : on_recorded, a);
 }
 
 static void start(struct apply_run *a)
@@ -345,32 +475,56 @@ static void start(struct apply_run *a)
         finish(a, &e);
         return;
     }
+    a->writer.read = a->read;
+    a->writer.slot = str_of(a->slot);
     collect(a);
-    if (a->problems.n == 0)
+    a->file.name = init_resources_name(a->config);
+    a->file.prunes_owned = has_top_level(a->config);
+    if (a->problems.n == 0 && !a->only_records)
         init_missing_log(&a->file, a->read, a->keep_others ? STR("") : a->set);
     store_read_end(a->read);
-    if (a->problems.n == 0 && a->items.n > 0) {
+    if (a->problems.n == 0 && a->items.n + a->writer.ops.n > 0) {
         submit(a);
         return;
     }
     for (size_t i = 0; i < a->items.n; i++)
         model_destroy(a->items.v[i].resource);
-    const bool rejected = a->problems.n > 0;
-    if (rejected)
+    const bool rejected = a->problems.n > 0 && !a->only_records;
+    if (rejected) {
         (void)err_set(&e, ERR_INVALID, "%s", a->problems.v[0].text);
-    log_problems(&a->problems, a->config);
+        log_problems(&a->problems, a->config);
+    } else {
+        log_notes(a);
+    }
     finish(a, rejected ? &e : NULL);
+}
+
+/* Each node has its own records, so that its file removes only what its previous file had. */
+void init_resources_run(const struct init_resources_request *request, init_resources_done done,
+                        void *user)
+{
+    struct apply_run *a = mem_alloc(sizeof(*a));
+    *a = (struct apply_run){.sink = request->sink,
+                            .store = request->store,
+                            .config = request->config,
+                            .set = str_of(request->config->proxy.init_set),
+                            .only_records = request->only_records,
+                            .writer.kept = json_object(),
+                            .done = done,
+                            .user = user};
+    (void)snprintf(a->slot, sizeof(a->slot), "%s%s", request->node != NULL ? "node " : "file",
+                   request->node != NULL ? request->node : "");
+    start(a);
 }
 
 void init_resources_apply(struct change_sink *sink, struct store *store,
                           const struct config *config, init_resources_done done, void *user)
 {
-    struct apply_run *a = mem_alloc(sizeof(*a));
-    *a = (struct apply_run){.sink = sink,
-                            .store = store,
-                            .config = config,
-                            .set = str_of(config->proxy.init_set),
-                            .done = done,
-                            .user = user};
-    start(a);
+    struct init_resources_request request = {.sink = sink, .store = store, .config = config};
+    struct node_identity node;
+    if (config->cluster.enabled) {
+        node = node_identity_of_config(config);
+        request.node = node.name;
+    }
+    init_resources_run(&request, done, user);
 }

@@ -1,6 +1,6 @@
-/* Initial resources (proxy.init_resources): applied at startup if an entry is new or differs from
- * its last applied version, but never because the resource was changed by other means. The store
- * keeps a hash of each entry. */
+/* The resources of the server's file: applied at startup if an entry is new or differs from its last
+ * applied version, but never because the resource was changed by other means. The store keeps a
+ * hash of each entry, and a record of what the file wrote (change/apply/change_writer.h). */
 #ifndef SERVER_INIT_INIT_RESOURCES_H
 #define SERVER_INIT_INIT_RESOURCES_H
 
@@ -15,5 +15,22 @@ typedef void (*init_resources_done)(void *user, const struct err *e);
  * the file. config must stay valid until then. */
 void init_resources_apply(struct change_sink *sink, struct store *store,
                           const struct config *config, init_resources_done done, void *user);
+
+struct init_resources_request {
+    struct change_sink *sink;
+    struct store *store;
+    const struct config *config;
+    const char *node; /* the cluster node that has this file; NULL: there is no cluster */
+    /* Changes no resource. Only records the applied entries that have no record yet, so that a
+     * later file can remove them. Never fails. */
+    bool only_records;
+};
+
+/* Like init_resources_apply(). */
+void init_resources_run(const struct init_resources_request *request, init_resources_done done,
+                        void *user);
+
+/* Returns what messages call the resources of config. */
+const char *init_resources_name(const struct config *config);
 
 #endif

@@ -40,7 +40,8 @@ static void on_applied(void *user, const struct err *e)
     else if (init_retry_is_transient(e))
         timeout_set(&r->timer, RETRY_MS);
     else
-        log_error("state", "proxy.init_resources was rejected: %s; fix it and reload", e->msg);
+        log_error("state", "%s was rejected: %s; fix it and reload",
+                  init_resources_name(r->node.config), e->msg);
 }
 
 static void on_current(void *user, const struct engine_result *result)

@@ -128,6 +128,23 @@ test('on exit, dev offers to restore the previous state', () => withGateway({ wo
     assert.match(Buffer.from((await gateway.admin('GET', '/api/v1/module/greet')).json.data.payload, 'base64').toString(), /before/);
 }));
 
+test('what the file no longer has is removed, also in a later session', () => withGateway({ workers: 1 }, async (gateway) => {
+    const status = async (path) => (await gateway.proxy(path)).status;
+    const extra = '  - {name: extra, paths: [/extra], policies: {respond: {status: 202}}}\n';
+    await gateway.put('route', { name: 'theirs', paths: ['/theirs'], policies: { respond: { status: 201 } } });
+    await withDev(gateway, async ({ save, shown }) => {
+        const broken = '  - {name: broken, paths: [/broken], service: none}\n';
+        save('dgate.yaml', RESOURCES.replace('[greet]}', '[greet], policies: {respond: {status: 503}}}') + extra + broken);
+        await until('the valid entries are live', async () => (await status('/greet')) === 503 && (await status('/extra')) === 202);
+        await until('the error', () => /dgate\.yaml: route default\/broken: service: /.test(shown()));
+        save('dgate.yaml', RESOURCES + extra);
+        await until('the removal', () => shown().includes('removed from route default/greet: policies.respond'));
+        await serves(gateway, 'one');
+    });
+    await withDev(gateway, async ({ shown }) => assert.match(shown(), /deleted route default\/extra/));
+    assert.deepEqual([await status('/extra'), await status('/theirs')], [404, 201]);
+}));
+
 test('tests run after each save', () => withGateway({ workers: 1 }, (gateway) => withDev(gateway, async ({ save, shown }) => {
     save('greet.test.ts', 'import { it } from "dgate/test"; it("works", () => {});');
     save('greet.ts', source('two'));

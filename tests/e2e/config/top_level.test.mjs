@@ -5,7 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { cli } from '../lib/cli.mjs';
-import { Gateway, SERVER, until, withGateway } from '../lib/gateway.mjs';
+import { SERVER, until, withGateway } from '../lib/gateway.mjs';
 
 const route = (name, more = {}) => ({ name, paths: [`/${name}`], methods: ['GET'], policies: { respond: { text: name } }, ...more });
 const status = async (gateway, name) => (await gateway.proxy(`/${name}`)).status;

@@ -96,10 +96,77 @@ static void test_changed_files(void **state)
     assert_int_equal(stored_port(), 1);
 }
 
+/* Starts a node whose file has top-level services with these one-letter names. */
+static void start_with_services(const char *id, const char *names)
+{
+    struct outcome a = {0};
+    json_t *list = json_array();
+    for (const char *p = names; *p != '\0'; p++) {
+        (void)json_array_append_new(list,
+                                    json_pack("{s:s#, s:[s]}", "name", p, 1, "urls", "http://a"));
+    }
+    const struct config config = {.file = (char[]){"c.yaml"},
+                                  .proxy.init_set = (char[]){""},
+                                  .init_resources = json_pack("{s:o}", "services", list),
+                                  .top_level = json_pack("{s:{s:i}}", "first", "services", 0)};
+    const struct init_node node = {.sink = fixture.sink,
+                                   .store = fixture.store,
+                                   .engine = fixture.engine,
+                                   .config = &config,
+                                   .node_id = id,
+                                   .bootstraps = strcmp(id, "a") == 0,
+                                   .is_stopping = &(bool){false}};
+    init_node_apply(&node, on_done, &a);
+    until(a.calls > 0);
+    json_decref(config.init_resources);
+    json_decref(config.top_level);
+    assert_int_equal(a.code, ERR_OK);
+}
+
+static bool add_name(void *user, struct str key, struct str value)
+{
+    (void)value;
+    return buf_add(user, str_skip(key, key.len - 1));
+}
+
+static void test_a_file_removes_only_what_its_node_had(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *node;
+        const char *file;
+        const char *stored;
+    } STARTS[] = {
+        {"a", "pq", "pq"},    /* bootstraps the cluster */
+        {"b", "pq", "pq"},    /* joins it */
+        {"c", "p", "pq"},     /* joins with an old file */
+        {"a", "pqr", "pqr"},  /* adds a service */
+        {"b", "pq", "pqr"},   /* restarts with the stale file */
+        {"b", "pqs", "pqrs"}, /* changes the stale file */
+        {"c", "pt", "pqrst"}, /* likewise */
+        {"b", "ps", "prst"},  /* drops an entry that it had since it joined */
+        {"a", "pqr", "prst"}, /* restarts */
+        {"a", "p", "pst"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(STARTS); i++) {
+        struct store_read *read = NULL;
+        struct buf names;
+        start_with_services(STARTS[i].node, STARTS[i].file);
+        buf_init(&names, 16);
+        assert_int_equal(store_read_begin(fixture.store, &read, NULL), ERR_OK);
+        store_each(read, STORE_RESOURCES, STR("service\0"), STR(""), add_name, &names);
+        store_read_end(read);
+        assert_string_equal(buf_cstr(&names), STARTS[i].stored);
+        buf_finish(&names);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_changed_files, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_file_removes_only_what_its_node_had, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,312 @@
+/* A record is {"fields": see change_merge_fields(), "owned": true, "id": text, "hash": text}; only
+ * the first member is always present. */
+#include "change/apply/change_writer.h"
+
+#include <string.h>
+
+#include "base/mem.h"
+#include "change/apply/change_merge.h"
+#include "change/change_secrets.h"
+#include "change/kv/kv_value.h"
+#include "codec/json/json.h"
+#include "engine/writer_records.h"
+
+enum { NAMES_MAX = 4096 };
+
+#define DEFAULT_NAMESPACE STR("namespace\0\0default")
+
+void change_writer_finish(struct change_writer *w)
+{
+    for (size_t i = 0; i < w->ops.n; i++) {
+        str_free(w->ops.v[i].key);
+        str_free(w->ops.v[i].value);
+    }
+    vec_finish(&w->ops);
+    model_problems_finish(&w->notes);
+    json_decref(w->listed);
+    json_decref(w->deleted);
+    w->listed = w->deleted = NULL;
+}
+
+/* --- records --- */
+
+static bool record_key(struct buf *out, const struct change_writer *w, struct str key)
+{
+    buf_init(out, STORE_KEY_MAX);
+    return !str_starts(key, STR("document\0")) && writer_records_prefix(out, key) &&
+           buf_add(out, w->slot);
+}
+
+/* Returns NULL if the value belongs to another writer. */
+static json_t *parse_record(const struct change_writer *w, struct str value)
+{
+    json_t *record = json_text_parse(value, NULL);
+    if (str_eq(json_text_str(json_object_get(record, "id")), w->id))
+        return record;
+    json_decref(record);
+    return NULL;
+}
+
+static json_t *read_record(const struct change_writer *w, struct str key)
+{
+    struct buf name;
+    struct str value = {0};
+    const bool found =
+        record_key(&name, w, key) && store_get(w->read, STORE_META, buf_str(&name), &value);
+    buf_finish(&name);
+    return found ? parse_record(w, value) : NULL;
+}
+
+static void write_record(struct change_writer *w, struct str key, const json_t *record)
+{
+    struct buf name;
+    struct buf text;
+    buf_init(&text, SIZE_MAX / 4);
+    if (record_key(&name, w, key) && json_text_write(&text, record)) {
+        struct engine_op op = {.type = ENGINE_PUT,
+                               .table = STORE_META,
+                               .key = {mem_dup(buf_str(&name).p, name.len), name.len},
+                               .value = {mem_dup(buf_str(&text).p, text.len), text.len}};
+        vec_push(&w->ops, op);
+    }
+    buf_finish(&name);
+    buf_finish(&text);
+}
+
+/* Never deletes a record: an older node keeps those of deleted resources, so the deletion would
+ * succeed there and fail on the others. */
+static void clear_record(struct change_writer *w, struct str key)
+{
+    json_t *record = json_pack("{s:{}}", "fields");
+    write_record(w, key, record);
+    json_decref(record);
+}
+
+static struct model_resource *read_stored(const struct change_writer *w, enum model_kind kind,
+                                          struct str key)
+{
+    struct str value = {0};
+    struct err e = {0};
+    return store_get(w->read, STORE_RESOURCES, key, &value)
+               ? model_decode_stored(kind, store_value_json(value), &e)
+               : NULL;
+}
+
+/* Records are not encrypted, and a hash would confirm a guessed secret. */
+static bool has_secret(const struct model_resource *r)
+{
+    if (!change_secrets_in_resource(r->kind, NULL))
+        return false;
+    json_t *json = model_encode(r, MODEL_TO_STORE);
+    const bool has = change_secrets_in_resource(r->kind, json);
+    json_decref(json);
+    return has;
+}
+
+void change_writer_record(struct change_writer *w, const struct change_writer_entry *e)
+{
+    const struct model_resource *r = *e->resource;
+    if (r->kind == MODEL_DOCUMENT)
+        return;
+    json_t *last = read_record(w, e->key);
+    json_t *record = json_pack("{s:o}", "fields", change_merge_fields(r, e->stated));
+    if (e->is_owned)
+        (void)json_object_set_new(record, "owned", json_true());
+    if (w->id.len > 0)
+        (void)json_object_set_new(record, "id", json_text_string(w->id));
+    if (e->hash != NULL && !has_secret(r))
+        (void)json_object_set_new(record, "hash", json_string(e->hash));
+    if (!json_equal(record, last))
+        write_record(w, e->key, record);
+    if (w->listed == NULL)
+        w->listed = json_object();
+    (void)json_object_setn_new_nocheck(w->listed, e->key.p, e->key.len, json_true());
+    json_decref(record);
+    json_decref(last);
+}
+
+struct change_writer_state change_writer_inspect(const struct change_writer *w,
+                                                 const struct change_writer_entry *e)
+{
+    const struct model_resource *r = *e->resource;
+    struct str value = {0};
+    const enum store_table table = r->kind == MODEL_DOCUMENT ? STORE_DOCUMENTS : STORE_RESOURCES;
+    if (!store_get(w->read, table, e->key, &value))
+        return (struct change_writer_state){0};
+    struct change_writer_state state = {.revision = store_value_revision(value)};
+    json_t *record = read_record(w, e->key);
+    if (record == NULL)
+        return state;
+    json_t *fields = change_merge_fields(r, e->stated);
+    const json_t *last = json_object_get(record, "fields");
+    struct model_resource *stored =
+        json_equal(fields, last) ? NULL : read_stored(w, r->kind, e->key);
+    state.is_recorded = true;
+    state.has_same_hash =
+        e->hash != NULL && str_eq(json_text_str(json_object_get(record, "hash")), str_of(e->hash));
+    state.has_dropped =
+        change_merge_has_dropped(&(struct change_merge){.last = last, .stored = stored}, fields);
+    model_destroy(stored);
+    json_decref(fields);
+    json_decref(record);
+    return state;
+}
+
+static void merge(struct change_writer *w, const struct change_writer_entry *e,
+                  struct model_problems *problems)
+{
+    char label[MODEL_LABEL_SIZE];
+    struct buf removed;
+    const struct model_ref ref = model_ref_of(*e->resource);
+    json_t *record = read_record(w, e->key);
+    struct model_resource *stored = read_stored(w, ref.kind, e->key);
+    const struct change_merge m = {.stated = e->stated,
+                                   .last = json_object_get(record, "fields"),
+                                   .stored = stored,
+                                   .keeps_all = e->is_owned && record != NULL};
+    model_ref_label(&ref, label);
+    buf_init(&removed, NAMES_MAX);
+    change_merge_run(&m, e->resource, &removed, e->path, problems);
+    if (removed.len > 0)
+        model_problems_add(&w->notes, "", "removed from %s: %s", label, buf_cstr(&removed));
+    buf_finish(&removed);
+    model_destroy(stored);
+    json_decref(record);
+}
+
+void change_writer_merge(struct change_writer *w, const struct change_writer_entry *e,
+                         struct model_problems *problems)
+{
+    change_writer_record(w, e);
+    if ((*e->resource)->kind != MODEL_DOCUMENT)
+        merge(w, e, problems);
+}
+
+/* --- pruning --- */
+
+struct prune {
+    struct change_writer *writer;
+    change_writer_prune_fn fn;
+    void *user;
+};
+
+static bool on_any(void *user, struct str key, struct str value)
+{
+    (void)key;
+    (void)value;
+    *(bool *)user = true;
+    return false;
+}
+
+static bool has_module_storage(struct store_read *read, const struct model_ref *ref)
+{
+    struct buf prefix;
+    bool found = false;
+    buf_init(&prefix, STORE_KEY_MAX);
+    if (ref->kind == MODEL_NAMESPACE && kv_value_key(&prefix, ref->name, STR("")))
+        store_each(read, STORE_ENTRIES, buf_str(&prefix), STR(""), on_any, &found);
+    buf_finish(&prefix);
+    return found;
+}
+
+/* Returns the default namespace without what the file wrote. */
+static struct model_resource *reset_default_namespace(struct change_writer *w)
+{
+    struct model_problems problems = {0};
+    json_t *entry = json_pack("{s:s}", "name", "default");
+    struct model_resource *r =
+        model_decode(MODEL_NAMESPACE, entry, MODEL_FROM_CONFIG, NULL, "", &problems);
+    const struct change_writer_entry e = {
+        .key = DEFAULT_NAMESPACE, .resource = &r, .path = "", .is_owned = true};
+    merge(w, &e, &problems);
+    model_problems_finish(&problems);
+    json_decref(entry);
+    return r;
+}
+
+static void prune_one(const struct prune *p, struct str key, const struct model_ref *ref)
+{
+    struct change_writer *w = p->writer;
+    char label[MODEL_LABEL_SIZE];
+    model_ref_label(ref, label);
+    const bool is_default = str_eq(key, DEFAULT_NAMESPACE);
+    const char *why = json_string_value(json_object_get(w->kept, label));
+    if (why == NULL && !is_default && has_module_storage(w->read, ref))
+        why = "it has module storage";
+    if (why == NULL)
+        why = p->fn(p->user, key, is_default ? reset_default_namespace(w) : NULL, label);
+    if (why != NULL) {
+        model_problems_add(&w->notes, "", "%s is no longer in the file, but stays: %s", label, why);
+        return;
+    }
+    (void)json_object_set_new(w->deleted, label, json_true());
+    if (is_default)
+        clear_record(w, key);
+    else
+        model_problems_add(&w->notes, "", "deleted %s, which the file no longer has", label);
+}
+
+static bool on_record(void *user, struct str name, struct str value)
+{
+    const struct prune *p = user;
+    struct change_writer *w = p->writer;
+    struct model_ref ref;
+    struct str stored = {0};
+    struct str slot = {0};
+    const struct str key = writer_records_split(name, &slot);
+    if (!str_eq(slot, w->slot) || json_object_getn(w->listed, key.p, key.len) != NULL ||
+        !model_key_parse(key, &ref))
+        return true;
+    json_t *record = parse_record(w, value);
+    const bool is_owned = json_is_true(json_object_get(record, "owned"));
+    if (is_owned && store_get(w->read, STORE_RESOURCES, key, &stored))
+        prune_one(p, key, &ref);
+    else if (is_owned)
+        clear_record(w, key);
+    json_decref(record);
+    return true;
+}
+
+void change_writer_prune(struct change_writer *w, change_writer_prune_fn fn, void *user)
+{
+    struct prune p = {w, fn, user};
+    w->deleted = json_object();
+    store_each(w->read, STORE_META, WRITER_RECORDS_PREFIX, STR(""), on_record, &p);
+}
+
+bool change_writer_keep_rejected(struct change_writer *w, const struct change_result *result)
+{
+    const size_t before = json_object_size(w->kept);
+    for (size_t i = 0; i < result->problems.n; i++) {
+        const struct model_problem *p = &result->problems.v[i];
+        if (json_object_get(w->deleted, p->path) != NULL)
+            (void)json_object_set_new(w->kept, p->path, json_text_string(str_of(p->text)));
+    }
+    if (result->error.code == ERR_CONFLICT && json_object_size(w->deleted) == 1) {
+        (void)json_object_set_new(w->kept, json_object_iter_key(json_object_iter(w->deleted)),
+                                  json_text_string(str_of(result->error.msg)));
+    }
+    return json_object_size(w->kept) > before;
+}
+
+static bool find_owner(void *user, struct str key, struct str value)
+{
+    (void)key;
+    json_t *record = json_text_parse(value, NULL);
+    const bool is_owned =
+        json_is_true(json_object_get(record, "owned")) && json_object_get(record, "id") == NULL;
+    json_decref(record);
+    *(bool *)user = is_owned;
+    return !is_owned;
+}
+
+bool change_writer_is_owned(struct store_read *read, struct str key)
+{
+    struct buf prefix;
+    bool is_owned = false;
+    buf_init(&prefix, STORE_KEY_MAX);
+    if (writer_records_prefix(&prefix, key))
+        store_each(read, STORE_META, buf_str(&prefix), STR(""), find_owner, &is_owned);
+    buf_finish(&prefix);
+    return is_owned;
+}

@@ -1,0 +1,70 @@
+/* Writers: the server's file and "dev". The store records what each wrote, so that its next write
+ * removes what the file now omits, and nothing else (decision 0091). A record is deleted with its
+ * resource (engine/writer_records.h). Documents have no records. */
+#ifndef CHANGE_APPLY_CHANGE_WRITER_H
+#define CHANGE_APPLY_CHANGE_WRITER_H
+
+#include "change/change_request.h"
+
+/* One attempt to write a file. The caller sets the first group of members, and zeroes the rest. */
+struct change_writer {
+    struct store_read *read;
+    struct str slot; /* a resource has one record per slot */
+    struct str id;   /* tells apart the writers that share a slot; may be empty */
+    json_t *kept;    /* label -> why it cannot be deleted; outlives the attempt; borrowed */
+
+    struct {
+        VEC_OF(struct engine_op);
+    } ops;                       /* update the records; submit them with the change */
+    struct model_problems notes; /* what is removed, and what stays; report them on success */
+    json_t *listed;              /* the store keys of the entries */
+    json_t *deleted;             /* the labels of the pruned resources */
+};
+
+void change_writer_finish(struct change_writer *w);
+
+struct change_writer_entry {
+    struct str key;                   /* store key */
+    struct model_resource **resource; /* decoded; may be replaced */
+    uint64_t stated;                  /* see change_merge_stated() */
+    const char *path;                 /* for problems */
+    /* The resource goes when the entry does, and a write keeps all that others added. */
+    bool is_owned;
+    const char *hash; /* of the entry's text; NULL: not recorded */
+};
+
+struct change_writer_state {
+    uint64_t revision; /* of the stored resource; 0: there is none */
+    bool is_recorded;
+    bool has_same_hash; /* the record has the entry's hash */
+    bool has_dropped;   /* the stored resource has a value that the entry no longer gives */
+};
+
+struct change_writer_state change_writer_inspect(const struct change_writer *w,
+                                                 const struct change_writer_entry *e);
+
+/* Records an entry whose resource is not written. */
+void change_writer_record(struct change_writer *w, const struct change_writer_entry *e);
+
+/* Records an entry and merges its resource with the stored one. Write the result only over that
+ * revision. */
+void change_writer_merge(struct change_writer *w, const struct change_writer_entry *e,
+                         struct model_problems *problems);
+
+/* Receives a resource to prune. replacement is NULL for a deletion; otherwise the callee owns it.
+ * path must be the path of the item. Returns NULL, or why the resource stays. */
+typedef const char *(*change_writer_prune_fn)(void *user, struct str key,
+                                              struct model_resource *replacement, const char *path);
+
+/* Calls fn for each owned resource without an entry in this attempt. A namespace with module
+ * storage stays, and the default namespace only loses the fields that the file wrote. */
+void change_writer_prune(struct change_writer *w, change_writer_prune_fn fn, void *user);
+
+/* Adds the deletions that a failed change rejects to w->kept. Returns true if there was one, so
+ * that another attempt may succeed. */
+bool change_writer_keep_rejected(struct change_writer *w, const struct change_result *result);
+
+/* Returns true if a writer without an id, such as the file of any node, owns the resource. */
+bool change_writer_is_owned(struct store_read *read, struct str key);
+
+#endif

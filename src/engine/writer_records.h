@@ -1,0 +1,23 @@
+/* Writer records: what a file wrote into a resource (change/apply/change_writer.h). The META key is
+ * the prefix, the resource's key, NUL and a slot. Earlier releases replicate and ignore keys that
+ * begin with "init\0", so the records need no store format. */
+#ifndef ENGINE_WRITER_RECORDS_H
+#define ENGINE_WRITER_RECORDS_H
+
+#include "base/buf.h"
+#include "engine/engine.h"
+
+#define WRITER_RECORDS_PREFIX STR("init\0record\0")
+
+/* Appends the prefix of the records of a resource. Returns false if out is full. */
+bool writer_records_prefix(struct buf *out, struct str resource)
+    __attribute__((warn_unused_result));
+
+/* Returns the resource's key in a record's key, and sets *slot. */
+struct str writer_records_split(struct str key, struct str *slot);
+
+/* Removes the records of a resource that op deletes: a new one of that name is not the file's. */
+enum err_code writer_records_remove(struct store_write *w, const struct engine_op *op,
+                                    struct err *e) __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,28 @@
+// The server's file over an upgrade from the last release, which ignored top-level lists and kept no records.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import test from 'node:test';
+import { Gateway } from '../e2e/lib/gateway.mjs';
+import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
+
+const route = (name, policies) => ({ name, paths: [`/${name}`], methods: ['GET'], policies });
+
+test('an upgrade changes nothing, and the next edit of the file takes effect', async () => {
+    const respond = { respond: { text: 'ok' } };
+    const config = { workers: 1, routes: [route('top', respond)], proxy: { init_resources: { routes: [route('inner', respond)] } } };
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway(config, options).start());
+    const served = async () => [(await node.proxy('/top')).text === 'ok', (await node.proxy('/inner')).text === 'ok'];
+    try {
+        await upgrade(node);
+        await node.logged(/routes: the resources at the top level are ignored/);
+        assert.deepEqual(await served(), [false, true]);
+        const from = node.log.length;
+        node.config.proxy.init_resources.routes = [route('inner')];
+        writeFileSync(node.file, JSON.stringify(node.config));
+        node.child.kill('SIGHUP');
+        await node.logged('reloaded: control', from);
+        assert.deepEqual(await served(), [true, false]);
+    } finally {
+        await node.remove();
+    }
+});
