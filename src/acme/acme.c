@@ -33,6 +33,7 @@
 #include "codec/x509/acme_key.h"
 #include "codec/x509/certificate.h"
 #include "codec/x509/certificate_request.h"
+#include "codec/x509/local_ca.h"
 #include "config/config.h"
 #include "engine/engine.h"
 #include "engine/job.h"
@@ -556,7 +557,8 @@ static bool begin_work(struct acme *a, struct store_read *read)
     const int64_t now_ms = now_wall_ms();
     buf_init(&id, ID_MAX);
     a->renew_ms = due.renew_ms;
-    if (due.order_ms <= now_ms && json_is_true(json_object_get(domain, "acme"))) {
+    if (due.order_ms <= now_ms && json_is_true(json_object_get(domain, "acme")) &&
+        !local_ca_covers_all(json_object_get(domain, "patterns"))) {
         begin_attempt(a, read, domain);
     } else if (due.poll_ms <= now_ms) {
         acme_schedule_id(read, key, domain, false, &id);

@@ -8,6 +8,7 @@
 #include "acme/acme_order.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
+#include "codec/x509/local_ca.h"
 
 enum { QUOTED_SIZE = 300 };
 
@@ -60,7 +61,7 @@ void acme_hosts_init(struct acme_hosts *h, const json_t *patterns)
         char *name = mem_dup(host.p, host.len);
         for (char *c = name; *c != '\0'; c++)
             *c = str_lower(*c);
-        if (!contains(h->all, host))
+        if (!contains(h->all, host) && !local_ca_covers(host))
             (void)json_array_append_new(h->all, json_string(name));
         free(name);
     }

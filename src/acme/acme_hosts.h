@@ -10,7 +10,8 @@
 
 struct acme_result;
 
-/* Read-only outside acme_hosts.c. All names are in lower case, without a final dot. */
+/* Read-only outside acme_hosts.c. All names are in lower case, without a final dot. Names of
+ * the local CA are in no list. */
 struct acme_hosts {
     json_t *all;        /* an array */
     json_t *alpn;       /* name -> why http-01 failed */

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "codec/json/json.h"
+#include "codec/x509/local_ca.h"
 #include "store/store.h"
 
 static void remove_entry(struct acme_queue *all, struct str key)
@@ -47,7 +48,8 @@ static bool on_domain(void *user, struct str key, struct str value)
     const struct scan *l = user;
     const struct str text = store_value_json(value);
     json_t *domain = str_contains(text, STR("\"acme\"")) ? json_text_parse(text, NULL) : NULL;
-    if (json_is_true(json_object_get(domain, "acme"))) {
+    if (json_is_true(json_object_get(domain, "acme")) &&
+        !local_ca_covers_all(json_object_get(domain, "patterns"))) {
         const struct acme_schedule due = acme_schedule_of(l->read, l->all->ca, key, domain);
         set_due(l->all, key, due.order_ms < due.poll_ms ? due.order_ms : due.poll_ms);
         acme_failure_report(l->read, l->all->ca, key, domain, due.order_ms);

@@ -13,6 +13,7 @@
 #include "cli/apply/apply_command.h"
 #include "cli/apply/backup_command.h"
 #include "cli/apply/diff_command.h"
+#include "cli/apply/expand_command.h"
 #include "cli/apply/export_command.h"
 #include "cli/apply/history_command.h"
 #include "cli/apply/plan_command.h"
@@ -47,38 +48,16 @@ static const struct command *const LOCAL[] = {&project_commands_init, &local_dev
                                               &project_commands_test, &check_command,
                                               &run_command,           &reload_command};
 
-static const struct command *const COMMON[] = {&apply_command,
-                                               &diff_command,
-                                               &plan_command,
-                                               &export_command,
-                                               &import_command,
-                                               &history_command,
-                                               &revert_command,
-                                               &rollback_command,
-                                               &backup_command,
-                                               &restore_command,
-                                               &dev_command,
-                                               &logs_command,
-                                               &failures_command,
-                                               &trace_command,
-                                               &doctor_command,
-                                               &events_command,
-                                               &stats_command,
-                                               &top_command,
-                                               &usage_command,
-                                               &login_command,
-                                               &logout_command,
-                                               &context_command,
-                                               &change_password_command,
-                                               &status_command,
-                                               &cluster_command,
-                                               &encryption_command,
-                                               &health_command,
-                                               &version_command,
-                                               &completion_command,
-                                               &schema_command,
-                                               &credential_command,
-                                               &hash_password_command};
+static const struct command *const COMMON[] = {
+    &apply_command,        &diff_command,       &plan_command,       &expand_command,
+    &export_command,       &import_command,     &history_command,    &revert_command,
+    &rollback_command,     &backup_command,     &restore_command,    &dev_command,
+    &logs_command,         &failures_command,   &trace_command,      &doctor_command,
+    &events_command,       &stats_command,      &top_command,        &usage_command,
+    &login_command,        &logout_command,     &context_command,    &change_password_command,
+    &status_command,       &cluster_command,    &encryption_command, &health_command,
+    &version_command,      &completion_command, &schema_command,     &credential_command,
+    &hash_password_command};
 
 const struct command *command_table_at(size_t i)
 {

@@ -73,6 +73,8 @@ void config_destroy(struct config *c)
     json_decref(c->top_level);
     json_decref(c->certificate_files);
     json_decref(c->static_scopes);
+    json_decref(c->origins);
+    json_decref(c->local_ca);
     free(c->file);
     free(c);
 }
@@ -113,11 +115,11 @@ static void read_certificate(struct config_tls *t, const json_t *json)
 json_t *config_to_json(const struct config *c)
 {
     json_t *file = c->file == NULL ? json_null() : json_text_string(str_of(c->file));
-    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:O*}", "file", file, "keys",
+    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*, s:O*, s:O*, s:O*}", "file", file, "keys",
                      reader_write(c), "certificate", write_certificate(&c->proxy.tls),
                      "admin_certificate", write_certificate(&c->admin.tls), "certificate_files",
                      c->certificate_files, "static_scopes", c->static_scopes, "top_level",
-                     c->top_level);
+                     c->top_level, "origins", c->origins, "local_ca", c->local_ca);
 }
 
 enum err_code config_from_json(const json_t *json, struct config **ret, struct err *e)
@@ -135,6 +137,8 @@ enum err_code config_from_json(const json_t *json, struct config **ret, struct e
     c->certificate_files = json_incref(json_object_get(json, "certificate_files"));
     c->top_level = json_incref(json_object_get(json, "top_level"));
     c->static_scopes = json_incref(json_object_get(json, "static_scopes"));
+    c->origins = json_incref(json_object_get(json, "origins"));
+    c->local_ca = json_incref(json_object_get(json, "local_ca"));
     enum err_code rc = report_summary(&r, e);
     report_finish(&r);
     if (rc == ERR_OK)

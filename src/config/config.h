@@ -359,6 +359,8 @@ struct config {
     /* The entries that name certificate files: [{"list": "domains", "index": 0, "files": {"cert":
      * PATH, ...}}, ...]. May be NULL. */
     json_t *certificate_files;
+    json_t *origins;       /* of expanded sites (config/load/sites_file.h); may be NULL */
+    json_t *local_ca;      /* {"cert": PEM, "key": PEM, "file": PATH of cert}; may be NULL */
     json_t *static_scopes; /* see config/static_dirs.h; may be NULL */
 };
 

@@ -11,6 +11,7 @@
 
 #include "config/keys.h"
 #include "config/resources.h"
+#include "config/sites_schema.h"
 #include "model/fields.h"
 #include "model/module_options.h"
 #include "model/operations/model_schema.h"
@@ -323,6 +324,11 @@ static void add_key(json_t *root, const struct keys_key *k, const char *path, en
     json_decref(schema);
 }
 
+static json_t *of_fields(enum model_kind kind, enum dialect dialect)
+{
+    return dialect == DIALECT_CLI ? of_kind(kind) : model_schema(kind, MODEL_SCHEMA_CONFIG);
+}
+
 /* Takes ownership of properties, and adds the configuration keys to it. */
 static json_t *of_file(json_t *properties, enum dialect dialect)
 {
@@ -330,6 +336,10 @@ static json_t *of_file(json_t *properties, enum dialect dialect)
     (void)json_object_set_new(properties, "$schema", of_type("string"));
     (void)json_object_set_new(properties, "set", of_type("string"));
     (void)json_object_set_new(properties, "exact", of_type("boolean"));
+    (void)json_object_set_new(properties, "sites",
+                              sites_schema_create(of_fields(MODEL_ROUTE, dialect),
+                                                  of_fields(MODEL_SERVICE, dialect),
+                                                  of_fields(MODEL_DOMAIN, dialect)));
     for (size_t i = 0; i < keys_count; i++) {
         add_key(root, &keys_all[i], keys_all[i].path, dialect);
         if (keys_all[i].alias != NULL)

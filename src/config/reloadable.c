@@ -124,7 +124,7 @@ static bool same_files(const json_t *a, const json_t *b)
     return json_array_size(a) + json_array_size(b) == 0 || json_equal(a, b) != 0;
 }
 
-static bool same_top_level(const json_t *a, const json_t *b)
+static bool same_object(const json_t *a, const json_t *b)
 {
     return json_object_size(a) + json_object_size(b) == 0 || json_equal(a, b) != 0;
 }
@@ -137,7 +137,7 @@ bool reloadable_equal(const struct config *a, const struct config *b)
                  same_certificate(&a->admin.tls, &b->admin.tls) &&
                  same_files(a->certificate_files, b->certificate_files) &&
                  same_files(a->static_scopes, b->static_scopes) &&
-                 same_top_level(a->top_level, b->top_level);
+                 same_object(a->top_level, b->top_level) && same_object(a->local_ca, b->local_ca);
     json_decref(x);
     json_decref(y);
     return equal;

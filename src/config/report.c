@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "config/origins.h"
 
 enum { TEXT_MAX = 16384, WARNINGS_MAX = 200 };
 
@@ -30,13 +31,27 @@ static int line_of(const struct report *r, const char *path)
 char *report_location(const struct report *r, const char *path)
 {
     struct buf b;
+    char *origin = origins_translate(r->origins, str_of(path));
+    path = origin != NULL ? origin : path;
     buf_init(&b, TEXT_MAX);
     int line = line_of(r, path);
     bool ok = line > 0 ? buf_addf(&b, "%s:%d", r->file, line) : buf_addf(&b, "%s", r->file);
     ok = ok && (*path == '\0' || buf_addf(&b, ": %s", path));
     if (!ok)
         buf_clear(&b);
+    free(origin);
     return buf_take(&b, NULL);
+}
+
+/* One key of a site can be in many of its routes. */
+static bool is_repeated(const struct report *r, const char *location, const char *text)
+{
+    for (size_t i = 0; i < r->problems.n; i++) {
+        if (strcmp(r->problems.v[i].path, location) == 0 &&
+            strcmp(r->problems.v[i].text, text) == 0)
+            return true;
+    }
+    return false;
 }
 
 void report_problem(struct report *r, const char *path, const char *fmt, ...)
@@ -48,7 +63,8 @@ void report_problem(struct report *r, const char *path, const char *fmt, ...)
     bool ok = buf_vaddf(&text, fmt, args);
     va_end(args);
     char *location = report_location(r, path);
-    model_problems_add(&r->problems, location, "%s", ok ? buf_cstr(&text) : "is not valid");
+    if (!is_repeated(r, location, buf_cstr(&text)))
+        model_problems_add(&r->problems, location, "%s", ok ? buf_cstr(&text) : "is not valid");
     free(location);
     buf_finish(&text);
 }

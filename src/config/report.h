@@ -8,6 +8,7 @@
 struct report {
     const char *file;                /* name for messages; borrowed */
     const struct value_lines *lines; /* NULL until the file is parsed */
+    const json_t *origins;           /* of expanded sites (config/origins.h); or NULL */
     int line;                        /* used while lines is NULL; 0: no line */
     bool strict; /* a misspelled list name is a problem, because its resources could be pruned */
     struct model_problems problems;

@@ -8,7 +8,9 @@
 #include "catalog/catalog_listeners.h"
 #include "codec/json/json.h"
 #include "codec/x509/certificate.h"
+#include "codec/x509/local_ca.h"
 #include "http/tls/tls.h"
+#include "server/local_certs.h"
 
 struct server_certs {
     const struct launch *launch;
@@ -17,12 +19,12 @@ struct server_certs {
     server_certs_challenge_fn find_challenge; /* NULL: ACME challenges are not served */
     void *challenge_user;
     struct certificate *fallback; /* the listener's default; NULL: none */
+    struct local_certs *local;
 };
 
 /* The default certificate replaces a domain's only if it alone is valid for the name. */
-static struct certificate *choose(void *user, struct str name)
+static struct certificate *choose_configured(const struct server_certs *i, struct str name)
 {
-    const struct server_certs *i = user;
     struct certificate *c = i->catalog != NULL ? catalog_certificate(i->catalog, name) : NULL;
     if (c == NULL)
         return i->fallback;
@@ -33,6 +35,22 @@ static struct certificate *choose(void *user, struct str name)
         c = i->fallback;
     free(host);
     return c;
+}
+
+/* The local CA serves the localhost names of domains, unless another certificate is valid. */
+static struct certificate *choose(void *user, struct str name)
+{
+    const struct server_certs *i = user;
+    struct catalog_namespace *owner = NULL;
+    struct certificate *c = choose_configured(i, name);
+    if (i->catalog == NULL || !local_ca_covers(name) ||
+        !catalog_find_owner(i->catalog, name, &owner) || owner == NULL)
+        return c;
+    char *host = mem_dup(name.p, name.len);
+    struct certificate *local =
+        c == NULL || !certificate_matches_host(c, host) ? local_certs_get(i->local, host) : NULL;
+    free(host);
+    return local != NULL ? local : c;
 }
 
 static struct tls_client_ca *trust(void *user, struct str name)
@@ -98,6 +116,7 @@ static struct server_certs *create(const struct launch *l, const struct config_t
 {
     struct server_certs *i = mem_calloc(1, sizeof(*i));
     i->launch = l;
+    i->local = local_certs_create(l->config->local_ca);
     if (tls->enabled)
         server_certs_set_default(i, str_of(tls->cert), str_of(tls->key));
     return i;
@@ -119,6 +138,7 @@ void server_certs_destroy(struct server_certs *i)
         return;
     tls_context_destroy(i->context);
     certificate_unref(i->fallback);
+    local_certs_destroy(i->local);
     free(i);
 }
 

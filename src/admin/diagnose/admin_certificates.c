@@ -11,6 +11,7 @@
 #include "codec/x509/certificate_list.h"
 #include "codec/x509/certificate_names.h"
 #include "codec/x509/certificate_request.h"
+#include "codec/x509/local_ca.h"
 #include "model/fields.h"
 #include "route/host_pattern.h"
 #include "store/store.h"
@@ -139,7 +140,8 @@ static void on_resource(void *user, const struct model_ref *ref, struct str valu
         json_text_str(json_object_get(resource, fields_private_key(ref->kind)->certificate));
     if (chains.len > 0)
         add_stored(user, ref, resource, chains);
-    else if (json_is_true(json_object_get(resource, "acme")))
+    else if (json_is_true(json_object_get(resource, "acme")) &&
+             !local_ca_covers_all(json_object_get(resource, "patterns")))
         add_acme(user, ref);
     json_decref(resource);
 }

@@ -31,6 +31,7 @@ static enum exit_status run(struct global_options *g, char **args)
                                    .path = "/api/v1/apply",
                                    .body = in.body,
                                    .variables = in.variables,
+                                   .origins = in.origins,
                                    .max_deletes = in.max_deletes,
                                    .dry_run = in.dry_run};
         status = plan_run(&r);

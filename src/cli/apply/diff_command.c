@@ -30,7 +30,7 @@ static enum exit_status show_diff(const struct global_options *g, const struct p
     if (status != EXIT_STATUS_OK)
         return status;
     struct client *c = client_create(&t, g->verbose);
-    status = api_call_plan(c, "/api/v1/plan", t.ns, in->body, &response);
+    status = api_call_plan(c, "/api/v1/plan", t.ns, in->body, in->origins, &response);
     client_destroy(c);
     target_finish(&t);
     if (status != EXIT_STATUS_OK)

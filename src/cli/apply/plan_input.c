@@ -10,6 +10,7 @@
 #include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
 #include "config/load/resource_file.h"
+#include "config/origins.h"
 #include "model/operations/aliases.h"
 
 enum { PATH_MAX_BYTES = 4096, DELETES_LIMIT = 1000000000 };
@@ -19,8 +20,9 @@ void plan_input_finish(struct plan_input *in)
     json_decref(in->body);
     json_decref(in->sources);
     json_decref(in->folders);
+    json_decref(in->origins);
     json_decref(in->variables);
-    in->body = in->sources = in->folders = in->variables = NULL;
+    in->body = in->sources = in->folders = in->variables = in->origins = NULL;
 }
 
 /* Older servers accept only the stored field names. name is the list's name, such as "routes". */
@@ -69,6 +71,16 @@ static void print_problems(const struct model_problems *problems)
                    problems->v[i].text);
 }
 
+/* Without the redirect, a site also serves plain HTTP. Other missing settings show by themselves. */
+static void note_settings(const char *path, const json_t *proxy)
+{
+    if (json_object_get(proxy, "redirect_https") != NULL) {
+        diag_note("%s: only resources are applied; its HTTPS sites need proxy.tls and "
+                  "proxy.redirect_https in the server's file",
+                  path);
+    }
+}
+
 static enum exit_status read_file(struct plan_input *in, const char *path)
 {
     struct resource_file f = {0};
@@ -80,6 +92,8 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
         diag_note("warning: %s", warnings.v[i].text);
     print_problems(&problems);
     if (ok) {
+        origins_append(in->origins, f.origins, in->body);
+        note_settings(path, json_object_get(f.expansion, "proxy"));
         add_lists(in, f.lists);
         use_file_set(in, f.set);
         in->exact_files += f.exact ? 1 : 0;
@@ -212,6 +226,7 @@ enum exit_status plan_input_read(struct plan_input *in, struct global_options *g
     in->sources = json_array();
     in->folders = json_array();
     in->variables = json_object();
+    in->origins = json_object();
     arguments_init(&a, u, args);
     a.common = &global_options_usage;
     while (status == EXIT_STATUS_OK && (option = global_options_next(g, &a)) >= 0)

@@ -51,6 +51,7 @@ struct plan_input {
     json_t *sources;      /* of its modules, as in struct resource_file */
     json_t *folders;      /* likewise */
     json_t *variables;    /* likewise */
+    json_t *origins;      /* likewise, for the lists in body */
     size_t files;         /* number of files read */
     size_t exact_files;   /* those that say exact: true */
     bool has_set;         /* --set was given, which overrides the sets in files */

@@ -31,7 +31,7 @@ static enum exit_status apply_plan(const struct plan_run *r, struct client *c, c
 {
     struct client_response response = {0};
     (void)json_object_set(r->body, "plan", json_object_get(plan, "plan"));
-    const enum exit_status status = api_call_plan(c, r->path, ns, r->body, &response);
+    const enum exit_status status = api_call_plan(c, r->path, ns, r->body, r->origins, &response);
     if (status == EXIT_STATUS_OK) {
         json_t *done = json_object_get(response.json, "data");
         plan_credentials_hide(done, r->variables);
@@ -48,9 +48,9 @@ static enum exit_status request_plan(const struct plan_run *r, struct client *c,
                                      struct client_response *ret)
 {
     if (r->plan_path != NULL)
-        return api_call_plan(c, r->plan_path, ns, r->body, ret);
+        return api_call_plan(c, r->plan_path, ns, r->body, r->origins, ret);
     (void)json_object_set_new(r->body, "onlyPlan", json_true());
-    const enum exit_status status = api_call_plan(c, r->path, ns, r->body, ret);
+    const enum exit_status status = api_call_plan(c, r->path, ns, r->body, r->origins, ret);
     (void)json_object_del(r->body, "onlyPlan");
     return status;
 }

@@ -9,11 +9,12 @@ struct plan_run {
     const struct global_options *globals;
     const char *plan_path; /* NULL: path also creates the plan */
     const char *path;
-    json_t *body;         /* the plan is added to it */
-    json_t *variables;    /* for plan_credentials_hide(); may be NULL */
-    uint64_t max_deletes; /* limit when there is no confirmation prompt */
-    bool dry_run;         /* only shows the plan */
-    bool all_namespaces;  /* covers all namespaces, regardless of the context */
+    json_t *body;          /* the plan is added to it */
+    json_t *variables;     /* for plan_credentials_hide(); may be NULL */
+    const json_t *origins; /* of the entries of body (config/origins.h); may be NULL */
+    uint64_t max_deletes;  /* limit when there is no confirmation prompt */
+    bool dry_run;          /* only shows the plan */
+    bool all_namespaces;   /* covers all namespaces, regardless of the context */
 };
 
 /* Asks for confirmation on a terminal. A protected context prompts before the plan is requested. */

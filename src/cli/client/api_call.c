@@ -1,10 +1,13 @@
 #include "cli/client/api_call.h"
 
+#include <stdlib.h>
+
 #include "base/utf8.h"
 #include "cli/client/resource_path.h"
 #include "cli/term/diag.h"
 #include "codec/json/json.h"
 #include "codec/url.h"
+#include "config/origins.h"
 
 enum { SHOWN_MAX = 200, PATH_MAX_BYTES = 8192 };
 
@@ -93,6 +96,23 @@ void api_call_print_warnings(const json_t *warnings)
     json_array_foreach(warnings, i, warning) diag_note("warning: %s", json_string_value(warning));
 }
 
+static void translate_member(json_t *object, const char *name, const json_t *origins)
+{
+    char *text = origins_translate(origins, json_text_member(object, name));
+    if (text != NULL)
+        (void)json_object_set_new(object, name, json_text_string(str_of(text)));
+    free(text);
+}
+
+/* Makes the errors in a response name the lines of the user's file. */
+static void translate_errors(json_t *body, const json_t *origins)
+{
+    const json_t *errors = json_object_get(body, "errors");
+    translate_member(body, "error", origins);
+    for (size_t i = 0; i < json_array_size(errors); i++)
+        translate_member(json_array_get(errors, i), "path", origins);
+}
+
 enum exit_status api_call_send(struct client *c, const struct client_request *r,
                                struct client_response *ret)
 {
@@ -100,6 +120,7 @@ enum exit_status api_call_send(struct client *c, const struct client_request *r,
     enum exit_status status = client_send(c, r, &response);
     if (status != EXIT_STATUS_OK)
         return status;
+    translate_errors(response.json, r->origins);
     status = api_call_check(&response);
     if (status != EXIT_STATUS_OK) {
         client_response_finish(&response);
@@ -144,14 +165,15 @@ enum exit_status api_call_named(struct client *c, const struct client_request *r
 }
 
 enum exit_status api_call_plan(struct client *c, const char *path, const char *ns,
-                               const json_t *body, struct client_response *ret)
+                               const json_t *body, const json_t *origins,
+                               struct client_response *ret)
 {
     struct buf full_path;
     buf_init(&full_path, PATH_MAX_BYTES);
     const bool ok = buf_addf(&full_path, "%s%s", path, ns != NULL ? "?namespace=" : "") &&
                     url_encode(&full_path, str_of(ns));
     const struct client_request post = {
-        .method = "POST", .path = buf_cstr(&full_path), .body = body};
+        .method = "POST", .path = buf_cstr(&full_path), .body = body, .origins = origins};
     const enum exit_status status =
         ok ? api_call_send(c, &post, ret) : diag_usage("the namespace name is too long");
     buf_finish(&full_path);

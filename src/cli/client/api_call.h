@@ -24,7 +24,8 @@ enum exit_status api_call_named(struct client *c, const struct client_request *r
 
 /* POSTs the body of an apply or diff. ns is the default namespace for its resources, or NULL. */
 enum exit_status api_call_plan(struct client *c, const char *path, const char *ns,
-                               const json_t *body, struct client_response *ret);
+                               const json_t *body, const json_t *origins,
+                               struct client_response *ret);
 
 /* Reports an error response with a hint, and returns the matching exit status. */
 enum exit_status api_call_report_error(const struct client_response *a);

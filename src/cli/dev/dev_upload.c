@@ -14,6 +14,7 @@
 #include "cli/client/resource_path.h"
 #include "cli/term/diag.h"
 #include "codec/json/json.h"
+#include "config/origins.h"
 
 enum { PATH_MAX_BYTES = 8192, NAME_SIZE = 32 };
 
@@ -143,12 +144,29 @@ static bool add_source_error(struct model_problems *problems, const char *file, 
 /* State of one upload pass. */
 struct upload_pass {
     struct dev_upload *u;
-    const char *path;   /* of the resource file */
-    const char *source; /* the module's source file; NULL: none */
+    const char *path;      /* of the resource file */
+    const char *source;    /* the module's source file; NULL: none */
+    const json_t *origins; /* as in struct resource_file */
+    size_t index;          /* of the entry in its list */
     size_t sent;
     struct model_problems *problems;
     json_t *body; /* collects the entries, which are then not sent; may be NULL */
 };
+
+/* Adds the error of an expanded site at the line that the user wrote. */
+static bool add_site_error(const struct upload_pass *pass, enum model_kind kind, struct str field,
+                           struct str text)
+{
+    char path[PATH_MAX_BYTES];
+    (void)snprintf(path, sizeof(path), "%ss[%zu]%s%.*s", model_kind_name(kind), pass->index,
+                   field.len > 0 ? "." : "", STR_ARG(field));
+    char *place = origins_translate(pass->origins, str_of(path));
+    if (place == NULL)
+        return false;
+    model_problems_add(pass->problems, place, "%.*s", STR_ARG(text));
+    free(place);
+    return true;
+}
 
 /* Adds each error at the location where it can be fixed: the module source or the resource file. */
 static void add_problems(const struct upload_pass *pass, const struct model_ref *ref,
@@ -166,7 +184,8 @@ static void add_problems(const struct upload_pass *pass, const struct model_ref 
             field =
                 str_skip(field, str_index(field, '.', 0) + (str_contains(field, STR(".")) ? 1 : 0));
         const struct str text = json_text_str(json_object_get(problem, "error"));
-        if (!add_source_error(pass->problems, pass->source, text))
+        if (!add_source_error(pass->problems, pass->source, text) &&
+            !add_site_error(pass, ref->kind, field, text))
             model_problems_add(pass->problems, pass->path, "%s: %.*s%s%.*s", label, STR_ARG(field),
                                field.len > 0 ? ": " : "", STR_ARG(text));
     }
@@ -304,6 +323,7 @@ static enum exit_status send_list(struct upload_pass *pass, enum model_kind kind
     json_array_foreach(json_object_get(f->lists, name), i, given)
     {
         json_t *entry = json_copy(given);
+        pass->index = i;
         pass->source =
             kind == MODEL_MODULE ? json_string_value(json_array_get(f->sources, i)) : NULL;
         if (model_kind_has_namespace(kind) && json_object_get(entry, "namespace") == NULL &&
@@ -326,7 +346,7 @@ static enum exit_status send_each(struct dev_upload *u, const char *path,
     bool again = true;
     while (again) {
         struct model_problems found = {0};
-        struct upload_pass pass = {.u = u, .path = path, .problems = &found};
+        struct upload_pass pass = {.u = u, .path = path, .origins = f->origins, .problems = &found};
         for (size_t i = 0; i < ARRAY_LEN(ORDER) && status == EXIT_STATUS_OK; i++)
             status = send_list(&pass, ORDER[i], f);
         *sent += pass.sent;

@@ -8,6 +8,7 @@
 /* Paths are stored as hashes: long keys cost nothing, and a collision only reports a wrong line. */
 struct entry {
     uint64_t path;
+    uint32_t spelling; /* tells keys apart that differ only in case, such as the paths of a site */
     int line;
 };
 
@@ -44,7 +45,7 @@ void value_lines_destroy(struct value_lines *lines)
 
 void value_lines_add(struct value_lines *lines, struct str path, int line)
 {
-    const struct entry entry = {hash(path), line};
+    const struct entry entry = {hash(path), (uint32_t)str_hash(path), line};
     vec_push(lines, entry);
 }
 
@@ -73,6 +74,11 @@ int value_lines_get(const struct value_lines *lines, const char *path)
             low = middle + 1;
         else
             high = middle;
+    }
+    const uint32_t spelling = (uint32_t)str_hash(str_of(path));
+    for (size_t i = low; i < lines->n && lines->v[i].path == wanted; i++) {
+        if (lines->v[i].spelling == spelling)
+            return lines->v[i].line;
     }
     return low < lines->n && lines->v[low].path == wanted ? lines->v[low].line : 0;
 }

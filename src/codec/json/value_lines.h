@@ -18,7 +18,7 @@ void value_lines_add(struct value_lines *lines, struct str path, int line);
 void value_lines_sort(struct value_lines *lines);
 
 /* Returns the line of path, or 0 if unknown. Ignores case and underscores, because keys have
- * several spellings. */
+ * several spellings; the exact one is preferred. */
 int value_lines_get(const struct value_lines *lines, const char *path);
 
 #endif

@@ -15,6 +15,7 @@
 #include "config/load/file_tree.h"
 #include "config/load/legacy_cluster.h"
 #include "config/load/module_bundles.h"
+#include "config/load/sites_file.h"
 #include "config/load/tls_files.h"
 #include "config/load/top_level.h"
 #include "config/reader.h"
@@ -84,13 +85,15 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     struct config *c = mem_alloc(sizeof(*c));
     c->file = path == NULL ? NULL : mem_strdup(path);
     c->top_level = json_object();
+    struct sites sites = sites_file_expand(tree, path, r);
     top_level_take(&top, tree);
     key_names_normalize(tree, r);
     legacy_keys_translate(tree, r);
     legacy_cluster_translate(tree, r);
     reader_read(tree, c, r);
     kubernetes_keys_resolve(tree, c, r);
-    if (!top_level_is_ignored(&top, text, c, r))
+    /* A file with sites was written for a release that reads the top level. */
+    if (sites.document != NULL || !top_level_is_ignored(&top, text, c, r))
         top_level_read(&top, tree, r);
     load_resources(c, top.lists, r);
     if (top.set != NULL && top.lists != NULL)
@@ -101,6 +104,7 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     etcd_login_check(&c->cluster, r);
     encryption_keys_read(tree, c, r);
     static_dirs_resolve(c, r);
+    c->origins = sites_file_finish(&sites, r);
     return c;
 }
 

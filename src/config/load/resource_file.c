@@ -8,7 +8,9 @@
 #include "config/file_text.h"
 #include "config/key_names.h"
 #include "config/load/file_tree.h"
+#include "config/load/sites_file.h"
 #include "config/load/top_level.h"
+#include "config/origins.h"
 #include "config/resources.h"
 #include "model/fields.h"
 #include "model/scalar.h"
@@ -22,7 +24,8 @@ enum { TEXT_MAX = 16 * 1024 * 1024, PATH_MAX_BYTES = 4096 };
 static bool is_resource(const char *path)
 {
     const size_t name = strcspn(path, ".[");
-    return path[name] == '[' || strncmp(path, ROOT, sizeof(ROOT) - 1) == 0;
+    return path[name] == '[' || str_starts_nocase(str_of(path), STR("sites.")) ||
+           strncmp(path, ROOT, sizeof(ROOT) - 1) == 0;
 }
 
 /* Warns about the keys of tree that are no settings of the server. */
@@ -213,7 +216,14 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
         return rc;
     char *dir = file_text_directory(path);
     r->lines = lines;
+    struct sites sites = sites_file_expand(tree, path, r);
+    const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
+    ret->expansion = json_deep_copy(sites.document);
     read_tree(tree, dir, r, ret);
+    json_t *origins = sites_file_finish(&sites, r);
+    ret->origins = json_object();
+    origins_append(ret->origins, origins, initial);
+    json_decref(origins);
     r->lines = NULL;
     value_lines_destroy(lines);
     json_decref(tree);
@@ -239,6 +249,8 @@ void resource_file_finish(struct resource_file *f)
 {
     json_decref(f->lists);
     json_decref(f->set);
+    json_decref(f->expansion);
+    json_decref(f->origins);
     json_decref(f->sources);
     json_decref(f->folders);
     json_decref(f->variables);

@@ -59,7 +59,8 @@ static bool read_tls(struct config_tls *t, const char *map, struct report *r)
 void tls_files_read(struct config *c, struct report *r)
 {
     const bool no_problems = r->problems.n == 0; /* otherwise an invalid key may be the cause */
-    if (!read_tls(&c->proxy.tls, "proxy.tls", r) && no_problems) {
+    const bool has_sites = r->origins != NULL;   /* each of them has its own certificate */
+    if (!read_tls(&c->proxy.tls, "proxy.tls", r) && no_problems && !has_sites) {
         report_warning(r, "proxy.tls",
                        "without cert_file only clients whose SNI matches a domain with its own "
                        "certificate are served");

@@ -16,6 +16,7 @@
 #include "config/resources.h"
 #include "model/checks.h"
 #include "model/scalar.h"
+#include "model/suggestion.h"
 
 /* Holds "applied", or "ignored" and the hash of the configuration file. */
 #define MARKER_NAME "top-level-resources"
@@ -65,6 +66,14 @@ static void read_options(struct top_level *t, struct report *r)
         report_problem(r, "exact", "expected true or false, got %s", scalar_type_name(exact));
 }
 
+static const char *similar_key(const char *key)
+{
+    struct suggestion s;
+    suggestion_init(&s, str_of(key));
+    suggestion_offer(&s, "sites");
+    return s.best != NULL ? s.best : resources_similar_list(str_of(key));
+}
+
 void top_level_read(struct top_level *t, json_t *tree, struct report *r)
 {
     const char *key = NULL;
@@ -81,7 +90,7 @@ void top_level_read(struct top_level *t, json_t *tree, struct report *r)
     resources_normalize_names(t->lists, r);
     json_object_foreach_safe(tree, next, key, value)
     {
-        const char *similar = resources_similar_list(str_of(key));
+        const char *similar = similar_key(key);
         if (similar != NULL && (t->lists != NULL || r->strict) && !key_names_is_setting(key)) {
             report_problem(r, key, "unknown key; did you mean %s?", similar);
             (void)json_object_del(tree, key);

@@ -10,6 +10,7 @@
 #include "change/apply/change_writer.h"
 #include "change/validate/change_set.h"
 #include "codec/json/json.h"
+#include "config/origins.h"
 #include "server/init/init_missing.h"
 #include "server/join/node_identity.h"
 
@@ -399,6 +400,24 @@ static void on_recorded(void *user, const struct change_result *result)
     finish(user, NULL);
 }
 
+/* Problems of expanded sites name the lines that the user wrote. */
+static void fail(struct apply_run *a, const struct change_result *result)
+{
+    struct err e = result->error;
+    for (size_t i = 0; i < result->problems.n; i++) {
+        const struct model_problem *p = &result->problems.v[i];
+        char *place = origins_translate(a->config->origins, str_of(p->path));
+        log_error("state", "%s%s%s", place != NULL ? place : p->path,
+                  p->path[0] != '\0' ? ": " : "", p->text);
+        free(place);
+    }
+    char *summary = origins_translate(a->config->origins, str_of(e.msg));
+    if (summary != NULL)
+        (void)err_set(&e, e.code, "%s", summary);
+    free(summary);
+    finish(a, &e);
+}
+
 static void on_changed(void *user, const struct change_result *result)
 {
     struct apply_run *a = user;
@@ -424,11 +443,7 @@ static void on_changed(void *user, const struct change_result *result)
         finish(a, NULL);
         return;
     }
-    for (size_t i = 0; i < result->problems.n; i++)
-        log_error("state", "%s%s%s", result->problems.v[i].path,
-                  result->problems.v[i].path[0] != '\0' ? ": " : "", result->problems.v[i].text);
-    struct err e = result->error;
-    finish(a, &e);
+    fail(a, result);
 }
 
 static void collect(struct apply_run *a)

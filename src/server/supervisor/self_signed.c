@@ -12,7 +12,9 @@
 #include "base/now.h"
 #include "base/private_file.h"
 #include "base/time_units.h"
+#include "codec/json/json.h"
 #include "codec/x509/certificate.h"
+#include "codec/x509/local_ca.h"
 #include "config/file_text.h"
 #include "server/server_keys.h"
 
@@ -21,6 +23,8 @@ enum { DAYS = 397, DAYS_LEFT = 14, PEM_MAX = 64 * 1024 };
 
 #define CERTIFICATE "/tls-certificate.pem"
 #define KEY         "/tls-key.pem"
+#define CA          "/local-ca.pem"
+#define CA_KEY      "/local-ca-key.pem"
 
 enum { NAMES_MAX = 2 * CONFIG_HOSTS_MAX + 4 };
 
@@ -41,9 +45,9 @@ static bool read_file(const char *dir, const char *name, struct buf *text)
     return n > 0 && (size_t)n < sizeof(path) && file_text_read(path, text, &e) == ERR_OK;
 }
 
-static bool key_path(const char *dir, char path[PATH_MAX])
+static bool join(const char *dir, const char *name, char path[PATH_MAX])
 {
-    const int n = snprintf(path, PATH_MAX, "%s" KEY, dir);
+    const int n = snprintf(path, PATH_MAX, "%s%s", dir, name);
     return n > 0 && n < PATH_MAX;
 }
 
@@ -86,7 +90,7 @@ static bool load_saved(const struct config *c, struct config_tls *t, const char 
     buf_init(&cert, PEM_MAX);
     buf_init(&key, PEM_MAX);
     const bool usable =
-        read_file(dir, CERTIFICATE, &cert) && key_path(dir, path) &&
+        read_file(dir, CERTIFICATE, &cert) && join(dir, KEY, path) &&
         server_keys_read_file(c, path, &key, &e) == ERR_OK &&
         certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
         certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY &&
@@ -122,7 +126,7 @@ static enum err_code generate(const struct config *c, struct config_tls *t, cons
     struct err saved = {0};
     char path[PATH_MAX];
     if (dir != NULL &&
-        ((key_path(dir, path) && server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
+        ((join(dir, KEY, path) && server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
          write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK))
         log_warn("server", "cannot save the generated certificate: %s", saved.msg);
     free(cert);
@@ -145,6 +149,8 @@ void self_signed_keep(struct config *c, const struct config *running)
 {
     keep(&c->proxy.tls, &running->proxy.tls);
     keep(&c->admin.tls, &running->admin.tls);
+    if (c->local_ca == NULL)
+        c->local_ca = json_incref(running->local_ca);
 }
 
 static enum err_code fill(const struct config *c, struct config_tls *t, const char *dir,
@@ -157,9 +163,64 @@ static enum err_code fill(const struct config *c, struct config_tls *t, const ch
     return dir != NULL && load_saved(c, t, dir, &names) ? ERR_OK : generate(c, t, dir, &names, e);
 }
 
+static json_t *load_ca(const struct config *c, const char *dir)
+{
+    struct buf cert;
+    struct buf key;
+    char path[PATH_MAX];
+    struct err e = {0};
+    struct certificate *saved = NULL;
+    buf_init(&cert, PEM_MAX);
+    buf_init(&key, PEM_MAX);
+    const bool usable =
+        read_file(dir, CA, &cert) && join(dir, CA_KEY, path) &&
+        server_keys_read_file(c, path, &key, &e) == ERR_OK &&
+        certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
+        certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY;
+    json_t *ca =
+        usable ? json_pack("{s:s, s:s}", "cert", buf_cstr(&cert), "key", buf_cstr(&key)) : NULL;
+    certificate_unref(saved);
+    buf_finish(&cert);
+    buf_finish(&key);
+    return ca;
+}
+
+/* A CA that cannot be saved is of no use, because no client can trust it. Only localhost names need
+ * it, so the server runs without. */
+static json_t *create_ca(const struct config *c, const char *dir)
+{
+    char *cert = NULL;
+    char *key = NULL;
+    char path[PATH_MAX];
+    struct err e = {0};
+    const bool ok = join(dir, CA_KEY, path) && local_ca_generate(&cert, &key, &e) == ERR_OK &&
+                    server_keys_write_file(c, path, str_of(key), &e) == ERR_OK &&
+                    write_file(dir, CA, cert, &e) == ERR_OK;
+    json_t *ca = ok ? json_pack("{s:s, s:s}", "cert", cert, "key", key) : NULL;
+    if (!ok)
+        log_warn("server", "no local CA for *.localhost: %s", e.msg);
+    free(cert);
+    free(key);
+    return ca;
+}
+
+static void fill_ca(struct config *c, const char *dir)
+{
+    char path[PATH_MAX];
+    if (!c->proxy.tls.enabled || dir == NULL || !join(dir, CA, path))
+        return;
+    json_decref(c->local_ca);
+    c->local_ca = load_ca(c, dir);
+    if (c->local_ca == NULL)
+        c->local_ca = create_ca(c, dir);
+    if (c->local_ca != NULL)
+        (void)json_object_set_new(c->local_ca, "file", json_text_string(str_of(path)));
+}
+
 enum err_code self_signed_fill(struct config *c, const char *temporary, struct err *e)
 {
     const char *dir = c->storage == CONFIG_STORAGE_FILE ? c->storage_dir : temporary;
+    fill_ca(c, dir);
     enum err_code rc = fill(c, &c->proxy.tls, dir, e);
     if (rc == ERR_OK)
         rc = fill(c, &c->admin.tls, dir, e);

@@ -1,12 +1,12 @@
-/* Self-signed development certificate (auto_generate in proxy.tls and admin.tls). It is saved next
- * to the state, so a browser's exception for it survives restarts. */
+/* Self-signed certificates for development: that of auto_generate in proxy.tls and admin.tls, and the
+ * local CA. They are saved next to the state, so a browser's trust in them survives restarts. */
 #ifndef SERVER_SUPERVISOR_SELF_SIGNED_H
 #define SERVER_SUPERVISOR_SELF_SIGNED_H
 
 #include "config/config.h"
 
-/* Sets the saved or a new certificate on each listener that has auto_generate and no certificate.
- * It is saved in storage.dir, or in temporary with storage.type memory. */
+/* Sets the saved or a new certificate on each listener that has auto_generate and no certificate,
+ * and the local CA if the proxy has TLS. They are saved in storage.dir, or in temporary with storage.type memory. */
 enum err_code self_signed_fill(struct config *c, const char *temporary, struct err *e)
     __attribute__((warn_unused_result));
 

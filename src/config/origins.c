@@ -1,0 +1,73 @@
+#include "config/origins.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "codec/json/json.h"
+
+enum { KEY_SIZE = 256 };
+
+/* Returns false if path is too long to have an origin. */
+static bool to_key(struct str path, char key[KEY_SIZE])
+{
+    size_t n = 0;
+    if (path.len >= KEY_SIZE)
+        return false;
+    for (size_t i = 0; i < path.len; i++) {
+        if (path.p[i] != '_')
+            key[n++] = str_lower(path.p[i]);
+    }
+    key[n] = '\0';
+    return true;
+}
+
+void origins_add(json_t *origins, const char *path, const char *place)
+{
+    char key[KEY_SIZE];
+    if (to_key(str_of(path), key))
+        (void)json_object_set_new(origins, key, json_text_string(str_of(place)));
+}
+
+static bool is_boundary(struct str text, size_t at)
+{
+    return at == text.len || text.p[at] == '.' || text.p[at] == '[' || text.p[at] == ':';
+}
+
+char *origins_translate(const json_t *origins, struct str text)
+{
+    char key[KEY_SIZE];
+    for (size_t len = str_index(text, ':', 0); origins != NULL && len > 0; len--) {
+        if (!is_boundary(text, len) || !to_key(str_slice(text, 0, len), key))
+            continue;
+        const struct str place = json_text_member(origins, key);
+        if (place.len == 0)
+            continue;
+        char *translated = mem_alloc(place.len + text.len - len + 1);
+        char *at = translated;
+        (void)str_copy_to(&at, place);
+        (void)str_copy_to(&at, str_skip(text, len));
+        return translated;
+    }
+    return NULL;
+}
+
+void origins_append(json_t *all, json_t *origins, const json_t *before)
+{
+    const char *path = NULL;
+    json_t *place = NULL;
+    json_object_foreach(origins, path, place)
+    {
+        char key[KEY_SIZE];
+        uint64_t index = 0;
+        const struct str text = str_of(path);
+        const size_t open = str_index(text, '[', 0);
+        const size_t close = str_index(text, ']', open);
+        if (close == text.len || !str_to_u64(str_slice(text, open + 1, close), UINT32_MAX, &index))
+            continue;
+        const size_t offset = json_array_size(json_object_getn(before, path, open));
+        (void)snprintf(key, sizeof(key), "%.*s[%zu%s", (int)open, path, offset + (size_t)index,
+                       path + close);
+        (void)json_object_set(all, key, place);
+    }
+}

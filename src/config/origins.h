@@ -1,0 +1,20 @@
+/* Origins: where the file has what the short form (config/sites.h) expands into. They are a JSON
+ * object from a path in the expansion, such as "routes[3].policies.cors", to a place in the file.
+ * Paths are compared without case and underscores, because keys have several spellings. */
+#ifndef CONFIG_ORIGINS_H
+#define CONFIG_ORIGINS_H
+
+#include <jansson.h>
+
+#include "base/str.h"
+
+void origins_add(json_t *origins, const char *path, const char *place);
+
+/* If text starts with a path that has an origin, returns text with the longest such path replaced
+ * by its place; otherwise NULL. origins may be NULL. The caller frees the result. */
+char *origins_translate(const json_t *origins, struct str text) __attribute__((warn_unused_result));
+
+/* Adds the origins of one file to all, for resources that are appended to the lists in before. */
+void origins_append(json_t *all, json_t *origins, const json_t *before);
+
+#endif

@@ -1,0 +1,17 @@
+/* Local certificates: a worker's certificates for *.localhost, issued at the first handshake. */
+#ifndef SERVER_LOCAL_CERTS_H
+#define SERVER_LOCAL_CERTS_H
+
+#include <jansson.h>
+
+struct certificate;
+struct local_certs;
+
+/* ca is config.local_ca; it is borrowed, and may be NULL. */
+struct local_certs *local_certs_create(const json_t *ca);
+void local_certs_destroy(struct local_certs *l); /* l may be NULL */
+
+/* Returns the certificate for host, borrowed until the next call; or NULL if there can be none. */
+struct certificate *local_certs_get(struct local_certs *l, const char *host);
+
+#endif

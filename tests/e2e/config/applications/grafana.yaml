@@ -1,0 +1,3 @@
+sites:
+  t.example:
+    /grafana/**: localhost:3000

@@ -1,0 +1,37 @@
+/* The short form: any YAML expands without a crash, leaves its input alone, and gives valid names. */
+#include <assert.h>
+
+#include "codec/json/json.h"
+#include "codec/json/yaml.h"
+#include "config/sites.h"
+
+static void check_names(json_t *document)
+{
+    const char *name = NULL;
+    json_t *list = NULL;
+    json_object_foreach(document, name, list)
+    {
+        for (size_t i = 0; i < json_array_size(list); i++)
+            assert(model_name_valid(json_text_member(json_array_get(list, i), "name"),
+                                    MODEL_NAME_MAX));
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct err e = {0};
+    struct report r = {.file = "dgate.yaml"};
+    json_t *file = yaml_parse((struct str){(const char *)data, size}, NULL, NULL, NULL, &e);
+    if (file == NULL)
+        return 0;
+    json_t *before = json_deep_copy(file);
+    struct sites s = sites_expand(file, "/srv/app", &r);
+    assert(json_equal(file, before));
+    check_names(s.document);
+    sites_merge(file, &s);
+    sites_finish(&s);
+    report_finish(&r);
+    json_decref(before);
+    json_decref(file);
+    return 0;
+}
