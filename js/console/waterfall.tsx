@@ -56,10 +56,11 @@ function Row({ s, total }: { s: Step; total: number }): JSX.Element {
     const isNamed = s.name !== '' && s.name !== s.type;
     return (
         <li class={levelOf(s)}>
-            <span><span class="faint">{s.type}</span> {isNamed && <b>{s.type === 'policy' ? titleOf(s.name) : s.name}</b>} <span class="faint">{s.phase}{s.path && `path ${s.path}`}</span></span>
+            <span><span class="faint">{s.type}</span> {isNamed && <b>{s.type === 'policy' ? titleOf(s.name) : s.name}</b>} <span class="faint">{s.phase}</span></span>
             <span class="outcome">{s.outcome} {s.status}</span>
             <span class="track" role="img" aria-label={`starts at ${time(s.startMs)}`} title={`starts at ${time(s.startMs)}`}><i style={{ left: percent(s.startMs), width: percent(s.durationMs) }} /></span>
             <span class="took">{time(s.durationMs)}</span>
+            {s.path && <p class="details">path <span class="mono">{s.path}</span></p>}
             {(s.detail || s.code) && <p class="outcome">{s.detail} {s.code && <span class="faint mono">{s.code}</span>}</p>}
             {changes.length > CHANGES_SHOWN ? <details class="details"><summary>{changes.length} header changes</summary>{changes}</details> : changes}
         </li>

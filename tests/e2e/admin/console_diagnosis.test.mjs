@@ -113,7 +113,7 @@ test('a trace is started on the route, and drawn as a waterfall', { skip }, asyn
     await page.getByText('1 of 2 requests').waitFor();
     const steps = list('Waterfall').getByRole('listitem');
     assert.match((await steps.allInnerTexts()).join(' ').replace(/\s+/g, ' '),
-        /^route traced matched .*IP filter.* passed .*module tag requestModifier .*added request header X-Tag: hidden .*upstream http\S+ retried 503 .*upstream http\S+ \w+ 503/i);
+        /^route traced matched .*IP filter.* passed .*module tag requestModifier .*added request header X-Tag: hidden .*upstream http\S+ retried 503 .*path \/traced .*upstream http\S+ \w+ 503/i);
     const starts = await list('Waterfall').locator('.track i').evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().left));
     assert.deepEqual(starts, [...starts].sort((a, b) => a - b));
     assert.ok(starts.at(-1) > starts[0]);

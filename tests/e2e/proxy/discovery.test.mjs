@@ -110,6 +110,8 @@ test('endpoints outlive DNS, control, a worker and a reload, but not their recor
         await hasError(gateway, 'app', 'lookup_failed');
         assert.match((await cli(gateway.adminUrl, 'service endpoints app -o table')).stderr, /lookup_failed/);
         assert.equal((await metrics(gateway)).value('dgate_discovery_services', 'status="lookup_failed"'), 1);
+        const findings = (await gateway.admin('GET', '/api/v1/attention')).json.data.filter((f) => f.job === 'discovery');
+        assert.deepEqual(findings.map((f) => [f.check, f.nextAttemptAt > f.failedAt]), [['discovery_failed', true]]);
 
         for (const role of ['control', 'worker']) {
             const [{ pid }] = gateway.children(role);

@@ -114,6 +114,7 @@ test('a port in use is reported, and bound once it is free', () => withGateway({
         const seen = await metrics(gateway);
         assert.equal(seen.value('dgate_listener_up', labels), 0);
         assert.ok(seen.value('dgate_listener_bind_failures_total') >= 1);
+        assert.equal(seen.value('dgate_job_failing', 'name="listener"'), 1);
         assert.deepEqual(JSON.parse((await cli(gateway.adminUrl, ['listener', 'status'])).stdout), [row]);
     } finally {
         other.close();
@@ -121,6 +122,7 @@ test('a port in use is reported, and bound once it is free', () => withGateway({
     await until('the port is bound', async () => (await statusOf(gateway))[0].state === 'listening');
     assert.equal(await outcomeOf(urlOf(port)), 'l');
     assert.equal((await metrics(gateway)).value('dgate_listener_up', labels), 1);
+    assert.equal((await metrics(gateway)).value('dgate_job_failing', 'name="listener"'), 0);
 }));
 
 test('no request fails during changes, a reload, an upgrade and a crash of control', () => withGateway(CONFIG, async (gateway) => {

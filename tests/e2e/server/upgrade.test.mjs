@@ -210,6 +210,7 @@ test('a configuration that is bad by now stops the upgrade', async () => {
         writeFileSync(gateway.file, '{\n"log_level": "loud"}');
         const log = await upgrade(gateway, /upgrade failed, version \S+ keeps running: .*\n/);
         assert.match(log, /the new program: dgate-server: \S+dgate\.json:2: log_level/);
+        await until('doctor reports it', async () => (await gateway.admin('GET', '/api/v1/attention')).json.data.some((f) => f.job === 'upgrade'));
         assert.equal((await gateway.admin('GET', '/readyz')).status, 200);
     });
 });
