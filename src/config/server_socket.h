@@ -4,6 +4,8 @@
 #ifndef CONFIG_SERVER_SOCKET_H
 #define CONFIG_SERVER_SOCKET_H
 
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -17,5 +19,8 @@ void server_socket_prefix(const char *purpose, char name[SERVER_SOCKET_NAME_SIZE
 
 /* Fills in the address, and returns its length. */
 socklen_t server_socket_address(const char *name, struct sockaddr_un *ret);
+
+/* Returns true if a server could listen on that TCP port of 127.0.0.1. */
+bool server_socket_port_is_free(uint16_t port);
 
 #endif

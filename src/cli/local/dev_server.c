@@ -25,6 +25,9 @@ static const char *const ANNOUNCEMENTS[DEV_SERVER_PORT_COUNT] = {
 
 static void read_announcement(struct dev_server *s, struct str message)
 {
+    const struct str ca = STR("local CA in ");
+    if (str_starts(message, ca))
+        (void)snprintf(s->ca_file, sizeof(s->ca_file), "%.*s", STR_ARG(str_skip(message, ca.len)));
     for (size_t i = 0; i < DEV_SERVER_PORT_COUNT; i++) {
         const struct str start = str_of(ANNOUNCEMENTS[i]);
         uint64_t port = 0;
@@ -32,7 +35,7 @@ static void read_announcement(struct dev_server *s, struct str message)
             !str_to_u64(str_slice(message, start.len, str_index(message, ',', 0)), UINT16_MAX,
                         &port))
             continue;
-        s->ports[i] = (uint16_t)port;
+        s->ports[i] = (int)port;
         s->has_tls = s->has_tls || i == DEV_SERVER_TLS_PORT;
         s->is_ready = i == DEV_SERVER_ADMIN_PORT;
     }
@@ -109,17 +112,21 @@ int dev_server_poll(void *user, struct pollfd *fds, nfds_t n, int timeout_ms)
 /* Its own process group keeps the terminal's signals away, so it gets only one, from us. */
 static enum exit_status become_server(struct dev_server *s, pid_t owner, int output)
 {
-    char option[64];
+    struct buf option;
     const char *args[SERVER_FILE_ARGS_MAX];
-    (void)snprintf(option, sizeof(option), "--local=%d,%u,%u,%u", (int)owner,
-                   (unsigned)s->ports[DEV_SERVER_PORT], (unsigned)s->ports[DEV_SERVER_TLS_PORT],
-                   (unsigned)s->ports[DEV_SERVER_ADMIN_PORT]);
+    buf_init(&option, LINE_MAX_BYTES);
+    (void)!buf_addf(&option, "--local=%d", (int)owner);
+    for (size_t i = 0; i < DEV_SERVER_PORT_COUNT; i++)
+        (void)!(s->ports[i] < 0 ? buf_add(&option, STR(",auto"))
+                                : buf_addf(&option, ",%d", s->ports[i]));
     (void)setpgid(0, 0);
     (void)dup2(output, STDOUT_FILENO);
     (void)dup2(output, STDERR_FILENO);
     (void)close(STDIN_FILENO);
-    server_file_args(s->file, option, args);
-    return sibling_exec(SIBLING_SERVER, args);
+    server_file_args(s->file, buf_cstr(&option), args);
+    const enum exit_status status = sibling_exec(SIBLING_SERVER, args);
+    buf_finish(&option);
+    return status;
 }
 
 bool dev_server_start(struct dev_server *s)
@@ -141,6 +148,7 @@ bool dev_server_start(struct dev_server *s)
     s->pid = child;
     s->output = ends[0];
     s->has_tls = false;
+    s->ca_file[0] = '\0';
     s->needs_restart = false;
     buf_init(&s->line, LINE_MAX_BYTES);
     struct pollfd interrupt = {.fd = s->interrupt, .events = POLLIN};

@@ -3,6 +3,7 @@
 #ifndef CLI_LOCAL_DEV_SERVER_H
 #define CLI_LOCAL_DEV_SERVER_H
 
+#include <limits.h>
 #include <poll.h>
 
 #include "cli/local/server_file.h"
@@ -11,13 +12,15 @@
 enum { DEV_SERVER_PORT, DEV_SERVER_TLS_PORT, DEV_SERVER_ADMIN_PORT, DEV_SERVER_PORT_COUNT };
 
 struct dev_server {
-    struct server_file *file;              /* borrowed */
-    uint16_t ports[DEV_SERVER_PORT_COUNT]; /* 0: any; a start fills in those that it has bound */
-    int interrupt;                         /* cli/term/interrupt.h; ends all waiting */
-    /* The caller sets the members above, and may read the next three. */
+    struct server_file *file; /* borrowed */
+    int ports
+        [DEV_SERVER_PORT_COUNT]; /* -1: automatic; 0: any; a start fills in those that it has bound */
+    int interrupt;               /* cli/term/interrupt.h; ends all waiting */
+    /* The caller sets the members above, and may read the next four. */
     pid_t pid; /* 0: not running */
     bool has_tls;
-    bool needs_restart; /* the last reload could not apply a key */
+    char ca_file[PATH_MAX]; /* of the local CA; "": none */
+    bool needs_restart;     /* the last reload could not apply a key */
     bool is_ready;
     int output;
     struct buf line; /* incomplete */

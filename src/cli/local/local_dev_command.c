@@ -4,9 +4,7 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <netinet/in.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/container.h"
@@ -17,20 +15,23 @@
 #include "cli/term/interrupt.h"
 #include "cli/term/sibling.h"
 #include "cli/term/terminal.h"
+#include "config/server_socket.h"
 
 #define SYSTEM_FILE "/etc/dgate/config.yaml"
 
 enum { CONFIG = DEV_SERVER_PORT_COUNT, FILE_OPTION, TEST };
 
-static const uint16_t DEFAULT_PORTS[DEV_SERVER_PORT_COUNT] = {8080, 8443, 9080};
+enum { DEFAULT_ADMIN_PORT = 9080, SITES_SHOWN = 20 };
 
 static const struct usage_option OPTIONS[] = {
     [DEV_SERVER_PORT] = {"--port", "-p", "PORT",
-                         "HTTP port; 0: any (default: 8080 if it is free, else any)"},
+                         "HTTP port; 0: any (default: that of the file, or 8080 for a port below "
+                         "1024; any if it is in use)"},
     [DEV_SERVER_TLS_PORT] = {"--tls-port", NULL, "PORT",
-                             "HTTPS port, if the file uses TLS (default: 8443, likewise)"},
-    [DEV_SERVER_ADMIN_PORT] = {"--admin-port", NULL, "PORT",
-                               "port of the admin API and the console (default: 9080, likewise)"},
+                             "HTTPS port, if the file uses TLS (default: likewise, with 8443)"},
+    [DEV_SERVER_ADMIN_PORT] =
+        {"--admin-port", NULL, "PORT",
+         "port of the admin API and the console (default: likewise, with 9080)"},
     [CONFIG] = {"--config", "-c", "FILE",
                 "configuration file (default: as for dgate run, but never the one in /etc)"},
     [FILE_OPTION] = {"--file", "-f", "FILE", "same as --config"},
@@ -52,35 +53,18 @@ static const struct usage USAGE = {
 struct dev {
     const char *flag;
     bool tests;
-    bool has_port[DEV_SERVER_PORT_COUNT];
+    json_t *sites; /* as last printed */
     struct server_file file;
     struct dev_server server;
     struct file_watch *watch;
 };
 
-/* Without SO_REUSEPORT, so that it also fails for the port of another gateway. */
-static bool is_free(uint16_t port)
-{
-    const int on = 1;
-    const struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const bool ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
-                    bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
-    if (fd >= 0)
-        (void)close(fd);
-    return ok;
-}
-
-static bool choose_ports(struct dev *d)
+static bool check_ports(const struct dev_server *s)
 {
     for (size_t i = 0; i < DEV_SERVER_PORT_COUNT; i++) {
-        uint16_t *port = &d->server.ports[i];
-        if (!d->has_port[i]) {
-            *port = is_free(DEFAULT_PORTS[i]) ? DEFAULT_PORTS[i] : 0;
-        } else if (!is_free(*port)) {
-            diag_error("%s: port %u is in use or not permitted; 0 selects a free one",
-                       OPTIONS[i].name, (unsigned)*port);
+        if (s->ports[i] > 0 && !server_socket_port_is_free((uint16_t)s->ports[i])) {
+            diag_error("%s: port %d is in use or not permitted; 0 selects a free one",
+                       OPTIONS[i].name, s->ports[i]);
             return false;
         }
     }
@@ -89,13 +73,37 @@ static bool choose_ports(struct dev *d)
 
 static void print_urls(const struct dev_server *s)
 {
-    const unsigned admin = s->ports[DEV_SERVER_ADMIN_PORT];
+    const unsigned admin = (unsigned)s->ports[DEV_SERVER_ADMIN_PORT];
     diag_hint("gateway  http://127.0.0.1:%u", (unsigned)s->ports[DEV_SERVER_PORT]);
     if (s->has_tls)
         diag_hint("gateway  https://127.0.0.1:%u", (unsigned)s->ports[DEV_SERVER_TLS_PORT]);
     diag_hint("console  http://127.0.0.1:%u/ui/", admin);
-    if (admin != DEFAULT_PORTS[DEV_SERVER_ADMIN_PORT])
+    if (admin != DEFAULT_ADMIN_PORT)
         diag_hint("commands export DGATE_ADMIN_API=http://127.0.0.1:%u", admin);
+    if (s->ca_file[0] != '\0')
+        diag_hint("local CA %s", s->ca_file);
+}
+
+/* Prints the URLs of the sites, unless they are the same as before. */
+static void print_sites(struct dev *d)
+{
+    const json_t *sites = d->file.sites;
+    const int *ports = d->server.ports;
+    if (json_equal(sites, d->sites))
+        return;
+    json_decref(d->sites);
+    d->sites = json_incref(d->file.sites);
+    for (size_t i = 0; i < json_array_size(sites) && i < SITES_SHOWN; i++) {
+        const json_t *site = json_array_get(sites, i);
+        const char *host = json_string_value(json_object_get(site, "host"));
+        const bool tls = json_is_true(json_object_get(site, "tls"));
+        const int own_port = (int)json_integer_value(json_object_get(site, "port"));
+        const int port =
+            own_port != 0 ? own_port : ports[tls ? DEV_SERVER_TLS_PORT : DEV_SERVER_PORT];
+        diag_hint("site     %s://%s:%d", tls ? "https" : "http", host, port);
+    }
+    if (json_array_size(sites) > SITES_SHOWN)
+        diag_hint("and %zu more sites", json_array_size(sites) - SITES_SHOWN);
 }
 
 /* Bundles the modules, and watches their files. A folder on the path may not exist yet. */
@@ -136,6 +144,8 @@ static bool update(struct dev *d, const char *what)
         d->server.is_ready ? "not live; the previous version keeps serving" : "not live";
     const bool is_live = outcome == RELOAD_SOCKET_RELOADED || outcome == RELOAD_SOCKET_UNCHANGED;
     if (is_live)
+        print_sites(d);
+    if (is_live)
         text = outcome == RELOAD_SOCKET_RELOADED ? "live" : "nothing changed";
     terminal_clock(clock);
     diag_note("%s %s: %s", clock, what, text);
@@ -164,7 +174,7 @@ static enum exit_status start(struct dev *d)
             "there is no dgate.yaml here; dgate init creates one, and --config names another");
     if (access(path, R_OK) != 0)
         return diag_usage("cannot read %s: %s", path, strerror_r(errno, why, sizeof(why)));
-    if (!choose_ports(d))
+    if (!check_ports(&d->server))
         return EXIT_STATUS_FAILED;
     d->server.file = &d->file;
     d->server.interrupt = interrupt_catch();
@@ -188,8 +198,7 @@ static bool set_option(struct dev *d, const struct arguments *a, int option)
     } else if (option >= CONFIG) {
         d->flag = a->value;
     } else if (arguments_number(a, option, 0, UINT16_MAX, &port)) {
-        d->server.ports[option] = (uint16_t)port;
-        d->has_port[option] = true;
+        d->server.ports[option] = (int)port;
     } else {
         return false;
     }
@@ -198,7 +207,7 @@ static bool set_option(struct dev *d, const struct arguments *a, int option)
 
 static enum exit_status run(struct global_options *g, char **args)
 {
-    struct dev d = {0};
+    struct dev d = {.server.ports = {-1, -1, -1}};
     struct arguments a;
     int option = 0;
     arguments_init(&a, &USAGE, args);
@@ -217,6 +226,7 @@ static enum exit_status run(struct global_options *g, char **args)
     server_file_init(&d.file, d.flag);
     status = start(&d);
     server_file_finish(&d.file);
+    json_decref(d.sites);
     return status;
 }
 

@@ -8,6 +8,7 @@
 #include "cli/term/diag.h"
 #include "config/load/module_bundles.h"
 #include "config/load/resource_file.h"
+#include "config/site_address.h"
 
 enum { CONFIG, HELP };
 
@@ -58,10 +59,17 @@ void server_file_init(struct server_file *f, const char *flag)
     *f = (struct server_file){.path = config_find(flag), .is_given = flag != NULL};
 }
 
-void server_file_finish(struct server_file *f)
+static void forget_contents(struct server_file *f)
 {
     json_decref(f->sources);
-    f->sources = NULL;
+    json_decref(f->origins);
+    json_decref(f->sites);
+    f->sources = f->origins = f->sites = NULL;
+}
+
+void server_file_finish(struct server_file *f)
+{
+    forget_contents(f);
     free(f->path);
     f->path = NULL;
 }
@@ -84,6 +92,33 @@ static bool bundle(const struct server_file *f, const struct resource_file *file
     return ok;
 }
 
+static bool has_listener(const struct resource_file *file, uint16_t port)
+{
+    const json_t *listeners = json_object_get(file->expansion, "listeners");
+    for (size_t i = 0; i < json_array_size(listeners); i++) {
+        if (json_integer_value(json_object_get(json_array_get(listeners, i), "port")) == port)
+            return true;
+    }
+    return false;
+}
+
+static json_t *list_sites(const struct resource_file *file)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_t *sites = json_array();
+    json_object_foreach(file->sites, key, value)
+    {
+        struct site_address a;
+        if (site_address_parse(str_of(key), &a, NULL) != ERR_OK)
+            continue;
+        (void)json_array_append_new(sites, json_pack("{s:s, s:b, s:i}", "host", a.host, "tls",
+                                                     (int)a.is_https, "port",
+                                                     has_listener(file, a.port) ? a.port : 0));
+    }
+    return sites;
+}
+
 bool server_file_bundle(struct server_file *f, json_t *inputs)
 {
     struct resource_file file = {0};
@@ -91,13 +126,14 @@ bool server_file_bundle(struct server_file *f, json_t *inputs)
     struct model_problems problems = {0};
     struct err e = {0};
     struct stat s = {0};
-    json_decref(f->sources);
-    f->sources = NULL;
+    forget_contents(f);
     f->has_errors = false;
     if (f->path == NULL || stat(f->path, &s) != 0 || !S_ISREG(s.st_mode))
         return true; /* a pipe can be read only once */
     (void)!resource_file_load(f->path, &file, &warnings, &problems, &e);
     f->sources = json_incref(file.sources);
+    f->origins = json_incref(file.origins);
+    f->sites = list_sites(&file);
     if (inputs != NULL && file.sources != NULL)
         (void)json_array_extend(inputs, file.sources);
     const bool ok = json_array_size(file.sources) == 0 || bundle(f, &file, inputs);

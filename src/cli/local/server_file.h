@@ -14,6 +14,8 @@ struct server_file {
     char *path;      /* as the server finds it; NULL: there is none */
     bool is_given;   /* by --config */
     json_t *sources; /* as in struct resource_file; NULL before bundling */
+    json_t *origins; /* likewise */
+    json_t *sites;   /* [{"host", "tls", "port" of its listener or 0}, ...]; likewise */
     bool has_errors; /* the server has reported one since the last bundling */
 };
 

@@ -1,9 +1,13 @@
 #include "cli/local/server_output.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/container.h"
 #include "cli/term/diag.h"
 #include "cli/term/terminal.h"
 #include "codec/json/json.h"
+#include "config/origins.h"
 
 enum { DETAILS_MAX = 8192 };
 
@@ -22,14 +26,32 @@ static bool take_number(struct str *text, struct str word, uint64_t *ret)
     return str_to_u64(str_slice(rest, word.len, end), UINT32_MAX, ret);
 }
 
+/* Finds the module that an error is about, and may advance *text. For the module of a
+ * site, the path is a place such as "dgate.yaml:3: sites.localhost./hello". */
+static bool take_module(const struct server_file *f, struct str *text, uint64_t *ret)
+{
+    size_t longest = 0;
+    for (size_t i = 0; i < json_array_size(f->sources); i++) {
+        char path[64];
+        (void)snprintf(path, sizeof(path), "modules[%zu]", i);
+        char *place = origins_translate(f->origins, str_of(path));
+        const struct str keys = str_of(place != NULL ? strstr(place, "sites.") : NULL);
+        if (keys.len > longest && str_contains(*text, keys)) {
+            longest = keys.len;
+            *ret = i;
+        }
+        free(place);
+    }
+    return longest > 0 || take_number(text, STR("modules["), ret);
+}
+
 /* Prints "modules[2].payload: line 4, column 29: TEXT" as "FILE:4:29: TEXT". */
 static bool print_compile_error(const struct server_file *f, struct str text)
 {
     uint64_t index = 0;
     uint64_t line = 0;
     uint64_t column = 0;
-    if (!take_number(&text, STR("modules["), &index) ||
-        !take_number(&text, STR(": line "), &line) ||
+    if (!take_module(f, &text, &index) || !take_number(&text, STR(": line "), &line) ||
         !take_number(&text, STR(", column "), &column))
         return false;
     const char *source = json_string_value(json_array_get(f->sources, (size_t)index));

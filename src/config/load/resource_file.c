@@ -216,6 +216,7 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
         return rc;
     char *dir = file_text_directory(path);
     r->lines = lines;
+    ret->sites = json_incref(json_object_get(tree, "sites"));
     struct sites sites = sites_file_expand(tree, path, r);
     const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
     ret->expansion = json_deep_copy(sites.document);
@@ -251,6 +252,7 @@ void resource_file_finish(struct resource_file *f)
     json_decref(f->set);
     json_decref(f->expansion);
     json_decref(f->origins);
+    json_decref(f->sites);
     json_decref(f->sources);
     json_decref(f->folders);
     json_decref(f->variables);

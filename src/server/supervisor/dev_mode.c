@@ -7,6 +7,8 @@
 
 #include "acme/acme.h"
 #include "base/mem.h"
+#include "config/server_socket.h"
+#include "model/model_listener.h"
 
 #define LOOPBACK "127.0.0.1"
 
@@ -16,6 +18,8 @@ enum { GRACE_MS = 1000 }; /* open streams must not delay a save or Ctrl-C */
 
 enum { CONNECTIONS_MAX = 1000 }; /* fits the descriptor limit of a login shell */
 
+enum { UNPRIVILEGED_MIN = 1024, AUTOMATIC = UINT16_MAX + 1 };
+
 static uint64_t values[COUNT];
 
 bool dev_mode_enter(const char *text)
@@ -23,7 +27,10 @@ bool dev_mode_enter(const char *text)
     struct str rest = str_of(text);
     struct str item;
     for (size_t i = 0; i < COUNT; i++) {
-        if (!str_next_item(&rest, &item) ||
+        values[i] = AUTOMATIC;
+        if (!str_next_item(&rest, &item))
+            return false;
+        if ((i == OWNER || !str_eq(item, STR("auto"))) &&
             !str_to_u64(item, i == OWNER ? INT32_MAX : UINT16_MAX, &values[i]))
             return false;
     }
@@ -48,17 +55,30 @@ static void set_loopback(struct model_strings *hosts)
     vec_push(hosts, mem_strdup(LOOPBACK));
 }
 
+/* The first load decides, so that the ports stay when the file is reloaded. */
+static void choose_port(const struct config *c, uint64_t *chosen, int64_t *port, int64_t fallback)
+{
+    if (*chosen == AUTOMATIC) {
+        const int64_t wanted = *port > 0 && *port < UNPRIVILEGED_MIN ? fallback : *port;
+        const bool is_usable = !model_listener_in_ranges(&c->proxy.listener_ports, wanted) &&
+                               server_socket_port_is_free((uint16_t)wanted);
+        *chosen = is_usable ? (uint64_t)wanted : 0;
+    }
+    *port = (int64_t)*chosen;
+}
+
 static void listen_on_loopback(struct config *c)
 {
     set_loopback(&c->proxy.hosts);
     set_loopback(&c->admin.hosts);
     set_text(&c->test_server.host, LOOPBACK);
-    c->proxy.port = (int64_t)values[PORT];
-    c->proxy.tls.port = (int64_t)values[TLS_PORT];
+    choose_port(c, &values[PORT], &c->proxy.port, 8080);
+    if (c->proxy.tls.enabled)
+        choose_port(c, &values[TLS_PORT], &c->proxy.tls.port, 8443);
     c->proxy.tls.auto_generate = c->proxy.tls.enabled && c->proxy.tls.cert_file[0] == '\0';
     c->proxy.proxy_protocol = CONFIG_PROXY_PROTOCOL_OFF;
     c->admin.enabled = true;
-    c->admin.port = (int64_t)values[ADMIN_PORT];
+    choose_port(c, &values[ADMIN_PORT], &c->admin.port, 9080);
     c->admin.tls.enabled = false;
     c->admin.health_port = -1;
 }

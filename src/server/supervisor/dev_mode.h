@@ -7,8 +7,7 @@
 
 #include "config/config.h"
 
-/* Turns the mode on. text is "PID,PORT,TLS_PORT,ADMIN_PORT". Returns false if it is malformed, or if
- * PID is not the parent process. */
+/* Turns the mode on. text is "PID,PORT,TLS_PORT,ADMIN_PORT", where a port may be "auto". Returns false if it is malformed, or if PID is not the parent process. */
 bool dev_mode_enter(const char *text) __attribute__((warn_unused_result));
 
 /* Returns the process ID of "dgate dev", or 0 if the mode is off. */

@@ -279,6 +279,9 @@ static void announce(struct supervisor *sv)
     char *health = sockets_format("http://", config_health_hosts(c), sv->launch.health_port);
     if (c->proxy.tls.enabled)
         log_info("server", "TLS on %s", secure);
+    if (c->local_ca != NULL && dev_mode_owner() != 0)
+        log_info("server", "local CA in %s",
+                 json_string_value(json_object_get(c->local_ca, "file")));
     free(secure);
     if (c->admin.enabled)
         log_info("server", "admin API on %s", admin);

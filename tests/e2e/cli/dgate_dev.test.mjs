@@ -93,6 +93,29 @@ storage: { dir: data }\nacme: { directory: "https://127.0.0.1:${ca.address().por
     assert.equal((await dgate(dir, ['reload'])).status, 4);
 });
 
+test('sites get URLs and a CA, errors name the source, and deleted lines take effect', async (t) => {
+    const file = (more) => `sites:\n  app.localhost:\n    /a: ./a.ts\n${more}`;
+    const dir = npmProject(t, { 'dgate.yaml': file('    /ab:\n      module: ./b.ts\n'), 'a.ts': responding('"a"'), 'b.ts': responding('"b"') });
+    const dev = await startDev(t, dir);
+    const { port } = new URL(dev.url('gateway +https'));
+    assert.ok(dev.output.includes(`site     https://app.localhost:${port}\n`), dev.output);
+    const ca = readFileSync(/local CA (.*)/.exec(dev.output)[1]);
+    const get = (path) => request(`https://127.0.0.1:${port}${path}`, { ca, servername: 'app.localhost', headers: { Host: 'app.localhost' } });
+    assert.equal((await get('/ab')).text, 'b');
+    assert.match(await dev.save(() => writeFiles(dir, { 'b.ts': '\nlet = = 1;' })), /^dgate: b\.ts:2:\d+: |\/b\.ts:2:\d+: /m);
+    assert.match(await dev.save(() => writeFiles(dir, { 'dgate.yaml': file('') })), /saved: live/);
+    assert.deepEqual([(await get('/a')).text, (await get('/ab')).status], ['a', 404]);
+});
+
+test('it takes the ports of the file, unless they are in use', (t) => withUpstream(() => {}, async (busy) => {
+    const port = await freePort();
+    const settings = `proxy: { port: ${port} }\nadmin: { port: ${new URL(busy).port} }\n`;
+    const dev = await startDev(t, npmProject(t, { 'dgate.yaml': FILE + settings, 'm.ts': responding('"one"') }), []);
+    assert.equal(dev.url('gateway +http'), `http://127.0.0.1:${port}`);
+    assert.notEqual(dev.url('console +http'), busy);
+    assert.equal((await dev.get('/')).text, 'one');
+}));
+
 test('bad arguments start nothing', (t) => withUpstream(() => {}, async (url) => {
     const dir = npmProject(t, { 'other.yaml': FILE });
     for (const [args, status, message] of [

@@ -11,9 +11,9 @@ export const dgate = (cwd, args, { env, program = DGATE, ...options } = {}) => n
     execFile(program, args, { cwd, env: environment(env), ...options }, (error, stdout, stderr) => done({ status: error?.code ?? 0, stdout, stderr }));
 });
 
-/** Starts "dgate dev" on free ports, and stops it after the test t. Resolves once it watches. */
-export async function startDev(t, cwd, args = [], env = {}) {
-    const child = spawn(DGATE, ['dev', '--port', '0', '--tls-port', '0', '--admin-port', '0', ...args], { cwd, env: environment(env) });
+/** Starts "dgate dev", by default on free ports, and stops it after the test t. Resolves once it watches. */
+export async function startDev(t, cwd, args = ['--port', '0', '--tls-port', '0', '--admin-port', '0']) {
+    const child = spawn(DGATE, ['dev', ...args], { cwd, env: environment() });
     const dev = { child, output: '', exited: new Promise((done) => child.on('close', done)) };
     t.after(() => child.kill('SIGTERM') && dev.exited);
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (chunk) => (dev.output += chunk));
@@ -22,7 +22,7 @@ export async function startDev(t, cwd, args = [], env = {}) {
     /** Runs change, and resolves to the output up to the status line that follows. */
     dev.save = async (change) => {
         const from = dev.output.length;
-        change();
+        await change();
         await dev.printed(/(saved|deleted): .*\n/, from);
         return dev.output.slice(from);
     };
