@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import test from 'node:test';
-import { Gateway } from '../e2e/lib/gateway.mjs';
+import { settled, withServers } from '../e2e/lib/cluster.mjs';
+import { Gateway, until } from '../e2e/lib/gateway.mjs';
 import { LAST_RELEASE, startReleased, upgrade } from './released.mjs';
 
 const route = (name, policies) => ({ name, paths: [`/${name}`], methods: ['GET'], policies });
@@ -26,3 +27,20 @@ test('an upgrade changes nothing, and the next edit of the file takes effect', a
         await node.remove();
     }
 });
+
+test('a node of the last release follows what the file of a newer one removes', () => withServers(async (servers) => {
+    const respond = { respond: { text: 'ok' } };
+    const old = await startReleased(LAST_RELEASE, (options) => servers.node('old', undefined, {}, options));
+    const node = await servers.node('new', old);
+    await settled([old, node]);
+    for (const [routes, want] of [[[route('a', respond), route('b', respond)], 'a+ b+'], [[route('a')], 'a'], [[route('b')], 'b']]) {
+        const from = node.log.length;
+        writeFileSync(node.file, JSON.stringify({ ...node.config, routes }));
+        node.child.kill('SIGHUP');
+        await node.logged('reloaded: control', from);
+        await until(`the old node has ${want}`, async () => {
+            const { data } = (await old.admin('GET', '/api/v1/route')).json;
+            return data.map(({ name, policies }) => name + (policies ? '+' : '')).join(' ') === want;
+        });
+    }
+}));

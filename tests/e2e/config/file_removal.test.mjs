@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import test from 'node:test';
 import { withGateway } from '../lib/gateway.mjs';
+import { withTwoTeams } from '../lib/teams.mjs';
 
 const route = (name, more = {}) => ({ name, paths: [`/${name}`], ...more });
 const service = (name, more = {}) => ({ name, urls: ['http://127.0.0.1:1'], ...more });
@@ -148,4 +149,12 @@ test('an apply with a writer removes only what that writer wrote', () => withGat
     assert.equal((await send('apply', body)).json.data.revision, applied.json.data.revision);
     for (const more of [{ set: 's' }, { exact: true }, { writer: 'x'.repeat(101) }, { writer: 1 }])
         assert.equal((await send('apply', { ...body, ...more })).status, 400);
+}));
+
+test('each account has its own writers', () => withTwoTeams({}, async (teams) => {
+    const apply = (who, routes) => teams.call(who, 'POST', 'apply?namespace=a', { writer: 'w', prune: true, routes });
+    assert.equal((await apply('root', [route('first')])).json.data.create, 1);
+    assert.equal((await apply('b', [route('first')])).status, 403);
+    assert.equal((await apply('a', [route('second')])).json.data.delete, 0);
+    assert.equal((await apply('a', [route('third')])).json.data.delete, 1);
 }));
