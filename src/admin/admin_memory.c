@@ -20,7 +20,7 @@ static size_t parsed_bytes(const struct admin_request *rq)
 
 static bool admit(struct admin_request *rq, size_t memory)
 {
-    if (memory < COUNTED_MIN)
+    if (memory < COUNTED_MIN || rq->has_large_body)
         return true;
     if (!admin_share_admits(rq, parsed_bytes, memory, list_limit(rq->admin) * JSON_LIMIT_FACTOR)) {
         admin_response_error(rq, ADMIN_CODE_BUSY,
@@ -36,7 +36,8 @@ bool admin_memory_admit_json(struct admin_request *rq)
     struct err e = {0};
     size_t memory = 0;
     const bool may_be_large = rq->has_lists || rq->kind == MODEL_MODULE;
-    const size_t limit = may_be_large ? list_limit(rq->admin) : JSON_LIMIT_RESOURCE;
+    const size_t usual = may_be_large ? list_limit(rq->admin) : JSON_LIMIT_RESOURCE;
+    const size_t limit = rq->has_large_body ? rq->body.max : usual;
     if (json_limit_check(buf_str(&rq->body), limit, &memory, &e) == ERR_OK)
         return admit(rq, memory);
     if (rq->has_lists) {

@@ -156,7 +156,7 @@ bool admin_quota_add_bytes(struct admin_request *rq, size_t n)
     struct admin_quota_use *use = &rq->quota;
     if (use->account == NULL)
         return true; /* join requests are bounded by size and number */
-    if (rq->is_restore) {
+    if (rq->has_large_body) {
         if (use->account->backup_bytes + n > rq->body.max)
             return false;
         use->account->backup_bytes += n;
@@ -176,7 +176,7 @@ void admin_quota_drop_body(struct admin_request *rq)
     struct admin_quota_use *use = &rq->quota;
     if (use->bytes == 0)
         return;
-    if (rq->is_restore) {
+    if (rq->has_large_body) {
         use->account->backup_bytes -= use->bytes;
     } else {
         use->account->sum.bytes -= use->bytes;

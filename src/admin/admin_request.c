@@ -101,7 +101,7 @@ void admin_request_raise_body_limit(struct admin_request *rq, size_t body_max)
 {
     assert(rq->body.len == 0);
     buf_init(&rq->body, body_max);
-    rq->is_restore = true;
+    rq->has_large_body = true;
 }
 
 void admin_request_lower_body_limit(struct admin_request *rq, size_t body_max)

@@ -119,11 +119,11 @@ struct admin_request {
     bool is_join; /* a cluster join request; its body is its credential */
     struct buf body;
     struct admin_quota_use quota;
-    bool is_restore;  /* a restore: the body is excluded from the shared quotas */
-    bool changing;    /* a change or other asynchronous work is pending */
-    bool is_put;      /* the change is a PUT */
-    bool is_dry_run;  /* the change is only validated: the path begins with /api/v1/dry-run/ */
-    struct buf query; /* the decoded parameter values, concatenated */
+    bool has_large_body; /* as large as a backup: it is excluded from the shared quotas */
+    bool changing;       /* a change or other asynchronous work is pending */
+    bool is_put;         /* the change is a PUT */
+    bool is_dry_run;     /* the change is only validated: the path begins with /api/v1/dry-run/ */
+    struct buf query;    /* the decoded parameter values, concatenated */
     size_t param_end[ADMIN_REQUEST_PARAMS];
     struct model_strings unknown; /* the first few unknown parameter names */
     enum model_kind kind;

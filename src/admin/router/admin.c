@@ -57,12 +57,13 @@
 
 enum { ALLOWED_MAX = 64, WHAT_SIZE = 160, PATH_SHOWN = 100 };
 
-enum { SMALL_BODY_MAX = 64 * 1024, JOIN_BODY_MAX = 16 * 1024 };
+enum { SMALL_BODY_MAX = 64 * 1024, JOIN_BODY_MAX = 16 * 1024, DEFAULT_BODY_MAX = 16 * 1024 * 1024 };
 
 enum body_size {
     BODY_SMALL,     /* a few options, or nothing */
     BODY_JOIN,      /* read before authentication */
     BODY_RESOURCES, /* up to options.body_max */
+    BODY_LISTS,     /* the same, or a whole export: see is_large_export() */
     BODY_BACKUP,
 };
 
@@ -131,9 +132,9 @@ static const struct fixed_path server_paths[] = {
      {.post = admin_apply_plan,
       .authorize = admin_authz_any_caller,
       .changes_nothing = true,
-      .body = BODY_RESOURCES}},
+      .body = BODY_LISTS}},
     {"/api/v1/apply",
-     {.post = admin_apply_run, .authorize = admin_authz_any_editor, .body = BODY_RESOURCES}},
+     {.post = admin_apply_run, .authorize = admin_authz_any_editor, .body = BODY_LISTS}},
     {"/api/v1/export", {.get = admin_export_run, .checks_access = true}},
     {"/api/v1/history", {.get = admin_history_list, .checks_access = true}},
     {"/api/v1/rollback", {.post = admin_history_rollback, .authorize = admin_authz_any_caller}},
@@ -556,13 +557,22 @@ static bool reject_stalled(struct admin_request *rq, const struct endpoint *e)
     return true;
 }
 
+/* A global admin may apply as much as it may restore, unless the operator has lowered the limit. */
+static bool is_large_export(const struct admin_request *rq)
+{
+    const int64_t length = rq->x->request->content_length;
+    return rq->body.max >= DEFAULT_BODY_MAX && length > 0 && (uint64_t)length > rq->body.max &&
+           roles_everywhere(rq->roles) == ROLES_ADMIN;
+}
+
 static void limit_body(struct admin_request *rq, enum body_size size)
 {
     if (size == BODY_SMALL)
         admin_request_lower_body_limit(rq, SMALL_BODY_MAX);
     else if (size == BODY_JOIN)
         admin_request_lower_body_limit(rq, JOIN_BODY_MAX);
-    else if (size == BODY_BACKUP && ADMIN_BACKUP_MAX > rq->body.max)
+    else if ((size == BODY_BACKUP || (size == BODY_LISTS && is_large_export(rq))) &&
+             ADMIN_BACKUP_MAX > rq->body.max)
         admin_request_raise_body_limit(rq, ADMIN_BACKUP_MAX);
 }
 

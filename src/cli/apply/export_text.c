@@ -41,7 +41,7 @@ static bool add_json(struct buf *b, json_t *lists)
 {
     const size_t before = b->len;
     const bool ok = json_pretty_write(b, lists);
-    if (!ok || b->len - before < EXPORT_TEXT_APPLY_MAX)
+    if (!ok || b->len - before < RESOURCE_FILE_MAX)
         return ok;
     b->len = before;
     return json_text_write(b, lists);

@@ -8,9 +8,6 @@
 #include "base/buf.h"
 #include "cli/term/exit_status.h"
 
-/* Size of a file that apply reads, and the default of limits.admin_body_max. */
-enum { EXPORT_TEXT_APPLY_MAX = 16 * 1024 * 1024 };
-
 /* Appends the lists with "${" escaped: as YAML if prefers_yaml, else as JSON. Lists that exceed the
  * depth or size limits of YAML are written as JSON, which is valid YAML. False if they do not
  * fit. */

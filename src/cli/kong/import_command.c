@@ -11,7 +11,7 @@
 #include "cli/kong/kong_import.h"
 #include "cli/openapi/openapi_import.h"
 #include "cli/term/diag.h"
-#include "config/resources.h"
+#include "config/load/resource_file.h"
 #include "model/checks.h"
 
 enum { SPLIT, MOCK, URL, NAME, ISSUER, AUDIENCE, NO_AUTH, SLASHES, SCHEMA_MAX, ROUTE_ORDER };
@@ -90,28 +90,10 @@ static void warn_if_not_empty(const char *folder)
 }
 
 /* Reports an output that apply would reject for its size. */
-static void check_size(json_t *all, bool is_split, struct kong_report *report)
+static void check_size(json_t *all, struct kong_report *report)
 {
-    const char *kind = NULL;
-    const json_t *list = NULL;
-    json_object_foreach(all, kind, list)
-    {
-        if (!is_split && json_array_size(list) > RESOURCES_LIST_MAX) {
-            kong_report_unsupported(report, "output",
-                                    "%zu %s, but apply reads %d from one file; use --split",
-                                    json_array_size(list), kind, RESOURCES_LIST_MAX);
-        }
-    }
-    if (json_dumpb(all, NULL, 0, JSON_COMPACT) < EXPORT_TEXT_APPLY_MAX)
-        return;
-    if (is_split) {
-        kong_report_differs(report, "output",
-                            "over 16 MiB; raise limits.admin_body_max to apply it");
-    } else {
-        kong_report_unsupported(
-            report, "output",
-            "over the 16 MiB that apply reads; use --split, and raise limits.admin_body_max");
-    }
+    if (json_dumpb(all, NULL, 0, JSON_COMPACT) >= RESOURCE_FILE_MAX)
+        kong_report_unsupported(report, "output", "over the 256 MiB that apply reads");
 }
 
 static enum kong_file_order find_order(const char *name)
@@ -169,7 +151,7 @@ static const struct format {
 static enum exit_status write_output(const struct global_options *g, const struct request *r,
                                      json_t *all, struct kong_report *report)
 {
-    check_size(all, r->folder != NULL, report);
+    check_size(all, report);
     if (r->folder != NULL)
         warn_if_not_empty(r->folder);
     const enum exit_status status = r->folder != NULL

@@ -17,7 +17,7 @@
 
 #define ROOT "proxy.init_resources"
 
-enum { TEXT_MAX = 16 * 1024 * 1024, PATH_MAX_BYTES = 4096 };
+enum { PATH_MAX_BYTES = 4096 };
 
 /* Returns true if path is inside a resource: under proxy.init_resources, or in a top-level list as
  * in a file of lists. */
@@ -204,7 +204,7 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
     struct buf text;
     struct value_lines *lines = NULL;
     json_t *tree = NULL;
-    buf_init(&text, TEXT_MAX);
+    buf_init(&text, RESOURCE_FILE_MAX);
     enum err_code rc = strcmp(path, "-") == 0 ? file_text_read_fd(STDIN_FILENO, &text, e)
                                               : file_text_read(path, &text, e);
     if (rc != ERR_OK)

@@ -7,6 +7,8 @@
 
 #include "config/config.h"
 
+enum { RESOURCE_FILE_MAX = 256 * 1024 * 1024 }; /* bytes, as for an export */
+
 struct resource_file {
     /* {"namespaces": [...], ...} as in struct config, with files inlined and variables expanded.
      * Entries may omit the namespace; secrets and documents may omit their data. */

@@ -156,11 +156,10 @@ test('Kong before 3.3 ranks all paths of a route alike', () => withKong(async ({
     assert.equal((await send('/api/docs')).status, 401);
 }));
 
-test('a YAML dump of over 10,000 routes is imported, and needs --split', async () => {
+test('a YAML dump of over 10,000 routes is imported', async () => {
     const route = (i) => `  - { name: r${i}, paths: [/p${i}], protocols: [http, https], strip_path: true, preserve_host: false, regex_priority: 0, tags: [a, b] }\n`;
     const input = `_format_version: "3.0"\nservices:\n- name: s\n  url: http://127.0.0.1:8888\n  routes:\n${Array.from({ length: 10001 }, (_, i) => route(i)).join('')}`;
     const { status, stdout, stderr } = await cli('http://127.0.0.1:1', '-o json import -', { input });
-    assert.equal(status, 1);
-    assert.match(stderr, /^output: 10001 routes.*--split\n.*1 item/);
+    assert.equal(status, 0, stderr);
     assert.equal(JSON.parse(stdout).routes.length, 10001);
 });
