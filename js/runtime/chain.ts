@@ -256,6 +256,9 @@ function isOver(kind: Kind, ctx: Context): boolean {
 const FALSE_RESPONSE =
     "the returned value inherits from Response.prototype but is not a Response (a proxy, or made by Object.create()?)";
 
+// The check that the returned function makes would never run.
+const UNCALLED_FACTORY = "the handler returned a function, which is never called: if it is a factory, export its result, as in export const requestModifier = guard()";
+
 // What a function returned: a Response is the answer, or takes the place of the upstream's; a Request is what is forwarded.
 // Gives what is still to be waited for.
 function apply(kind: Kind, ctx: Context, value: unknown): Promise<void> | undefined {
@@ -263,6 +266,7 @@ function apply(kind: Kind, ctx: Context, value: unknown): Promise<void> | undefi
     if (kind === Kind.RequestModifier && isRequest(value)) return Context.forward(ctx, value);
     if (!isResponse(value)) {
         if (isFalseResponse(value)) throw new GatewayError(FALSE_RESPONSE);
+        if (typeof value === "function") throw new GatewayError(UNCALLED_FACTORY);
         return undefined;
     }
     if (kind === Kind.ResponseModifier) Context.replaceUpstream(ctx, value);

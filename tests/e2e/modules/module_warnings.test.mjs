@@ -56,6 +56,15 @@ test('libraries produce no warning', async () => {
     assert.deepEqual([response.status, response.json.warnings], [201, undefined]);
 });
 
+test('a handler that returns a function fails the request', async () => {
+    for (const [name, handler, more] of [['factory', 'requestModifier', service], ['later', 'requestHandler', {}]]) {
+        await putModule(name, `const guard = ${name === 'later' ? 'async ' : ''}() => ${HANDLER}; export const ${handler} = guard;`);
+        await putRoute(name, [name], more);
+        assert.equal((await gateway.proxy(`/${name}`)).status, 500);
+        await gateway.logged(new RegExp(`the handler returned a function.* route=${name}`));
+    }
+});
+
 test('imports of missing exports are reported at load time', async () => {
     await putModule('tools', 'import type { T } from "./types"; export interface Shape { a: T }\nexport const sign = 1;');
     await putModule('types', 'export type T = string;');
