@@ -157,6 +157,12 @@ bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
             prometheus_decimal(out, skew, clock_skew_max_ms(&a->clocks)));
 }
 
+void cluster_admin_on_start_without_quorum(struct cluster_admin *a)
+{
+    a->stall.is_unconfirmed = true;
+    stall_watch_tick(&a->stall, a->move.peer_position);
+}
+
 uint32_t cluster_admin_readiness(const struct cluster_admin *a)
 {
     if (a->stall.is_stalled)
@@ -181,7 +187,7 @@ static void on_announce(struct timeout *t)
 {
     struct cluster_admin *a = container_of(t, struct cluster_admin, announce_timer);
     cluster_status_announce(a->cluster, a->engine);
-    stall_watch_tick(&a->stall);
+    stall_watch_tick(&a->stall, a->move.peer_position);
     publish_readiness(a);
     cluster_move_tick(&a->move);
     learner_sweep_tick(&a->learners);

@@ -39,6 +39,9 @@ void cluster_admin_on_broadcast(struct cluster_admin *a, const struct broadcast 
 bool cluster_admin_write_metrics(const struct cluster_admin *a, struct buf *out)
     __attribute__((warn_unused_result));
 
+/* Reports that the node is about to serve its stored state. It stalls if another node is ahead. */
+void cluster_admin_on_start_without_quorum(struct cluster_admin *a);
+
 /* Returns the value for control_ready of the scoreboard. */
 uint32_t cluster_admin_readiness(const struct cluster_admin *a);
 

@@ -16,7 +16,7 @@
 #include "server/join/join_survey.h"
 
 enum { TIMEOUT_MS = 5000, SURVEY_AFTER_MS = 1500, REQUEST_MAX = 4096 };
-enum { UNMOVED_SURVEY_AFTER_MS = 5000 }; /* longer than an election */
+enum { ELECTION_WAIT_MS = 5000 }; /* longer than an election */
 
 /* --- registering the address --- */
 
@@ -177,6 +177,15 @@ static void on_recovered(void *user, const struct err *e)
         log_warn("cluster", "cannot recover the cluster at its new addresses: %s", e->msg);
 }
 
+/* A node from before a recovery may have changes that the cluster has dropped. */
+static void note_position(struct cluster_move *m, const json_t *own, const json_t *peer)
+{
+    const uint64_t position = (uint64_t)number_of(peer, "position");
+    if (str_eq(json_text_member(peer, "cluster"), json_text_member(own, "cluster")) &&
+        number_of(peer, "recovery") >= number_of(own, "recovery") && position > m->peer_position)
+        m->peer_position = position;
+}
+
 static void on_surveyed(void *user, const struct join_survey_response *all, size_t n)
 {
     struct cluster_move *m = user;
@@ -186,6 +195,8 @@ static void on_surveyed(void *user, const struct join_survey_response *all, size
     if (m->lost_ms == 0 || m->recovery->done != NULL || cluster_rejection_reason(c) != NULL)
         return;
     json_t *own = cluster_move_state(m);
+    for (size_t i = 0; i < n; i++)
+        note_position(m, own, all[i].state);
     for (size_t i = 0; i < n && peer == NULL; i++) {
         if (is_set(all[i].state, "has_quorum") &&
             str_eq(json_text_member(all[i].state, "cluster"), json_text_member(own, "cluster")))
@@ -247,15 +258,16 @@ void cluster_move_tick(struct cluster_move *m)
     }
     if (s.log.writable) {
         m->lost_ms = 0;
+        m->has_had_quorum = true;
         if (c->process != NULL)
             etcd_members_each(c->members, update_address, m);
         return;
     }
     if (m->lost_ms == 0)
         m->lost_ms = now;
-    const bool is_unmoved = c->process != NULL && !cluster_has_moved(c);
-    if (now - m->lost_ms < (is_unmoved ? UNMOVED_SURVEY_AFTER_MS : SURVEY_AFTER_MS) ||
-        m->survey != NULL)
+    /* A starting node needs the result before its catch-up times out. */
+    const bool may_wait = m->has_had_quorum && c->process != NULL && !cluster_has_moved(c);
+    if (now - m->lost_ms < (may_wait ? ELECTION_WAIT_MS : SURVEY_AFTER_MS) || m->survey != NULL)
         return;
     if (!m->has_logged && cluster_quorum_advice(c) != NULL) {
         log_warn("cluster", "%s", cluster_quorum_advice(c));

@@ -19,6 +19,8 @@ struct cluster_move {
     uint64_t lost_ms; /* when the quorum was lost; 0: there is one */
     bool has_moved;   /* since the start */
     bool has_logged;
+    bool has_had_quorum;
+    uint64_t peer_position; /* the furthest log position that a survey has found */
 };
 
 /* Call every few seconds. */

@@ -90,10 +90,27 @@ static bool is_over(const struct stall_watch *w, const struct replicated_engine_
            (r->is_following && r->log.writable && r->position.count >= r->log.last.count);
 }
 
-void stall_watch_tick(struct stall_watch *w)
+/* A node that loses the quorum while it runs was current until then, and keeps serving. One that
+ * starts may come from a snapshot of any age. */
+static void check_start(struct stall_watch *w, const struct replicated_engine_status *r,
+                        uint64_t peer_position)
+{
+    w->is_unconfirmed = w->is_unconfirmed && !r->log.writable;
+    if (!w->is_unconfirmed || w->is_stalled || r->is_diverged || r->is_excluded ||
+        peer_position <= r->position.count)
+        return;
+    set_stalled(w, true);
+    w->nodes = SIZE_MAX;
+    w->goal = peer_position;
+    log_error("cluster", "this node rejects all requests until it catches up: another node has "
+                         "later changes, and there is no quorum");
+}
+
+void stall_watch_tick(struct stall_watch *w, uint64_t peer_position)
 {
     struct replicated_engine_status r = {0};
     replicated_engine_status_get(w->engine, &r);
+    check_start(w, &r, peer_position);
     struct census c = {.self = str_of(w->node), .position = r.position.count};
     if (r.is_failing && r.log.writable)
         replicated_engine_each_node(w->engine, count_node, &c);

@@ -1,5 +1,6 @@
-/* Stall watch: notices that this node cannot apply the cluster log while other nodes do. Such a
- * node misses revocations, so it serves nothing until it has caught up. See decision 0084. */
+/* Stall watch: notices that this node cannot apply the cluster log while other nodes do, or has
+ * started without a quorum and behind another node. Such a node misses revocations, so it serves
+ * nothing until it has caught up. See decision 0084. */
 #ifndef SERVER_CLUSTER_OPS_STALL_WATCH_H
 #define SERVER_CLUSTER_OPS_STALL_WATCH_H
 
@@ -18,14 +19,15 @@ struct stall_watch {
     const char *dir;       /* storage.dir; NULL: the store is in memory */
     unsigned ticks;        /* consecutive ones at which another node went on */
     bool is_stalled;
-    size_t nodes;  /* the other live ones when the stall began */
-    uint64_t goal; /* the log position that ends the stall */
+    bool is_unconfirmed; /* the node began to serve without a quorum, and has had none since */
+    size_t nodes;        /* the other live ones when the stall began */
+    uint64_t goal;       /* the log position that ends the stall */
 };
 
 /* Continues the stall of an earlier process: if was_stalled, or if dir has its marker. */
 void stall_watch_resume(struct stall_watch *w, bool was_stalled);
 
-/* Call once a second. */
-void stall_watch_tick(struct stall_watch *w);
+/* Call once a second. peer_position is the furthest that another node is known to have reached. */
+void stall_watch_tick(struct stall_watch *w, uint64_t peer_position);
 
 #endif

@@ -591,6 +591,8 @@ static void on_caught_up(void *user, bool is_current)
     struct control *c = user;
     struct replicated_engine_status status = {0};
     replicated_engine_status_get(c->engine, &status);
+    if (!is_current && !scoreboard_any_serving(c->scoreboard))
+        cluster_admin_on_start_without_quorum(c->cluster_admin);
     if (!is_current && !status.is_diverged && !status.is_excluded && !status.is_failing &&
         cluster_admin_readiness(c->cluster_admin) != SCOREBOARD_STALLED) {
         log_warn("cluster", "no quorum: serving this node's last state; changes to "

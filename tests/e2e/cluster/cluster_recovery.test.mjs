@@ -46,6 +46,28 @@ test('a node rejoins from a disk snapshot that is older than its last rejoin', (
     assert.doesNotMatch(c.log, /this node was removed/);
 }));
 
+test('a restored node without a quorum serves nothing while another node has later changes', () => withFleet(async (fleet) => {
+    const nodes = await fleet.cluster('abc');
+    const [a, b, c] = nodes;
+    await c.stop();
+    takeDiskSnapshot(c);
+    wipeEtcdData(c);
+    await c.start();
+    await allVote(nodes);
+    await c.stop();
+    await a.route('missed');
+    await b.stop();
+    restoreDiskSnapshot(c);
+    await c.start();
+    assert.equal((await c.proxy('/first')).json?.code, 'state_unavailable');
+    await c.reports('this node rejects all requests until it catches up');
+    assert.equal((await c.admin('GET', '/readyz')).status, 503);
+    assert.ok(await a.has('missed'));
+
+    await b.start();
+    await c.serves('missed');
+}));
+
 test('a node that was removed while it was down stays removed', () => withFleet(async (fleet) => {
     const [a, , c] = await fleet.cluster('abc');
     await c.stop();
