@@ -65,7 +65,7 @@ static void note_start(struct script_vm *vm, size_t growth, bool is_full, uint64
 static void note_end(struct script_vm *vm, size_t growth)
 {
     struct heap_collector *c = &vm->collector;
-    const size_t free_bytes = vm->current->heap.free_bytes;
+    const size_t free_bytes = js_shards_free_bytes(&vm->current->shards);
     c->used_bytes = growth > free_bytes ? growth - free_bytes : 0;
     if (c->was_full)
         c->live_bytes = c->used_bytes;
@@ -96,15 +96,15 @@ void heap_collector_collected(struct script_vm *vm, uint64_t began_ns)
 
 static void collect(struct script_vm *vm, size_t growth, bool is_full)
 {
-    struct heap_handle *h = &vm->current->heap;
+    struct js_shards *shards = &vm->current->shards;
     const uint64_t began_ns = now_mono_ns();
-    if (growth <= SMALL_HEAP || h->heap == NULL) {
-        heap_handle_collect(h);
+    if (growth <= SMALL_HEAP || !js_shards_are_concurrent(shards)) {
+        js_shards_collect(shards);
         note_synchronous(vm, began_ns);
         return;
     }
     note_start(vm, growth, is_full, growth / MIB * US_PER_MS);
-    heap_handle_start_collection(h, is_full);
+    js_shards_start_collection(shards, is_full);
     timeout_set(&vm->collector.poll, POLL_MS);
 }
 
@@ -114,13 +114,12 @@ static void on_poll(struct timeout *t)
     struct heap_collector *c = &vm->collector;
     if (vm->current == NULL)
         return;
-    heap_handle_poll(&vm->current->heap);
+    const bool is_collecting = js_shards_poll(&vm->current->shards);
     if (c->polls < SWEEP_POLLS)
         timeout_set(t, POLL_MS);
-    if (vm->current->heap.is_collecting)
+    if (is_collecting)
         return;
     if (c->polls++ == 0) {
-        heap_handle_measure(&vm->current->heap);
         note_end(vm, script_vm_growth(vm));
         return;
     }

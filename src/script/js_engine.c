@@ -8,16 +8,12 @@
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
-#include "script/jsc/heap_census.h"
-#include "script/jsc/heap_memory.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
-#include "script/jsc/process_memory.h"
 #include "script/realm.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
 #include "script/script_vm.h"
-#include "script/vm_entry.h"
 
 enum {
     RETIRE_MS = 5000,  /* drain timeout of an old instance */
@@ -32,31 +28,14 @@ enum {
  * JavaScript engine between checks, and the memory of connections. */
 static const size_t RESERVE = (size_t)512 << 20;
 
-static void start_heap(struct js_engine *e)
-{
-    static bool has_warned;
-    heap_handle_init(&e->heap, e->group);
-    heap_census_init(&e->heap);
-    if (has_warned)
-        return;
-    has_warned = true;
-    if (PROCESS_MEMORY_LIMITABLE && !heap_memory_is_exact())
-        log_warn("script", "cannot measure the heap of this JavaScriptCore library: "
-                           "limits.module_heap_mb also counts the worker's buffers");
-    if (!e->heap.has_census)
-        log_warn("script", "cannot measure namespaces with this JavaScriptCore library: at "
-                           "limits.module_heap_mb, the wrong namespace may be reloaded");
-}
-
 static struct js_engine *create(struct script_vm *vm)
 {
     struct js_engine *e = mem_alloc(sizeof(*e));
-    *e = (struct js_engine){.vm = vm, .group = JSContextGroupCreate()};
+    *e = (struct js_engine){.vm = vm};
     hmap_init(&e->realms);
     ilist_init(&e->retired);
     ilist_init(&e->programs);
-    start_heap(e);
-    vm_entry_arm(e);
+    js_shards_init(&e->shards, vm);
     mmap_limit(vm->limits.heap_bytes + RESERVE);
     mmap_hold_ballast();
     return e;
@@ -69,34 +48,34 @@ struct js_engine *js_engine_current(struct script_vm *vm)
     return vm->current;
 }
 
-/* The lock that js_engine_lock() took. Only one instance is locked at a time: locking installs its
+/* The lock that js_engine_lock() took. Only one shard is locked at a time: locking installs its
  * string table for the thread, and unlocking restores the previous table. */
 static _Thread_local struct {
-    const struct js_engine *engine; /* NULL: none */
+    const struct js_shard *shard; /* NULL: none */
     void *lock[JSC_LOCK_WORDS];
 } held;
 
 static void unlock(void)
 {
-    if (held.engine != NULL)
+    if (held.shard != NULL)
         jsc_unlock(held.lock);
-    held.engine = NULL;
+    held.shard = NULL;
 }
 
-void js_engine_lock(struct js_engine *e)
+void js_engine_lock(const struct js_shard *shard)
 {
-    if (held.engine == e || !jsc_has_lock())
+    if (held.shard == shard || !jsc_has_lock())
         return;
     unlock();
-    jsc_lock(held.lock, e->group);
-    held.engine = e;
-    loop_schedule(e->vm->loop, &e->vm->unlock_task);
+    jsc_lock(held.lock, shard->group);
+    held.shard = shard;
+    loop_schedule(shard->vm->loop, &shard->vm->unlock_task);
 }
 
-void js_engine_drain_microtasks(const struct js_engine *e)
+void js_engine_drain_microtasks(const struct js_shard *shard)
 {
-    if (held.engine == e)
-        jsc_drain_microtasks(e->group);
+    if (held.shard == shard)
+        jsc_drain_microtasks(shard->group);
 }
 
 static void on_unlock(struct loop_task *t)
@@ -105,10 +84,18 @@ static void on_unlock(struct loop_task *t)
     unlock();
 }
 
+static void release_groups(struct js_engine *e)
+{
+    for (size_t i = 0; i < e->shards.count; i++)
+        JSContextGroupRelease(e->shards.v[i].group);
+    free(e);
+}
+
 static void *release(void *user)
 {
-    struct script_vm *vm = user;
-    JSContextGroupRelease(vm->released);
+    struct js_engine *e = user;
+    struct script_vm *vm = e->vm;
+    release_groups(e);
     if (jsc_release_free_memory != NULL)
         jsc_release_free_memory();
     vm->has_released = true;
@@ -128,22 +115,22 @@ static void join(struct script_vm *vm)
     vm->releasing = false;
 }
 
-/* Releases a context group on a helper thread, because freeing millions of objects can take most of
- * a second. The thread blocks all signals except that of the garbage collector. */
-static void release_in_thread(struct script_vm *vm, JSContextGroupRef group)
+/* Frees e and its context groups on a helper thread, because freeing millions of objects can take
+ * most of a second. The thread blocks all signals except that of the garbage collector. */
+static void release_in_thread(struct js_engine *e)
 {
+    struct script_vm *vm = e->vm;
     sigset_t all;
     sigset_t before;
     join(vm);
     (void)sigfillset(&all);
     (void)sigdelset(&all, SIGPWR);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    vm->released = group;
     vm->has_released = false;
-    vm->releasing = pthread_create(&vm->releaser, NULL, release, vm) == 0;
+    vm->releasing = pthread_create(&vm->releaser, NULL, release, e) == 0;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (!vm->releasing)
-        JSContextGroupRelease(group);
+        release_groups(e);
 }
 
 static void destroy(struct js_engine *e)
@@ -158,11 +145,8 @@ static void destroy(struct js_engine *e)
         realm_destroy(container_of(retired, struct realm, retired_node));
     }
     hmap_finish(&e->realms);
-    if (e->library != NULL)
-        JSScriptRelease(e->library);
-    heap_handle_finish(&e->heap);
-    release_in_thread(e->vm, e->group);
-    free(e);
+    js_shards_finish(&e->shards);
+    release_in_thread(e);
 }
 
 static void begin_reclaim(struct script_vm *vm)
@@ -223,7 +207,7 @@ static size_t remainder_of(const struct script_vm *vm)
     const size_t growth = script_vm_growth(vm);
     if (vm->current == NULL || vm->old != NULL || js_engine_is_releasing(vm))
         return growth;
-    const size_t own = heap_handle_capacity(&vm->current->heap);
+    const size_t own = js_shards_capacity(&vm->current->shards);
     return growth > own ? growth - own : 0;
 }
 
@@ -341,7 +325,7 @@ void js_engine_schedule_recycle(struct script_vm *vm)
 void js_engine_collect(struct js_engine *e)
 {
     if (e != NULL)
-        heap_handle_collect(&e->heap);
+        js_shards_collect(&e->shards);
 }
 
 size_t js_engine_margin(const struct script_vm *vm)

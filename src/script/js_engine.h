@@ -1,5 +1,5 @@
-/* JavaScript engine instance: one JavaScriptCore VM (context group) with its realms. One instance
- * is current; an old one may exist while it drains.
+/* JavaScript engine instance: the realms of a worker, and the shards that contain them. One
+ * instance is current; an old one may exist while it drains.
  *
  * When modules exceed their memory limit and leak_guard.h cannot help, the instance is recycled:
  * programs are recreated in a new instance, code in the old one has RETIRE_MS to finish, and then
@@ -7,25 +7,20 @@
 #ifndef SCRIPT_JS_ENGINE_H
 #define SCRIPT_JS_ENGINE_H
 
-#include <JavaScriptCore/JavaScript.h>
-
 #include "base/hmap.h"
 #include "base/ilist.h"
-#include "script/jsc/heap_handle.h"
+#include "script/js_shards.h"
 
 struct script_vm;
 
 struct js_engine {
     struct script_vm *vm;
-    JSContextGroupRef group;
-    struct heap_handle heap;
+    struct js_shards shards;
     uint64_t realms_created;
-    struct OpaqueJSScript *library; /* the runtime library; NULL until the first realm */
-    struct hmap realms;             /* by namespace */
-    struct ilist retired;           /* realms that get no new programs (realm_retire()) */
-    struct ilist programs;          /* programs created in this instance */
-    uint32_t slice_us;              /* current watchdog interval */
-    uint32_t queue_waits;           /* retries of its end while it had queued work */
+    struct hmap realms;    /* by namespace */
+    struct ilist retired;  /* realms that get no new programs (realm_retire()) */
+    struct ilist programs; /* programs created in this instance */
+    uint32_t queue_waits;  /* retries of its end while it had queued work */
 };
 
 /* Returns the instance for new programs, and creates it if necessary. */
@@ -54,12 +49,12 @@ void js_engine_schedule_memory_check(struct script_vm *vm);
 /* Reports that a program left e. An old instance without programs is destroyed. */
 void js_engine_program_removed(struct js_engine *e);
 
-/* Takes the JavaScriptCore lock until the end of this loop iteration, so that each API call does
- * not have to acquire it again. */
-void js_engine_lock(struct js_engine *e);
+/* Takes the shard's lock until the end of this loop iteration, so that each API call does not have
+ * to acquire it again. */
+void js_engine_lock(const struct js_shard *shard);
 
 /* Runs pending microtasks, as releasing the lock would. Call it after calling JavaScript. */
-void js_engine_drain_microtasks(const struct js_engine *e);
+void js_engine_drain_microtasks(const struct js_shard *shard);
 
 /* Initialize and finish the members of struct script_vm that js_engine.c owns. */
 void js_engine_init(struct script_vm *vm);

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/now.h"
-#include "script/jsc/heap_census.h"
 #include "script/jsc/process_memory.h"
 #include "script/realm.h"
 #include "script/script_program.h"
@@ -87,7 +86,7 @@ bool leak_guard_stops_run(struct realm *r, struct leak_guard_watch *w)
         JSGarbageCollect(r->ctx);
         return was_on;
     }
-    const size_t live = heap_handle_collect_young(&engine->heap);
+    const size_t live = heap_handle_collect_young(&r->shard->heap);
     const size_t growth = script_vm_growth(r->vm);
     if (!w->is_on)
         *w = (struct leak_guard_watch){.is_on = true, .live_bytes = live, .growth = growth};
@@ -99,7 +98,8 @@ bool leak_guard_stops_run(struct realm *r, struct leak_guard_watch *w)
 static size_t level_of(const struct script_vm *vm)
 {
     const size_t growth = script_vm_growth(vm);
-    const size_t reusable = smaller(vm->current->heap.free_bytes, js_engine_margin(vm) / 2);
+    const size_t reusable =
+        smaller(js_shards_free_bytes(&vm->current->shards), js_engine_margin(vm) / 2);
     return growth - smaller(growth, reusable + vm->retired_bytes);
 }
 
@@ -127,8 +127,7 @@ static struct ranking rank_realms(struct script_vm *vm)
     hmap_for_each (n, &engine->realms) {
         k.owners[k.count++] = &container_of(n, struct realm, node)->memory;
     }
-    js_engine_lock(engine);
-    heap_census_run(&engine->heap, k.owners, k.count, script_vm_growth(vm));
+    js_shards_run_census(&engine->shards, k.owners, k.count, script_vm_growth(vm));
     heap_collector_collected(vm, began_ns);
     k.level = level_of(vm);
     for (size_t i = 0; i < k.count; i++) {
@@ -166,8 +165,8 @@ static void release_largest(struct script_vm *vm, const struct ranking *k)
     timeout_set_from_now(&g->drain, DRAIN_MS);
     for (size_t i = 0; i < k->count; i++) {
         const size_t bytes = k->owners[i]->bytes;
-        if (i > 0 &&
-            (left <= (double)target_of(vm) || bytes < largest / 2 || !vm->current->heap.has_census))
+        if (i > 0 && (left <= (double)target_of(vm) || bytes < largest / 2 ||
+                      !js_shards_have_census(&vm->current->shards)))
             break;
         left -= (double)bytes * scale;
         release(container_of(k->owners[i], struct realm, memory));
@@ -224,7 +223,7 @@ static bool saves_single_realm(struct script_vm *vm, bool has_stopped_run)
 static bool relieve(struct script_vm *vm, const struct ranking *k)
 {
     struct leak_guard *g = &vm->leaks;
-    const bool has_census = vm->current->heap.has_census;
+    const bool has_census = js_shards_have_census(&vm->current->shards);
     const bool is_explained = has_census && k->sum > k->level / 4;
     if (is_explained && is_ambiguous(k) && g->repeats++ < REPEATS_MAX)
         return true;
@@ -296,7 +295,8 @@ static void on_reap(struct timeout *t)
         g->is_overdue = false;
         timeout_clear(&g->drain);
         collect(vm);
-        if (!vm->current->heap.has_census && level_of(vm) < target_of(vm) - (target_of(vm) / 8))
+        if (!js_shards_have_census(&vm->current->shards) &&
+            level_of(vm) < target_of(vm) - (target_of(vm) / 8))
             g->misses = 0;
         vm->recycle_requested = false; /* it was about the memory that is now free */
         js_engine_schedule_memory_check(vm);

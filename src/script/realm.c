@@ -47,16 +47,16 @@ bool realm_install(struct realm *r, JSObjectRef functions)
 }
 
 /* Returns the runtime library. JSEvaluateScript() would copy its source for each context. */
-static JSScriptRef library_of(struct js_engine *engine)
+static JSScriptRef library_of(struct js_shard *shard)
 {
-    if (engine->library != NULL)
-        return engine->library;
+    if (shard->library != NULL)
+        return shard->library;
     JSStringRef url = constant("dgate:runtime");
-    engine->library = JSScriptCreateReferencingImmortalASCIIText(engine->group, url, 1, js_runtime,
-                                                                 strlen(js_runtime), NULL, NULL);
+    shard->library = JSScriptCreateReferencingImmortalASCIIText(shard->group, url, 1, js_runtime,
+                                                                strlen(js_runtime), NULL, NULL);
     JSStringRelease(url);
-    assert(engine->library != NULL);
-    return engine->library;
+    assert(shard->library != NULL);
+    return shard->library;
 }
 
 static bool load_runtime(struct realm *r)
@@ -66,8 +66,8 @@ static bool load_runtime(struct realm *r)
     set_property(r->ctx, JSContextGetGlobalObject(r->ctx), "dgateHost",
                  r->vm->bindings->create_host_object(r->ctx));
     JSValueRef exception = NULL;
-    (void)JSScriptEvaluate(r->ctx, library_of(r->engine), NULL, &exception);
-    js_engine_drain_microtasks(r->engine);
+    (void)JSScriptEvaluate(r->ctx, library_of(r->shard), NULL, &exception);
+    js_engine_drain_microtasks(r->shard);
     if (exception != NULL) {
         size_t len = 0;
         char *text = jsvalue_copy(r->ctx, exception, &len);
@@ -83,9 +83,11 @@ static struct realm *create(struct js_engine *engine, struct str ns)
     struct realm *r = mem_alloc(sizeof(*r));
     r->vm = engine->vm;
     r->engine = engine;
+    r->shard = js_shards_choose(&engine->shards);
+    r->shard->realms++;
     ilist_init(&r->detached);
     r->ns = mem_dup(ns.p, ns.len);
-    r->ctx = JSGlobalContextCreateInGroup(engine->group, NULL);
+    r->ctx = JSGlobalContextCreateInGroup(r->shard->group, NULL);
     heap_owner_init(&r->memory, r->ctx);
     engine->realms_created++;
     disable_eval(r->ctx);
@@ -167,7 +169,8 @@ void realm_destroy(struct realm *r)
     script_queue_share_finish(&r->share);
     for (size_t i = 0; i < REALM_FUNCTION_COUNT; i++)
         heap_owner_drop(&r->function_roots[i]);
-    heap_owner_finish(&r->memory, &r->engine->heap);
+    heap_owner_finish(&r->memory, &r->shard->heap);
+    r->shard->realms--;
     r->vm->collector.has_dropped = true;
     JSGlobalContextRelease(r->ctx);
     free(r->ns);
@@ -203,7 +206,7 @@ char *realm_format_error(struct realm *r, JSValueRef thrown, size_t *ret_len)
     static const char unknown[] = "an error that cannot be shown";
     JSValueRef text =
         JSObjectCallAsFunction(r->ctx, r->functions[REALM_DESCRIBE], NULL, 1, &thrown, NULL);
-    js_engine_drain_microtasks(r->engine);
+    js_engine_drain_microtasks(r->shard);
     char *copy = text != NULL ? jsvalue_copy(r->ctx, text, ret_len) : NULL;
     if (copy != NULL)
         return copy;

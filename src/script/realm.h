@@ -13,6 +13,7 @@
 #include "script/script_queue.h"
 
 struct js_engine;
+struct js_shard;
 struct script_vm;
 
 /* Entry points that the runtime library installs, in the order of js/runtime/main.ts. */
@@ -40,6 +41,7 @@ struct realm {
     struct ilist_node retired_node; /* in its retired realms otherwise */
     struct script_vm *vm;
     struct js_engine *engine; /* the instance that contains it */
+    struct js_shard *shard;   /* one of that instance's */
     char *ns;
     JSGlobalContextRef ctx;
     JSObjectRef functions[REALM_FUNCTION_COUNT]; /* held by function_roots */

@@ -99,7 +99,6 @@ struct script_vm {
     uint32_t failed_recycles; /* consecutive recycles that left the process too large */
     size_t retired_bytes;     /* allowance for the old instance's memory, until reclaim ends */
     pthread_t releaser;
-    JSContextGroupRef released;
     _Atomic bool has_released;
     bool releasing; /* releaser must be joined */
 };

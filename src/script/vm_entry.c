@@ -29,10 +29,10 @@ static struct script_vm *current;
 
 static bool on_slice(JSContextRef ctx, void *user);
 
-static void set_slice(struct js_engine *engine, uint32_t us)
+static void set_slice(struct js_shard *shard, uint32_t us)
 {
-    engine->slice_us = us;
-    JSContextGroupSetExecutionTimeLimit(engine->group, us / 1e6, on_slice, engine);
+    shard->slice_us = us;
+    JSContextGroupSetExecutionTimeLimit(shard->group, us / 1e6, on_slice, shard);
 }
 
 /* Returns a slice length that guarantees a check within the CPU limit. */
@@ -135,12 +135,12 @@ static void settle_extension(struct vm_entry *e)
 
 static bool on_slice(JSContextRef ctx, void *user)
 {
-    struct js_engine *engine = user;
-    struct script_vm *vm = engine->vm;
+    struct js_shard *shard = user;
+    struct script_vm *vm = shard->vm;
     struct vm_entry *e = vm->entry;
     (void)ctx;
     if (e == NULL) {
-        set_slice(engine, default_slice(vm->limits.cpu_ms));
+        set_slice(shard, default_slice(vm->limits.cpu_ms));
         return false;
     }
     e->is_long = true;
@@ -151,18 +151,18 @@ static bool on_slice(JSContextRef ctx, void *user)
              leak_guard_stops_run(e->realm, &e->heap_watch))
         e->stopped = SCRIPT_HEAP;
     if (e->stopped != SCRIPT_OK) {
-        set_slice(engine, LAST_SLICE_US); /* remaining microtasks get little time */
+        set_slice(shard, LAST_SLICE_US); /* remaining microtasks get little time */
         return true;
     }
     const uint64_t left_us = left / NS_PER_US + 1;
     const uint32_t usual = default_slice(e->cpu_ms);
-    set_slice(engine, left_us < usual ? (uint32_t)left_us : usual);
+    set_slice(shard, left_us < usual ? (uint32_t)left_us : usual);
     return false;
 }
 
-void vm_entry_arm(struct js_engine *engine)
+void vm_entry_arm(struct js_shard *shard)
 {
-    set_slice(engine, default_slice(engine->vm->limits.cpu_ms));
+    set_slice(shard, default_slice(shard->vm->limits.cpu_ms));
 }
 
 bool vm_entry_tick(void)
@@ -220,12 +220,12 @@ static void begin(struct vm_entry *e, struct realm *realm, struct script_program
     vm->entry = e;
     vm->used = true;
     heap_ledger_select(realm->memory.account);
-    js_engine_lock(realm->engine);
+    js_engine_lock(realm->shard);
     if (!timeout_is_set(&vm->memory_check))
         js_engine_schedule_memory_check(vm);
     current = vm;
-    if (realm->engine->slice_us != default_slice(e->cpu_ms))
-        set_slice(realm->engine, default_slice(e->cpu_ms));
+    if (realm->shard->slice_us != default_slice(e->cpu_ms))
+        set_slice(realm->shard, default_slice(e->cpu_ms));
     report_running(e);
 }
 
@@ -317,12 +317,12 @@ void vm_entry_load(struct vm_entry *e, const struct script_module *module)
 
 void vm_entry_drain(void)
 {
-    struct js_engine *engine = current->entry->realm->engine;
+    const struct js_shard *shard = current->entry->realm->shard;
     if (!jsc_has_lock())
         return; /* each microtask then gets the full limit, and vm_entry_tick() applies */
     void *lock[JSC_LOCK_WORDS] = {NULL};
-    jsc_lock(lock, engine->group);
-    jsc_drain_microtasks(engine->group);
+    jsc_lock(lock, shard->group);
+    jsc_drain_microtasks(shard->group);
     jsc_unlock(lock);
 }
 
@@ -332,7 +332,7 @@ JSValueRef vm_entry_call(struct vm_entry *e, enum realm_function f, size_t argc,
     e->exception = NULL;
     const JSValueRef result = JSObjectCallAsFunction(e->realm->ctx, e->realm->functions[f], NULL,
                                                      argc, argv, &e->exception);
-    js_engine_drain_microtasks(e->realm->engine);
+    js_engine_drain_microtasks(e->realm->shard);
     return result;
 }
 
@@ -356,7 +356,7 @@ static void recover(struct realm *r)
     for (int i = 0; i < RECOVER_TRIES; i++) {
         JSValueRef exception = NULL;
         (void)JSObjectCallAsFunction(r->ctx, function, NULL, 0, NULL, &exception);
-        js_engine_drain_microtasks(r->engine);
+        js_engine_drain_microtasks(r->shard);
         if (exception == NULL)
             return;
     }

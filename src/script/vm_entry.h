@@ -75,7 +75,7 @@ bool vm_entry_tick(void);
  * would be timed separately. */
 void vm_entry_drain(void);
 
-/* Arms the watchdog of a new JavaScript engine instance. */
-void vm_entry_arm(struct js_engine *engine);
+/* Arms the watchdog of a new shard. */
+void vm_entry_arm(struct js_shard *shard);
 
 #endif

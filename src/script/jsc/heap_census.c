@@ -248,6 +248,11 @@ static int by_bytes(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
+void heap_census_sort(struct heap_owner **owners, size_t count)
+{
+    qsort((void *)owners, count, sizeof(*owners), by_bytes);
+}
+
 void heap_census_run(struct heap_handle *h, struct heap_owner **owners, size_t count, size_t total)
 {
     struct census *c = mem_alloc(sizeof(*c)); /* on the stack, the tokens would be roots */
@@ -266,7 +271,7 @@ void heap_census_run(struct heap_handle *h, struct heap_owner **owners, size_t c
     }
     for (size_t i = 0; i < count; i++)
         owners[i]->bytes = bytes_of(&c->members[i]);
-    qsort((void *)owners, count, sizeof(*owners), by_bytes);
+    heap_census_sort(owners, count);
     free(c->members);
     free(c);
 }

@@ -14,4 +14,7 @@ void heap_census_init(struct heap_handle *h);
  * share the given total. No JavaScript may be running. */
 void heap_census_run(struct heap_handle *h, struct heap_owner **owners, size_t count, size_t total);
 
+/* Sorts owners by their bytes, the largest first. */
+void heap_census_sort(struct heap_owner **owners, size_t count);
+
 #endif

@@ -82,6 +82,23 @@ test('the namespace that holds the most pays, even if another one crosses the li
     assert.deepEqual([await findings('?namespace=holder'), await findings('?namespace=grower')], [1, undefined]);
 }));
 
+test('leaks are found in the first and the last of several shards', OPTIONS, () => withHeap(32, {}, async (gateway) => {
+    const crowd = Array.from({ length: 110 }, (_, i) => `n${i}`);
+    await addNamespace(gateway, crowd, COUNTER);
+    await addNamespace(gateway, ['first', 'last'], leaker(LEAKS.weakmap));
+    await addNamespace(gateway, 'loop', 'export default { fetch() { for (;;); } };');
+    for (const namespace of ['first', ...crowd, 'last']) await getIn(gateway, namespace);
+    assert.equal((await getIn(gateway, 'loop')).status, 503);
+    for (const namespace of ['last', 'first']) {
+        await until(`${namespace} is reset`, async () => {
+            await getIn(gateway, namespace);
+            return released(gateway).some((match) => match[1] === namespace);
+        }, 60000, 1);
+    }
+    assert.deepEqual(released(gateway).map((match) => match[1]), ['last', 'first']);
+    for (const namespace of crowd) assert.equal((await getIn(gateway, namespace)).json, 2);
+}));
+
 test('a module on many routes resets no other namespace', OPTIONS, () => withHeap(32, {}, async (gateway) => {
     await addNamespace(gateway, 'a', COUNTER);
     await addNamespace(gateway, 'many', 'const table = new Uint8Array(4 << 20).fill(1); export default { fetch: () => Response.json(table[0]) };');
