@@ -76,6 +76,8 @@ static void retry(struct api_watch *w, const char *verb, const char *why, uint64
         log_warn("kubernetes", "cannot %s %s, retrying: %s", verb, w->options.kind->resource, why);
     w->is_failing = true;
     w->stats.is_current = false;
+    if (w->options.is_guard)
+        set_text(&w->version, STR(""));
     timeout_set(&w->timer, api_backoff_ms(++w->failures, retry_after_ms));
 }
 

@@ -28,6 +28,7 @@ struct api_watch_options {
     const struct kube_kind *kind; /* borrowed; of a fetched one, the server sends only metadata */
     bool is_custom;               /* the kind has a CRD, which may be missing */
     bool lists_unknown;           /* also in an unknown version; otherwise that is a failure */
+    bool is_guard; /* lists after a failure: a resumed watch does not say when it has caught up */
     uint64_t timeout_ms;
     const struct api_watch_events *events;
     void *user;

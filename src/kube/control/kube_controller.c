@@ -106,14 +106,15 @@ static void start_watch(struct kube_controller *c, size_t index, const struct ku
 {
     struct controller_state_watch *w = &c->watches[index];
     const bool is_gateway_api = strcmp(kind->group, KUBE_GATEWAY_GROUP) == 0;
-    const struct api_watch_options options = {.client = c->client,
-                                              .kind = kind,
-                                              .is_custom = is_gateway_api ||
-                                                           strcmp(kind->group, "dgate.io") == 0,
-                                              .lists_unknown = is_gateway_api,
-                                              .timeout_ms = (uint64_t)c->config->watch_timeout_ms,
-                                              .events = events,
-                                              .user = w};
+    const struct api_watch_options options = {
+        .client = c->client,
+        .kind = kind,
+        .is_custom = is_gateway_api || strcmp(kind->group, "dgate.io") == 0,
+        .lists_unknown = is_gateway_api,
+        .is_guard = index == KUBE_POLICY || index == KUBE_BACKEND_TLS_POLICY,
+        .timeout_ms = (uint64_t)c->config->watch_timeout_ms,
+        .events = events,
+        .user = w};
     *w = (struct controller_state_watch){c, (enum kube_kind_id)index, kind,
                                          api_watch_create(&options)};
 }

@@ -174,8 +174,11 @@ test('while Policies cannot be watched, routes wait and endpoints do not', async
     api.put(httpRoute('shop/waiting', 'blue'), endpointSlice('shop/green-1', 'green', await cluster.listen('moved')));
     await cluster.serves('b', 'moved');
     assert.equal(await cluster.ask('waiting'), 404);
+    const resumed = api.requests.length;
     api.intercept = () => false;
     await cluster.serves('waiting', 'blue');
+    // Only a list shows that no Policy was missed.
+    assert.ok(requestsSince(resumed, 'policies').some(isList));
 });
 
 test('without the API server a pod stays ready and serves, even if its control process restarts', async () => {
