@@ -54,6 +54,15 @@ function isOtherType(request: DGateRequest, type: string, others: string[] = [])
     return others.some((other) => other === given || other === "*/*" || (other.endsWith("/*") && given.startsWith(other.slice(0, -1))));
 }
 
+// In these, no other byte becomes a quote or hides one. In UTF-7, "+ACI-" is a quote.
+const SAFE_CHARSET = /^(?:|utf-?8|(?:us-)?ascii|latin-?1|iso[-_]?8859[-_]\d+|windows-125\d)$/i;
+
+function unsafeCharset(request: DGateRequest): string | undefined {
+    for (const [, name = ""] of request.headers.values("Content-Type").join(";").matchAll(/charset[*\d\s]*=([^;,]*)/gi))
+        if (!SAFE_CHARSET.test(name.trim().replace(/^(["'])(.*)\1$/, "$2"))) return name;
+    return undefined;
+}
+
 // Returns the body's validation error, or undefined if it is valid.
 // It reads the body only if src/proxy/modules/json_body.c has it buffered.
 function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, checkJson: BodyCheck): Violation | undefined {
@@ -68,6 +77,8 @@ function checkBody(request: DGateRequest, check: PartCheck, checks: Checks, chec
         const allowed = ["application/json", ...(checks.otherTypes ?? [])].join(" or ");
         return ["body", `must be JSON: its Content-Type is ${type.slice(0, 100)}, not ${allowed}`];
     }
+    const charset = unsafeCharset(request);
+    if (charset !== undefined) return ["body", `must be UTF-8: its charset is ${charset.slice(0, 100)}`];
     return checkJson(bytes, check, request);
 }
 

@@ -19,6 +19,7 @@ const enum Header {
     Slots,
     SlotCount,
     Seed,
+    Conflict,
 }
 
 const KIND_BITS = 3;
@@ -149,4 +150,13 @@ export class View {
     }
 }
 
-export const readTape = (cells: ArrayBuffer, chars: string): unknown => new Tape(new Int32Array(cells), chars).read(Header.Root);
+export interface Parsed {
+    value: unknown;
+    conflict?: string; // a name that one object has with different values
+}
+
+export function readTape(cells: ArrayBuffer, chars: string): Parsed {
+    const tape = new Tape(new Int32Array(cells), chars);
+    const id = (tape.cells[Header.Conflict] as number) - 1;
+    return { value: tape.read(Header.Root), conflict: id < 0 ? undefined : tape.nameOf(id) };
+}

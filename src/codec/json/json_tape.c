@@ -340,6 +340,19 @@ static void add_names(struct parser *p)
 
 /* --- containers --- */
 
+static bool is_same_scalar(const struct parser *p, uint32_t a, uint32_t b)
+{
+    const uint32_t mask = (1 << JSON_TAPE_KIND_BITS) - 1;
+    const uint32_t kind = a & mask;
+    if (a == b || kind != (b & mask) || kind < JSON_TAPE_DOUBLE || kind > JSON_TAPE_STRING)
+        return a == b;
+    const uint32_t *x = p->tape.v + (a >> JSON_TAPE_KIND_BITS);
+    const uint32_t *y = p->tape.v + (b >> JSON_TAPE_KIND_BITS);
+    if (kind == JSON_TAPE_DOUBLE)
+        return x[0] == y[0] && x[1] == y[1];
+    return x[1] == y[1] && memcmp(p->chars + x[0], p->chars + y[0], x[1] * sizeof(*p->chars)) == 0;
+}
+
 /* Merges the members with the same name, from that position of the stack on. */
 static void merge_members(struct parser *p, size_t from)
 {
@@ -353,6 +366,8 @@ static void merge_members(struct parser *p, size_t from)
             *mark = (uint32_t)end;
             v[end] = id;
             end += 2;
+        } else if (!is_same_scalar(p, v[*mark + 1], v[i + 1])) {
+            p->tape.v[JSON_TAPE_CONFLICT] = id + 1;
         }
         v[*mark + 1] = v[i + 1];
     }

@@ -27,6 +27,7 @@ enum json_tape_header {
     JSON_TAPE_SLOTS,
     JSON_TAPE_SLOT_COUNT,
     JSON_TAPE_SEED,
+    JSON_TAPE_CONFLICT, /* id + 1 of a name that an object repeats, unless with the same scalar */
     JSON_TAPE_HEADER_CELLS,
 };
 

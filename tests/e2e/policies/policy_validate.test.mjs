@@ -51,6 +51,13 @@ test('invalid requests get the error and its location', () =>
             ['POST', '/movies', { title: 'Heat', extra: 1 }, 'body must NOT have additional properties: "extra"'],
             ['POST', '/movies', undefined, 'body is missing'],
             ['POST', '/movies', 'title=Heat', 'body must be JSON: its Content-Type is application/x-www-form-urlencoded, not application/json', 'application/x-www-form-urlencoded'],
+            ['POST', '/movies', { title: 'Heat' }, 'body must be UTF-8: its charset is utf-7', 'application/json; charset=utf-7'],
+            ['POST', '/movies', { title: 'Heat' }, 'body must be UTF-8: its charset is "GBK"', 'application/json; charset=utf-8; CHARSET="GBK"'],
+            ...['', ' '.repeat(300000)].flatMap((padding) => [
+                ['POST', '/movies', `{"title":"x","\\u0074itle" :"Heat"}${padding}`, 'body must NOT have duplicate members: "title"'],
+                ['POST', '/movies', `{"title":"Heat","tags":[{"a":{"b":1},"a":{}}]}${padding}`, 'body must NOT have duplicate members: "a"'],
+                ['POST', '/movies', `{"title":"Heat","tags":[{"a":1.5,"a":2.5}]}${padding}`, 'body must NOT have duplicate members: "a"'],
+            ]),
             ['GET', '/movies?limit=51', undefined, 'query/limit must be <= 50'],
             ['GET', '/movies?limit=many', undefined, 'query/limit must be integer'],
         ]) {
@@ -60,6 +67,8 @@ test('invalid requests get the error and its location', () =>
             assert.equal(response.json.path, error.split(' ')[0]);
             assert.equal(response.json.request_id, response.headers['x-request-id']);
         }
+        for (const [body, type] of [['{"title":"Heat","title":"He\\u0061t"}'], [{ title: 'a": b' }], [{ title: 'Heat' }, 'application/json;charset="ISO-8859-1"']])
+            assert.equal((await send('POST', '/movies', body, type)).status, 200);
         assertError(await send('POST', '/movies', '{"title":'), coded('validation_failed', 'body', 'JSON'));
 
         // A PUT that omits policies keeps the validator. A PUT with other policies removes it.

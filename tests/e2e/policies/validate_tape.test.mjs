@@ -41,7 +41,7 @@ test('values', () => {
             assert.match(await check('same', `[${texts.with(i, texts.at(i - 1))}]`), new RegExp(`^body/${i} must be equal`));
             assert.match(await check('unique', `[${texts},${text}]`), new RegExp(`## ${i} and`));
         }
-        for (const pair of ['0,-0', '1,1.0', '100,1e2', '"a","\\u0061"', '{"a":1,"b":2},{"b":2,"a":0,"a":1}', `{${wide('k', 2000)}},{${wide('k', 2000).reverse()}}`])
+        for (const pair of ['0,-0', '1,1.0', '100,1e2', '"a","\\u0061"', '{"a":1,"b":2},{"b":2,"a":1,"a":1}', `{${wide('k', 2000)}},{${wide('k', 2000).reverse()}}`])
             assert.match(await check('unique', `[${pair}]`), /## 0 and 1/);
     });
 });
@@ -52,12 +52,12 @@ test('members', () => withSchemas({
     list: { $schema, prefixItems: [true], allOf: [{ contains: { type: 'integer' } }], unevaluatedItems: false },
 }, async (check) => {
     for (const [name, text, result] of [
-        ['record', '{"a":"x","b":{"b":1,"a":2},"\\u0061":1}', 'valid'],
-        ['record', '{"a":1,"\\u0061":"x"}', 'body/a must be integer'],
+        ['record', '{"a":1,"b":{"a":2,"a":2},"\\u0061":1}', 'valid'],
+        ['record', '{"a":1,"\\u0061":"x"}', 'body must NOT have duplicate members: "a"'],
         ['record', '{"a":1,"b":{}}', "body/b must have required property 'a'"],
         ['record', '{"a":1,"__proto__":{}}', 'body must NOT have additional properties: "__proto__"'],
-        ['wide', `{"k7":"x","x":{${wide('k', 2000).reverse()}},${wide('k', 2000)}}`, 'valid'],
-        ['wide', `{${wide('k', 2000)},"k1500":"x"}`, 'body/k1500 must be integer, or match another alternative'],
+        ['wide', `{${wide('k', 2000)[7]},"x":{${wide('k', 2000).reverse()}},${wide('k', 2000)}}`, 'valid'],
+        ['wide', `{${wide('k', 2000).with(1500, '"k1500":"x"')}}`, 'body/k1500 must be integer, or match another alternative'],
         ['wide', `{${wide('k', 1999)},"x":{"k1999":1}}`, "body must have required property 'k1999'"],
         ['wide', `{${wide('k', 2000)},"y":1}`, 'body must NOT have unevaluated properties: "y"'],
         ['list', `["a",${range(100, Number)}]`, 'valid'],
