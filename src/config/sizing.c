@@ -61,6 +61,12 @@ void sizing_fit(struct config *c, uint32_t workers, int64_t memory)
         l->http2_window_memory = capped("limits.http2_window_memory", each / WINDOW_PARTS);
 }
 
+int64_t sizing_buffers_max(const struct config *c, uint32_t workers, int64_t memory)
+{
+    const int64_t heap = larger(c->limits.module_heap_mb * MIB, memory / workers / HEAP_PARTS);
+    return heap + (heap / 2);
+}
+
 static const char *advice_for(const struct config *c)
 {
     if (c->automatic.workers && c->automatic.module_heap_mb)

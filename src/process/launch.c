@@ -9,6 +9,7 @@
 #include "codec/hex.h"
 #include "codec/json/json.h"
 #include "config/keys.h"
+#include "io/cgroup.h"
 #include "io/child.h"
 #include "io/shm.h"
 #include "io/signals.h"
@@ -38,12 +39,13 @@ enum err_code launch_write(const struct launch *l, int *fd, struct err *e)
     char address[2 * LAUNCH_ADDRESS_MAX + 1];
     *hex_encode(address, (struct str){l->address, l->address_len}) = '\0';
     json_t *json =
-        json_pack("{s:o, s:I, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "config",
+        json_pack("{s:o, s:I, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "config",
                   write_config(l->config), "workers", (json_int_t)l->workers, "store_dir",
                   l->store_dir, "token", l->token, "address", address, "proxy_port",
                   (json_int_t)l->proxy_port, "admin_port", (json_int_t)l->admin_port, "test_port",
                   (json_int_t)l->test_port, "health_port", (json_int_t)l->health_port, "tls_port",
-                  (json_int_t)l->tls_port, "admin_tls_port", (json_int_t)l->admin_tls_port);
+                  (json_int_t)l->tls_port, "admin_tls_port", (json_int_t)l->admin_tls_port,
+                  "memory", (json_int_t)cgroup_usable_memory(""));
     struct buf text;
     buf_init(&text, (size_t)256 * 1024 * 1024);
     enum err_code rc = ERR_OK;
@@ -59,6 +61,7 @@ enum err_code launch_write(const struct launch *l, int *fd, struct err *e)
 static void read_members(const json_t *json, struct launch *ret)
 {
     ret->workers = (uint32_t)json_integer_value(json_object_get(json, "workers"));
+    ret->memory = json_integer_value(json_object_get(json, "memory"));
     ret->store_dir = mem_strdup(json_string_value(json_object_get(json, "store_dir")));
     struct str token = json_text_str(json_object_get(json, "token"));
     if (token.len < sizeof(ret->token))

@@ -71,6 +71,7 @@ struct launch {
     int64_t admin_tls_port;
     int64_t test_port;
     int64_t health_port;
+    int64_t memory; /* of the node; launch_write() reads it, because a sandboxed child cannot */
 };
 
 /* Serializes l into a new memfd. */

@@ -74,6 +74,7 @@ struct script_limits {
     uint32_t stops_max;      /* cpu or heap terminations that trip the circuit breaker; 0: never */
     uint64_t stops_window_ms;
     uint32_t contexts_max; /* realms, above which idle ones are evicted; 0: unlimited */
+    size_t buffers_max;    /* hard limit of all array buffers (jsc/heap_ledger.h); 0: none */
     uint64_t queue_ms;     /* backlog of a namespace above which it sheds load; 0: never */
 };
 

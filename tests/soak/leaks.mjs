@@ -16,6 +16,7 @@ const BUFFERS = 'kept.push(new Uint8Array(2e6).fill(1));';
 const LEAKS = {
     objects: OBJECTS,
     buffers: BUFFERS,
+    'buffers in an endless loop': `for (;;) ${BUFFERS}`,
     'objects and buffers': OBJECTS + BUFFERS,
     'objects after a timer': `await new Promise((done) => setTimeout(done, 1)); ${OBJECTS}`,
 };

@@ -16,6 +16,7 @@
 
 /* A smaller buffer takes little more than its objects in the heap. */
 enum { BUFFER_MIN = 256 };
+enum { SMALL_ACCOUNT_DIVISOR = 8 }; /* of buffers_max */
 enum { DENIED_MIN = 64 * 1024, TOTAL_FACTOR = 8, ICU_VERSION_MIN = 60, ICU_VERSION_MAX = 120 };
 
 struct heap_account {
@@ -37,6 +38,8 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct hmap accounts; /* by context */
 static struct hmap entries;  /* by address */
 static _Atomic(size_t) malloc_bytes;
+static _Atomic(size_t) buffer_bytes; /* the entries that are not from malloc() */
+static _Atomic(size_t) buffers_max;
 static _Atomic(size_t) growth_max = SIZE_MAX / (TOTAL_FACTOR + 1);
 static _Atomic(uint64_t) denials;
 static _Thread_local struct heap_account *selected;
@@ -95,6 +98,11 @@ void heap_ledger_limit(size_t max)
     growth_max = max;
 }
 
+void heap_ledger_limit_buffers(size_t max)
+{
+    buffers_max = max;
+}
+
 uint64_t heap_ledger_denials(void)
 {
     return denials;
@@ -110,6 +118,8 @@ static void remove_entry(const void *p)
     hmap_remove(&entries, n);
     if (e->is_malloc)
         malloc_bytes -= e->size;
+    else
+        buffer_bytes -= e->size;
     if (e->account != NULL) {
         e->account->bytes -= e->size;
         unref(e->account);
@@ -136,6 +146,8 @@ static void *credit(struct heap_account *a, void *p, size_t size, bool is_malloc
     hmap_add(&entries, &e->node, key_of((const void *)&e->p));
     if (is_malloc)
         malloc_bytes += e->size;
+    else
+        buffer_bytes += e->size;
     if (a != NULL) {
         a->bytes += e->size;
         a->refs++;
@@ -189,10 +201,14 @@ void heap_ledger_free(int kind, void *p) INTERPOSE(FREE);
 
 static bool is_denied(size_t size)
 {
-    if (size < DENIED_MIN || selected == NULL)
+    if (size < BUFFER_MIN || selected == NULL)
         return false;
     const size_t bytes = selected->bytes + size;
-    return bytes > selected_bytes + growth_max || bytes > growth_max * TOTAL_FACTOR;
+    const size_t max = buffers_max;
+    if (max > 0 && buffer_bytes + size > max && bytes > max / SMALL_ACCOUNT_DIVISOR)
+        return true;
+    return size >= DENIED_MIN &&
+           (bytes > selected_bytes + growth_max || bytes > growth_max * TOTAL_FACTOR);
 }
 
 static void *allocate(interpose_fn original, int kind, size_t size)

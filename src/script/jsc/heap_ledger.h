@@ -27,6 +27,11 @@ size_t heap_ledger_malloc_bytes(void);
  * selected, or exceed eight times that. Untouched buffers take no memory, but freeing tens of
  * thousands takes seconds. */
 void heap_ledger_limit(size_t max);
+
+/* While the array buffers of all accounts exceed max, denies more to the accounts that have an
+ * eighth of that. 0: no such limit. */
+void heap_ledger_limit_buffers(size_t max);
+
 uint64_t heap_ledger_denials(void);
 
 /* Starts recording ICU's allocations. Returns false if that is not possible. */

@@ -8,6 +8,7 @@
 #include "base/now.h"
 #include "catalog/catalog.h"
 #include "common/script_setup.h"
+#include "config/sizing.h"
 #include "io/loop.h"
 #include "node/node_breakers.h"
 #include "node/node_failures.h"
@@ -167,7 +168,9 @@ static bool script_cache_delete(void *user, struct str ns, struct str key)
 void worker_scripts_open(struct worker *w)
 {
     const struct config_limits *l = &w->launch->config->limits;
-    const struct script_limits limits = script_setup_limits(l);
+    struct script_limits limits = script_setup_limits(l);
+    limits.buffers_max =
+        (size_t)sizing_buffers_max(w->launch->config, w->launch->workers, w->launch->memory);
     w->lines = (struct module_log){
         .config = w->launch->config, .logs = node_segment_logs(w->node), .slot = w->slot};
     w->cache = (struct module_cache){.node = w->node, .value_max = (size_t)l->cache_value_max};
