@@ -100,14 +100,9 @@ static void run_call(struct script_queue_item *item, uint64_t waited_ns)
     script_run_enter(r, j.error_text);
 }
 
-bool script_job_sheds_next(const struct realm *realm)
+bool script_job_yields(struct script_queue_item *item)
 {
-    struct script_queue_item *item =
-        container_of(realm->share.items.head.next, struct script_queue_item, node);
-    if (item->run != run_call)
-        return false;
-    const struct script_run *r = container_of(item, struct script_job, item)->run;
-    return may_shed(r) && stop_counts_is_offender(r);
+    return stop_counts_is_offender(container_of(item, struct script_job, item)->run);
 }
 
 void script_job_call(struct script_run *r, struct str error_text)

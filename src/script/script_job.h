@@ -22,9 +22,8 @@ static inline bool script_job_must_wait(const struct realm *realm)
 /* Returns true if the current VM entry began more than ns ago. */
 bool script_job_has_run_for(const struct script_vm *vm, uint64_t ns);
 
-/* Returns true if the realm's backlog begins with an offender's call. Such a backlog is about to be
- * shed, and is no reason to reject other clients. The realm must have a job. */
-bool script_job_sheds_next(const struct realm *realm);
+/* Returns true if the queued job is an offender's (stop_counts.h). */
+bool script_job_yields(struct script_queue_item *item);
 
 /* Queues script_run_enter() for the current call. error_text must stay valid during the call. */
 void script_job_call(struct script_run *r, struct str error_text);

@@ -558,8 +558,8 @@ uint32_t script_program_admit(const struct script_program *p)
     if (p->realm == NULL || p->realm->share.count == 0 || p->vm->limits.queue_ms == 0)
         return 0;
     const uint64_t backlog_ns =
-        script_queue_excess_ns(&p->realm->share, p->vm->limits.queue_ms * NS_PER_MS);
-    if (backlog_ns == 0 || script_job_sheds_next(p->realm))
+        script_queue_excess_ns(&p->vm->queue, &p->realm->share, p->vm->limits.queue_ms * NS_PER_MS);
+    if (backlog_ns == 0)
         return 0;
     p->vm->limit_hits[SCRIPT_LIMIT_QUEUE]++;
     return (uint32_t)((backlog_ns + NS_PER_S - 1) / NS_PER_S);

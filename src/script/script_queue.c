@@ -60,6 +60,28 @@ static struct script_queue_item *oldest(const struct script_share *s)
     return container_of(s->items.head.next, struct script_queue_item, node);
 }
 
+/* Returns the oldest item that does not yield, or NULL. Counts those before it. */
+static struct script_queue_item *first_in_line(const struct script_queue *q,
+                                               const struct script_share *s, uint32_t *ret_skipped)
+{
+    *ret_skipped = 0;
+    ilist_for_each (n, &s->items) {
+        struct script_queue_item *item = container_of(n, struct script_queue_item, node);
+        if (q->yields == NULL || !q->yields(item))
+            return item;
+        ++*ret_skipped;
+    }
+    return NULL;
+}
+
+static struct script_queue_item *next_item(const struct script_queue *q,
+                                           const struct script_share *s)
+{
+    uint32_t skipped = 0;
+    struct script_queue_item *item = first_in_line(q, s, &skipped);
+    return item != NULL ? item : oldest(s);
+}
+
 /* Leaves out the longest run. One stall, such as a garbage collection or a stopped process, is not
  * an overload. */
 static uint64_t waited_ns(const struct script_share *s, const struct script_queue_item *item)
@@ -68,26 +90,29 @@ static uint64_t waited_ns(const struct script_share *s, const struct script_queu
     return s->longest_at_ns > item->queued_at_ns ? all - s->longest_ns : all;
 }
 
-static void count_run(struct script_share *s, uint64_t took_ns)
+static void count_run(const struct script_queue *q, struct script_share *s, uint64_t took_ns)
 {
     s->used_ns += took_ns;
     s->runs++;
-    if (took_ns < s->longest_ns && s->count > 0 && s->longest_at_ns > oldest(s)->queued_at_ns)
+    if (took_ns < s->longest_ns && s->count > 0 && s->longest_at_ns > next_item(q, s)->queued_at_ns)
         return;
     s->longest_ns = took_ns;
     s->longest_at_ns = s->used_ns;
 }
 
 /* The runs that the oldest item has waited for give the mean, once they are a part of the limit. */
-uint64_t script_queue_excess_ns(const struct script_share *s, uint64_t limit_ns)
+uint64_t script_queue_excess_ns(const struct script_queue *q, const struct script_share *s,
+                                uint64_t limit_ns)
 {
-    if (s->count == 0)
+    uint32_t skipped = 0;
+    const struct script_queue_item *first = first_in_line(q, s, &skipped);
+    if (first == NULL)
         return 0;
-    const uint64_t waited = waited_ns(s, oldest(s));
-    const uint64_t runs = s->runs - oldest(s)->queued_at_run;
+    const uint64_t waited = waited_ns(s, first);
+    const uint64_t runs = s->runs - first->queued_at_run;
     if (runs < 2 || waited < limit_ns / BACKLOG_DIVISOR)
         return 0;
-    const uint64_t estimate = waited / (runs - 1) * s->count;
+    const uint64_t estimate = waited / (runs - 1) * (s->count - skipped);
     return estimate > limit_ns ? estimate : 0;
 }
 
@@ -164,13 +189,13 @@ static void on_task(struct loop_task *t)
         check_pause(q, now);
     struct script_share *s = NULL;
     while ((s = next_share(q)) != NULL) {
-        struct script_queue_item *item = oldest(s);
+        struct script_queue_item *item = next_item(q, s);
         const uint64_t began = now;
         q->floor_ns = s->used_ns > q->floor_ns ? s->used_ns : q->floor_ns;
         script_queue_remove(item);
         item->run(item, waited_ns(s, item));
         now = now_mono_ns();
-        count_run(s, now - began);
+        count_run(q, s, now - began);
         if (now >= end_ns) {
             loop_schedule(q->loop, t);
             return;

@@ -43,6 +43,8 @@ struct script_queue {
     struct loop *loop;
     struct ilist shares;
     struct loop_task task;
+    /* Returns true if the item lets the others of its share go first. May be NULL. */
+    bool (*yields)(struct script_queue_item *item);
     uint64_t floor_ns;       /* used_ns of the share that ran last; idle shares save no credit */
     uint64_t contended_ms;   /* when requests last alternated between namespaces; 0: never */
     uint64_t pause_until_ns; /* latest end of the pause after a long run; 0: no pause */
@@ -86,7 +88,9 @@ void script_queue_remove(struct script_queue_item *item);
 void script_queue_charge(struct script_queue *q, struct script_share *s, uint64_t began_ns,
                          uint64_t ended_ns);
 
-/* Returns the estimated duration of the share's waiting work, or 0 if that is within limit_ns. */
-uint64_t script_queue_excess_ns(const struct script_share *s, uint64_t limit_ns);
+/* Returns the estimated duration of the share's waiting work, or 0 if that is within limit_ns.
+ * Items that yield do not count. */
+uint64_t script_queue_excess_ns(const struct script_queue *q, const struct script_share *s,
+                                uint64_t limit_ns);
 
 #endif

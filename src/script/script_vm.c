@@ -10,12 +10,14 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "http/fetch/fetch.h"
+#include "script/jsc/heap_ledger.h"
 #include "script/jsc/heap_memory.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/mmap.h"
 #include "script/jsc/process_memory.h"
 #include "script/realm.h"
 #include "script/realm_eviction.h"
+#include "script/script_job.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
 #include "script/script_run.h"
@@ -185,6 +187,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     vm->eviction.run = on_eviction;
     script_clock_init(&vm->clock);
     script_queue_init(&vm->queue, loop);
+    vm->queue.yields = script_job_yields;
     cpu_burst_init(&vm->burst, limits->burst_ms);
     script_discard_init(vm);
     leak_guard_init(vm);
@@ -206,6 +209,7 @@ void script_vm_start(struct script_vm *vm)
     vm->has_started = true;
     script_vm_prepare_process();
     vm->base_bytes = heap_memory_bytes();
+    heap_ledger_limit_buffers(vm->limits.buffers_max);
     timeout_set(&vm->housekeeping, HOUSEKEEPING_MS);
 }
 

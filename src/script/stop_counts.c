@@ -4,7 +4,7 @@
 #include "script/script_run.h"
 #include "script/script_vm.h"
 
-enum { OFFENDER_STOPS = 2 };
+enum { OFFENDER_STOPS = 2, OTHERS_PER_STOP = 9 };
 
 static uint64_t key_of(const struct script_run *r)
 {
@@ -52,7 +52,7 @@ bool stop_counts_is_offender(const struct script_run *r)
     const uint64_t key = key_of(r);
     const struct stop_counts_slot *s = slot_of(r->vm, key);
     return s->key == key && loop_now_ms(r->vm->loop) < s->until_ms && s->stops >= OFFENDER_STOPS &&
-           s->stops >= s->others;
+           s->stops >= s->others / OTHERS_PER_STOP;
 }
 
 void stop_counts_add_call(const struct script_run *r)

@@ -27,7 +27,8 @@ struct stop_counts {
  * because a realm is released are not their client's fault, and must not be counted. */
 void stop_counts_add_stop(const struct script_run *r);
 
-/* Returns true if limits have lately terminated most calls of the run's client in its program. */
+/* Returns true if limits have lately terminated a tenth of the calls of the run's client in its
+ * program. */
 bool stop_counts_is_offender(const struct script_run *r);
 
 /* Counts a finished call, unless a limit terminated it. */

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { until, withGateway } from '../lib/gateway.mjs';
 import { parse } from '../lib/metrics.mjs';
+import { addNamespace, getIn } from '../lib/namespaces.mjs';
 
 const SOURCE = `export function requestHandler(ctx) { if (ctx.query().get('loop')) for (;;); ctx.response().send('ok'); }`;
 
@@ -57,6 +58,26 @@ test('a client with many endless loops is shed before other clients of the names
         while (left > 0) assert.equal((await gateway.proxy('/r', from('192.0.2.2'))).text, 'ok');
         await flood;
         assert.deepEqual([...codes].sort(), ['module_cpu_limit', 'module_overloaded']);
+    }));
+
+test('so is a client whose calls loop after an await, and only now and then', () =>
+    withGateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 } }, async (gateway) => {
+        await addNamespace(gateway, 'a', `export default { async fetch(request) {
+            await new Promise((resolve) => setTimeout(resolve, 20));
+            while (request.url.endsWith("?loop"));
+            return new Response("ok");
+        } };`);
+        const ask = (path, address) => getIn(gateway, 'a', path, { ...from(address), timeout: 60000 });
+        for (let i = 0; i < 2; i++) assert.equal((await ask('/?loop', '192.0.2.1')).json.code, 'module_cpu_limit');
+        let left = 90;
+        const flood = Promise.all(Array.from({ length: 60 }, async () => {
+            while (left-- > 0) await ask(left % 3 === 0 ? '/' : '/?loop', '192.0.2.1');
+        }));
+        let isOver = false;
+        void flood.finally(() => (isOver = true));
+        await Promise.all(Array.from({ length: 4 }, async () => {
+            while (!isOver) assert.equal((await ask('/', '192.0.2.2')).text, 'ok');
+        }));
     }));
 
 test('an authenticated client is its caller, not its address', () => withStops({ module_backoff_ms: '1h' }, async (gateway) => {
