@@ -39,11 +39,12 @@ export class UpstreamBody {
     }
 
     #open(): Stream {
+        const origin = new BodyOrigin(this.#handle, Side.Upstream, -1);
         const stream = byteStream(
-            () => this.#read(),
+            () => (origin.waiting === undefined ? this.#read() : origin.readLater(() => this.#read())),
             () => this.claim()?.cancel(),
         );
-        origins.set(stream, new BodyOrigin(this.#handle, Side.Upstream, -1));
+        origins.set(stream, origin);
         return stream;
     }
 

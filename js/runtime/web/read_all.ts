@@ -20,7 +20,8 @@ export function chunkOf({ done, value }: { done: boolean; value?: unknown }): Ui
 
 // Resolves when there is memory to read on.
 function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number): Promise<void> {
-    return new Promise((resolve, reject) => {
+    let isWaiting = false as boolean;
+    const granted = new Promise<void>((resolve, reject) => {
         const ticket = nextTicket();
         const fail = (text: string) => reject(new TypeError(text));
         const added = host.collectorAdd(origin.handle, id, chunk, ticket);
@@ -29,8 +30,12 @@ function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number): Promis
         else {
             origin.abort = reject;
             putWaiting(origin.handle, ticket, { settle: () => resolve(), fail, abort: reject });
+            isWaiting = true;
         }
     });
+    const end = (): undefined => (origin.waiting = undefined);
+    if (isWaiting) origin.waiting = granted.then(end, end);
+    return granted;
 }
 
 // Reads the rest of a body, whose start is first, into that collector.
