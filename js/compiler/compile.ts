@@ -9,6 +9,7 @@ import { standardDecorators } from "./decorators";
 import { parserErrors, syntaxErrors } from "./diagnostics";
 import { eraseTypes } from "./erase";
 import { errorFormatsOf } from "./error_formats";
+import { exportedNames, importedNames } from "./linkage";
 import { checkedProgram, emitLowered, type Dialect } from "./lowering";
 import { emitJavaScript, type Emitted } from "./modules";
 import { handlersOf, type Handlers } from "./handlers";
@@ -17,7 +18,7 @@ import { checkPatterns } from "./patterns";
 import { Problems, type Problem } from "./problems";
 import { survey, type Survey } from "./survey";
 import { syntaxError } from "./syntax";
-import { unusableExport } from "./unusable_exports";
+import { scanExports, type ExportFacts } from "./unusable_exports";
 
 export interface CompileRequest {
     name: string;
@@ -33,7 +34,7 @@ const enum Generation {
     AsyncContext,
 }
 
-export interface Compiled extends Handlers {
+export interface Compiled extends Handlers, ExportFacts {
     generation: Generation;
     js: string;
     map: string;
@@ -47,7 +48,8 @@ export interface Compiled extends Handlers {
     watchesEvents?: true;
     errorFormats?: unknown[];
     dynamicImports?: string[];
-    unusable?: string; // why an export that looks like a handler cannot run
+    importedNames?: string[][]; // for each of imports
+    exportedNames?: string[];
 }
 
 export type CompileResult = { ok: true; compiled: Compiled } | { ok: false; problems: Problem[] };
@@ -179,7 +181,8 @@ class Compilation {
         if (!this.#problems.none() || !this.#runs(emitted)) return this.#refused();
 
         const imports = facts.imports.filter((i) => !emitted.dropped.has(i.name));
-        const unusable = unusableExport(this.#file, facts.exports);
+        const imported = importedNames(this.#file, imports.map((i) => i.name));
+        const exported = exportedNames(this.#file, facts.implicit);
         return {
             ok: true,
             compiled: {
@@ -197,7 +200,9 @@ class Compilation {
                 ...(facts.watchesEvents && { watchesEvents: true }),
                 ...(errorFormats !== undefined && { errorFormats }),
                 ...(facts.dynamicImports.size > 0 && { dynamicImports: [...facts.dynamicImports] }),
-                ...(unusable !== undefined && { unusable }),
+                ...(imported !== undefined && { importedNames: imported }),
+                ...(exported !== undefined && { exportedNames: exported }),
+                ...scanExports(this.#file, facts.exports),
             },
         };
     }

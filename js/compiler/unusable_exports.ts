@@ -1,8 +1,9 @@
 // Exports that look like a handler but cannot run (js/runtime/exports.ts has the lookup). A route that calls such a module is
-// rejected, so only what is certain counts: a value that the source does not reveal is left to the runtime.
+// rejected, so only what is certain counts. What is only likely gets a warning, because the trial load may be inconclusive.
 
 import ts from "typescript";
 
+import { FOREIGN_HANDLER, GUARDS } from "../shared/guards";
 import { isBundle } from "./bundled";
 import { similarHandler } from "./handlers";
 import { FUNCTIONS } from "./names";
@@ -13,12 +14,20 @@ interface Member {
     isField?: boolean; // of a class, and so only in its instances
 }
 
+export interface ExportFacts {
+    unusable?: string; // why an export that looks like a handler cannot run
+    doubtful?: string; // the same, if its author may have meant it so
+    guardExports?: string[]; // the exports that may hold a guard; "default" is one of them
+}
+
 const HANDLERS = [...FUNCTIONS, "fetch"];
 const DEPTH_MAX = 8;
+const APPLICATION = /(Hono|Router)\d*$/; // a bundler may append a number
 const REQUEST_PARAMETER = /^_?(req|request|ctx|context)$/;
 const ASSIGNS_HANDLER = new RegExp(`\\.(${HANDLERS.join("|")})\\s*=[^=]|Object\\.(assign|definePropert)`);
 
 const isHandler = (m: Member): boolean => HANDLERS.includes(m.name);
+const isGuard = (m: Member): boolean => GUARDS.includes(m.name) || m.name === "fetch";
 const hasModifier = (node: ts.Node, kind: ts.SyntaxKind): boolean =>
     ts.canHaveModifiers(node) && ts.getModifiers(node)?.some((m) => m.kind === kind) === true;
 
@@ -37,11 +46,20 @@ function uncallable(value: ts.Node | undefined): string | undefined {
     return isBoolean || ts.isLiteralExpression(value) || ts.isTemplateExpression(value) ? "a constant" : undefined;
 }
 
+// Returns true for the name in a statement such as app.use(...).get(...), and in its declaration or export.
+function isOnlySetup(name: ts.Identifier): boolean {
+    let node: ts.Node = name;
+    while (ts.isPropertyAccessExpression(node.parent) && ts.isCallExpression(node.parent.parent) && node.parent.parent.expression === node.parent) node = node.parent.parent;
+    if (node !== name) return ts.isExpressionStatement(node.parent) && ts.isSourceFile(node.parent.parent);
+    return ts.isExportSpecifier(name.parent) ? name.parent.name.text !== "default" : ts.isVariableDeclaration(name.parent) && name.parent.name === name;
+}
+
 class ExportScanner {
     readonly #declared = new Map<string, ts.Node | undefined>();
     readonly #variables = new Set<string>(); // those of them that are not constants
     readonly #named: Member[] = [];
     #main: Member | undefined; // the default export
+    #replaced: Member | undefined; // a guard that an assignment to module.exports drops
     #listener: ts.Node | undefined; // addEventListener("fetch", ...)
 
     constructor(private readonly file: ts.SourceFile) {
@@ -110,6 +128,7 @@ class ExportScanner {
 
     // The members of a plain object are named exports. Anything else is the default export.
     #replaceExports(value: ts.Node | undefined): void {
+        if (this.#isComplete(value)) this.#replaced ??= this.#named.find((m) => isGuard(m) && !this.#declared.has(m.name) && this.#count(m.name) === 1);
         if (value === undefined || !ts.isObjectLiteralExpression(value) || !this.#isComplete(value)) this.#add("default", value);
         else for (const m of this.#membersOf(value)) this.#add(m.name, m.value);
     }
@@ -210,7 +229,59 @@ class ExportScanner {
         return this.#at(main, "exports a function as its default, which DGate does not call: write export default { fetch }, or export it under a handler's name");
     }
 
-    run(exports: readonly string[]): string | undefined {
+    // A minified package hides the name of its router, so the variable's name and its routes count too.
+    #isApplication(name: string, value: ts.Node | undefined): boolean {
+        if (value === undefined || !(ts.isNewExpression(value) || ts.isCallExpression(value)) || !ts.isIdentifier(value.expression)) return false;
+        return APPLICATION.test(value.expression.text) || (/^(app|router)$/.test(name) && this.#count(name, "\\.(all|use|get|post)\\(") > 0);
+    }
+
+    // An application whose name occurs only where it is set up.
+    #unusedApplication(): string | undefined {
+        for (const [name, value] of this.#declared) {
+            const isUse = (node: ts.Node): boolean | undefined => (ts.isIdentifier(node) ? node.text === name && !isOnlySetup(node) : ts.forEachChild(node, isUse));
+            if (this.#isApplication(name, value) && isUse(this.file) !== true) return this.#at(value, `never calls the application ${name}: write export default ${name}`);
+        }
+        return undefined;
+    }
+
+    // For a module without a guard: the export that may have been meant as one. exportFaultOf() does the same with the values.
+    #inPlaceOfGuard(members: Member[]): string | undefined {
+        const main = this.#main?.value;
+        const isOther = (value: ts.Node | undefined): boolean => value === undefined || ![...this.#named, ...members].some((m) => isHandler(m) && m.value === value);
+        if (main !== undefined && ts.isPropertyAccessExpression(main) && main.name.text === "fetch")
+            return this.#at(main, "exports only the fetch function as its default, which DGate does not call: export the application itself");
+        if (ASSIGNS_HANDLER.test(isBundle(this.file.text) ? "" : this.file.text.replace(/\b(this|exports)\.\w+/g, ""))) return undefined;
+        if (isFunction(main) && isOther(main) && !/\.prototype\b/.test(isBundle(this.file.text) ? "" : this.file.text))
+            return this.#at(main, "exports a function as its default, which DGate does not call: write export default { fetch }, or export it under a handler's name");
+        if (this.#main !== undefined && !this.#isComplete(main)) return undefined;
+        const assigned = main !== undefined && ts.isClassLike(main) ? [...GUARDS, "fetch"].find((name) => new RegExp(`\\bthis\\.${name}\\s*=[^=]`).test(main.getText())) : undefined;
+        if (assigned !== undefined) return this.#at(main, `sets ${assigned} only in instances of the exported class: make it a method, or export an instance`);
+        if (main !== undefined && ts.isNewExpression(main)) return undefined; // its constructor may add a guard
+        for (const { name, value } of [...this.#named, ...members]) {
+            const isCallable = uncallable(value) === undefined || (value !== undefined && ts.isArrayLiteralExpression(value));
+            if (FOREIGN_HANDLER.test(name) && isCallable && isOther(value)) return this.#at(value, `exports ${name}, which is not a handler name: write export default { fetch }`);
+            if (this.#isApplication(name, value)) return this.#at(value, `has fetch only inside ${name}, where DGate does not call it: make ${name} the default export`);
+            const inner = this.#membersOf(value).find((m) => GUARDS.includes(m.name));
+            if (inner !== undefined) return this.#at(value, `has ${inner.name} only inside ${name}, where DGate does not call it: export ${inner.name} itself`);
+        }
+        return undefined;
+    }
+
+    doubt(exports: readonly string[]): string | undefined {
+        if (this.#replaced !== undefined) return this.#at(this.#replaced.value, `loses ${this.#replaced.name} when it assigns module.exports`);
+        const members = this.#mainMembers();
+        const hasGuard = [...this.#named, ...members].some(isGuard) || exports.some((name) => name === "*" || GUARDS.includes(name));
+        return (hasGuard ? undefined : this.#inPlaceOfGuard(members)) ?? this.#unusedApplication();
+    }
+
+    guards(exports: readonly string[]): string[] {
+        const main = this.#main?.value;
+        const isApplication = this.#isApplication([...this.#declared].find(([, value]) => value === main)?.[0] ?? "", main);
+        const named = exports.filter((name) => GUARDS.includes(name) || (name === "fetch" && !ts.isExternalModule(this.file)));
+        return isApplication || this.#mainMembers().some(isGuard) ? [...named, "default"] : named;
+    }
+
+    unusable(exports: readonly string[]): string | undefined {
         const members = this.#mainMembers();
         const all = [...this.#named, ...members];
         const found = this.#wrongValue(all) ?? this.#namedFetch(members) ?? this.#misspelt(all);
@@ -220,7 +291,11 @@ class ExportScanner {
     }
 }
 
-// Returns the first such export, as text that follows the module's name. exports has the names that the module exports.
-export function unusableExport(file: ts.SourceFile, exports: readonly string[]): string | undefined {
-    return new ExportScanner(file).run(exports)?.replaceAll("\0", "");
+// The texts follow the module's name. exports has the names that the module exports.
+export function scanExports(file: ts.SourceFile, exports: readonly string[]): ExportFacts {
+    const scanner = new ExportScanner(file);
+    const unusable = scanner.unusable(exports)?.replaceAll("\0", "");
+    const doubtful = unusable === undefined ? scanner.doubt(exports)?.replaceAll("\0", "") : undefined;
+    const guardExports = scanner.guards(exports);
+    return { ...(unusable !== undefined && { unusable }), ...(doubtful !== undefined && { doubtful }), ...(guardExports.length > 0 && { guardExports }) };
 }

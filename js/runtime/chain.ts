@@ -214,7 +214,7 @@ class Call {
         if (!this.isOn()) return;
         try {
             if (this.chain[this.next - 1]?.mustRespond === true) requireResponse(value);
-            const first = value === undefined ? undefined : apply(this.kind, this.ctx, value);
+            const first = value === undefined ? undefined : apply(this.kind, this.ctx, value, this.chain[this.next - 1] as Link);
             if (first !== undefined) {
                 this.wait(first);
                 return;
@@ -224,7 +224,7 @@ class Call {
                 handOver(this.kind, this.ctx, link);
                 const { call } = link; // this is not for modules
                 value = call(this.ctx, this.error);
-                const more = isThenable(value) ? value : value === undefined ? undefined : apply(this.kind, this.ctx, value);
+                const more = isThenable(value) ? value : value === undefined ? undefined : apply(this.kind, this.ctx, value, link);
                 if (more !== undefined) {
                     this.wait(more);
                     return;
@@ -259,14 +259,25 @@ const FALSE_RESPONSE =
 // The check that the returned function makes would never run.
 const UNCALLED_FACTORY = "the handler returned a function, which is never called: if it is a factory, export its result, as in export const requestModifier = guard()";
 
+const warned = new WeakSet<Link>();
+
+// Other frameworks reject a request with false or { status }.
+function warnOfIgnored(link: Link, value: unknown): void {
+    const hasStatus = typeof value === "object" && value !== null && typeof Object.getOwnPropertyDescriptor(value, "status")?.value === "number";
+    if ((value !== false && !hasStatus) || warned.has(link)) return;
+    warned.add(link);
+    logLine(Level.Warn, "", `requestModifier returned ${hasStatus ? "an object with a status" : "false"}, which does not reject the request: return a Response`);
+}
+
 // What a function returned: a Response is the answer, or takes the place of the upstream's; a Request is what is forwarded.
 // Gives what is still to be waited for.
-function apply(kind: Kind, ctx: Context, value: unknown): Promise<void> | undefined {
+function apply(kind: Kind, ctx: Context, value: unknown, link: Link): Promise<void> | undefined {
     if (kind === Kind.FetchUpstream || value === Context.ownResponse(ctx) || Context.isRetrying(ctx)) return undefined;
     if (kind === Kind.RequestModifier && isRequest(value)) return Context.forward(ctx, value);
     if (!isResponse(value)) {
         if (isFalseResponse(value)) throw new GatewayError(FALSE_RESPONSE);
         if (typeof value === "function") throw new GatewayError(UNCALLED_FACTORY);
+        if (kind === Kind.RequestModifier && !Context.hasResponded(ctx)) warnOfIgnored(link, value);
         return undefined;
     }
     if (kind === Kind.ResponseModifier) Context.replaceUpstream(ctx, value);
@@ -325,7 +336,7 @@ export function run(
             if (i > 0) handOver(kind, ctx, chain[i] as Link);
             const { call: callLink } = chain[i++] as Link; // this is not for modules
             value = callLink(ctx, error);
-            const more = isThenable(value) ? value : value === undefined ? undefined : apply(kind, ctx, value);
+            const more = isThenable(value) ? value : value === undefined ? undefined : apply(kind, ctx, value, chain[i - 1] as Link);
             if (more !== undefined) {
                 const waiting = new Call(handle, call, kind, chain, ctx, error, i);
                 waiting.wait(more);

@@ -2,6 +2,7 @@
 // with fetch() is a program (program_handlers.ts). An export that looks like a handler runs, or is
 // reported. js/compiler/unusable_exports.ts finds at the write what the source alone reveals.
 
+import { FOREIGN_HANDLER, GUARDS } from "../shared/guards";
 import type { Context } from "./context";
 import { classHandler, hasField, isClass } from "./exported_class";
 
@@ -108,12 +109,9 @@ function missedHandler({ main }: Sources): string | undefined {
     if (main === undefined) return undefined;
     if ("fetch" in main) return "fetch of the default export is not a function";
     if (main instanceof Promise) return "the default export is a promise: write export default await ...";
-    const field = isClass(main) ? [...NAMES, "fetch"].find((name) => hasField(main, name)) : undefined;
+    const field = isClass(main) ? ["fetch", ...NAMES].find((name) => mainMember(main, name) === undefined && hasField(main, name)) : undefined;
     return field === undefined ? undefined : `${field} is a field of the exported class: make it a method, or export an instance`;
 }
-
-// The entry points of Pages, Vercel, Next.js and Lambda.
-const FOREIGN_HANDLER = /^(onRequest\w*|middleware|handler|GET|HEAD|POST|PUT|PATCH|DELETE)$/;
 
 export interface ExportFault {
     why: string;
@@ -129,6 +127,14 @@ function foreignHandler({ named, main }: Sources, called: readonly unknown[] = [
         if (FOREIGN_HANDLER.test(name) && isUnused(Array.isArray(value) ? value[0] : value))
             return { why: `${name} is not a handler name`, isCertain: name !== "handler" };
         if (isObject(value) && typeof memberOf(value, "fetch") === "function") return { why: `fetch is only inside ${name}`, isCertain: false };
+    }
+    return undefined;
+}
+
+function nestedGuard({ named, main }: Sources): string | undefined {
+    for (const [name, value] of [...Object.entries(named), ...Object.entries(main ?? {})]) {
+        const inner = isObject(value) ? GUARDS.find((guard) => typeof memberOf(value, guard) === "function") : undefined;
+        if (inner !== undefined) return `${inner} is only inside ${name}: export it itself`;
     }
     return undefined;
 }
@@ -167,10 +173,7 @@ export function functionsOf(exports: unknown, isOnly: boolean): ModuleFunctions 
     return found;
 }
 
-// The handlers that can turn a request away.
-const GUARDS = ["requestModifier", "requestHandler", "fetchUpstream", FETCH_URL];
-
-// For the trial load, which is stricter than a worker: a module that runs today must keep running.
+// The trial load rejects a certain fault. A worker only reports it, because a module that runs today must keep running.
 export function exportFaultOf(exports: unknown): ExportFault | undefined {
     const given = functionsOf(exports, true);
     if (typeof given === "string") return { why: given, isCertain: true };
@@ -180,6 +183,8 @@ export function exportFaultOf(exports: unknown): ExportFault | undefined {
     if (missed !== undefined) return { why: missed, isCertain: !hasGuard };
     const foreign = hasGuard ? undefined : foreignHandler(sources, [...given.functions.values(), scheduledOf(exports)]);
     if (foreign !== undefined) return { ...foreign, why: `${foreign.why}: write export default { fetch }` };
+    const nested = hasGuard ? undefined : nestedGuard(sources);
+    if (nested !== undefined) return { why: nested, isCertain: false };
     const isListed = (name: string): boolean => name in sources.named || (sources.main !== undefined && name in sources.main);
     const absent = given.fetch === undefined ? GUARDS.find((name) => isListed(name) && !given.functions.has(name)) : undefined;
     const why = absent !== undefined ? `${absent} is exported but has no value` : given.warnings[0];

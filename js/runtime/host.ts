@@ -266,6 +266,7 @@ export interface Host {
 
     inconclusive(): void; // the trial load proves nothing
     unusable(why: string, isCertain: boolean): void; // the trial load found an export that looks like a handler, but does not run
+    exportFault(module: number, why: string): void; // a worker found the same; "": it found none
     namespaceName(): string; // of this JavaScript context
     environment(): string[]; // host name, then names and values of variables
 

@@ -28,6 +28,15 @@ function isMissing(exports: unknown, name: string): boolean {
     return !(name in all) && (name !== "default" || all.__esModule === true);
 }
 
+// The check reads all exports, and a getter that throws must not stop a module that runs.
+function faultOf(exports: unknown): string | undefined {
+    try {
+        return exportFaultOf(exports)?.why;
+    } catch {
+        return undefined;
+    }
+}
+
 export class Program implements Loader {
     chains: Link[][] = [];
     finishers: Finishers | undefined; // undefined: no module has requestFinished
@@ -211,7 +220,9 @@ export class Program implements Loader {
             }
             const given = functionsOf(exports, this.#instances.length === 1);
             if (typeof given === "string") return `${name}: ${given}`;
-            for (const text of given.warnings) logLine(Level.Warn, name, text);
+            const fault = faultOf(exports);
+            for (const text of new Set(fault === undefined ? given.warnings : [...given.warnings, fault])) logLine(Level.Warn, name, text);
+            host.exportFault(module, fault === undefined ? "" : `may skip a handler: ${fault}`);
             found.push({
                 module,
                 name,

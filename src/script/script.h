@@ -195,6 +195,10 @@ struct script_host {
     void (*over_heap)(void *user, struct str ns, size_t bytes);
     /* A route's modules are reloaded because a limit terminated a run. May be NULL. */
     void (*discarded)(void *user, struct str ns, struct str route);
+    /* A program has loaded the module that site names, whose compiled code is js. why is what is
+     * wrong with its exports, or empty. May be NULL. */
+    void (*export_fault)(void *user, const struct script_call_site *site, struct str js,
+                         struct str why);
     /* Use the fair queue. Otherwise JavaScript always runs at once. */
     bool is_fair;
     /* Synchronous state() for operations that script_state_is_read() accepts. Appends the result,

@@ -5,6 +5,7 @@
 
 #include "admin/admin_lookup.h"
 #include "admin/admin_options.h"
+#include "admin/diagnose/chain_checks.h"
 #include "admin/diagnose/gap_checks.h"
 #include "admin/diagnose/host_checks.h"
 #include "admin/diagnose/node_gather.h"
@@ -22,6 +23,7 @@ enum { KEY_SIZE = 1200 };
 
 struct job {
     struct store_read *read;
+    struct node_segment *node;
     struct findings *findings;
     struct host_checks *hosts;
     struct route_guards guards;
@@ -221,6 +223,7 @@ static void on_namespace(void *user, const struct model_ref *ref, struct str val
     spelling_check_run(&samples, &ns->namespace, j->ambiguity_options, j->findings);
     route_samples_finish(&samples);
     gap_checks_namespace(j->read, ns, j->v, j->n, j->findings);
+    chain_checks_run(j->read, j->node, j->v, j->n, j->findings);
     for (size_t i = 0; i < j->n; i++)
         model_destroy(j->v[i]);
     vec_finish(j);
@@ -233,6 +236,7 @@ void config_checks_run(struct store_read *read, const json_t *args, const struct
                        struct findings *f)
 {
     struct job j = {.read = read,
+                    .node = o->node,
                     .findings = f,
                     .hosts = host_checks_create(read, o->default_namespace),
                     .ambiguity_options = o->ambiguity_options,

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "change/validate/change_import.h"
@@ -13,29 +14,64 @@ enum { NAMED = 8 }; /* modules listed in a message */
 struct chain {
     const struct model_route *route;
     const struct change_module *const *facts;
+    const struct change_chain_canary *canary; /* may be NULL */
     bool *reaches; /* [from * modules.n + to]: from imports to, directly or transitively */
     change_chain_fn report;
     void *user;
 };
 
-__attribute__((format(printf, 4, 5))) static void report(const struct chain *c, size_t index,
-                                                         size_t other, const char *fmt, ...)
+static bool contains(const struct model_strings *list, const char *text)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (strcmp(list->v[i], text) == 0)
+            return true;
+    return false;
+}
+
+static const char *name_of(const struct chain *c, size_t index)
+{
+    return c->canary != NULL && c->canary->index == index ? c->canary->name
+                                                          : c->route->modules.v[index];
+}
+
+static const struct change_module *facts_of(const struct chain *c, size_t index)
+{
+    return c->canary != NULL && c->canary->index == index ? c->canary->facts : c->facts[index];
+}
+
+/* Returns true if an import of module `from` gives the listed module `to`. */
+static bool resolves_to(const struct chain *c, size_t from, const char *import, size_t to)
+{
+    size_t found = 0;
+    return change_import_find(name_of(c, from), import, &c->route->modules, &found) && found == to;
+}
+
+__attribute__((format(printf, 5, 6))) static void report(const struct chain *c, size_t index,
+                                                         size_t other,
+                                                         enum change_chain_level level,
+                                                         const char *fmt, ...)
 {
     char text[CHANGE_CHAIN_TEXT_MAX];
     va_list args;
+    if (level == CHANGE_CHAIN_WARNING && contains(&c->route->tags, "accept:handler_skipped"))
+        return;
+    (void)snprintf(text, sizeof(text), "route %s/%s: ", c->route->ns, c->route->name);
+    const size_t used = strlen(text);
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)vsnprintf(text + used, sizeof(text) - used, fmt, args);
     va_end(args);
-    c->report(c->user, index, other, CHANGE_CHAIN_ERROR, text);
+    c->report(c->user, index, other, level, text);
+}
+
+const char *change_chain_problem_of(const struct model_route *route, const char *text)
+{
+    return text + strnlen(text, strlen("route /: ") + strlen(route->ns) + strlen(route->name));
 }
 
 static void report_module(const struct chain *c, size_t index, enum change_chain_level level,
                           const char *what)
 {
-    char text[CHANGE_CHAIN_TEXT_MAX];
-    (void)snprintf(text, sizeof(text), "route %s/%s: module \"%s\" %s", c->route->ns,
-                   c->route->name, c->route->modules.v[index], what);
-    c->report(c->user, index, index, level, text);
+    report(c, index, index, level, "module \"%s\" %s", name_of(c, index), what);
 }
 
 /* Lists the modules other than `from`: "\"a\", \"b\" and 3 more", or "no other". */
@@ -61,25 +97,39 @@ static void report_missing(const struct chain *c, size_t index, const struct cha
                        (long long)import->column);
     buf_init(&others, CHANGE_CHAIN_TEXT_MAX);
     list_others(c, index, &others);
-    report(
-        c, index, index,
-        "route %s/%s: module \"%s\"%s imports \"%s\", which is not one of the route's modules; it "
-        "has %s",
-        c->route->ns, c->route->name, c->route->modules.v[index], at, import->name,
-        buf_cstr(&others));
+    report(c, index, index, CHANGE_CHAIN_ERROR,
+           "module \"%s\"%s imports \"%s\", which is not one of the route's modules; it has %s",
+           name_of(c, index), at, import->name, buf_cstr(&others));
     buf_finish(&others);
+}
+
+/* A missing name is undefined, so a re-exported guard would not run. */
+static void check_names(const struct chain *c, size_t index, const struct change_import *import,
+                        size_t library)
+{
+    const struct change_module *m = facts_of(c, library);
+    for (size_t i = 0; m != NULL && m->knows_exports && i < import->names.n; i++) {
+        if (contains(&m->exports, import->names.v[i]))
+            continue;
+        report(c, index, library, CHANGE_CHAIN_WARNING,
+               "module \"%s\" imports %s, which module \"%s\" does not export: it is undefined",
+               name_of(c, index), import->names.v[i], name_of(c, library));
+        return;
+    }
 }
 
 static void check_imports(const struct chain *c, size_t index)
 {
     const struct model_strings *modules = &c->route->modules;
-    const struct change_module *m = c->facts[index];
+    const struct change_module *m = facts_of(c, index);
     for (size_t i = 0; m != NULL && i < m->imports.n; i++) {
         size_t found = 0;
-        if (!change_import_find(modules->v[index], m->imports.v[i].name, modules, &found))
+        if (!change_import_find(name_of(c, index), m->imports.v[i].name, modules, &found)) {
             report_missing(c, index, &m->imports.v[i]);
-        else if (found < modules->n)
+        } else if (found < modules->n) {
             c->reaches[index * modules->n + found] = true;
+            check_names(c, index, &m->imports.v[i], found);
+        }
     }
 }
 
@@ -110,12 +160,10 @@ static bool may_be_library(const struct chain *c, size_t index)
 {
     const struct model_strings *modules = &c->route->modules;
     for (size_t i = 0; i < modules->n; i++) {
-        const struct change_module *m = i != index ? c->facts[i] : NULL;
+        const struct change_module *m = i != index ? facts_of(c, i) : NULL;
         for (size_t j = 0; m != NULL && j < m->dynamic_imports.n; j++) {
             const char *name = m->dynamic_imports.v[j];
-            size_t found = 0;
-            if (str_eq(str_of(name), STR("*")) ||
-                (change_import_find(modules->v[i], name, modules, &found) && found == index))
+            if (str_eq(str_of(name), STR("*")) || resolves_to(c, i, name, index))
                 return true;
         }
     }
@@ -126,13 +174,14 @@ static bool may_be_library(const struct chain *c, size_t index)
 static bool exports_fetch_upstream(const struct chain *c, size_t index)
 {
     const struct model_strings *modules = &c->route->modules;
-    const struct change_module *m = c->facts[index];
+    const struct change_module *m = facts_of(c, index);
     if (m == NULL || m->chooses_upstream || !m->exports_all)
         return m != NULL && m->chooses_upstream;
     for (size_t i = 0; i < m->imports.n; i++) {
         size_t found = 0;
-        if (change_import_find(modules->v[index], m->imports.v[i].name, modules, &found) &&
-            found < modules->n && c->facts[found] != NULL && c->facts[found]->chooses_upstream)
+        if (change_import_find(name_of(c, index), m->imports.v[i].name, modules, &found) &&
+            found < modules->n && facts_of(c, found) != NULL &&
+            facts_of(c, found)->chooses_upstream)
             return true;
     }
     return false;
@@ -149,82 +198,139 @@ static void check_conflicts(const struct chain *c)
             first = i;
             continue;
         }
-        report(c, i, first,
-               "route %s/%s: modules \"%s\" and \"%s\" both export fetchUpstream: only one module "
-               "of a route may choose the upstream",
-               c->route->ns, c->route->name, c->route->modules.v[first], c->route->modules.v[i]);
+        report(
+            c, i, first, CHANGE_CHAIN_ERROR,
+            "modules \"%s\" and \"%s\" both export fetchUpstream: only one module of a route may "
+            "choose the upstream",
+            name_of(c, first), name_of(c, i));
     }
 }
 
-/* Returns why a module that the route calls may still skip a guard, or NULL. */
-static const char *doubt_about(const struct change_module *m, bool has_service)
+/* The default import of a CommonJS module has all its exports. */
+static bool takes(const struct change_import *import, const struct change_module *library,
+                  const char *name)
 {
+    return !import->knows_names || contains(&import->names, name) ||
+           (import->takes_named && strcmp(name, "default") != 0) ||
+           (!library->knows_exports && contains(&import->names, "default"));
+}
+
+/* Reports a guard of a library that no module takes from it. Nothing calls that guard. */
+static void check_library(const struct chain *c, size_t index, const char *guard)
+{
+    size_t importer = index;
+    for (size_t i = 0; i < c->route->modules.n; i++) {
+        const struct change_module *m = i != index ? facts_of(c, i) : NULL;
+        for (size_t j = 0; m != NULL && j < m->imports.n; j++) {
+            if (!resolves_to(c, i, m->imports.v[j].name, index))
+                continue;
+            if (takes(&m->imports.v[j], facts_of(c, index), guard))
+                return;
+            importer = i;
+        }
+    }
+    report(c, index, importer, CHANGE_CHAIN_WARNING,
+           "module \"%s\" is a library because \"%s\" imports it, so its %s never runs: move what "
+           "they share to a third module, or import the handler too",
+           name_of(c, index), name_of(c, importer),
+           strcmp(guard, "default") == 0 ? "default export" : guard);
+}
+
+/* Returns why the route calls none of a module's functions for the request, or NULL. */
+static const char *why_uncalled(const struct change_module *m, bool has_service)
+{
+    const unsigned with_service = CHANGE_FETCH_UPSTREAM | CHANGE_RESPONSE_MODIFIER;
     const unsigned early =
         CHANGE_REQUEST_HANDLER | CHANGE_REQUEST_MODIFIER | CHANGE_FETCH_UPSTREAM | CHANGE_PROGRAM;
-    if (has_service && m->knows_functions && (m->functions & early) == CHANGE_REQUEST_HANDLER) {
+    if (!m->knows_functions)
+        return NULL;
+    if (m->functions == 0) {
+        return "has none of the functions that DGate calls, and no other module of the route "
+               "imports it";
+    }
+    if (has_service && (m->functions & early) == CHANGE_REQUEST_HANDLER) {
         return "has a requestHandler, which is not called on a route with a service: use a "
                "requestModifier, which runs before the upstream request";
     }
-    return m->doubtful;
+    if (!has_service && (m->functions & ~with_service) == 0)
+        return "has only functions that are called on routes with a service";
+    return NULL;
 }
 
 /* Reports a module that is not a library, and has an export that only looks like a handler or no
  * function that the route calls. */
 static void check_functions(const struct chain *c, size_t index)
 {
-    const struct change_module *m = c->facts[index];
-    const unsigned with_service = CHANGE_FETCH_UPSTREAM | CHANGE_RESPONSE_MODIFIER;
-    const bool has_service = backends_has_service(c->route);
-    const unsigned never = has_service ? CHANGE_REQUEST_HANDLER : with_service;
-    if (m == NULL || is_library(c, index))
-        return;
-    if (m->unusable != NULL && m->misspelt == NULL) {
+    const struct change_module *m = facts_of(c, index);
+    const char *uncalled = why_uncalled(m, backends_has_service(c->route));
+    if (m->misspelt != NULL) {
+        report(c, index, index, CHANGE_CHAIN_ERROR,
+               "module \"%s\" has none of the functions that DGate calls, but %s: did you mean %s?",
+               name_of(c, index), m->misspelt, m->meant);
+    } else if (m->unusable != NULL) {
         const bool is_certain = !may_be_library(c, index);
         report_module(c, index, is_certain ? CHANGE_CHAIN_ERROR_IF_NEW : CHANGE_CHAIN_WARNING,
                       m->unusable);
+    } else if ((uncalled != NULL || m->doubtful != NULL) && !may_be_library(c, index)) {
+        report_module(c, index, CHANGE_CHAIN_WARNING, uncalled != NULL ? uncalled : m->doubtful);
+    }
+}
+
+static void check(struct chain c)
+{
+    const size_t n = c.route->modules.n;
+    if (n == 0)
         return;
+    c.reaches = mem_calloc(n * n, sizeof(bool));
+    for (size_t i = 0; i < n; i++)
+        check_imports(&c, i);
+    close_transitively(&c);
+    check_conflicts(&c);
+    for (size_t i = 0; i < n; i++) {
+        const struct change_module *m = facts_of(&c, i);
+        if (m == NULL)
+            continue;
+        if (!is_library(&c, i)) {
+            check_functions(&c, i);
+            continue;
+        }
+        for (size_t k = 0; k < m->guards.n; k++)
+            check_library(&c, i, m->guards.v[k]);
     }
-    if (!m->knows_functions || (m->functions & ~never) != 0) {
-        const char *doubt = doubt_about(m, has_service);
-        if (doubt != NULL && !may_be_library(c, index))
-            report_module(c, index, CHANGE_CHAIN_WARNING, doubt);
-        return;
-    }
-    if (m->misspelt != NULL) {
-        report(c, index, index,
-               "route %s/%s: module \"%s\" has none of the functions that DGate calls, but %s: did "
-               "you mean %s?",
-               c->route->ns, c->route->name, c->route->modules.v[index], m->misspelt, m->meant);
-        return;
-    }
-    const char *what = "has only functions that are called on routes with a service";
-    if (m->functions == 0) {
-        what = "has none of the functions that DGate calls, and no other module of the route "
-               "imports it";
-    } else if (has_service) {
-        what = "has only a requestHandler, which is not called on a route with a service: use a "
-               "requestModifier, which runs before the upstream request";
-    }
-    report_module(c, index, CHANGE_CHAIN_WARNING, what);
+    free(c.reaches);
 }
 
 void change_chain_check(const struct model_route *route, const struct change_module *const *facts,
                         change_chain_fn report_fn, void *user)
 {
-    if (route->modules.n == 0)
-        return;
-    struct chain c = {
-        .route = route,
-        .facts = facts,
-        .reaches = mem_calloc(route->modules.n * route->modules.n, sizeof(bool)),
-        .report = report_fn,
-        .user = user,
-    };
-    for (size_t i = 0; i < route->modules.n; i++)
-        check_imports(&c, i);
-    close_transitively(&c);
-    check_conflicts(&c);
-    for (size_t i = 0; i < route->modules.n; i++)
-        check_functions(&c, i);
-    free(c.reaches);
+    check((struct chain){.route = route, .facts = facts, .report = report_fn, .user = user});
+}
+
+struct comparison {
+    struct model_strings stable; /* the problems without the canary */
+    change_chain_fn report;      /* NULL while those are collected */
+    void *user;
+};
+
+static void compare(void *user, size_t index, size_t other, enum change_chain_level level,
+                    const char *text)
+{
+    struct comparison *c = user;
+    if (c->report == NULL)
+        vec_push(&c->stable, mem_strdup(text));
+    else if (!contains(&c->stable, text))
+        c->report(c->user, index, other, level, text);
+}
+
+void change_chain_check_canary(const struct model_route *route,
+                               const struct change_module *const *facts,
+                               const struct change_chain_canary *canary, change_chain_fn report_fn,
+                               void *user)
+{
+    struct comparison c = {.user = user};
+    change_chain_check(route, facts, compare, &c);
+    c.report = report_fn;
+    check((struct chain){
+        .route = route, .facts = facts, .canary = canary, .report = compare, .user = &c});
+    model_strings_finish(&c.stable);
 }

@@ -1,6 +1,7 @@
 /* Module chain check: validates the modules of a route together. It finds imports that the route
- * does not list, several modules that choose the upstream, and functions that are never called.
- * js/runtime/program.ts and called.ts link by the same rules. Used by change/ and dgate-runtime. */
+ * does not list or that a library lacks, several modules that choose the upstream, and functions
+ * that are never called. js/runtime/program.ts and called.ts link by the same rules. Used by
+ * change/, doctor and dgate-runtime. */
 #ifndef CHANGE_VALIDATE_CHANGE_CHAIN_H
 #define CHANGE_VALIDATE_CHANGE_CHAIN_H
 
@@ -12,7 +13,7 @@ enum change_chain_level {
     CHANGE_CHAIN_ERROR,
     /* Earlier releases accepted it: only a warning if the route already has that module source. */
     CHANGE_CHAIN_ERROR_IF_NEW,
-    CHANGE_CHAIN_WARNING,
+    CHANGE_CHAIN_WARNING, /* not reported if the route has the tag "accept:handler_skipped" */
 };
 
 /* Reports one problem of the route's module `index`, and of module `other` if that differs. text is
@@ -23,5 +24,21 @@ typedef void (*change_chain_fn)(void *user, size_t index, size_t other,
 /* facts has one element per module of the route, NULL for a missing module. */
 void change_chain_check(const struct model_route *route, const struct change_module *const *facts,
                         change_chain_fn report, void *user);
+
+/* A canary, which takes the place of the route's module `index`. */
+struct change_chain_canary {
+    size_t index;
+    const char *name;
+    const struct change_module *facts;
+};
+
+/* Reports the problems that the route has only with the canary. */
+void change_chain_check_canary(const struct model_route *route,
+                               const struct change_module *const *facts,
+                               const struct change_chain_canary *canary, change_chain_fn report,
+                               void *user);
+
+/* Returns a reported text without the name of the route, with which it begins. */
+const char *change_chain_problem_of(const struct model_route *route, const char *text);
 
 #endif

@@ -15,6 +15,7 @@
 #include "change/validate/change_policies.h"
 #include "change/validate/change_versions.h"
 #include "change/validate/route_conflicts.h"
+#include "codec/json/json.h"
 #include "model/backends.h"
 #include "model/policies.h"
 #include "route/host_pattern.h"
@@ -53,6 +54,7 @@ struct check {
     bool is_replay;
     bool puts_modules; /* some part puts a module */
     bool deletes_modules;
+    json_t *canaries; /* by namespace, as canaries_of() returns them */
     /* In the namespace being checked: */
     struct route_conflicts conflicts;
     struct route_index_terms terms; /* of the stored routes that the request affects */
@@ -121,21 +123,22 @@ struct chain {
     const struct change_module **facts; /* one per module; NULL: missing */
     const struct change_part **parts;   /* the parts that put them; NULL: stored */
     struct change_module *read;         /* owned facts of those parts */
+    /* Each array has one more element, for a canary. */
 };
 
 static void chain_finish(struct chain *l)
 {
-    for (size_t i = 0; i < l->route->modules.n; i++)
+    for (size_t i = 0; i <= l->route->modules.n; i++)
         validation_cache_finish_module(&l->read[i]);
     free(l->read);
     free(l->parts);
     free(l->facts);
 }
 
-static void chain_load(struct check *c, struct chain *l, size_t i)
+static void chain_load(struct check *c, struct chain *l, size_t i, const char *name)
 {
     struct str value = {0};
-    struct model_ref ref = ref_to(MODEL_MODULE, str_of(l->route->ns), l->route->modules.v[i]);
+    struct model_ref ref = ref_to(MODEL_MODULE, str_of(l->route->ns), name);
     struct buf key;
     if (!change_view_get(c->view, &ref, &l->parts[i], &value))
         return;
@@ -152,7 +155,7 @@ static void chain_load(struct check *c, struct chain *l, size_t i)
 
 static void chain_init(struct check *c, struct chain *l, const struct model_route *route)
 {
-    const size_t n = route->modules.n > 0 ? route->modules.n : 1;
+    const size_t n = route->modules.n + 1;
     *l = (struct chain){
         .route = route,
         .facts = mem_calloc(n, sizeof(struct change_module *)),
@@ -160,7 +163,7 @@ static void chain_init(struct check *c, struct chain *l, const struct model_rout
         .read = mem_calloc(n, sizeof(struct change_module)),
     };
     for (size_t i = 0; i < route->modules.n; i++)
-        chain_load(c, l, i);
+        chain_load(c, l, i, route->modules.v[i]);
 }
 
 /* Returns true if the part, which may be NULL, puts a source that the module does not have yet. */
@@ -186,6 +189,71 @@ static struct model_problems *list_for(const struct check *c, enum change_chain_
     const bool rejects = level == CHANGE_CHAIN_ERROR ||
                          (level == CHANGE_CHAIN_ERROR_IF_NEW && is_new && !c->is_replay);
     return rejects ? c->problems : c->warnings;
+}
+
+/* Returns the names of a namespace's canaries, by those of their stable modules. */
+static const json_t *canaries_of(struct check *c, const char *ns)
+{
+    json_t *found = json_object_get(c->canaries, ns);
+    if (found != NULL)
+        return found;
+    found = json_object();
+    change_versions_find(c->view, str_of(ns), found);
+    for (size_t i = 0; i < c->n; i++) {
+        if (!change_part_is(&c->parts[i], CHANGE_PUT, MODEL_MODULE))
+            continue;
+        const struct model_module *m = &c->parts[i].resource->module;
+        if (m->version_of[0] != '\0' && strcmp(m->ns, ns) == 0)
+            (void)json_object_set_new(found, m->version_of, json_string(m->name));
+    }
+    (void)json_object_set_new(c->canaries, ns, found);
+    return found;
+}
+
+struct canary_report {
+    struct check *check;
+    const struct change_part *canary; /* the part that puts it; NULL: stored */
+    const struct change_part *cause;  /* otherwise the part that gets the warning */
+};
+
+/* Earlier releases did not check canaries, so only a new one is rejected. */
+static void report_in_canary(void *user, size_t index, size_t other, enum change_chain_level level,
+                             const char *text)
+{
+    const struct canary_report *r = user;
+    const struct change_part *e = r->canary != NULL ? r->canary : r->cause;
+    const bool is_new = r->canary != NULL &&
+                        (is_new_source(e) ||
+                         (!e->resource->was_stored && strcmp(e->before->module.version_of,
+                                                             e->resource->module.version_of) != 0));
+    (void)index;
+    (void)other;
+    if (level == CHANGE_CHAIN_ERROR)
+        level = CHANGE_CHAIN_ERROR_IF_NEW;
+    change_check_problem(list_for(r->check, level, is_new), e->path,
+                         e->ref.kind == MODEL_MODULE ? "payload" : "modules", "%s", text);
+}
+
+/* Checks the route with each canary in place of its stable module. cause is the part that puts the
+ * route or one of its modules; if it is NULL, only canaries that the request puts are checked. */
+static void check_canaries(struct check *c, struct chain *l, const struct change_part *cause)
+{
+    const size_t n = l->route->modules.n;
+    for (size_t i = 0; i < n; i++) {
+        const char *name = json_string_value(
+            json_object_get(canaries_of(c, l->route->ns), l->route->modules.v[i]));
+        if (name == NULL)
+            continue;
+        validation_cache_finish_module(&l->read[n]);
+        l->read[n] = (struct change_module){0};
+        l->facts[n] = NULL;
+        l->parts[n] = NULL;
+        chain_load(c, l, n, name);
+        struct canary_report to = {c, l->parts[n], cause};
+        const struct change_chain_canary canary = {i, name, l->facts[n]};
+        if (to.canary != NULL || cause != NULL)
+            change_chain_check_canary(l->route, l->facts, &canary, report_in_canary, &to);
+    }
 }
 
 struct route_report {
@@ -219,6 +287,7 @@ static void check_route_modules(struct check *c, const struct change_part *e)
                                     "module not found: %s", l.route->modules.v[i]);
     }
     change_chain_check(l.route, l.facts, report_in_route, &to);
+    check_canaries(c, &l, e);
     chain_finish(&l);
 }
 
@@ -444,20 +513,24 @@ static void report_in_module(void *user, size_t index, size_t other, enum change
                              text);
 }
 
-/* Checks a stored route if the request puts one of its modules. */
+/* Checks a stored route if the request puts one of its modules, or a canary of one. */
 static void check_new_modules(struct check *c, const struct model_route *r)
 {
-    bool any = false;
-    for (size_t i = 0; i < r->modules.n; i++) {
+    const struct change_part *cause = NULL;
+    bool has_canary = false;
+    for (size_t i = 0; i < r->modules.n && cause == NULL; i++) {
         struct model_ref ref = ref_to(MODEL_MODULE, str_of(r->ns), r->modules.v[i]);
-        any |= find(c, CHANGE_PUT, &ref) != NULL;
+        cause = find(c, CHANGE_PUT, &ref);
+        has_canary |= json_object_get(canaries_of(c, r->ns), r->modules.v[i]) != NULL;
     }
-    if (!any)
+    if (cause == NULL && !has_canary)
         return;
     struct chain l;
     chain_init(c, &l, r);
     struct module_report to = {c, &l};
-    change_chain_check(r, l.facts, report_in_module, &to);
+    if (cause != NULL)
+        change_chain_check(r, l.facts, report_in_module, &to);
+    check_canaries(c, &l, cause);
     chain_finish(&l);
 }
 
@@ -499,6 +572,11 @@ static void check_routes_of(struct check *c, struct str ns)
             continue;
         if (concerns_users(e))
             route_index_add_users(&c->terms, ns, e->ref.kind, e->ref.name);
+        if (change_part_is(e, CHANGE_PUT, MODEL_MODULE) &&
+            e->resource->module.version_of[0] != '\0') {
+            route_index_add_users(&c->terms, ns, MODEL_MODULE,
+                                  str_of(e->resource->module.version_of));
+        }
         if (change_part_is(e, CHANGE_PUT, MODEL_ROUTE))
             route_conflicts_add(&c->conflicts, e);
     }
@@ -573,6 +651,7 @@ void change_check_run(struct change_view *v, struct validation_cache *facts,
         .problems = &result->problems,
         .warnings = &result->warnings,
         .error = &result->error,
+        .canaries = json_object(),
         .users = mem_calloc(n > 0 ? n : 1, sizeof(struct users)),
     };
     for (size_t i = 0; i < n; i++)
@@ -585,5 +664,6 @@ void change_check_run(struct change_view *v, struct validation_cache *facts,
     for (size_t i = 0; i < n; i++)
         buf_finish(&c.users[i].text);
     free(c.users);
+    json_decref(c.canaries);
     vec_finish(&c.namespaces);
 }

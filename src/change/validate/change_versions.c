@@ -3,6 +3,9 @@
 #include <string.h>
 
 #include "change/validate/change_check.h"
+#include "codec/json/json.h"
+
+enum { SEARCH_MODULES_MAX = 256, SEARCH_BYTES_MAX = 32 * 1024 * 1024 };
 
 struct walk {
     change_versions_fn fn;
@@ -33,6 +36,39 @@ void change_versions_each(struct change_view *v, struct str ns, change_versions_
     struct walk w = {fn, user};
     const struct model_ref scope = {.kind = MODEL_MODULE, .ns = ns};
     change_view_each(v, &scope, on_module, &w);
+}
+
+struct search {
+    struct change_view *view;
+    json_t *found;
+    size_t modules;
+    size_t bytes;
+};
+
+static bool on_stored(void *user, struct str key, struct str value)
+{
+    struct search *s = user;
+    struct model_ref ref;
+    if (str_contains(value, STR("\"versionOf\":")) && model_key_parse(key, &ref) &&
+        change_view_entry(s->view, &ref) == NULL) {
+        json_t *module = json_text_parse(store_value_json(value), NULL);
+        const struct str stable = json_text_member(module, "versionOf");
+        if (stable.len > 0)
+            (void)json_object_setn_new(s->found, stable.p, stable.len, json_text_string(ref.name));
+        json_decref(module);
+    }
+    s->bytes += value.len;
+    return ++s->modules < SEARCH_MODULES_MAX && s->bytes < SEARCH_BYTES_MAX;
+}
+
+void change_versions_find(struct change_view *v, struct str ns, json_t *ret)
+{
+    struct search s = {.view = v, .found = ret};
+    struct buf prefix;
+    buf_init(&prefix, STORE_KEY_MAX);
+    if (model_key(&prefix, &(struct model_ref){.kind = MODEL_MODULE, .ns = ns}))
+        store_each(change_view_read(v), STORE_RESOURCES, buf_str(&prefix), STR(""), on_stored, &s);
+    buf_finish(&prefix);
 }
 
 struct comparison {

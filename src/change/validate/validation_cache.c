@@ -34,8 +34,12 @@ struct validation_cache *validation_cache_create(void)
 
 void validation_cache_finish_module(struct change_module *m)
 {
-    for (size_t i = 0; i < m->imports.n; i++)
+    for (size_t i = 0; i < m->imports.n; i++) {
         free(m->imports.v[i].name);
+        model_strings_finish(&m->imports.v[i].names);
+    }
+    model_strings_finish(&m->guards);
+    model_strings_finish(&m->exports);
     vec_finish(&m->imports);
     model_strings_finish(&m->dynamic_imports);
     free(m->misspelt);
@@ -133,6 +137,29 @@ static void read_functions(const json_t *compiled, struct change_module *ret)
     ret->meant = mem_dup(meant.p, meant.len);
 }
 
+static void read_strings(const json_t *list, struct model_strings *ret)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const struct str text = json_text_str(json_array_get(list, i));
+        vec_push(ret, mem_dup(text.p, text.len));
+    }
+}
+
+/* js/compiler/linkage.ts defines the special names. */
+static void read_imported_names(const json_t *names, struct change_import *ret)
+{
+    ret->knows_names = json_is_array(names);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const struct str name = json_text_str(json_array_get(names, i));
+        if (str_eq(name, STR("*")))
+            ret->knows_names = false;
+        else if (str_eq(name, STR("export *")))
+            ret->takes_named = true;
+        else
+            vec_push(&ret->names, mem_dup(name.p, name.len));
+    }
+}
+
 void validation_cache_read_module(const json_t *compiled, struct change_module *ret)
 {
     const json_t *names = json_object_get(compiled, "imports");
@@ -141,6 +168,7 @@ void validation_cache_read_module(const json_t *compiled, struct change_module *
         .chooses_upstream =
             exports(compiled, "fetchUpstream") || exports(compiled, "fetchUpstreamUrl"),
         .exports_all = exports(compiled, "*"),
+        .knows_exports = json_is_array(json_object_get(compiled, "exportedNames")),
     };
     read_functions(compiled, ret);
     for (size_t i = 0; i < json_array_size(names); i++) {
@@ -151,13 +179,12 @@ void validation_cache_read_module(const json_t *compiled, struct change_module *
             .line = json_integer_value(json_array_get(at, 0)),
             .column = json_integer_value(json_array_get(at, 1)),
         };
+        read_imported_names(json_array_get(json_object_get(compiled, "importedNames"), i), &import);
         vec_push(&ret->imports, import);
     }
-    const json_t *dynamic = json_object_get(compiled, "dynamicImports");
-    for (size_t i = 0; i < json_array_size(dynamic); i++) {
-        const struct str name = json_text_str(json_array_get(dynamic, i));
-        vec_push(&ret->dynamic_imports, mem_dup(name.p, name.len));
-    }
+    read_strings(json_object_get(compiled, "dynamicImports"), &ret->dynamic_imports);
+    read_strings(json_object_get(compiled, "exportedNames"), &ret->exports);
+    read_strings(json_object_get(compiled, "guardExports"), &ret->guards);
 }
 
 static void read_route(struct fact *fact)

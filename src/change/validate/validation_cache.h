@@ -36,6 +36,9 @@ struct change_import {
     char *name;   /* as written */
     int64_t line; /* 0: unknown */
     int64_t column;
+    bool knows_names;           /* false: it may use any export */
+    bool takes_named;           /* "export * from" */
+    struct model_strings names; /* the exports that it uses */
 };
 struct change_imports {
     VEC_OF(struct change_import);
@@ -58,8 +61,11 @@ struct change_module {
     unsigned functions; /* enum change_function bits; called unless the module is a library */
     char *misspelt;     /* an export that looks like a typo of meant; NULL: none */
     char *meant;
-    char *unusable;        /* why an export that looks like a handler cannot run; NULL: none */
-    char *doubtful;        /* the same, if its author may have meant it so */
+    char *unusable; /* why an export that looks like a handler cannot run; NULL: none */
+    char *doubtful; /* the same, if its author may have meant it so */
+    struct model_strings guards;  /* the exports that may hold a guard */
+    struct model_strings exports; /* all of them, if knows_exports */
+    bool knows_exports;
     bool chooses_upstream; /* exports fetchUpstream or fetchUpstreamUrl */
     bool exports_all;      /* has an "export * from" */
 };

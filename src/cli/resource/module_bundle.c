@@ -45,7 +45,9 @@ static bool is_unexported(struct str source, const char *name)
 /* Such a guard runs until its file imports a package. The server never sees it in the bundle. */
 static void warn_of_unexported(const struct bundle_request *request)
 {
-    static const char *const guards[] = {"requestModifier", "requestHandler", "fetchUpstream"};
+    /* js/shared/guards.ts has the same list. */
+    static const char *const guards[] = {"requestModifier", "requestHandler", "fetchUpstream",
+                                         "fetchUpstreamUrl"};
     for (size_t i = 0; i < ARRAY_LEN(guards); i++) {
         if (is_unexported(request->source, guards[i])) {
             diag_note("warning: %s: %s will not run, because a bundle must export its handlers",

@@ -12,8 +12,9 @@
  *              "importPositions": [[3, 7], ...], "flavour": "dgate1", "waits": bool,
  *              "readsRequestBody": bool, "readsResponseBody": bool}
  *   and, if they apply, "watchesEvents": true, "errorFormats": [...], "dynamicImports": [the
- *   targets of import(); "*" for a computed one] and "unusable": "why an export that looks like a
- *   handler cannot run". The trial load may add "unusable" too.
+ *   targets of import(); "*" for a computed one], "importedNames" and "exportedNames"
+ *   (js/compiler/linkage.ts), and "guardExports", "unusable" and "doubtful"
+ *   (js/compiler/unusable_exports.ts). The trial load may add the last two as well.
  * Only the library of dgate-runtime test has "runsTests": true.
  * Only the validate policy's module has "readsBodyExcept": [media types], and "boundsWork": true,
  * which gives it the highest CPU limit.

@@ -1,9 +1,11 @@
 /* Call bindings: runtime library setup, call completion, the CPU limit and logging. */
 #include <stdlib.h>
 
+#include "codec/json/json.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
 #include "script/jsc/jsvalue.h"
+#include "script/script_code.h"
 #include "script/script_handover.h"
 #include "script/script_program.h"
 #include "script/script_wait_until.h"
@@ -207,6 +209,30 @@ static JSValueRef load(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     return JSValueMakeUndefined(ctx);
 }
 
+/* exportFault(module, why): module is an index in the route's order */
+static JSValueRef export_fault(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                               size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    (void)exception;
+    const struct script_vm *vm = vm_entry_vm();
+    const struct script_program *p = vm->entry->program;
+    const double index = host_number(ctx, argc, argv, 0);
+    if (vm->host.export_fault == NULL || p == NULL ||
+        !(index >= 0 && index < (double)p->module_count))
+        return JSValueMakeUndefined(ctx);
+    const struct script_module *module = &p->modules[(size_t)index];
+    struct script_call_site site = p->site;
+    site.module = script_module_name(module);
+    size_t len = 0;
+    char *why = jsvalue_copy(ctx, host_argument(ctx, argc, argv, 1), &len);
+    vm->host.export_fault(vm->host.user, &site, json_text_str(module->code->js),
+                          (struct str){why, len});
+    free(why);
+    return JSValueMakeUndefined(ctx);
+}
+
 /* Returns the module that a log line belongs to: the named one, else the running one. */
 static struct script_module *logging_module(const struct vm_entry *e, struct str name)
 {
@@ -291,6 +317,7 @@ const struct host_function host_call_functions[] = {
     {"calling", calling},
     {"enter", enter},
     {"load", load},
+    {"exportFault", export_fault},
     {"done", done},
     {"log", log_line},
     {"logs", should_log},

@@ -11,6 +11,7 @@
 #include "config/sizing.h"
 #include "io/loop.h"
 #include "node/node_breakers.h"
+#include "node/node_export_faults.h"
 #include "node/node_failures.h"
 #include "node/node_overload.h"
 #include "node/node_segment.h"
@@ -132,6 +133,14 @@ static void script_discarded(void *user, struct str ns, struct str route)
                       "its modules were reloaded because a limit terminated a call");
 }
 
+static void script_export_fault(void *user, const struct script_call_site *site, struct str js,
+                                struct str why)
+{
+    const struct worker *w = user;
+    const struct node_export_faults_subject subject = {site->ns, site->route, site->module, js};
+    node_export_faults_set(w->node, &subject, why);
+}
+
 static void script_state(void *user, const struct script_state_request *request,
                          script_state_done done, void *done_user)
 {
@@ -197,6 +206,7 @@ void worker_scripts_open(struct worker *w)
                                .retired = script_retired,
                                .over_heap = script_over_heap,
                                .discarded = script_discarded,
+                               .export_fault = script_export_fault,
                                .is_fair = true,
                                .bodies = w->bodies,
                                .body_wait_ms = (uint64_t)w->launch->config->limits.body_wait_ms,

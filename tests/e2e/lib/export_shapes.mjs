@@ -3,6 +3,7 @@ const NO = 'new Response("no", { status: 403 })';
 const BODY = `() { return ${NO}; }`;
 const OWN = `() { return new Response("no", { status: this.status }); }`;
 const ARROW = `() => ${NO}`;
+const ROUTER = `const Router = () => Object({ use() {}, fetch: ${ARROW} }); const app = Router(); app.use();`;
 
 export const RUNNING = [
     `export default class { fetch${BODY} }`,
@@ -10,6 +11,9 @@ export const RUNNING = [
     `class Base { requestModifier${OWN} } export default class extends Base { status: number = 403; }`,
     `class Guard { constructor() { this.fetch = this.fetch.bind(this); } fetch${BODY} } export { Guard as default };`,
     `export default class { static status = 403; static fetch${OWN} }`,
+    `export default class { static requestModifier = ${ARROW}; }`,
+    `export default class { constructor() { this.requestModifier = this.requestModifier.bind(this); } requestModifier${BODY} }`,
+    `${ROUTER} export { app }; export const requestModifier = () => app.fetch();`,
     `export default new (class { status = 403; fetch${OWN} })();`,
     `export default new (class { requestModifier = ${ARROW}; })();`,
     `function Guard() { this.status = 403; } Guard.prototype.fetch = function ${OWN}; export default Guard;`,
@@ -68,6 +72,24 @@ export const DOUBTFUL = [
     [`export const handler = ${ARROW}; ${LATER}`, /handler is not a handler/],
     [`export default [${ARROW}];`, /exports no handler/],
     [`export function requestModifier() {} export default { requestModifier${BODY} };`, /the named export takes precedence/],
+    [`export const guard = { requestModifier${BODY} }; ${LATER}`, /requestModifier is only inside guard/],
+    [`export namespace Guard { export function requestModifier${BODY} } ${LATER}`, /requestModifier is only inside Guard/],
+    [`export default { hooks: { requestModifier${BODY} }, responseModifier() {} };`, /requestModifier is only inside hooks/],
+    [`${ROUTER} export { app }; export function requestModifier() {}`, /never calls the application app/],
+    [`exports.requestModifier = ${ARROW}; module.exports = { responseModifier() {} };`, /loses requestModifier/],
+];
+
+// After an inconclusive trial load, these still get a warning at the write.
+export const UNTRIED = [
+    [`${ROUTER} export default app.fetch; ${LATER}`, /exports only the fetch function/],
+    [`export default function guard${BODY} ${LATER}`, /exports a function as its default/],
+    [`export const onRequest = [${ARROW}]; ${LATER}`, /exports onRequest, which is not a handler name/],
+    [`export default { GET${BODY}, responseModifier() {} };`, /exports GET, which is not a handler name/],
+    [`export default class { constructor() { this.requestModifier = ${ARROW}; } responseModifier() {} }`, /sets requestModifier only in instances/],
+    [`export const guard = { requestModifier${BODY} }; ${LATER}`, /has requestModifier only inside guard/],
+    [`${ROUTER} export default { app, requestFinished() {} };`, /has fetch only inside app/],
+    [`${ROUTER.replaceAll('Router', 'n')} export { app }; ${LATER}`, /has fetch only inside app/],
+    [`${ROUTER} ${LATER}`, /never calls the application app/],
 ];
 
 export const SERVICE_WORKER = `addEventListener("fetch", (event) => event.respondWith(${NO}));`;

@@ -6,7 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
 import test, { after, before } from 'node:test';
-import { BESIDE, DOUBTFUL, FAILING, REJECTED, RUNNING, SERVICE_WORKER } from '../lib/export_shapes.mjs';
+import { BESIDE, DOUBTFUL, FAILING, REJECTED, RUNNING, SERVICE_WORKER, UNTRIED } from '../lib/export_shapes.mjs';
 import { BIN, Gateway, temporaryDirectory, untried } from '../lib/gateway.mjs';
 
 const upstream = http.createServer((req, res) => res.end('private'));
@@ -24,12 +24,26 @@ after(async () => {
     upstream.close();
 });
 
-const putRoute = (name, modules) => gateway.admin('PUT', '/api/v1/route', { name, paths: [`/${name}`], methods: ['GET'], service: 'up', modules });
+const putRoute = (name, modules, more) => gateway.admin('PUT', '/api/v1/route', { name, paths: [`/${name}`], methods: ['GET'], service: 'up', modules, ...more });
 
 async function deploy(source) {
     const name = `m${++count}`;
     await gateway.module(name, source);
     return { name, written: await putRoute(name, [name]) };
+}
+
+const putModule = (name, payloadRaw, more) => gateway.admin('PUT', '/api/v1/module', { name, payloadRaw, ...more });
+const GUARD = '() => new Response("no", { status: 403 })';
+
+function assertWarning(response, expected) {
+    assert.ok(response.status < 300, response.text);
+    assert.equal(response.json.warnings?.length, expected === undefined ? undefined : 1, response.text);
+    if (expected !== undefined) assert.match(response.json.warnings[0], expected);
+}
+
+async function findingsOf(route) {
+    const { data } = (await gateway.admin('GET', '/api/v1/doctor')).json;
+    return data.filter(({ check, name }) => check === 'handler_skipped' && name === route).map(({ message }) => message).join('\n');
 }
 
 test('classes, instances, prototypes and CommonJS exports run', async () => {
@@ -100,6 +114,118 @@ test('a library may export anything', async () => {
     await gateway.module('user', 'import { fetch } from "./library"; export const requestModifier = () => new Response("no", { status: fetch() });');
     const written = await putRoute('library', ['user', 'library']);
     assert.deepEqual([written.status, written.json.warnings, (await gateway.proxy('/library')).status], [201, undefined, 403]);
+});
+
+test("a write warns when an import turns off a module's guard", async () => {
+    const named = `export const USER = 1; export const requestModifier = ${GUARD};`;
+    const main = `export const USER = 1; export default { fetch: ${GUARD} };`;
+    const common = `exports.USER = 1; exports.requestModifier = ${GUARD};`;
+    const later = 'export const requestFinished = () =>';
+    for (const [library, user, skipped] of [
+        [named, `import { USER } from "./LIB"; ${later} USER;`, 'requestModifier'],
+        [named, `import { USER, requestModifier } from "./LIB"; ${later} USER;`, 'requestModifier'],
+        [named, `import * as all from "./LIB"; ${later} all.USER;`, 'requestModifier'],
+        [named, `import "./LIB"; ${later} 0;`, 'requestModifier'],
+        [main, `export * from "./LIB"; ${later} 0;`, 'default export'],
+        [common, 'const { USER } = require("./LIB"); exports.requestFinished = () => USER;', 'requestModifier'],
+        [named, `import { USER } from "./LIB"; ${later} 0 as typeof USER;`],
+        [named, 'export * from "./LIB";'],
+        [named, 'import * as all from "./LIB"; export default all;'],
+        [named, 'import { requestModifier as guard } from "./LIB"; export const requestModifier = () => guard();'],
+        [main, 'export { default } from "./LIB";'],
+        [common, 'import all from "./LIB"; export const requestModifier = () => all.requestModifier();'],
+        [common, 'module.exports = require("./LIB");'],
+    ]) {
+        const [name, importer] = [`m${++count}`, `m${++count}`];
+        const expected = skipped && new RegExp(`"${name}" is a library because "${importer}" imports it, so its ${skipped} never runs`);
+        await gateway.module(name, library);
+        await gateway.module(importer, `${later} 0;`);
+        assertWarning(await putRoute(name, [name, importer]));
+        assertWarning(await putModule(importer, user.replace('LIB', name)), expected);
+        assertWarning(await putModule(name, library), expected);
+        assertWarning(await putRoute(name, [name, importer]), expected);
+        assert.match(await findingsOf(name), expected ?? /^$/, user);
+        assert.equal((await gateway.proxy(`/${name}`)).status, skipped ? 200 : 403, user);
+        if (skipped === undefined) continue;
+        assertWarning(await putRoute(name, [name, importer], { tags: ['accept:handler_skipped'] }));
+        assert.equal(await findingsOf(name), '');
+    }
+});
+
+test('a write warns when a library lacks an imported name', async () => {
+    for (const user of [
+        'export { guard as requestModifier, type Absent, Shape } from "./LIB";',
+        'import { guard, Gone } from "./LIB"; export const requestModifier: Gone = guard;',
+        'import * as all from "./LIB"; export default { requestModifier: all.guard };',
+        'exports.requestModifier = require("./LIB").guard;',
+    ]) {
+        const [library, name] = [`m${++count}`, `m${++count}`];
+        const source = `export interface Shape {} export const guard = ${GUARD};`;
+        const renamed = source.replace('guard', 'requireUser');
+        const expected = new RegExp(`imports guard, which module "${library}" does not export`);
+        await gateway.module(library, source);
+        await gateway.module(name, user.replace('LIB', library));
+        assertWarning(await putRoute(name, [library, name]));
+        assertWarning(await putModule(`${library}-next`, renamed, { canaryOf: library, percent: 1 }), /imports guard, which module "m\d+-next"/);
+        await gateway.admin('DELETE', `/api/v1/module/${library}-next`);
+        assertWarning(await putModule(library, renamed), expected);
+        assertWarning(await putRoute(name, [library, name]), expected);
+        assert.match(await findingsOf(name), expected);
+    }
+});
+
+test('a canary gets the checks of the module that it replaces', async () => {
+    const { name } = await deploy(RUNNING[0]);
+    const canary = { canaryOf: name, percent: 100 };
+    for (const [source, expected] of [REJECTED[1], BESIDE[1], [`import "./absent"; ${RUNNING[0]}`, /not one of the route's modules/]]) {
+        await gateway.module('next', source);
+        for (const response of [await putModule('new', source, canary), await putModule('next', source, canary)]) {
+            assert.deepEqual([response.status, response.json.errors?.[0].path], [400, 'payload'], response.text);
+            assert.match(response.json.errors[0].error, expected);
+        }
+    }
+    assert.equal((await gateway.proxy(`/${name}`)).status, 403);
+    assertWarning(await putModule('next', 'export function check() {}', canary), /module "next" has none of the functions/);
+    assertWarning(await putModule('next', RUNNING[1], canary));
+
+    await gateway.module('unlisted', RUNNING[0]);
+    assertWarning(await putModule('early', REJECTED[1][0], { canaryOf: 'unlisted', percent: 100 }));
+    assertWarning(await putRoute('late', ['unlisted']), /module "early" .*exports fetch by name/);
+    assert.match(await findingsOf('late'), /^module "early" .*exports fetch by name/);
+});
+
+test('after an inconclusive trial load, the write warns of what the source shows', async () => {
+    for (const [source, expected] of UNTRIED) assertWarning((await deploy(untried(source))).written, expected);
+    for (const source of RUNNING) assertWarning((await deploy(untried(source))).written);
+});
+
+test('what only a worker finds reaches the log and doctor, until it is corrected', async () => {
+    await gateway.module('guards', 'module.exports = Object({});');
+    await gateway.module('hidden', 'import guards from "./guards"; export default { requestModifier: guards.check, responseModifier() {} };');
+    assertWarning(await putRoute('hidden', ['guards', 'hidden']));
+    assert.equal((await gateway.proxy('/hidden')).status, 200);
+    await gateway.logged(/requestModifier is exported but has no value.* name=hidden/);
+    assert.equal(await findingsOf('hidden'), 'module "hidden" may skip a handler: requestModifier is exported but has no value');
+    await gateway.module('guards', `module.exports = Object({ check: ${GUARD} });`);
+    assert.equal((await gateway.proxy('/hidden')).status, 403);
+    assert.equal(await findingsOf('hidden'), '');
+
+    const { name } = await deploy(untried(BESIDE[3][0]));
+    await gateway.proxy(`/${name}`);
+    assert.match(await findingsOf(name), /requestModifier is a field/);
+    await gateway.module(name, RUNNING[0]);
+    assert.equal(await findingsOf(name), '');
+
+    const getter = await deploy(untried('export default { get other() { throw new Error("no"); }, responseModifier() {} };'));
+    assert.equal((await gateway.proxy(`/${getter.name}`)).status, 200);
+});
+
+test('a requestModifier that returns false or a status is logged', async () => {
+    for (const [handler, what] of [['() => false', 'false'], ['async () => ({ status: 401 })', 'an object with a status']]) {
+        const { name } = await deploy(`export const requestModifier = ${handler};`);
+        assert.equal((await gateway.proxy(`/${name}`)).status, 200);
+        await gateway.logged(new RegExp(`requestModifier returned ${what}, which does not reject the request.* name=${name}`));
+    }
 });
 
 test('a fault that only shows at run time fails the request, or is logged', async () => {

@@ -21,10 +21,10 @@ const service = { service: 'up' };
 
 test('hooks that a route never calls produce a warning in the response and the log', async () => {
     for (const [source, more, expected] of [
-        [`export const requestHandler = ${HANDLER};`, service, /has only a requestHandler, which is not called on a route with a service/],
-        [`export default { requestHandler: ${HANDLER} };`, service, /has only a requestHandler/],
-        [`module.exports = { requestHandler: ${HANDLER} };`, service, /has only a requestHandler/],
-        [`const requestHandler = ${HANDLER};`, service, /has only a requestHandler/],
+        [`export const requestHandler = ${HANDLER};`, service, /has a requestHandler, which is not called on a route with a service/],
+        [`export default { requestHandler: ${HANDLER} };`, service, /has a requestHandler/],
+        [`module.exports = { requestHandler: ${HANDLER} };`, service, /has a requestHandler/],
+        [`const requestHandler = ${HANDLER};`, service, /has a requestHandler/],
         [`export const requestHandler = ${HANDLER}; export function responseModifier() {}`, service, /has a requestHandler, which is not called/],
         [`export const responseModifier = ${HANDLER};`, {}, /called on routes with a service/],
         ['export const answer = 42;', {}, /none of the functions that DGate calls, and no other module/],

@@ -113,7 +113,7 @@ static void uncalled_functions_are_reported(void **state)
         const char *text; /* NULL: no report */
     } cases[] = {
         {none, true, CHANGE_REQUEST_HANDLER, false, false, NULL},
-        {backend, true, CHANGE_REQUEST_HANDLER, false, true, "has only a requestHandler"},
+        {backend, true, CHANGE_REQUEST_HANDLER, false, true, "has a requestHandler"},
         {backend, true, CHANGE_REQUEST_HANDLER | CHANGE_ERROR_HANDLER, false, true,
          "has a requestHandler"},
         {backend, true, CHANGE_REQUEST_HANDLER | CHANGE_REQUEST_MODIFIER, false, false, NULL},
