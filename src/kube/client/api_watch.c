@@ -91,6 +91,8 @@ static void retry(struct api_watch *w, const char *verb, const char *why, uint64
         log_warn("kubernetes", "cannot %s %s, retrying: %s", verb, w->options.kind->resource, why);
     w->is_failing = true;
     w->stats.is_current = false;
+    if (w->options.is_guard)
+        set_text(&w->version, STR(""));
     const struct job_failures_subject subject = subject_of(w);
     const uint64_t ms = api_backoff_ms(++w->failures, retry_after_ms);
     job_failures_set(&subject, (int64_t)ms, "cannot %s %s: %s", verb, w->options.kind->resource,

@@ -21,10 +21,10 @@ const service = { service: 'up' };
 
 test('hooks that a route never calls produce a warning in the response and the log', async () => {
     for (const [source, more, expected] of [
-        [`export const requestHandler = ${HANDLER};`, service, /has only a requestHandler, which is not called on a route with a service/],
-        [`export default { requestHandler: ${HANDLER} };`, service, /has only a requestHandler/],
-        [`module.exports = { requestHandler: ${HANDLER} };`, service, /has only a requestHandler/],
-        [`const requestHandler = ${HANDLER};`, service, /has only a requestHandler/],
+        [`export const requestHandler = ${HANDLER};`, service, /has a requestHandler, which is not called on a route with a service/],
+        [`export default { requestHandler: ${HANDLER} };`, service, /has a requestHandler/],
+        [`module.exports = { requestHandler: ${HANDLER} };`, service, /has a requestHandler/],
+        [`const requestHandler = ${HANDLER};`, service, /has a requestHandler/],
         [`export const requestHandler = ${HANDLER}; export function responseModifier() {}`, service, /has a requestHandler, which is not called/],
         [`export const responseModifier = ${HANDLER};`, {}, /called on routes with a service/],
         ['export const answer = 42;', {}, /none of the functions that DGate calls, and no other module/],
@@ -54,6 +54,15 @@ test('libraries produce no warning', async () => {
     await putModule('user', 'import { requestHandlr } from "./library"; export const requestModifier = () => requestHandlr;');
     const response = await putRoute('libraries', ['user', 'library'], service);
     assert.deepEqual([response.status, response.json.warnings], [201, undefined]);
+});
+
+test('a handler that returns a function fails the request', async () => {
+    for (const [name, handler, more] of [['factory', 'requestModifier', service], ['later', 'requestHandler', {}]]) {
+        await putModule(name, `const guard = ${name === 'later' ? 'async ' : ''}() => ${HANDLER}; export const ${handler} = guard;`);
+        await putRoute(name, [name], more);
+        assert.equal((await gateway.proxy(`/${name}`)).status, 500);
+        await gateway.logged(new RegExp(`the handler returned a function.* route=${name}`));
+    }
 });
 
 test('imports of missing exports are reported at load time', async () => {
