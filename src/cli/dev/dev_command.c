@@ -21,8 +21,7 @@
 enum { FILE_OPTION, TEST };
 
 static const struct usage_option OPTIONS[] = {
-    [FILE_OPTION] = {"--file", "-f", "FILE",
-                     "resource file in the format of proxy.init_resources (default: dgate.yaml)"},
+    [FILE_OPTION] = {"--file", "-f", "FILE", "file with resources (default: dgate.yaml)"},
     [TEST] = {"--test", NULL, NULL, "run dgate-runtime test after each save"},
 };
 
