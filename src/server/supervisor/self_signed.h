@@ -6,7 +6,8 @@
 #include "config/config.h"
 
 /* Sets the saved or a new certificate on each listener that has auto_generate and no certificate,
- * and the local CA if the proxy has TLS. They are saved in storage.dir, or in temporary with storage.type memory. */
+ * and the local CA if the proxy has TLS. They are saved in storage.dir, or in temporary with
+ * storage.type memory. */
 enum err_code self_signed_fill(struct config *c, const char *temporary, struct err *e)
     __attribute__((warn_unused_result));
 

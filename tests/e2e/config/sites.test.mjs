@@ -7,6 +7,7 @@ import test, { after } from 'node:test';
 import Ajv from 'ajv';
 import Ajv2020 from 'ajv/dist/2020.js';
 import { cli } from '../lib/cli.mjs';
+import { dgate } from '../lib/dgate.mjs';
 import { Gateway, SERVER, freePort, request, temporaryDirectory, until, withGateway, withUpstream } from '../lib/gateway.mjs';
 
 const dir = realpathSync(temporaryDirectory());
@@ -185,6 +186,26 @@ test('apply writes sites into the chosen namespace, and says what it leaves to t
     assert.equal((await gateway.admin('GET', '/api/v1/route/shop.localhost?namespace=shop')).status, 200);
     assert.equal((await gateway.proxy('/x', { headers: { host: 'shop.localhost' } })).text, 'one shop.localhost /x');
 })));
+
+test('what a site no longer has is removed by a reload', () => withUpstream(echo('one'), (one) => {
+    const policies = { access: { allow: ['10.0.0.0/8'] } };
+    const site = { upstream: one, policies, '/open/**': { policies: { access: false } }, '/other/**': { policies: { access: false } } };
+    const sites = { 'http://a.example': site, 'http://b.example': { upstream: one, policies }, 'http://c.example': one };
+    const route = { name: 'own', paths: ['/own'], policies: { respond: { text: 'own' } } };
+    return withGateway({ sites, routes: [{ ...route, hosts: ['b.example'], methods: ['PUT'] }] }, async (gateway) => {
+        const statuses = () => Promise.all([['a', '/open/x'], ['a', '/other/x'], ['b', '/'], ['c', '/']].map(async ([name, path]) => (await gateway.proxy(path, { headers: { host: `${name}.example` } })).status));
+        assert.deepEqual(await statuses(), [200, 200, 403, 200]);
+        writeFileSync(gateway.file, JSON.stringify({
+            ...gateway.config,
+            sites: { 'http://a.example': { upstream: one, policies, '/other/**': { retries: 1 } }, 'http://b.example': one },
+            routes: [{ ...route, hosts: ['b.example'] }],
+        }));
+        const { status, stderr } = await dgate(gateway.dir, ['reload', '-c', gateway.file]);
+        assert.equal(status, 0, stderr);
+        assert.deepEqual(await statuses(), [403, 403, 200, 404]);
+        assert.equal((await gateway.proxy('/own', { headers: { host: 'b.example' } })).text, 'own');
+    });
+}));
 
 const APPLICATIONS = resolve('tests/e2e/config/applications');
 const filesOf = (extension) => readdirSync(APPLICATIONS).filter((name) => name.endsWith(extension)).map((name) => join(APPLICATIONS, name));
