@@ -145,6 +145,16 @@ static bool is_meant_to_encrypt(const char *map, struct str name, json_t *value)
     return found;
 }
 
+bool key_names_reject_stray(const char *name, struct report *r)
+{
+    if (r->origins == NULL || str_starts(str_of(name), STR("x-")))
+        return false;
+    report_problem(r, name,
+                   "unknown key at the top level; if it belongs to a site, indent it with plain "
+                   "spaces. Keys for YAML anchors must start with x-");
+    return true;
+}
+
 static void report_unknown(const char *map, const char *path, struct str name, struct report *r)
 {
     const struct keys_key *suggested = find_suggestion(map, name);
@@ -158,6 +168,8 @@ static void report_unknown(const char *map, const char *path, struct str name, s
             r, path, "unknown key; did you mean %s? Ignoring it would disable a protection", shown);
     } else if (in_admin) {
         report_problem(r, path, "unknown key: remove it; unknown keys are not allowed under admin");
+    } else if (*map == '\0' && key_names_reject_stray(path, r)) {
+        return;
     } else if (suggested != NULL) {
         report_warning(r, path, "unknown key; did you mean %s?", shown);
     } else {

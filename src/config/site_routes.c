@@ -10,6 +10,7 @@
 #include "base/container.h"
 #include "codec/json/json.h"
 #include "config/site_address.h"
+#include "config/site_checks.h"
 #include "config/site_target.h"
 #include "model/scalar.h"
 
@@ -177,6 +178,31 @@ static void set_modules(struct route *r)
     json_decref(list);
 }
 
+/* In a resource, null removes a policy. Here it is what remains of one whose lines are commented
+ * out. */
+static void check_policies(struct site *s, const struct site_block *b)
+{
+    const struct site_block_setting *given = site_block_find(b, "policies");
+    const char *key = NULL;
+    json_t *value = NULL;
+    if (given == NULL)
+        return;
+    json_object_foreach(given->value, key, value)
+    {
+        if (json_is_null(value))
+            report_problem(s->out->r, given->place, "%s has no value: false disables it", key);
+    }
+}
+
+/* Many upstreams serve /ADMIN/x and /private/ as /admin/x and /private. */
+static void guard_spellings(struct site *s, const struct site_block *path)
+{
+    if (!has(path, "policies") && !has(path, "module") && !has(path, "modules"))
+        return;
+    site_output_need(s->out, "guard_letter_case", json_true());
+    site_output_need(s->out, "guard_trailing_slash", json_true());
+}
+
 /* Adds the block's policies, each in place of one of the same name. */
 static void merge_policies(struct route *r, const struct site_block *b, json_t *policies)
 {
@@ -192,9 +218,6 @@ static void merge_policies(struct route *r, const struct site_block *b, json_t *
     json_object_foreach(given->value, key, value)
     {
         const char *before = NULL;
-        if (b == r->own && json_is_null(value))
-            report_problem(r->site->out->r, given->place, "%s has no value: false disables it",
-                           key);
         if (b == r->own && site_output_member(policies, key, &before) != NULL)
             (void)json_object_del(policies, before);
     }
@@ -321,6 +344,9 @@ static void add_block(struct site *s, const char *pattern, json_t *value, json_t
 {
     struct site_block own;
     site_block_read(&own, value, json_string_value(place), false, s->out->r);
+    check_policies(s, &own);
+    site_checks_path(s->block, &own, s->out->r);
+    guard_spellings(s, &own);
     char *variant = is_listed ? variant_of(&own) : NULL;
     add_route(s, &own, pattern, str_of(variant));
     s->has_all_paths = s->has_all_paths || (variant == NULL && strcmp(pattern, ALL_PATHS) == 0);
@@ -364,6 +390,7 @@ void site_routes_expand(struct site_output *out, const struct site_routes_site *
     memcpy(s.name, site->name, strlen(site->name) + 1);
     read_name(&s, b, s.name);
     check_one_target(&s, b);
+    check_policies(&s, b);
     if (has_upstream(b))
         add_service(&s, s.name, b, NULL);
     site_target_module(out, s.name, site_block_find(b, "module"), s.ns);
@@ -377,6 +404,8 @@ void site_routes_expand(struct site_output *out, const struct site_routes_site *
         add_route(&s, &none, ALL_PATHS, STR(""));
     else if (!has_paths && out->r->problems.n == 0)
         report_problem(out->r, b->place, "needs upstream, folder, module, policies or a path");
+    if (s.has_all_paths || responds(b))
+        site_checks_note_catch_all(out, site->host, s.ns);
     if (s.services == 0)
         report_unused(&s, b);
 }

@@ -12,6 +12,7 @@
 #include "codec/json/json.h"
 #include "codec/x509/local_ca.h"
 #include "config/site_address.h"
+#include "config/site_checks.h"
 #include "config/site_routes.h"
 #include "model/scalar.h"
 
@@ -223,6 +224,7 @@ static void add_sites(struct expansion *x, json_t *sites)
         complete_domain(x, x->hosts.v[i]);
     if (x->out.r->problems.n == 0)
         check_redirects(x, sites);
+    site_checks_shadowed(&x->out);
 }
 
 struct sites sites_expand(json_t *file, const char *dir, struct report *r)
@@ -232,7 +234,8 @@ struct sites sites_expand(json_t *file, const char *dir, struct report *r)
         return (struct sites){0};
     const size_t problems = r->problems.n;
     struct expansion x = {
-        .out = {file, dir, r, .document = json_object(), .origins = json_object()},
+        .out = {file, dir, r, .document = json_object(), .origins = json_object(),
+                .catch_alls = json_object()},
         .addresses = json_object(),
         .listeners = json_object(),
     };
@@ -245,6 +248,7 @@ struct sites sites_expand(json_t *file, const char *dir, struct report *r)
     }
     hmap_finish(&x.by_name);
     vec_finish(&x.hosts);
+    json_decref(x.out.catch_alls);
     json_decref(x.addresses);
     json_decref(x.listeners);
     if (r->problems.n > problems)

@@ -37,7 +37,7 @@ static void check_other_keys(json_t *tree, struct report *r)
         report_problem(r, "", "expected a map of lists, got %s", scalar_type_name(tree));
     json_object_foreach(tree, key, value)
     {
-        if (!key_names_is_setting(key))
+        if (!key_names_is_setting(key) && !key_names_reject_stray(key, r))
             report_warning(r, key, "unknown key");
     }
 }

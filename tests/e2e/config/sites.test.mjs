@@ -128,7 +128,28 @@ test('an error names the line that the user wrote, once', async () => {
     assert.match(check('dgate.yaml').stderr, /dgate\.yaml:2: sites\.a\.example: .* overlaps /);
 });
 
-test('so does an error of the write path, from the server, apply and diff', () => withGateway({}, async (gateway) => {
+test('a guard that would be lost is an error or a warning', async () => {
+    const site = (lines, rest = '') => `sites:\n  http://a.example:\n    upstream: h:1\n${lines.replace(/^/gm, '    ')}\n${rest}`;
+    const guards = 'policies:\n  access: { allow: [10.0.0.0/8] }\n  headers: { request: { remove: [X-User] } }\n/x:\n';
+    for (const [content, status, message] of [
+        [site('policies:\n  access:'), 1, /:4: .*access has no value/],
+        [site('', '/admin/**:\n  policies: { access: { allow: [10.0.0.0/8] } }'), 1, /:5: \/admin\/\*\*: unknown key at the top level/],
+        ['sites:\n\u00a0\u00a0a.example: h:1\n', 1, /indent it with plain spaces/],
+        [site(`${guards}  policies: { access: { deny: [192.0.2.1] } }`), 0, /:8: .*access replaces that of the site, without its allow/],
+        [site(`${guards}  policies: { headers: { request: { remove: [X-Other] } } }`), 0, /without its request\.remove/],
+        [site('', 'routes: [{ name: r, paths: [/admin/**], policies: { respond: { status: 403 } } }]'), 0, /routes\[0\]: has no hosts, so the site a\.example takes/],
+        [site(`${guards}  policies: { access: false, headers: { request: { remove: [x-user, X-Other] } } }`), 0, /^$/],
+        [site(`${guards}  tags: ["accept:access_replaced"]\n  policies: { access: { deny: [192.0.2.1] } }`), 0, /^$/],
+    ]) {
+        const expansion = await expand(content);
+        const server = check('dgate.yaml');
+        assert.deepEqual([server.status, expansion.status], [status, status * 2], content + server.stderr);
+        if (message.test('')) assert.equal(expansion.stderr, '');
+        else assert.match(server.stdout + server.stderr, message);
+    }
+});
+
+test('an error of the write path names the line too, from the server, apply and diff', () => withGateway({}, async (gateway) => {
     const own = 'routes:\n  - { name: own, paths: [/own] }\nproxy:\n  init_resources:\n    routes: [{ name: initial, paths: [/initial] }]\n';
     writeFileSync(join(dir, 'first.yaml'), 'sites:\n  http://first.example: h:1\n');
     writeFileSync(join(dir, 'late.yaml'), `${own}sites:\n  http://a.example:\n    /a: h:1\n    /b:\n      service: none\n`);
@@ -165,6 +186,7 @@ test('the server serves upstreams, folders and modules, and apply finds nothing 
         }
         const get = (host, path) => gateway.proxy(path, { headers: { host } });
         assert.equal((await get('a.example', '/admin/x')).status, 403);
+        assert.equal((await get('a.example', '/ADMIN/x')).json.code, 'ambiguous_path');
         assert.equal((await get('files.example', '/page')).text, 'file');
         assert.equal((await get('files.example', '/api/x')).text, 'one files.example /api/x');
         assert.equal((await get('files.example', '/hello')).text, 'file');
