@@ -71,7 +71,7 @@ function duration(ns) {
 function typeCell({ type, min, max, choices }) {
     if (type === 'enum') return choices.map(code).join(', ');
     if (type === 'duration') return `duration, ${duration(min)} to ${duration(max)}`;
-    if (type.includes('integer')) return max >= 2 ** 50 ? `${type}, ${min} or more` : `${type}, ${min} to ${max}`;
+    if (type.includes('integer') || type === 'size' || type === 'percentage') return max >= 2 ** 50 ? `${type}, ${min} or more` : `${type}, ${min} to ${max}`;
     return type;
 }
 

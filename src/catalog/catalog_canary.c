@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "catalog/catalog_route.h"
 #include "model/model.h"
+#include "model/scalar.h"
 #include "script/script_reload.h"
 
 void catalog_canary_unregister(struct catalog_canaries *t, const struct model_module *m)
@@ -25,13 +26,19 @@ const struct model_module *catalog_canary_lookup(const struct catalog_canaries *
     return NULL;
 }
 
+/* A whole percentage keeps the key of earlier releases, so that an upgrade keeps the verdict. */
+static int64_t key_part(int64_t share)
+{
+    return share % SCALAR_PERCENT == 0 ? share / SCALAR_PERCENT : -share;
+}
+
 /* The key covers the selector and the thresholds too, so changing them restarts the evaluation. */
 static uint64_t make_key(struct catalog_route *r, const struct model_module *m)
 {
     size_t count = 0;
     const char *missing = NULL;
     const struct model_module **list = catalog_route_modules(r, m, &count, &missing);
-    const int64_t numbers[] = {m->share, m->max_errors, m->max_cpu};
+    const int64_t numbers[] = {key_part(m->share), key_part(m->max_errors), key_part(m->max_cpu)};
     uint64_t h = script_program_fingerprint(r->model, list, count);
     free(list);
     h = hash_bytes(h, (struct str){(const char *)numbers, sizeof(numbers)});

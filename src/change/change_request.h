@@ -134,7 +134,14 @@ struct change_ports {
     int64_t own[6];                      /* those that the configuration binds; 0: none */
 };
 
+/* The limits of this node that cap what a resource asks for. All 0: unknown. */
+struct change_caps {
+    int64_t retries;
+    struct model_module_limits module;
+};
+
 struct change_options {
+    struct change_caps caps;
     struct change_ports ports;
     bool default_namespace; /* "default" exists implicitly (disable_default_namespace is unset) */
     bool has_kubernetes;    /* services may use discover.kubernetes */

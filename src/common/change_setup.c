@@ -1,13 +1,34 @@
 #include "common/change_setup.h"
 
+#include "base/time_units.h"
+#include "common/script_setup.h"
 #include "script/compiler/compiler.h"
 
 enum { CONFLICT_RETRIES = 64 }; /* cluster nodes back off in turn when all write the same key */
+
+/* As script_module_init() applies them. */
+static struct change_caps caps_of(const struct config_limits *l)
+{
+    const int64_t factor = l->module_raise_max;
+    const int64_t ceiling_ms = (int64_t)script_setup_limits(l).cpu_ceiling_ms;
+    const int64_t highest_ms = ceiling_ms > l->module_cpu_ms ? ceiling_ms : l->module_cpu_ms;
+    const int64_t raised_ms = l->module_cpu_ms * factor;
+    return (struct change_caps){
+        .retries = l->retries_max,
+        .module = {.cpu_ns = (raised_ms < highest_ms ? raised_ms : highest_ms) * NS_PER_MS,
+                   .wall_ns = l->module_wall_ms * factor * NS_PER_MS,
+                   .body = l->module_body_max * factor,
+                   .fetches = l->module_fetches * factor,
+                   .timers = l->module_timers * factor,
+                   .log_rate = l->module_log_rate * factor},
+    };
+}
 
 struct change_options change_setup_options(const struct config *c)
 {
     const struct config_limits *l = &c->limits;
     return (struct change_options){
+        .caps = caps_of(l),
         .ports = {.allowed = &c->proxy.listener_ports,
                   .own = {c->proxy.port, c->proxy.tls.enabled ? c->proxy.tls.port : 0,
                           c->admin.enabled ? c->admin.port : 0,

@@ -247,8 +247,8 @@ struct config {
         char *eab_hmac_key;
     } acme;
     struct {
-        char *endpoint; /* "": none */
-        int64_t trace_percent;
+        char *endpoint;              /* "": none */
+        int64_t trace_share;         /* see model/scalar.h */
         bool logs;                   /* export module logs */
         int64_t metrics_interval_ms; /* 0: no metrics export */
         char *service_name;

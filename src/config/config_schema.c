@@ -1,33 +1,21 @@
-/* Both dialects describe the keys alike. They differ in the resource lists and at the top level.
- *
- * A variable may stand for any value, so every scalar may also be "${NAME}". Other spellings of a
- * name are accepted but not offered ("doNotSuggest" of yaml-language-server).
- */
+/* The schema is first built for canonical values, from the key table and model_schema(). Then
+ * config/file_schema.h adds what only files allow. It uses only keywords that draft-07 and draft
+ * 2020-12 share. Other spellings of a name are accepted but not offered ("doNotSuggest" of
+ * yaml-language-server). */
 #include "config/config_schema.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "config/file_schema.h"
 #include "config/keys.h"
-#include "config/resources.h"
 #include "config/sites_schema.h"
-#include "model/fields.h"
-#include "model/module_options.h"
 #include "model/operations/model_schema.h"
 
 enum { NAME_SIZE = 128 };
 
-enum dialect { DIALECT_SERVER, DIALECT_CLI };
-
-#define VARIABLE "\\$\\{"
-#define DURATION "^[-+]?([0-9.]+(ns|us|\xc2\xb5s|ms|s|m|h))+$|" VARIABLE
-
-/* Extends schema to also accept a string that contains a variable. */
-static json_t *or_variable(json_t *schema)
-{
-    return json_pack("{s:[o, {s:s, s:s}]}", "anyOf", schema, "type", "string", "pattern", VARIABLE);
-}
+#define DURATION "^[-+]?([0-9.]+(ns|us|\xc2\xb5s|ms|s|m|h|d))+$"
 
 static json_t *of_numbers(int64_t min, int64_t max)
 {
@@ -75,14 +63,20 @@ static json_t *of_key_words(const struct keys_key *k)
 
 static json_t *of_key_numbers(const struct keys_key *k)
 {
-    json_t *numbers = of_numbers(k->min, k->max);
+    json_t *numbers =
+        of_numbers(scalar_number_shown(k->unit, k->min), scalar_number_shown(k->unit, k->max));
+    if (k->unit == SCALAR_SHARE)
+        (void)json_object_set_new(numbers, "type", json_string("number"));
+    else if (k->unit != SCALAR_PLAIN)
+        (void)json_object_set_new(numbers, "x-unit",
+                                  json_string(k->unit == SCALAR_MIB ? "MiB" : "bytes"));
     return k->auto_offset != 0 ? json_pack("{s:[o, {s:[s]}]}", "anyOf", numbers, "enum", "auto")
                                : numbers;
 }
 
-static json_t *lists_of_resources(enum dialect dialect);
+static json_t *lists_of_resources(void);
 
-static json_t *of_key(const struct keys_key *k, enum dialect dialect)
+static json_t *of_key(const struct keys_key *k)
 {
     switch (k->type) {
     case KEYS_MAP:
@@ -106,7 +100,7 @@ static json_t *of_key(const struct keys_key *k, enum dialect dialect)
     case KEYS_USERS:
         return of_users();
     case KEYS_RESOURCES:
-        return of_map(lists_of_resources(dialect));
+        return of_map(lists_of_resources());
     case KEYS_RENAMED:
     case KEYS_SET_ZERO:
     case KEYS_UNUSED:
@@ -114,40 +108,6 @@ static json_t *of_key(const struct keys_key *k, enum dialect dialect)
     case KEYS_TRANSLATED:
         return json_object(); /* the server reports any problem */
     case KEYS_STRING:
-    default:
-        return of_type("string");
-    }
-}
-
-static json_t *of_field(const struct fields_field *f)
-{
-    json_t *words = NULL;
-    switch (f->type) {
-    case FIELDS_STRINGS:
-        if ((f->flags & FIELDS_WITH_OPTIONS) != 0)
-            return of_list(module_options_entry_schema(of_type("string")));
-        return of_list(of_type("string"));
-    case FIELDS_INTS:
-        return of_list(or_variable(of_numbers(f->min, f->max)));
-    case FIELDS_BOOL:
-        return or_variable(of_type("boolean"));
-    case FIELDS_INT:
-        return or_variable(of_numbers(f->min, f->max));
-    case FIELDS_DURATION:
-        return of_duration(0, f->max);
-    case FIELDS_ENUM:
-        words = json_array();
-        for (const struct fields_choice *w = f->choices; w->text != NULL; w++)
-            (void)json_array_append_new(words, json_string(w->text));
-        return or_variable(json_pack("{s:o}", "enum", words));
-    case FIELDS_JSON:
-    case FIELDS_POLICIES:
-        return json_object();
-    case FIELDS_ROLES: /* files cannot contain accounts */
-    case FIELDS_STRING:
-    case FIELDS_SOURCE:
-    case FIELDS_RAW_SOURCE:
-    case FIELDS_REJECTED:
     default:
         return of_type("string");
     }
@@ -169,93 +129,16 @@ static json_t *parent_properties(json_t *properties, const char *path, const cha
     return properties;
 }
 
-static void add_field(json_t *properties, const struct fields_field *f, const char *path)
-{
-    const char *name = NULL;
-    json_t *schema = of_field(f);
-    json_t *to = parent_properties(properties, path, &name);
-    (void)json_object_set_new(schema, "description", json_string(f->doc));
-    if (path == f->alias)
-        (void)json_object_set_new(schema, "doNotSuggest", json_true());
-    (void)json_object_set_new(to, name, schema);
-}
-
-/* Requires one of the spellings of a required field. */
-static void add_required(json_t *all, const struct fields_table *table,
-                         const struct fields_field *f)
-{
-    json_t *alternatives = json_array();
-    for (size_t i = 0; i < table->n; i++) {
-        const struct fields_field *other = &table->v[i];
-        const bool is_file = f->type == FIELDS_SOURCE && other->type == FIELDS_REJECTED;
-        if (other->offset != f->offset && !is_file)
-            continue;
-        (void)json_array_append_new(alternatives, json_pack("{s:[s]}", "required", other->name));
-        if (other->alias != NULL)
-            (void)json_array_append_new(alternatives,
-                                        json_pack("{s:[s]}", "required", other->alias));
-    }
-    if (f->required_unless != NULL) {
-        (void)json_array_append_new(alternatives,
-                                    json_pack("{s:[s]}", "required", f->required_unless));
-    }
-    (void)json_array_append_new(all, json_pack("{s:o}", "anyOf", alternatives));
-}
-
-static json_t *of_kind(enum model_kind kind)
-{
-    const struct fields_table table = fields_of(kind);
-    json_t *properties = json_object();
-    json_t *required = json_array();
-    for (size_t i = 0; i < table.n; i++) {
-        const struct fields_field *f = &table.v[i];
-        if (f->output == FIELDS_INTERNAL ||
-            (f->reject_reason != NULL && f->type != FIELDS_REJECTED) ||
-            (f->flags & FIELDS_CONFIG_ONLY) != 0)
-            continue;
-        add_field(properties, f, f->name);
-        if (f->alias != NULL)
-            add_field(properties, f, f->alias);
-        if (f->standard != NULL)
-            add_field(properties, f, f->standard);
-        if ((f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED ||
-            f->required_unless != NULL)
-            add_required(required, &table, f);
-    }
-    return json_pack("{s:s, s:o, s:o, s:b}", "type", "object", "properties", properties, "allOf",
-                     required, "additionalProperties", 0);
-}
-
-static json_t *of_resource_list(enum model_kind kind, enum dialect dialect)
-{
-    if (dialect == DIALECT_CLI)
-        return of_list(
-            json_pack("{s:o}", "$ref", json_sprintf("#/definitions/%s", model_kind_name(kind))));
-    return json_pack("{s:[s, s], s:i, s:o}", "type", "array", "null", "maxItems",
-                     (int)RESOURCES_LIST_MAX, "items", model_schema(kind, MODEL_SCHEMA_CONFIG));
-}
-
-static json_t *lists_of_resources(enum dialect dialect)
+static json_t *lists_of_resources(void)
 {
     json_t *lists = json_object();
     for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
         char name[NAME_SIZE];
         (void)snprintf(name, sizeof(name), "%ss", model_kind_name(kind));
-        (void)json_object_set_new(lists, name, of_resource_list(kind, dialect));
-    }
-    return lists;
-}
-
-/* The top-level lists are those of proxy.init_resources, whose schemas are large. */
-static json_t *references_to_lists(void)
-{
-    json_t *lists = json_object();
-    for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
-        char name[NAME_SIZE];
-        (void)snprintf(name, sizeof(name), "%ss", model_kind_name(kind));
-        json_t *target =
-            json_sprintf("#/properties/proxy/properties/init_resources/properties/%s", name);
-        (void)json_object_set_new(lists, name, json_pack("{s:o}", "$ref", target));
+        json_t *target = json_sprintf("#/definitions/%s", model_kind_name(kind));
+        (void)json_object_set_new(
+            lists, name,
+            json_pack("{s:[s, s], s:{s:o}}", "type", "array", "null", "items", "$ref", target));
     }
     return lists;
 }
@@ -267,7 +150,7 @@ static json_t *default_of(const struct keys_key *k)
     if (k->is_auto_by_default)
         return json_string("auto");
     if (k->type == KEYS_INT || k->type == KEYS_MS)
-        return json_integer(k->default_int);
+        return scalar_number_encode(k->unit, k->default_int);
     if (k->type == KEYS_WORD && k->default_int != KEYS_AS_LOG_LEVEL)
         return json_string(keys_word_text(k, (unsigned)k->default_int));
     return k->default_text != NULL ? json_string(k->default_text) : NULL;
@@ -286,13 +169,6 @@ static bool to_camel_case(const char *name, char out[NAME_SIZE])
     return strcmp(name, out) != 0;
 }
 
-/* The pattern of a duration already allows a variable. */
-static bool needs_variable(const struct keys_key *k)
-{
-    return k->type != KEYS_MS && k->type != KEYS_MAP && k->type != KEYS_PAIRS &&
-           k->type != KEYS_USERS && k->type != KEYS_RESOURCES && !keys_is_legacy(k);
-}
-
 static json_t *description_of(const struct keys_key *k)
 {
     if (k->note != NULL)
@@ -300,16 +176,14 @@ static json_t *description_of(const struct keys_key *k)
     return k->replacement != NULL ? json_sprintf("use %s", k->replacement) : json_string(k->doc);
 }
 
-static void add_key(json_t *root, const struct keys_key *k, const char *path, enum dialect dialect)
+static void add_key(json_t *root, const struct keys_key *k, const char *path)
 {
     char other[NAME_SIZE];
     const char *name = keys_last_name(path);
     const char *key_name = NULL;
     json_t *properties = parent_properties(json_object_get(root, "properties"), k->path, &key_name);
-    json_t *schema = of_key(k, dialect);
+    json_t *schema = of_key(k);
     json_t *default_value = default_of(k);
-    if (needs_variable(k))
-        schema = or_variable(schema);
     (void)json_object_set_new(schema, "description", description_of(k));
     if (default_value != NULL)
         (void)json_object_set_new(schema, "default", default_value);
@@ -324,48 +198,65 @@ static void add_key(json_t *root, const struct keys_key *k, const char *path, en
     json_decref(schema);
 }
 
-static json_t *of_fields(enum model_kind kind, enum dialect dialect)
+/* Returns an object schema whose properties refer to those of the kind's definition. */
+static json_t *references_to(const json_t *definitions, enum model_kind kind)
 {
-    return dialect == DIALECT_CLI ? of_kind(kind) : model_schema(kind, MODEL_SCHEMA_CONFIG);
+    const char *name = NULL;
+    json_t *field = NULL;
+    json_t *fields =
+        json_object_get(json_object_get(definitions, model_kind_name(kind)), "properties");
+    json_t *properties = json_object();
+    json_object_foreach(fields, name, field)
+    {
+        json_t *target =
+            json_sprintf("#/definitions/%s/properties/%s", model_kind_name(kind), name);
+        (void)json_object_set_new(properties, name,
+                                  json_pack("{s:o, s:O*}", "$ref", target, "doNotSuggest",
+                                            json_object_get(field, "doNotSuggest")));
+    }
+    return of_map(properties);
 }
 
-/* Takes ownership of properties, and adds the configuration keys to it. */
-static json_t *of_file(json_t *properties, enum dialect dialect)
+static json_t *of_resources(void)
 {
-    json_t *root = of_map(properties);
+    json_t *definitions = json_object();
+    for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++) {
+        (void)json_object_set_new(definitions, model_kind_name(kind),
+                                  file_schema_create(model_schema(kind, MODEL_SCHEMA_CONFIG)));
+    }
+    return definitions;
+}
+
+static json_t *of_file(const char *draft)
+{
+    json_t *definitions = of_resources();
+    json_t *properties = lists_of_resources();
+    json_t *keys = of_map(properties);
     (void)json_object_set_new(properties, "$schema", of_type("string"));
     (void)json_object_set_new(properties, "set", of_type("string"));
     (void)json_object_set_new(properties, "exact", of_type("boolean"));
-    (void)json_object_set_new(properties, "sites",
-                              sites_schema_create(of_fields(MODEL_ROUTE, dialect),
-                                                  of_fields(MODEL_SERVICE, dialect),
-                                                  of_fields(MODEL_DOMAIN, dialect)));
     for (size_t i = 0; i < keys_count; i++) {
-        add_key(root, &keys_all[i], keys_all[i].path, dialect);
+        add_key(keys, &keys_all[i], keys_all[i].path);
         if (keys_all[i].alias != NULL)
-            add_key(root, &keys_all[i], keys_all[i].alias, dialect);
+            add_key(keys, &keys_all[i], keys_all[i].alias);
     }
+    json_t *root = json_pack("{s:s, s:s, s:s}", "$schema", draft, "title", "DGate", "description",
+                             "a file for dgate-server or dgate-cli apply");
+    (void)json_object_update_new(root, file_schema_create(keys));
+    (void)json_object_set_new(json_object_get(root, "properties"), "sites",
+                              sites_schema_create(references_to(definitions, MODEL_ROUTE),
+                                                  references_to(definitions, MODEL_SERVICE),
+                                                  references_to(definitions, MODEL_DOMAIN)));
+    (void)json_object_set_new(root, "definitions", definitions);
     return root;
 }
 
 json_t *config_schema_for_server(void)
 {
-    json_t *root =
-        json_pack("{s:s, s:s, s:s}", "$schema", "https://json-schema.org/draft/2020-12/schema",
-                  "title", "DGate", "description", "the configuration of dgate-server");
-    (void)json_object_update_new(root, of_file(references_to_lists(), DIALECT_SERVER));
-    return root;
+    return of_file("https://json-schema.org/draft/2020-12/schema");
 }
 
 json_t *config_schema_for_cli(void)
 {
-    json_t *root = json_pack("{s:s, s:s}", "$schema", "http://json-schema.org/draft-07/schema#",
-                             "title", "Configuration of DGate");
-    json_t *properties = lists_of_resources(DIALECT_CLI);
-    json_t *definitions = json_object();
-    for (enum model_kind kind = 0; kind < MODEL_KIND_COUNT; kind++)
-        (void)json_object_set_new(definitions, model_kind_name(kind), of_kind(kind));
-    (void)json_object_update_new(root, of_file(properties, DIALECT_CLI));
-    (void)json_object_set_new(root, "definitions", definitions);
-    return root;
+    return of_file("http://json-schema.org/draft-07/schema#");
 }

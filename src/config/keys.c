@@ -43,11 +43,14 @@
 #define NUMBER(name, value, min_value, max_value, text)                                            \
     KEY("limits." #name, KEYS_INT, limits.name, .default_int = (value), .min = (min_value),        \
         .max = (max_value), .doc = (text), .guards = true)
+#define SIZE(name, in, value, min_value, max_value, text)                                          \
+    KEY("limits." #name, KEYS_INT, limits.name, .unit = SCALAR_##in, .default_int = (value),       \
+        .min = (min_value), .max = (max_value), .doc = (text), .guards = true)
 #define AUTO(name) .auto_offset = offsetof(struct config, automatic.name)
-#define SIZED(name, is_auto, value, min_value, max_value, text)                                    \
-    KEY("limits." #name, KEYS_INT, limits.name, AUTO(name), .is_auto_by_default = (is_auto),       \
-        .default_int = (value), .min = (min_value), .max = (max_value), .doc = (text),             \
-        .guards = true)
+#define SIZED(name, in, is_auto, value, min_value, max_value, text)                                \
+    KEY("limits." #name, KEYS_INT, limits.name, AUTO(name), .unit = SCALAR_##in,                   \
+        .is_auto_by_default = (is_auto), .default_int = (value), .min = (min_value),               \
+        .max = (max_value), .doc = (text), .guards = true)
 #define TIME(name, value, min_value, max_value, text)                                              \
     KEY("limits." #name, KEYS_MS, limits.name, .default_int = (value), .min = (min_value),         \
         .max = (max_value), .doc = (text), .guards = true)
@@ -441,7 +444,8 @@ const struct keys_key keys_all[] = {
         .check = text_checks_endpoint,
         .doc = "URL of an OTLP/HTTP collector, such as http://127.0.0.1:4318; empty: no "
                "export"),
-    KEY("otlp.trace_percent", KEYS_INT, otlp.trace_percent, .default_int = 100, .max = 100,
+    KEY("otlp.trace_percent", KEYS_INT, otlp.trace_share, .unit = SCALAR_SHARE,
+        .default_int = INT64_C(100) * SCALAR_PERCENT, .max = INT64_C(100) * SCALAR_PERCENT,
         .doc = "percentage of requests to sample, unless the client has made the sampling "
                "decision"),
     KEY("otlp.logs", KEYS_BOOL, otlp.logs, .default_int = true, .doc = "also export module logs"),
@@ -591,18 +595,19 @@ const struct keys_key keys_all[] = {
                "Below a minute, it is also the interval for reading token_file and ca_file"),
 
     MAP("limits", "limits and timeouts; sizes are in bytes unless the name says otherwise"),
-    NUMBER(request_line_max, 16 * KIB, 256, MIB, "maximum size of the request line"),
-    NUMBER(header_max, 64 * KIB, KIB, MIB, "maximum total header size of a request or response"),
+    SIZE(request_line_max, BYTES, 16 * KIB, 256, MIB, "maximum size of the request line"),
+    SIZE(header_max, BYTES, 64 * KIB, KIB, MIB,
+         "maximum total header size of a request or response"),
     NUMBER(header_fields_max, 100, 10, 10000, "maximum number of headers"),
-    NUMBER(trailer_max, 16 * KIB, 0, MIB, "maximum total trailer size"),
+    SIZE(trailer_max, BYTES, 16 * KIB, 0, MIB, "maximum total trailer size"),
     TIME(header_timeout_ms, 10 * SECOND, 100, HOUR, "timeout for receiving the request headers"),
     TIME(client_idle_timeout_ms, 75 * SECOND, 100, HOUR, "idle timeout of client connections"),
-    NUMBER(request_body_max, 0, 0, INT64_C(1) << 50,
-           "maximum request body size, unless the route or service sets maxRequestBody; "
-           "0: no limit"),
-    NUMBER(request_body_rate_min, 100, 0, 1000 * 1000 * 1000,
-           "minimum average data rate of a request body, in bytes per second, with a "
-           "grace period of client_idle_timeout_ms; 0: no minimum"),
+    SIZE(request_body_max, BYTES, 0, 0, INT64_C(1) << 50,
+         "maximum request body size, unless the route or service sets maxRequestBody; "
+         "0: no limit"),
+    SIZE(request_body_rate_min, BYTES, 100, 0, 1000 * 1000 * 1000,
+         "minimum average data rate of a request body, in bytes per second, with a "
+         "grace period of client_idle_timeout_ms; 0: no minimum"),
     TIME(upstream_idle_timeout_ms, MINUTE, 100, HOUR,
          "timeout between two reads of an upstream response"),
     TIME(tunnel_idle_timeout_ms, HOUR, 0, 24 * HOUR,
@@ -626,31 +631,32 @@ const struct keys_key keys_all[] = {
          "time after which a request, such as a long poll, leaves a full pool and counts toward "
          "upstream_streams; 0: never"),
     NUMBER(http2_streams, 128, 1, 4096, "maximum concurrent requests per HTTP/2 client connection"),
-    NUMBER(http2_window_max, 16 * MIB, 512 * KIB, 256 * MIB,
-           "maximum flow control window of an HTTP/2 upload"),
-    SIZED(http2_window_memory, true, 128 * MIB, 0, INT64_C(1) << 36,
+    SIZE(http2_window_max, BYTES, 16 * MIB, 512 * KIB, 256 * MIB,
+         "maximum flow control window of an HTTP/2 upload"),
+    SIZED(http2_window_memory, BYTES, true, 128 * MIB, 0, INT64_C(1) << 36,
           "memory per worker for HTTP/2 upload windows above 512 KiB; auto: from the memory "
           "limit, at most 128 MiB"),
     NUMBER(client_connections, 16384, 1, MIB, "maximum client connections per worker"),
-    NUMBER(exchange_buffer, 64 * KIB, 4 * KIB, 16 * MIB, "body buffer per request and direction"),
-    NUMBER(request_memory, MIB, 64 * KIB, 256 * MIB,
-           "maximum memory per request, excluding its body"),
-    NUMBER(access_log_buffer, MIB, 16 * KIB, 256 * MIB,
-           "access log buffer per worker; lines are dropped when it is full"),
+    SIZE(exchange_buffer, BYTES, 64 * KIB, 4 * KIB, 16 * MIB,
+         "body buffer per request and direction"),
+    SIZE(request_memory, BYTES, MIB, 64 * KIB, 256 * MIB,
+         "maximum memory per request, excluding its body"),
+    SIZE(access_log_buffer, BYTES, MIB, 16 * KIB, 256 * MIB,
+         "access log buffer per worker; lines are dropped when it is full"),
     NUMBER(accept_burst, 64, 1, 4096, "maximum connections accepted per event loop iteration"),
-    NUMBER(admin_body_max, 16 * MIB, KIB, 256 * MIB, "maximum body size of an admin request"),
+    SIZE(admin_body_max, BYTES, 16 * MIB, KIB, 256 * MIB, "maximum body size of an admin request"),
     NUMBER(event_streams, 64, 1, 1000, "maximum open event streams of the admin API"),
-    NUMBER(document_max, MIB, 64, MIB, "maximum document size"),
+    SIZE(document_max, BYTES, MIB, 64, MIB, "maximum document size"),
     SIZED(
-        body_memory, true, 512 * MIB, MIB, INT64_C(1) << 40,
+        body_memory, BYTES, true, 512 * MIB, MIB, INT64_C(1) << 40,
         "memory per worker for all buffered bodies; auto: from the memory limit, at most 512 MiB"),
     TIME(body_wait_ms, 10 * SECOND, 0, HOUR,
          "how long a body waits for body_memory before its request gets 503; 0: it does not wait"),
-    NUMBER(module_body_max, 8 * MIB, 0, 256 * MIB,
-           "maximum body size that is buffered for a module"),
-    NUMBER(module_request_memory, 8 * MIB, 64 * KIB, 256 * MIB,
-           "maximum size of the headers, path and query that modules set on a request "
-           "and its response, including overwritten values"),
+    SIZE(module_body_max, BYTES, 8 * MIB, 0, 256 * MIB,
+         "maximum body size that is buffered for a module"),
+    SIZE(module_request_memory, BYTES, 8 * MIB, 64 * KIB, 256 * MIB,
+         "maximum size of the headers, path and query that modules set on a request "
+         "and its response, including overwritten values"),
     TIME(module_cpu_ms, 100, 1, HOUR, "CPU time limit of one module call"),
     TIME(module_cpu_burst_ms, SECOND, 0, HOUR,
          "CPU time per namespace and worker that calls may use above module_cpu_ms; refills "
@@ -660,7 +666,7 @@ const struct keys_key keys_all[] = {
     TIME(module_wall_ms, 30 * SECOND, 1, HOUR, "wall time limit of one module call"),
     TIME(module_idle_ms, 60 * SECOND, 1, HOUR,
          "timeout between two chunks of a body that a module streams"),
-    SIZED(module_heap_mb, false, 256, 16, 65536,
+    SIZED(module_heap_mb, MIB, false, 256, 16, 65536,
           "JavaScript heap limit per worker, in MiB; auto: from the memory limit, at most 256"),
     NUMBER(module_contexts, 512, 1, 65536,
            "namespaces per worker that keep their JavaScript context; above that, idle ones are "
@@ -680,7 +686,8 @@ const struct keys_key keys_all[] = {
     TIME(fetch_idle_timeout_ms, 30 * SECOND, 100, HOUR,
          "timeout of fetch() for the response headers, and between two reads of the "
          "body"),
-    NUMBER(fetch_header_max, 64 * KIB, KIB, MIB, "maximum total header size of a fetch() response"),
+    SIZE(fetch_header_max, BYTES, 64 * KIB, KIB, MIB,
+         "maximum total header size of a fetch() response"),
     NUMBER(module_timers, 100, 0, 10000, "maximum active timers per request"),
     NUMBER(module_wait_until, 1000, 0, MIB,
            "maximum requests per worker with ctx.waitUntil() work pending after the "
@@ -691,8 +698,8 @@ const struct keys_key keys_all[] = {
            "maximum log lines per second, module and worker; the burst size is five "
            "times that"),
     NUMBER(module_log_keep, 1000, 1, 1000 * 1000, "log lines kept per module for the admin API"),
-    NUMBER(module_log_bytes, 16 * MIB, 64 * KIB, 1024 * MIB,
-           "memory for the kept log lines of all modules"),
+    SIZE(module_log_bytes, BYTES, 16 * MIB, 64 * KIB, 1024 * MIB,
+         "memory for the kept log lines of all modules"),
     NUMBER(module_raise_max, 10, 1, 1000,
            "factor by which a module's own limits may exceed these; 1: modules can only "
            "lower them"),
@@ -709,20 +716,20 @@ const struct keys_key keys_all[] = {
     TIME(module_backoff_ms, 10 * SECOND, 0, HOUR,
          "module circuit breaker: pause until a disabled route is tried again; doubles with each "
          "failure, up to 64 times; 0: it stays disabled"),
-    NUMBER(module_source_max, MODULE_SOURCE_CODE_MAX, KIB, MODULE_SOURCE_CODE_MAX,
-           "maximum source size of a module, without its inline source map"),
-    NUMBER(module_compiled_max, 16 * MIB, KIB, 16 * MIB, "maximum compiled size of a module"),
+    SIZE(module_source_max, BYTES, MODULE_SOURCE_CODE_MAX, KIB, MODULE_SOURCE_CODE_MAX,
+         "maximum source size of a module, without its inline source map"),
+    SIZE(module_compiled_max, BYTES, 16 * MIB, KIB, 16 * MIB, "maximum compiled size of a module"),
     TIME(compile_timeout_ms, 10 * SECOND, 100, HOUR,
          "CPU time limit for compiling a module; the wall time limit is 20 times that"),
     TIME(compiler_idle_ms, MINUTE, 0, HOUR, "idle timeout of the compiler process"),
-    NUMBER(compiler_memory_mb, 1024, 64, 65536, "memory limit of the compiler process, in MiB"),
+    SIZE(compiler_memory_mb, MIB, 1024, 64, 65536, "memory limit of the compiler process, in MiB"),
     NUMBER(changes_pending, 1024, 1, MIB,
            "maximum pending changes; as many again are reserved for other accounts and "
            "namespaces"),
     NUMBER(change_log_keep, 1000, 1, 1000 * 1000, "entries kept in the change log"),
-    NUMBER(history_bytes, 256 * MIB, 0, (int64_t)64 * 1024 * MIB,
-           "maximum size of the previous resource values kept for history and rollback"),
-    NUMBER(store_map_mb, 16384, 16, MIB, "maximum size of the store, in MiB"),
+    SIZE(history_bytes, BYTES, 256 * MIB, 0, (int64_t)64 * 1024 * MIB,
+         "maximum size of the previous resource values kept for history and rollback"),
+    SIZE(store_map_mb, MIB, 16384, 16, MIB, "maximum size of the store, in MiB"),
     NUMBER(retries_max, 3, 0, 100,
            "maximum retries per request, regardless of the service's retries"),
     TIME(shutdown_delay_ms, 0, 0, HOUR,
@@ -739,24 +746,25 @@ const struct keys_key keys_all[] = {
          "connections"),
     TIME(hang_cpu_ms, 1500, 100, HOUR,
          "CPU time without a heartbeat after which a worker is replaced"),
-    NUMBER(schema_max, 64 * KIB, 64, 512 * KIB, "maximum size of a collection's JSON Schema"),
+    SIZE(schema_max, BYTES, 64 * KIB, 64, 512 * KIB, "maximum size of a collection's JSON Schema"),
     TIME(validate_timeout_ms, 5 * SECOND, 100, HOUR,
          "CPU time limit for validating the documents of one change against a JSON "
          "Schema; the wall time limit is 20 times that"),
-    NUMBER(cache_bytes, 16 * MIB, 64 * KIB, 1024 * MIB,
-           "size of the module cache (`setCache()`), shared by all workers"),
-    NUMBER(http_cache_bytes, 64 * MIB, 8 * MIB, (int64_t)16 * 1024 * MIB,
-           "size of the HTTP cache (`policies.cache`), shared by all workers; one "
-           "response may use 1/64 of it"),
-    NUMBER(static_cache_bytes, 16 * MIB, 0, 1024 * MIB,
-           "memory per worker for recently served static files of up to 128 KiB"),
-    NUMBER(cache_value_max, 64 * KIB, 1, 16 * MIB, "maximum size of a module cache value, as JSON"),
-    NUMBER(storage_value_max, 128 * KIB, 1, 512 * KIB,
-           "maximum size of a value in the replicated store, as JSON"),
+    SIZE(cache_bytes, BYTES, 16 * MIB, 64 * KIB, 1024 * MIB,
+         "size of the module cache (`setCache()`), shared by all workers"),
+    SIZE(http_cache_bytes, BYTES, 64 * MIB, 8 * MIB, (int64_t)16 * 1024 * MIB,
+         "size of the HTTP cache (`policies.cache`), shared by all workers; one "
+         "response may use 1/64 of it"),
+    SIZE(static_cache_bytes, BYTES, 16 * MIB, 0, 1024 * MIB,
+         "memory per worker for recently served static files of up to 128 KiB"),
+    SIZE(cache_value_max, BYTES, 64 * KIB, 1, 16 * MIB,
+         "maximum size of a module cache value, as JSON"),
+    SIZE(storage_value_max, BYTES, 128 * KIB, 1, 512 * KIB,
+         "maximum size of a value in the replicated store, as JSON"),
     NUMBER(storage_entries, 100 * 1000, 1, 100 * 1000 * 1000,
            "maximum entries per namespace in the replicated store"),
-    NUMBER(storage_bytes, 64 * MIB, KIB, 1024 * MIB,
-           "maximum size of a namespace's keys and values in the replicated store"),
+    SIZE(storage_bytes, BYTES, 64 * MIB, KIB, 1024 * MIB,
+         "maximum size of a namespace's keys and values in the replicated store"),
     NUMBER(node_rate_buckets, 64 * KIB, KIB, 16 * MIB,
            "maximum token buckets for rate limits; the fullest buckets are evicted first"),
     NUMBER(node_counts, 16 * KIB, KIB, 16 * MIB,

@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/str.h"
+#include "model/scalar.h"
 
 enum keys_type {
     KEYS_MAP,       /* holds other keys; with an offset: a bool, true if the map is present */
@@ -41,6 +42,7 @@ struct keys_key {
     const char *path;  /* "proxy.port" */
     const char *alias; /* path of its standard name, in the same map; or NULL */
     enum keys_type type;
+    enum scalar_unit unit;    /* INT; default_int, min and max are in this unit */
     size_t offset;            /* in struct config */
     int64_t default_int;      /* BOOL, INT, MS, WORD */
     const char *default_text; /* STRING; NULL: "" */

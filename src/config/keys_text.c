@@ -32,11 +32,19 @@ static bool add_type(struct buf *b, const struct keys_key *k)
         [KEYS_USERS] = "list of maps",
         [KEYS_RESOURCES] = "map of lists",
     };
+    static const char *const units[] = {
+        [SCALAR_PLAIN] = "",
+        [SCALAR_BYTES] = "size, ",
+        [SCALAR_MIB] = "size in MiB, ",
+        [SCALAR_SHARE] = "percentage, ",
+    };
     if (k->type == KEYS_WORD)
         return add_words(b, k);
-    if (k->type == KEYS_INT)
-        return buf_addf(b, "%lld to %lld%s", (long long)k->min, (long long)k->max,
+    if (k->type == KEYS_INT) {
+        return buf_addf(b, "%s%lld to %lld%s", units[k->unit], scalar_number_shown(k->unit, k->min),
+                        scalar_number_shown(k->unit, k->max),
                         k->auto_offset != 0 ? ", or `auto`" : "");
+    }
     if (k->type == KEYS_MS)
         return buf_addf(b, "duration, %lld to %lld ms", (long long)k->min, (long long)k->max);
     return buf_addf(b, "%s", names[k->type]);
@@ -51,7 +59,7 @@ static bool add_default(struct buf *b, const struct keys_key *k)
     if (k->is_auto_by_default)
         return buf_add(b, STR("`auto`"));
     if (k->type == KEYS_INT || k->type == KEYS_MS)
-        return buf_addf(b, "`%lld`", (long long)k->default_int);
+        return buf_addf(b, "`%lld`", scalar_number_shown(k->unit, k->default_int));
     if (k->type == KEYS_BOOL || k->type == KEYS_IGNORED)
         return buf_addf(b, "`%s`", k->default_int != 0 ? "true" : "false");
     return k->default_text == NULL || buf_addf(b, "`%s`", k->default_text);

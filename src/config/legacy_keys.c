@@ -88,8 +88,9 @@ static void read_renamed(json_t *tree, const struct keys_key *old, const json_t 
     if (new->type == KEYS_MS) {
         if (!read_duration(old, value, &n, r))
             return;
-    } else if (!scalar_int(value, true, &n)) {
-        report_problem(r, old->path, "expected an integer, got %s", scalar_type_name(value));
+    } else if (!scalar_number(value, true, new->unit, &n)) {
+        report_problem(r, old->path, "expected %s, got %s", scalar_number_name(new->unit),
+                       scalar_type_name(value));
         return;
     }
     if (n > new->max) { /* a value that an old version accepted must not prevent startup */

@@ -180,10 +180,12 @@ static void read_int(struct reader *d, const struct keys_key *k, const json_t *v
                                        : k->is_auto_by_default;
     if (allows_auto && is_auto)
         *((bool *)d->c + k->auto_offset) = true;
-    else if (value != NULL && !scalar_int(value, true, &n))
-        report_type(d, k->path, allows_auto ? "an integer or auto" : "an integer", value);
+    else if (value != NULL && !scalar_number(value, true, k->unit, &n))
+        report_problem(d->r, k->path, "expected %s%s, got %s", scalar_number_name(k->unit),
+                       allows_auto ? " or auto" : "", scalar_type_name(value));
     if (n < k->min || n > k->max) {
-        report_problem(d->r, k->path, "must be %lld to %lld", (long long)k->min, (long long)k->max);
+        report_problem(d->r, k->path, "must be %lld to %lld", scalar_number_shown(k->unit, k->min),
+                       scalar_number_shown(k->unit, k->max));
         n = k->default_int;
     }
     *(int64_t *)slot_of(d->c, k) = n;

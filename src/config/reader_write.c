@@ -54,7 +54,7 @@ static json_t *write_key(const struct config *c, const struct keys_key *k)
         return json_boolean(*(const bool *)slot);
     case KEYS_INT:
     case KEYS_MS:
-        return json_integer(*(const int64_t *)slot);
+        return scalar_number_encode(k->unit, *(const int64_t *)slot);
     case KEYS_WORD:
         return write_word(k, slot);
     case KEYS_PAIRS:

@@ -94,6 +94,7 @@ static bool check_entry(const struct reading *r, const json_t *entry)
 /* The stored entry always has its weight, and no empty policies. */
 static json_t *read_entry(const struct reading *r, json_t *given)
 {
+    static const char *const names[] = {"service", "status", "weight", "policies", NULL};
     const char *key = NULL;
     json_t *value = NULL;
     bool ok = true;
@@ -102,8 +103,11 @@ static json_t *read_entry(const struct reading *r, json_t *given)
                            scalar_type_name(given));
         return NULL;
     }
+    json_t *members = fields_respell(given, names, r->path, r->problems);
+    if (members == NULL)
+        return NULL;
     json_t *entry = json_object();
-    json_object_foreach(given, key, value)
+    json_object_foreach(members, key, value)
     {
         if (json_is_null(value))
             continue;
@@ -113,6 +117,7 @@ static json_t *read_entry(const struct reading *r, json_t *given)
             (void)json_object_set(entry, key, member);
         json_decref(member);
     }
+    json_decref(members);
     if (json_object_get(entry, "weight") == NULL)
         (void)json_object_set_new(entry, "weight", json_integer(1));
     if (ok && check_entry(r, entry))

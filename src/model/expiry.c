@@ -9,16 +9,11 @@ enum { TEXT_SIZE = 48 };
 
 #define DAYS_MAX 36500
 
-/* Parses days ("90d") or a duration. */
 static bool read_duration(struct str text, int64_t *ret_ms)
 {
-    uint64_t days = 0;
     int64_t ns = 0;
-    if (str_ends(text, STR("d")) && str_to_u64(str_slice(text, 0, text.len - 1), DAYS_MAX, &days)) {
-        *ret_ms = (int64_t)days * MS_PER_DAY;
-        return days > 0;
-    }
-    if (!model_duration_parse(text, &ns) || ns <= 0)
+    if (!model_duration_parse(text, &ns) || ns <= 0 ||
+        (str_contains(text, STR("d")) && ns > DAYS_MAX * NS_PER_DAY))
         return false;
     *ret_ms = (int64_t)model_ns_to_ms(ns);
     return true;

@@ -5,6 +5,7 @@
 #include "base/container.h"
 #include "base/time_units.h"
 #include "codec/cron.h"
+#include "codec/json/json.h"
 #include "model/backends.h"
 #include "model/checks.h"
 #include "model/expiry.h"
@@ -136,7 +137,8 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
 #define BODY_MAX_FIELD(member, text)                                                               \
     {                                                                                              \
         .name = "maxRequestBody", .alias = "max_request_body", .type = FIELDS_INT,                 \
-        .output = FIELDS_OMIT_EMPTY, AT(member), .max = INT64_C(1) << 50, .doc = (text)            \
+        .unit = SCALAR_BYTES, .output = FIELDS_OMIT_EMPTY, AT(member), .max = INT64_C(1) << 50,    \
+        .doc = (text)                                                                              \
     }
 #define DURATION_FIELD(field, snake, member, text)                                                 \
     {                                                                                              \
@@ -172,10 +174,11 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
         AT(module.limits.member), .max = (high), .doc = (text)                                     \
     }
 /* Fields of a canary module. */
-#define CANARY_INT_FIELD(field, snake, member, high, initial, text)                                \
+#define CANARY_SHARE_FIELD(field, snake, member, high, initial, text)                              \
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_INT, .output = FIELDS_OMIT_EMPTY,        \
-        AT(member), .max = (high), .default_int = (initial), .since = 3, .doc = (text)             \
+        AT(member), .unit = SCALAR_SHARE, .max = (int64_t)SCALAR_PERCENT * (high),                 \
+        .default_int = (int64_t)SCALAR_PERCENT * (initial), .since = 3, .doc = (text)              \
     }
 #define CANARY_MATCH_FIELD(field, member, text)                                                    \
     {                                                                                              \
@@ -383,7 +386,8 @@ static const struct fields_field service_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      .flags = FIELDS_KEEP_IF_OMITTED,
      AT(service.retry_budget),
-     .max = 10000,
+     .unit = SCALAR_SHARE,
+     .max = INT64_C(10000) * SCALAR_PERCENT,
      .since = 7,
      .doc = "maximum retries, in percent of the last 10 seconds' requests; 0: 20 for routes with "
             "their own retry settings, and no limit for others; omitted: unchanged"},
@@ -525,6 +529,7 @@ static const struct fields_field service_fields[] = {
     {.name = "maxResponseBody",
      .alias = "max_response_body",
      .type = FIELDS_INT,
+     .unit = SCALAR_BYTES,
      .output = FIELDS_OMIT_EMPTY,
      AT(service.max_response_body),
      .max = INT64_C(1) << 50,
@@ -847,9 +852,13 @@ static const struct fields_field module_fields[] = {
                        "CPU time limit of one call; 0: limits.module_cpu_ms"),
     MODULE_LIMIT_FIELD("wall", "limits.wall_ms", wall_ns, FIELDS_DURATION, NS_PER_HOUR,
                        "wall time limit of one call; 0: limits.module_wall_ms"),
-    MODULE_LIMIT_FIELD("body", NULL, body, FIELDS_INT, (int64_t)256 * 1024 * 1024,
-                       "maximum size in bytes of a body that is read or written; 0: "
-                       "limits.module_body_max"),
+    {.name = "limits.body",
+     .type = FIELDS_INT,
+     .unit = SCALAR_BYTES,
+     .output = FIELDS_OMIT_EMPTY,
+     AT(module.limits.body),
+     .max = (int64_t)256 * 1024 * 1024,
+     .doc = "maximum size in bytes of a body that is read or written; 0: limits.module_body_max"},
     MODULE_LIMIT_FIELD("fetches", NULL, fetches, FIELDS_INT, 10000,
                        "maximum fetch() calls per request; 0: limits.module_fetches"),
     MODULE_LIMIT_FIELD("timers", NULL, timers, FIELDS_INT, 10000,
@@ -882,7 +891,8 @@ static const struct fields_field module_fields[] = {
      .type = FIELDS_INT,
      .output = FIELDS_OMIT_EMPTY,
      AT(module.share),
-     .max = 100,
+     .unit = SCALAR_SHARE,
+     .max = INT64_C(100) * SCALAR_PERCENT,
      .since = 3,
      .doc = "percentage of callers (or client addresses, without authentication) that get "
             "the canary; the assignment is sticky"},
@@ -890,12 +900,12 @@ static const struct fields_field module_fields[] = {
                        "requests with this header also get the canary: NAME or NAME=VALUE"),
     CANARY_MATCH_FIELD("cookie", module.cookie,
                        "requests with this cookie also get the canary: NAME or NAME=VALUE"),
-    CANARY_INT_FIELD("maxErrors", "max_errors", module.max_errors, 100, 5,
-                     "percentage points by which the canary's error rate may exceed the stable "
-                     "module's before it is rolled back"),
-    CANARY_INT_FIELD("maxCpu", "max_cpu", module.max_cpu, 100000, 300,
-                     "maximum CPU time of the canary, in percent of the stable module's; 0: no "
-                     "limit"),
+    CANARY_SHARE_FIELD("maxErrors", "max_errors", module.max_errors, 100, 5,
+                       "percentage points by which the canary's error rate may exceed the stable "
+                       "module's before it is rolled back"),
+    CANARY_SHARE_FIELD("maxCpu", "max_cpu", module.max_cpu, 100000, 300,
+                       "maximum CPU time of the canary, in percent of the stable module's; 0: no "
+                       "limit"),
     {.name = "optionsSchema",
      .alias = "options_schema",
      .type = FIELDS_JSON,
@@ -1192,6 +1202,39 @@ bool fields_is_spelling(const char *text, struct str name)
     return text != NULL && i == known.len && k == name.len;
 }
 
+json_t *fields_member(const json_t *object, const char *name)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach(json_text_unconst(object), key, value)
+    {
+        if (fields_is_spelling(name, str_of(key)))
+            return value;
+    }
+    return NULL;
+}
+
+json_t *fields_respell(json_t *object, const char *const *names, const char *path,
+                       struct model_problems *problems)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_t *out = json_object();
+    json_object_foreach(object, key, value)
+    {
+        const char *const *name = names;
+        while (*name != NULL && !fields_is_spelling(*name, str_of(key)))
+            name++;
+        if (*name != NULL && json_object_get(out, *name) != NULL) {
+            model_problems_add(problems, path, "%s is given twice", *name);
+            json_decref(out);
+            return NULL;
+        }
+        (void)json_object_set(out, *name != NULL ? *name : key, value);
+    }
+    return out;
+}
+
 const struct fields_field *fields_private_key(enum model_kind kind)
 {
     for (size_t i = 0; i < tables[kind].n; i++)
@@ -1286,7 +1329,7 @@ json_t *fields_reset_value(const struct fields_field *f)
     if (f->type == FIELDS_ENUM)
         return json_string(fields_choice_text(f, f->default_int));
     if (f->type == FIELDS_DURATION || f->type == FIELDS_INT)
-        return json_integer(f->default_int);
+        return scalar_number_encode(f->unit, f->default_int);
     return json_null();
 }
 

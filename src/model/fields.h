@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/str.h"
 #include "model/model.h"
+#include "model/scalar.h"
 
 enum fields_type {
     FIELDS_STRING,   /* char * */
@@ -75,9 +76,10 @@ struct fields_field {
     enum fields_type type;
     enum fields_output output;
     unsigned flags;
-    size_t offset;       /* in struct model_resource */
-    int64_t default_int; /* BOOL, INT, DURATION, ENUM; strings and lists are empty */
-    int64_t min;         /* INT, INTS (each element), DURATION */
+    enum scalar_unit unit; /* INT; default_int, min and max are in this unit */
+    size_t offset;         /* in struct model_resource */
+    int64_t default_int;   /* BOOL, INT, DURATION, ENUM; strings and lists are empty */
+    int64_t min;           /* INT, INTS (each element), DURATION */
     /* INT, INTS, DURATION; otherwise the bytes of a string, an element or a decoded source */
     int64_t max;
     const char *exclusive;     /* STRINGS: an element that excludes all others; may be NULL */
@@ -108,6 +110,14 @@ const struct fields_field *fields_find(enum model_kind kind, struct str name,
 
 /* Returns true if name equals known, ignoring case, "_" and "-". known may be NULL. */
 bool fields_is_spelling(const char *known, struct str name);
+
+/* Returns the member of object that has the name in any spelling, or NULL. */
+json_t *fields_member(const json_t *object, const char *name);
+
+/* Returns a shallow copy of the object in which each spelling of one of names, which ends with
+ * NULL, is that name. If a name is given twice, adds a problem below path and returns NULL. */
+json_t *fields_respell(json_t *object, const char *const *names, const char *path,
+                       struct model_problems *problems) __attribute__((warn_unused_result));
 
 /* Returns the kind's private key field, or NULL. */
 const struct fields_field *fields_private_key(enum model_kind kind);

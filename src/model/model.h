@@ -232,7 +232,7 @@ struct model_service {
     int64_t rewrite_redirects; /* enum model_redirects */
     int64_t max_request_body;  /* bytes; 0: the server's limit */
     int64_t max_response_body; /* bytes; 0: no limit */
-    int64_t retry_budget;      /* percent of the requests; 0: none of its own */
+    int64_t retry_budget;      /* share of the requests (model/scalar.h); 0: none */
     int64_t retry_budget_min;  /* retries per second beyond retry_budget */
     int64_t max_concurrent;    /* attempts per node; 0: no limit */
     bool adaptive_concurrency;
@@ -340,11 +340,11 @@ struct model_module {
     int64_t scope; /* enum model_module_scope */
     struct model_module_limits limits;
     char *version_of;   /* the stable module that this one is a canary of; "": none */
-    int64_t share;      /* percentage of callers that get the canary */
+    int64_t share;      /* of callers that get the canary (model/scalar.h) */
     char *header;       /* "NAME" or "NAME=VALUE" that also selects the canary; "": none */
     char *cookie;       /* same format as header */
-    int64_t max_errors; /* allowed error rate above the stable module's, in percentage points */
-    int64_t max_cpu;    /* percent of the stable module's CPU time; 0: no limit */
+    int64_t max_errors; /* allowed error rate above the stable module's, as a share */
+    int64_t max_cpu;    /* share of the stable module's CPU time; 0: no limit */
     struct model_strings schedules; /* cron expressions */
     struct model_strings tags;
     json_t *options_schema;    /* JSON Schema of its options on a route; NULL: none */
@@ -573,7 +573,7 @@ bool model_key_parse_all(struct str key, struct model_ref *ret) __attribute__((w
 /* Returns true if text is 1 to max bytes of UTF-8 without control characters. */
 bool model_name_valid(struct str text, size_t max);
 
-/* Parses a duration: "300ms", "1.5s", "1h15m" (Go's syntax), result in nanoseconds. */
+/* Parses a duration: "300ms", "1.5s", "1h15m" (Go's syntax) or "30d", in nanoseconds. */
 bool model_duration_parse(struct str text, int64_t *ret_ns) __attribute__((warn_unused_result));
 
 /* Detects a bare number of nanoseconds below 1 ms, which was probably meant as milliseconds, and

@@ -14,6 +14,7 @@ static const struct {
     {{"\xce\xbcs", 3}, 1000}, /* Greek mu */
     {{"ms", 2}, 1000000},     {{"s", 1}, 1000000000},
     {{"m", 1}, 60000000000},  {{"h", 1}, 3600000000000},
+    {{"d", 1}, NS_PER_DAY},
 };
 
 static bool take_digits(struct str *text, struct str *digits)

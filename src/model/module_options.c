@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "codec/json/json.h"
+#include "model/fields.h"
 #include "model/scalar.h"
 
 enum { PATH_SIZE = 512, FIELD_SIZE = 160 };
@@ -70,7 +71,7 @@ static void read_map(struct reader *d, const struct model_route *r, json_t *give
 static void read_entry(struct reader *d, size_t index, const json_t *entry, json_t *given)
 {
     char field[FIELD_SIZE];
-    json_t *options = json_object_get(entry, "options");
+    json_t *options = fields_member(entry, "options");
     if (json_object_size(entry) > (options != NULL ? 2U : 1U)) {
         (void)snprintf(field, sizeof(field), "modules[%zu]", index);
         model_problems_add_as(d->problems, MODEL_PROBLEM_UNKNOWN_FIELD, reject(d, field),
@@ -80,7 +81,7 @@ static void read_entry(struct reader *d, size_t index, const json_t *entry, json
     if (options == NULL)
         options = json_null();
     check_value(d, field, options);
-    (void)json_object_set(given, json_string_value(json_object_get(entry, "name")), options);
+    (void)json_object_set(given, json_string_value(fields_member(entry, "name")), options);
 }
 
 /* Sets module_options, without empty ones: from given, else from stored. Both may be NULL. */

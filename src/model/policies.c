@@ -162,14 +162,14 @@ void policies_each_reference(const json_t *policies, policies_reference_fn fn, v
     }
 }
 
-/* Returns the store format that a value of the field needs. Percentages were integers before 7. */
+/* Returns the store format that a value of the field needs. */
 static int format_of(const struct policies_field *f, const json_t *value)
 {
-    enum { FRACTIONS_SINCE = 7, LISTS_SINCE = 8 };
+    enum { LISTS_SINCE = 8 };
     if (f->allows_list && json_is_array(value))
         return LISTS_SINCE;
-    if (f->type == POLICIES_PERCENT && json_is_real(value) && f->since < FRACTIONS_SINCE)
-        return FRACTIONS_SINCE;
+    if (f->type == POLICIES_PERCENT && json_is_real(value) && f->since < f->fractions_since)
+        return f->fractions_since;
     return value != NULL ? f->since : 0;
 }
 

@@ -25,18 +25,25 @@ enum policies_type {
 
 typedef enum err_code (*policies_check_fn)(struct str text, struct err *e);
 
+struct fields_shape;
+
 struct policies_field {
     const char *path;  /* "cors.maxAge" */
     const char *alias; /* standard name for the last part of path, accepted on input; or NULL */
     enum policies_type type;
     bool required;
-    int64_t min; /* INT; DURATION in ns */
-    int64_t max; /* the same; for strings, in bytes; a SECTION may be a list of so many */
+    bool is_size;        /* INT: bytes, which may be written with a unit */
+    bool allows_zero;    /* PERCENT */
+    int fractions_since; /* PERCENT: the store format that introduced fractions */
+    int64_t min;         /* INT; DURATION in ns */
+    int64_t max;         /* the same; for strings, in bytes; a SECTION may be a list of so many */
     policies_check_fn check;      /* validates each string; may be NULL */
     policies_check_fn check_name; /* validates each key of a MAP */
     /* STRING: rejects a new value. Older releases accepted what it rejects, so a value that is
      * stored, restored or in the configuration file only gets a warning. May be NULL. */
     policies_check_fn check_new;
+    /* JSON: read gives its members their canonical names, and schema is for editors. May be NULL. */
+    const struct fields_shape *shape;
     bool allows_list;   /* STRING: also a list of them, since store format 8 */
     bool has_variables; /* STRING, MAP: values are templates (model/policies_variables.h) */
     /* STRING: names a resource of this kind in the same namespace, or a shared service */
@@ -152,6 +159,9 @@ int policies_format(const struct model_resource *r);
 
 /* Returns the JSON Schema of the field. Only input has aliases. */
 json_t *policies_schema(bool with_aliases) __attribute__((warn_unused_result));
+
+/* The same with aliases, and with the structure of JSON fields. */
+json_t *policies_schema_for_editors(void) __attribute__((warn_unused_result));
 
 /* Returns the JSON Schema of a backend's policies. */
 json_t *policies_schema_of_backends(void) __attribute__((warn_unused_result));

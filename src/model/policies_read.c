@@ -7,6 +7,7 @@
 #include "base/time_units.h"
 #include "base/utf8.h"
 #include "codec/json/json.h"
+#include "model/fields.h"
 #include "model/policies.h"
 #include "model/policies_rules.h"
 #include "model/scalar.h"
@@ -202,8 +203,9 @@ static json_t *read_int(struct reading *r, const struct policies_field *f, const
                         const char *at)
 {
     int64_t n = 0;
-    if (!scalar_int(value, r->in->loose, &n))
-        report(r, at, "expected an integer, got %s", scalar_type_name(value));
+    const enum scalar_unit unit = f->is_size ? SCALAR_BYTES : SCALAR_PLAIN;
+    if (!scalar_number(value, r->in->loose, unit, &n))
+        report(r, at, "expected %s, got %s", scalar_number_name(unit), scalar_type_name(value));
     else if (n < f->min || n > f->max)
         report(r, at, "must be %lld to %lld", (long long)f->min, (long long)f->max);
     else
@@ -211,26 +213,20 @@ static json_t *read_int(struct reading *r, const struct policies_field *f, const
     return NULL;
 }
 
-/* A whole percentage is stored as an integer, which older releases read. */
-static json_t *read_percent(struct reading *r, const json_t *value, const char *at)
+static json_t *read_percent(struct reading *r, const struct policies_field *f, const json_t *value,
+                            const char *at)
 {
-    const double per_percent = POLICIES_SHARE_ALL / 100.0;
-    json_t *parsed =
-        r->in->loose && json_is_string(value) ? json_text_parse(json_text_str(value), NULL) : NULL;
-    const bool is_number = json_is_number(parsed) || json_is_number(value);
-    const double share = json_number_value(parsed != NULL ? parsed : value) * per_percent;
-    json_decref(parsed);
-    if (!is_number) {
+    int64_t share = 0;
+    const bool is_read = scalar_number(value, r->in->loose, SCALAR_SHARE, &share);
+    if (!is_read && !json_is_number(value)) {
         report(r, at, "expected a number, got %s", scalar_type_name(value));
-        return NULL;
+    } else if (!is_read || share < (f->allows_zero ? 0 : 1) || share > POLICIES_SHARE_ALL) {
+        report(r, at, "must be %s to 100, with at most four decimals",
+               f->allows_zero ? "0" : "0.0001");
+    } else {
+        return scalar_number_encode(SCALAR_SHARE, share);
     }
-    const int64_t whole = share >= 0 && share < POLICIES_SHARE_ALL + 1 ? (int64_t)(share + 0.5) : 0;
-    if (whole < 1 || whole > POLICIES_SHARE_ALL || fabs(share - (double)whole) > 1e-6) {
-        report(r, at, "must be 0.0001 to 100, with at most four decimals");
-        return NULL;
-    }
-    return whole % (int64_t)per_percent == 0 ? json_integer(whole / (int64_t)per_percent)
-                                             : json_real((double)whole / per_percent);
+    return NULL;
 }
 
 static json_t *read_bool(struct reading *r, const json_t *value, const char *at)
@@ -240,6 +236,18 @@ static json_t *read_bool(struct reading *r, const json_t *value, const char *at)
         return json_boolean(yes);
     report(r, at, "expected true or false, got %s", scalar_type_name(value));
     return NULL;
+}
+
+/* Older releases do not read the unit d. */
+static json_t *stored_duration(struct str text, int64_t ns)
+{
+    if (!str_contains(text, STR("d")))
+        return json_text_string(text);
+    if (ns % NS_PER_HOUR == 0)
+        return json_sprintf("%lldh", (long long)(ns / NS_PER_HOUR));
+    if (ns % NS_PER_S == 0)
+        return json_sprintf("%llds", (long long)(ns / NS_PER_S));
+    return json_sprintf("%lldns", (long long)ns);
 }
 
 /* Requires a unit: a bare number means nanoseconds in resources, but most users would mean
@@ -256,7 +264,7 @@ static json_t *read_duration(struct reading *r, const struct policies_field *f, 
                (long long)(f->min / (in_ms ? NS_PER_MS : NS_PER_S)), in_ms ? "ms" : "s",
                (long long)(f->max / NS_PER_S));
     } else {
-        return json_text_string(json_text_str(value));
+        return stored_duration(json_text_str(value), ns);
     }
     return NULL;
 }
@@ -268,10 +276,14 @@ static json_t *read_json(struct reading *r, const struct policies_field *f, json
     buf_init(&text, (size_t)f->max);
     const bool fits = json_text_write(&text, value);
     buf_finish(&text);
-    if (fits)
-        return json_incref(value);
-    report(r, at, "must have at most %lld bytes", (long long)f->max);
-    return NULL;
+    if (!fits) {
+        report(r, at, "must have at most %lld bytes", (long long)f->max);
+        return NULL;
+    }
+    json_t *read = f->shape != NULL ? f->shape->read(value, at, r->in->loose, r->in->problems)
+                                    : json_incref(value);
+    r->failed = r->failed || read == NULL;
+    return read;
 }
 
 static json_t *read_section(struct reading *r, const struct section_input *in);
@@ -325,7 +337,7 @@ static json_t *read_field(struct reading *r, const struct policies_field *f, jso
     case POLICIES_LIST:
         return read_list(r, f, value, at);
     case POLICIES_PERCENT:
-        return read_percent(r, value, at);
+        return read_percent(r, f, value, at);
     case POLICIES_BOOL:
     default:
         return read_bool(r, value, at);

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "model/fields.h"
 #include "model/policies.h"
 
 static json_t *string_schema(const struct policies_field *f)
@@ -43,8 +44,8 @@ static json_t *value_schema(const struct policies_field *f)
     case POLICIES_NUMBERS:
         return json_pack("{s:s, s:o}", "type", "object", "additionalProperties", number_schema(f));
     case POLICIES_INT:
-        return json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum", (json_int_t)f->min,
-                         "maximum", (json_int_t)f->max);
+        return json_pack("{s:s, s:I, s:I, s:s*}", "type", "integer", "minimum", (json_int_t)f->min,
+                         "maximum", (json_int_t)f->max, "x-unit", f->is_size ? "bytes" : NULL);
     case POLICIES_DURATION:
         return json_pack("{s:s, s:[s]}", "type", "string", "examples", "10m");
     case POLICIES_JSON:
@@ -53,8 +54,8 @@ static json_t *value_schema(const struct policies_field *f)
         return json_pack("{s:s, s:o, s:i, s:i}", "type", "array", "items", section(), "minItems", 1,
                          "maxItems", (int)f->max);
     case POLICIES_PERCENT:
-        return json_pack("{s:s, s:i, s:i}", "type", "number", "exclusiveMinimum", 0, "maximum",
-                         100);
+        return json_pack("{s:s, s:i, s:i}", "type", "number",
+                         f->allows_zero ? "minimum" : "exclusiveMinimum", 0, "maximum", 100);
     case POLICIES_BOOL:
     default:
         return json_pack("{s:s}", "type", "boolean");
@@ -116,7 +117,7 @@ static json_t *flag_default(const struct policies_field *f)
     return json_boolean(strcmp(f->default_value, "true") == 0);
 }
 
-static json_t *all_sections(bool with_aliases)
+static json_t *all_sections(bool with_aliases, bool with_shapes)
 {
     const struct policies_table table = policies_fields();
     json_t *all = section();
@@ -124,7 +125,7 @@ static json_t *all_sections(bool with_aliases)
         const struct policies_field *f = &table.v[i];
         const char *name = NULL;
         json_t *in = parent_schema(all, f->path, &name);
-        json_t *schema = value_schema(f);
+        json_t *schema = with_shapes && f->shape != NULL ? f->shape->schema() : value_schema(f);
         (void)json_object_set_new(schema, "description", description_of(f));
         if (f->type == POLICIES_BOOL)
             (void)json_object_set_new(schema, "x-default", flag_default(f));
@@ -139,14 +140,21 @@ static json_t *all_sections(bool with_aliases)
 
 json_t *policies_schema(bool with_aliases)
 {
-    json_t *all = all_sections(with_aliases);
+    json_t *all = all_sections(with_aliases, false);
+    allow_disabled_sections(all);
+    return all;
+}
+
+json_t *policies_schema_for_editors(void)
+{
+    json_t *all = all_sections(true, true);
     allow_disabled_sections(all);
     return all;
 }
 
 json_t *policies_schema_of_backends(void)
 {
-    json_t *all = all_sections(false);
+    json_t *all = all_sections(false, false);
     for (size_t i = 0; policy_schemas[i] != NULL; i++) {
         const struct policies_field *f = policy_schemas[i]->fields;
         if (!f->is_for_backends)

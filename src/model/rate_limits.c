@@ -343,8 +343,9 @@ static json_t *limits_schema(void)
         "cluster", "rateBlock", "type", "integer", "minimum", 0, "maximum", RATE_REQUESTS_MAX,
         "limitIpv6Prefix", "type", "integer", "minimum", 0, "maximum", RATE_LIMITS_IPV6_BITS);
     (void)json_object_set_new(fields, "credentialRate", json_pack("{s:s}", "type", "boolean"));
-    return json_pack("{s:s, s:{s:s, s:o, s:[s]}}", "type", "object", "additionalProperties", "type",
-                     "object", "properties", fields, "required", "windows");
+    return json_pack("{s:s, s:{s:s, s:o, s:[s], s:b}}", "type", "object", "additionalProperties",
+                     "type", "object", "properties", fields, "required", "windows",
+                     "additionalProperties", 0);
 }
 
 const struct fields_shape rate_limits_shape = {.read = read_limits, .schema = limits_schema};

@@ -162,7 +162,7 @@ static void read_member(struct reader *d, const char *key, json_t *value, json_t
         (void)json_object_set(out, key, value);
     } else if (strcmp(key, "present") == 0) {
         read_flag(d, key, value, out);
-    } else if (fields_is_spelling("ignoreCase", str_of(key))) {
+    } else if (strcmp(key, "ignoreCase") == 0) {
         read_flag(d, "ignoreCase", value, out);
     } else {
         report(d, key, "unknown field; a condition has: exact, regex, present, ignoreCase");
@@ -172,6 +172,7 @@ static void read_member(struct reader *d, const char *key, json_t *value, json_t
 
 static json_t *read_condition(struct reader *d, json_t *value)
 {
+    static const char *const names[] = {"exact", "regex", "present", "ignoreCase", NULL};
     const char *key = NULL;
     json_t *member = NULL;
     if (!json_is_object(value)) {
@@ -180,7 +181,10 @@ static json_t *read_condition(struct reader *d, json_t *value)
     }
     json_t *out = json_object();
     const size_t known = d->problems->n;
-    json_object_foreach(value, key, member) read_member(d, key, member, out);
+    json_t *members = fields_respell(value, names, d->path, d->problems);
+    d->failed = d->failed || members == NULL;
+    json_object_foreach(members, key, member) read_member(d, key, member, out);
+    json_decref(members);
     const bool has_case = json_object_get(out, "ignoreCase") != NULL;
     if (d->problems->n > known)
         return out;
@@ -254,6 +258,7 @@ static void read_source(struct reader *d, json_t *given, json_t *when)
 static json_t *read_when(json_t *given, const char *path, bool is_loose,
                          struct model_problems *problems)
 {
+    static const char *const names[] = {"headers", "query", "cookies", NULL};
     struct reader d = {.base = path, .is_loose = is_loose, .problems = problems};
     const char *key = NULL;
     json_t *value = NULL;
@@ -263,8 +268,11 @@ static json_t *read_when(json_t *given, const char *path, bool is_loose,
                            scalar_type_name(given));
         return NULL;
     }
+    json_t *sources = fields_respell(given, names, path, problems);
+    if (sources == NULL)
+        return NULL;
     json_t *when = json_object();
-    json_object_foreach(given, key, value)
+    json_object_foreach(sources, key, value)
     {
         (void)snprintf(d.path, sizeof(d.path), "%s", path);
         d.source = 0;
@@ -278,6 +286,7 @@ static json_t *read_when(json_t *given, const char *path, bool is_loose,
             model_problems_set_code(problems, MODEL_PROBLEM_UNKNOWN_FIELD);
         }
     }
+    json_decref(sources);
     if (!d.failed)
         return when;
     json_decref(when);

@@ -11,7 +11,7 @@
 enum { PATH_SIZE = 512, QUOTED_MAX = 80 };
 
 static const char *const LOCATIONS[] = {"path", "query", "header", "cookie"};
-static const char *const MEMBERS[] = {"name", "in", "description", "required"};
+static const char *const MEMBERS[] = {"name", "in", "description", "required", NULL};
 
 struct reader {
     const char *base;
@@ -48,7 +48,7 @@ static void check_members(struct reader *d, json_t *given)
     json_t *value = NULL;
     json_object_foreach(given, key, value)
     {
-        if (!is_one_of(str_of(key), MEMBERS, ARRAY_LEN(MEMBERS))) {
+        if (!is_one_of(str_of(key), MEMBERS, ARRAY_LEN(MEMBERS) - 1)) {
             report(d, MODEL_PROBLEM_UNKNOWN_FIELD, key,
                    "unknown field; a parameter has name, in, description and required");
         }
@@ -93,6 +93,18 @@ static json_t *read_one(struct reader *d, json_t *given)
     return out;
 }
 
+static json_t *read_in_any_spelling(struct reader *d, json_t *given)
+{
+    char path[PATH_SIZE];
+    (void)snprintf(path, sizeof(path), "%s[%zu]", d->base, d->index);
+    json_t *members = json_is_object(given) ? fields_respell(given, MEMBERS, path, d->problems)
+                                            : json_incref(given);
+    json_t *parameter = members != NULL ? read_one(d, members) : json_object();
+    d->failed = d->failed || members == NULL;
+    json_decref(members);
+    return parameter;
+}
+
 static bool is_repeated(const json_t *earlier, const json_t *parameter)
 {
     for (size_t i = 0; i < json_array_size(earlier); i++) {
@@ -115,7 +127,7 @@ static json_t *read_parameters(json_t *value, const char *path, bool is_loose,
     }
     json_t *all = json_array();
     for (; d.index < json_array_size(value); d.index++) {
-        json_t *parameter = read_one(&d, json_array_get(value, d.index));
+        json_t *parameter = read_in_any_spelling(&d, json_array_get(value, d.index));
         if (is_repeated(all, parameter))
             report(&d, MODEL_PROBLEM_DUPLICATE, "name", "repeats an earlier parameter");
         (void)json_array_append_new(all, parameter);

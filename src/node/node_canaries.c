@@ -118,7 +118,7 @@ bool node_canaries_add(struct node_canaries *t, uint64_t key, bool is_canary,
 }
 
 static bool exceeds_error_rate(const struct node_canaries_version *stable,
-                               const struct node_canaries_version *canary, uint32_t max)
+                               const struct node_canaries_version *canary, double max)
 {
     const double before =
         stable->requests > 0 ? (double)stable->failures / (double)stable->requests : 0;
@@ -127,9 +127,9 @@ static bool exceeds_error_rate(const struct node_canaries_version *stable,
 }
 
 static bool exceeds_cpu_time(const struct node_canaries_version *stable,
-                             const struct node_canaries_version *canary, uint32_t max)
+                             const struct node_canaries_version *canary, double max)
 {
-    if (max == 0 || stable->timed < REQUESTS_MIN || canary->timed < REQUESTS_MIN)
+    if (max <= 0 || stable->timed < REQUESTS_MIN || canary->timed < REQUESTS_MIN)
         return false;
     const uint64_t before = stable->cpu_ns / stable->timed;
     const uint64_t now = canary->cpu_ns / canary->timed;
@@ -147,20 +147,19 @@ bool node_canaries_should_roll_back(const struct node_canaries_sums *sums,
     if (exceeds_error_rate(stable, canary, bounds->max_errors)) {
         (void)snprintf(why, size,
                        "%llu of %llu requests failed, against %llu of %llu for the stable version "
-                       "(maxErrors %u)",
+                       "(maxErrors %.10g)",
                        (unsigned long long)canary->failures, (unsigned long long)canary->requests,
                        (unsigned long long)stable->failures, (unsigned long long)stable->requests,
-                       (unsigned)bounds->max_errors);
+                       bounds->max_errors);
         return true;
     }
     if (!exceeds_cpu_time(stable, canary, bounds->max_cpu))
         return false;
     (void)snprintf(
         why, size,
-        "%llu us of CPU time per request, against %llu for the stable version (maxCpu %u)",
+        "%llu us of CPU time per request, against %llu for the stable version (maxCpu %.10g)",
         (unsigned long long)(canary->cpu_ns / canary->timed / NS_PER_US),
-        (unsigned long long)(stable->cpu_ns / stable->timed / NS_PER_US),
-        (unsigned)bounds->max_cpu);
+        (unsigned long long)(stable->cpu_ns / stable->timed / NS_PER_US), bounds->max_cpu);
     return true;
 }
 

@@ -43,8 +43,8 @@ bool node_canaries_add(struct node_canaries *t, uint64_t key, bool is_canary,
 
 /* Rollback thresholds. */
 struct node_canaries_thresholds {
-    uint32_t max_errors; /* error rate above the stable version's, in percentage points */
-    uint32_t max_cpu;    /* CPU time in percent of the stable version's; 0: unlimited */
+    double max_errors; /* error rate above the stable version's, in percentage points */
+    double max_cpu;    /* CPU time in percent of the stable version's; 0: unlimited */
 };
 
 /* Returns true if the canary has had enough requests and exceeds a threshold. Writes the reason to

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "codec/http/cookie.h"
+#include "model/scalar.h"
 
 enum { PERCENT_MAX = 100 };
 
@@ -13,11 +14,10 @@ static struct traffic_selector_matcher parse_matcher(struct str text)
         str_slice(text, 0, equals), equals < text.len ? str_skip(text, equals + 1) : STR("")};
 }
 
-struct traffic_selector traffic_selector_parse(uint32_t percent, struct str header,
-                                               struct str cookie)
+struct traffic_selector traffic_selector_parse(uint32_t share, struct str header, struct str cookie)
 {
     return (struct traffic_selector){
-        .percent = percent, .header = parse_matcher(header), .cookie = parse_matcher(cookie)};
+        .share = share, .header = parse_matcher(header), .cookie = parse_matcher(cookie)};
 }
 
 static bool has_value(const struct traffic_selector_matcher *m, struct str value)
@@ -50,9 +50,16 @@ static bool matches_header_or_cookie(const struct traffic_selector *s,
     return found;
 }
 
+/* The whole percent is that of earlier releases, so an upgrade moves no caller. */
+static uint64_t position_of(struct str identity)
+{
+    const uint64_t hash = hash_bytes(0, identity);
+    return hash % PERCENT_MAX * SCALAR_PERCENT + hash / PERCENT_MAX % SCALAR_PERCENT;
+}
+
 bool traffic_selector_matches(const struct traffic_selector *s, const struct http_head *request,
                               struct str identity)
 {
-    return (s->percent > 0 && hash_bytes(0, identity) % PERCENT_MAX < s->percent) ||
+    return (s->share > 0 && position_of(identity) < s->share) ||
            matches_header_or_cookie(s, request);
 }

@@ -12,13 +12,13 @@ struct traffic_selector_matcher {
 
 /* Read-only. */
 struct traffic_selector {
-    uint32_t percent;
+    uint32_t share; /* per million */
     struct traffic_selector_matcher header;
     struct traffic_selector_matcher cookie;
 };
 
-/* header and cookie are "NAME", "NAME=VALUE" or empty. The result borrows from them. */
-struct traffic_selector traffic_selector_parse(uint32_t percent, struct str header,
+/* share is per million. header and cookie are "NAME", "NAME=VALUE" or empty. The result borrows from them. */
+struct traffic_selector traffic_selector_parse(uint32_t share, struct str header,
                                                struct str cookie);
 
 /* Returns true if the request goes to the canary. The percentage selects the same identities on

@@ -27,7 +27,8 @@ static json_t *write_config(const struct config *c)
         json_t *map = keys_map_of(tree, k->path);
         const char *name = keys_last_name(k->path);
         if ((k->type == KEYS_INT || k->type == KEYS_MS) &&
-            json_integer_value(json_object_get(map, name)) == k->default_int)
+            json_integer_value(json_object_get(map, name)) ==
+                scalar_number_shown(k->unit, k->default_int))
             (void)json_object_del(map, name);
     }
     return json;

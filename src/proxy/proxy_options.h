@@ -92,7 +92,7 @@ struct proxy_options {
     /* Called at the end of each traced request. NULL: tracing is disabled. */
     proxy_spans_fn on_trace;
     void *on_trace_user;
-    uint32_t trace_percent; /* sampling rate for requests without a traceparent */
+    uint32_t trace_share; /* requests without a traceparent to sample, per million */
     /* Rate-limits the module log: returns true if one more module error may be logged. NULL: no
      * limit. */
     bool (*may_log_module_error)(void *user);

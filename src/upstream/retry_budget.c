@@ -19,7 +19,7 @@ void retry_budget_deposit(struct retry_budget *b, uint64_t now_s)
     b->requests[current]++;
 }
 
-bool retry_budget_withdraw(struct retry_budget *b, uint32_t percent, uint64_t now_s)
+bool retry_budget_withdraw(struct retry_budget *b, double percent, uint64_t now_s)
 {
     const unsigned current = advance(b, now_s);
     uint64_t requests = 0;
@@ -28,7 +28,7 @@ bool retry_budget_withdraw(struct retry_budget *b, uint32_t percent, uint64_t no
         requests += b->requests[i];
         retries += b->retries[i];
     }
-    if (retries * 100 > requests * percent)
+    if ((double)retries * 100 > (double)requests * percent)
         return false;
     b->retries[current]++;
     return true;

@@ -20,7 +20,7 @@ struct retry_budget {
 void retry_budget_deposit(struct retry_budget *b, uint64_t now_s);
 
 /* Counts a retry and returns true, unless the retries would exceed percent of the requests. */
-bool retry_budget_withdraw(struct retry_budget *b, uint32_t percent, uint64_t now_s)
+bool retry_budget_withdraw(struct retry_budget *b, double percent, uint64_t now_s)
     __attribute__((warn_unused_result));
 
 /* Returns true at most once per window. */

@@ -55,6 +55,7 @@
 #include "change/validate/change_sockets.h"
 #include "change/validate/change_tcp.h"
 #include "change/validate/change_trial.h"
+#include "change/validate/change_values.h"
 #include "change/validate/validation_cache.h"
 #include "io/loop.h"
 #include "model/roles.h"
@@ -349,6 +350,8 @@ static void check_hosts(struct change *c)
         change_certificates_check(&request);
     if (c->result.error.code == ERR_OK)
         change_effects_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_values_check(&request, &c->sink->options.caps);
     if (c->result.error.code == ERR_OK)
         change_backends_check(&request);
     if (c->result.error.code == ERR_OK)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/container.h"
 #include "change/validate/change_check.h"
 #include "codec/json/json.h"
 #include "model/backends.h"
@@ -85,12 +86,80 @@ static bool has_parameter(struct place *at, struct str name)
     return json_object_getn(at->parameters, name.p, name.len) != NULL;
 }
 
+#define KEEPS_URL                                                                                  \
+    "omit it: redirect.scheme, host and prefix and rewrite.prefix keep the rest of the URL"
+#define IS_FORWARDED                                                                               \
+    "omit it: upstreams get X-Forwarded-For, X-Forwarded-Host and X-Forwarded-Proto"
+
+/* Returns what replaces a variable of nginx, or NULL. Other names, such as OData's $filter, are text. */
+static const char *advice_for(struct str name, bool is_header)
+{
+    static const struct {
+        const char *name; /* a final "_" matches any rest */
+        const char *in_url;
+        const char *in_header; /* NULL: the same */
+    } rows[] = {
+        {"remote_addr", "write {client}", NULL},
+        {"remote_user", "write {caller}", NULL},
+        {"uri", "write {request.path}", NULL},
+        {"request_uri", KEEPS_URL, "write {request.path}, which has no query"},
+        {"args", KEEPS_URL, "use a module"},
+        {"is_args", KEEPS_URL, "use a module"},
+        {"query_string", KEEPS_URL, "use a module"},
+        {"host", KEEPS_URL, IS_FORWARDED},
+        {"http_host", KEEPS_URL, IS_FORWARDED},
+        {"server_name", KEEPS_URL, IS_FORWARDED},
+        {"server_port", KEEPS_URL, "write the port"},
+        {"scheme", KEEPS_URL, IS_FORWARDED},
+        {"proxy_add_x_forwarded_for", IS_FORWARDED, NULL},
+        {"ssl_client_", "write {clientCert.subject} or another clientCert variable", NULL},
+        {"request_id", "use a module", "omit it: upstreams get X-Request-Id"},
+        {"http_", "use a module", NULL},
+        {"arg_", "use a module", NULL},
+        {"cookie_", "use a module", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct str known = str_of(rows[i].name);
+        if (str_ends(known, STR("_")) ? str_starts(name, known) : str_eq(name, known))
+            return is_header && rows[i].in_header != NULL ? rows[i].in_header : rows[i].in_url;
+    }
+    return NULL;
+}
+
+/* Reports only the first one of a value. In a header, $5 may be a price. */
+static void check_nginx_variables(struct place *at, struct str text)
+{
+    const bool is_header = str_contains(str_of(at->field), STR("policies.headers."));
+    for (size_t i = str_index(text, '$', 0); i + 1 < text.len; i = str_index(text, '$', i + 1)) {
+        const char first = text.p[i + 1];
+        size_t end = i + 1;
+        struct err e;
+        while (end < text.len && ((text.p[end] >= 'a' && text.p[end] <= 'z') || text.p[end] == '_'))
+            end++;
+        const struct str name = str_slice(text, i + 1, end);
+        const char *advice = advice_for(name, is_header);
+        if (advice != NULL) {
+            (void)err_set(&e, ERR_INVALID, "$%.*s is sent as it is; %s", STR_ARG(name), advice);
+        } else if (first >= '1' && first <= '9' &&
+                   (!is_header || has_parameter(at, str_slice(text, i + 1, i + 2)))) {
+            (void)err_set(&e, ERR_INVALID,
+                          "$%c is sent as it is; for a group of a ~ path, write {%c}", first,
+                          first);
+        } else {
+            continue;
+        }
+        warn(at, e.msg);
+        return;
+    }
+}
+
 /* Reports only the first unknown variable of a value. */
 static void check_template(struct place *at, struct str rest)
 {
     struct str literal;
     struct str name;
     struct err e;
+    check_nginx_variables(at, rest);
     while (policies_variables_next(&rest, &literal, &name)) {
         if (name.len == 0 || policies_variables_is_builtin(name) || has_parameter(at, name))
             continue;

@@ -28,10 +28,12 @@ enum {
 struct hosts {
     const struct change_hosts_request *request;
     const struct host_index *index;
-    bool is_restricted; /* the caller is not an editor of all namespaces */
-    bool has_fallback;  /* "default" serves the hosts that have no domain */
+    struct host_index *requested; /* the domains of the request whose rank is known */
+    bool is_restricted;           /* the caller is not an editor of all namespaces */
+    bool has_fallback;            /* "default" serves the hosts that have no domain */
     uint64_t steps;
     uint64_t steps_max;
+    uint64_t shadow_steps; /* only for a warning, so they must not count toward steps_max */
     size_t warnings;
 };
 
@@ -52,9 +54,10 @@ struct candidate {
     const struct host_index_claim *cover;    /* the caller's best one that covers the pattern */
     const struct host_index_claim *conflict; /* a foreign one that rejects it */
     const struct host_index_claim *loser;    /* of another namespace of the caller: loses hosts */
-    bool is_claimed;                         /* some claim covers the pattern */
-    bool is_shadowed;                        /* another namespace serves all of its hosts */
-    bool may_overlap;                        /* it may take foreign hosts */
+    const struct host_index_claim *winner; /* of another namespace of the caller: keeps all hosts */
+    bool is_claimed;                       /* some claim covers the pattern */
+    bool is_shadowed;                      /* another namespace serves all of its hosts */
+    bool may_overlap;                      /* it may take foreign hosts */
 };
 
 bool change_hosts_is_written(const struct change_hosts_request *r, const struct change_part *part)
@@ -143,6 +146,20 @@ static void compare_foreign(struct candidate *c, const struct host_index_claim *
         c->conflict = claim;
 }
 
+/* Returns false when the search is over. */
+static bool find_winner(void *user, const struct host_index_claim *claim)
+{
+    struct candidate *c = user;
+    const bool has_lost = c->cover != NULL && str_eq(c->cover->rank.ns, c->rank.ns) &&
+                          precedes(&c->cover->rank, &claim->rank);
+    if (c->winner != NULL || ++c->hosts->shadow_steps > STEPS_INITIAL)
+        return false;
+    if (!has_lost && !str_eq(claim->rank.ns, c->rank.ns) && precedes(&claim->rank, &c->rank) &&
+        host_pattern_covers(claim->pattern, c->pattern, &c->hosts->shadow_steps))
+        c->winner = claim;
+    return true;
+}
+
 static void compare_permitted(struct candidate *c, const struct host_index_claim *claim)
 {
     const struct model_ref ref = ref_of(claim);
@@ -153,6 +170,8 @@ static void compare_permitted(struct candidate *c, const struct host_index_claim
             HOST_PATTERN_OVERLAP &&
         change_view_entry(c->hosts->request->view, &ref) == NULL)
         c->loser = claim;
+    if (change_view_entry(c->hosts->request->view, &ref) == NULL)
+        (void)find_winner(c, claim);
 }
 
 static bool compare(void *user, const struct host_index_claim *claim)
@@ -186,6 +205,7 @@ static void survey(struct candidate *c)
     if (has_others &&
         !(take_step(h) && host_index_each_overlapping(h->index, c->pattern, compare, c)))
         c->may_overlap = h->is_restricted;
+    (void)host_index_each_covering(h->requested, c->pattern, find_winner, c);
 }
 
 /* --- the decision --- */
@@ -205,6 +225,16 @@ static void reject(const struct candidate *c)
         "other hosts, or ask an admin",
         c->part->label.p, c->field, c->text,
         c->conflict != NULL ? "overlaps" : "could take hosts from", other);
+}
+
+static void warn_of_winner(const struct candidate *c)
+{
+    const struct host_rank *rank = &c->winner->rank;
+    change_check_problem(&c->hosts->request->result->warnings, c->part->path, c->field,
+                         "%s: %.80s gets no requests: domain %.*s/%.*s (%.80s) takes them; set a "
+                         "priority above %lld",
+                         c->part->label.p, c->text, STR_ARG(rank->ns), STR_ARG(rank->name),
+                         c->winner->text, (long long)rank->priority);
 }
 
 static void warn(const struct candidate *c, bool is_lowered)
@@ -238,6 +268,8 @@ static void warn(const struct candidate *c, bool is_lowered)
                              "ranks first and serves these hosts",
                              label, c->text);
     }
+    if (c->winner != NULL && !c->is_shadowed && may_warn(h))
+        warn_of_winner(c);
     if (h->has_fallback && c->is_new && !c->is_claimed && may_warn(h)) {
         change_check_problem(warnings, c->part->path, c->field,
                              "%s: %.80s claims hosts that namespace default served by fallback; a "
@@ -401,6 +433,20 @@ static void show_stored_tiers(const struct change_part *part)
         vec_push(tiers, part->before->domain.pattern_tiers.v[i]);
 }
 
+/* A tier is decided later for a restricted caller, and may be for a domain that has one. */
+static struct host_index *index_request(const struct hosts *h)
+{
+    struct host_index *index = host_index_create();
+    for (size_t i = 0; i < h->request->n && !h->is_restricted; i++) {
+        const struct change_part *part = &h->request->parts[i];
+        if (change_part_is(part, CHANGE_PUT, MODEL_DOMAIN) &&
+            (part->before == NULL || part->before->domain.pattern_tiers.n == 0))
+            host_index_add(index, (struct str){(const char *)&i, sizeof(i)},
+                           &part->resource->domain);
+    }
+    return index;
+}
+
 void change_hosts_check(const struct change_hosts_request *r)
 {
     bool any = false;
@@ -418,6 +464,7 @@ void change_hosts_check(const struct change_hosts_request *r)
         .steps_max = STEPS_INITIAL,
     };
     h.has_fallback = has_fallback(&h);
+    h.requested = index_request(&h);
     if (h.is_restricted) {
         change_claims_guard(r->claims, r->view);
         check_scanned(&h);
@@ -426,4 +473,5 @@ void change_hosts_check(const struct change_hosts_request *r)
         if (r->result->error.code == ERR_OK && is_domain_put(r, &r->parts[i]))
             check_domain(&h, &r->parts[i]);
     }
+    host_index_destroy(h.requested);
 }

@@ -85,7 +85,7 @@ static json_t *read_value(const struct fields_field *f, struct str key, struct s
         value = scalar_bool(given, true, &flag) ? json_boolean(flag) : NULL;
         break;
     case FIELDS_INT:
-        value = scalar_int(given, true, &n) ? json_integer(n) : NULL;
+        value = scalar_number(given, true, f->unit, &n) ? scalar_number_encode(f->unit, n) : NULL;
         break;
     case FIELDS_DURATION:
         value = read_duration(f, key, given);

@@ -44,7 +44,7 @@ const char *field_text_type(const struct fields_field *f)
     case FIELDS_BOOL:
         return "true|false";
     case FIELDS_INT:
-        return "NUMBER";
+        return f->unit == SCALAR_BYTES ? "SIZE" : "NUMBER";
     case FIELDS_DURATION:
         return "DURATION";
     case FIELDS_ENUM:
@@ -78,7 +78,8 @@ static bool add_range(struct buf *b, const struct fields_field *f)
     if (f->type == FIELDS_DURATION)
         return field_text_duration(b, f->min) && buf_add(b, STR(" to ")) &&
                field_text_duration(b, f->max);
-    return buf_addf(b, "%lld to %lld", (long long)f->min, (long long)f->max);
+    return buf_addf(b, "%lld to %lld", scalar_number_shown(f->unit, f->min),
+                    scalar_number_shown(f->unit, f->max));
 }
 
 static bool add_default(struct buf *b, const struct fields_field *f)
@@ -88,7 +89,7 @@ static bool add_default(struct buf *b, const struct fields_field *f)
     if (f->type == FIELDS_DURATION)
         return buf_add(b, STR("; default ")) && field_text_duration(b, f->default_int);
     return f->type != FIELDS_INT || (f->flags & FIELDS_REQUIRED) != 0 ||
-           buf_addf(b, "; default %lld", (long long)f->default_int);
+           buf_addf(b, "; default %lld", scalar_number_shown(f->unit, f->default_int));
 }
 
 bool field_text_describe(struct buf *b, const struct fields_field *f)

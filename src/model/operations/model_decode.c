@@ -170,7 +170,7 @@ static void decode_strings(struct decoding *d, const struct fields_field *f, con
     for (size_t i = 0; i < n; i++) {
         const json_t *element = json_array_get(value, i);
         if ((f->flags & FIELDS_WITH_OPTIONS) != 0 && json_is_object(element))
-            element = json_object_get(element, "name");
+            element = fields_member(element, "name");
         if (element == NULL)
             report(d, str_of(f->name), (int)i, "expected a name, or {name, options}");
         char *text = element != NULL ? decode_text(d, f, (int)i, element) : NULL;
@@ -203,10 +203,12 @@ static void decode_int(struct decoding *d, const struct fields_field *f, const j
 {
     int64_t n = 0;
     struct str name = str_of(f->name);
-    if (!scalar_int(value, d->source == MODEL_FROM_CONFIG, &n)) {
-        report(d, name, NO_INDEX, "expected an integer, got %s", scalar_type_name(value));
+    if (!scalar_number(value, d->source == MODEL_FROM_CONFIG, f->unit, &n)) {
+        report(d, name, NO_INDEX, "expected %s, got %s", scalar_number_name(f->unit),
+               scalar_type_name(value));
     } else if (n < f->min || n > f->max) {
-        report(d, name, NO_INDEX, "must be %lld to %lld", (long long)f->min, (long long)f->max);
+        report(d, name, NO_INDEX, "must be %lld to %lld", scalar_number_shown(f->unit, f->min),
+               scalar_number_shown(f->unit, f->max));
     } else {
         *(int64_t *)slot_of(d, f) = n;
     }

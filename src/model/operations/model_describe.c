@@ -32,7 +32,7 @@ static const char *const policy_types[] = {
     [POLICIES_MAP] = "map of strings",
     [POLICIES_JSON] = "JSON",
     [POLICIES_LIST] = "list of objects",
-    [POLICIES_PERCENT] = "number, 0.0001 to 100",
+    [POLICIES_PERCENT] = "percentage, 0.0001 to 100",
     [POLICIES_NUMBER] = "number",
     [POLICIES_NUMBERS] = "map of numbers",
 };
@@ -64,27 +64,42 @@ static json_t *default_of(const struct fields_field *f)
     if (f->type == FIELDS_BOOL)
         return json_boolean(f->default_int != 0);
     if (f->type == FIELDS_INT || f->type == FIELDS_DURATION)
-        return json_integer(f->default_int);
+        return scalar_number_encode(f->unit, f->default_int);
     return (f->flags & FIELDS_NS) != 0 ? json_string("default") : json_null();
+}
+
+static const char *type_of(const struct fields_field *f)
+{
+    if (f->unit == SCALAR_PLAIN)
+        return field_types[f->type];
+    return f->unit == SCALAR_SHARE ? "percentage" : "size";
+}
+
+static const char *policy_type_of(const struct policies_field *f)
+{
+    if (f->allows_list)
+        return "string or list of strings";
+    if (f->allows_zero)
+        return "percentage, 0 to 100";
+    return f->is_size ? "size" : policy_types[f->type];
 }
 
 static json_t *field_row(enum model_kind kind, const struct fields_field *f)
 {
     return json_pack(
         "{s:s, s:s, s:s?, s:s, s:b, s:I, s:I, s:o, s:o, s:s}", "kind", model_kind_name(kind),
-        "name", f->name, "alias", f->standard, "type", field_types[f->type], "required",
+        "name", f->name, "alias", f->standard, "type", type_of(f), "required",
         (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED || f->required_unless != NULL,
-        "min", (json_int_t)f->min, "max", (json_int_t)f->max, "choices", choices_of(f), "default",
-        default_of(f), "help", f->doc);
+        "min", scalar_number_shown(f->unit, f->min), "max", scalar_number_shown(f->unit, f->max),
+        "choices", choices_of(f), "default", default_of(f), "help", f->doc);
 }
 
 static json_t *policy_row(const struct policies_field *f)
 {
-    return json_pack(
-        "{s:s, s:s?, s:s, s:b, s:I, s:I, s:s?, s:s}", "name", f->path, "alias", f->alias, "type",
-        f->allows_list ? "string or list of strings" : policy_types[f->type], "required",
-        f->required, "min", (json_int_t)f->min, "max", (json_int_t)f->max, "default",
-        f->default_value != NULL ? f->default_value : f->default_text, "help", f->doc);
+    return json_pack("{s:s, s:s?, s:s, s:b, s:I, s:I, s:s?, s:s}", "name", f->path, "alias",
+                     f->alias, "type", policy_type_of(f), "required", f->required, "min",
+                     (json_int_t)f->min, "max", (json_int_t)f->max, "default",
+                     f->default_value != NULL ? f->default_value : f->default_text, "help", f->doc);
 }
 
 void model_describe_fields(FILE *to)

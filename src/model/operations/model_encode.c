@@ -30,7 +30,7 @@ static json_t *encode_value(const struct fields_field *f, const void *slot)
         return json_boolean(*(const bool *)slot);
     case FIELDS_INT:
     case FIELDS_DURATION:
-        return json_integer(*(const int64_t *)slot);
+        return scalar_number_encode(f->unit, *(const int64_t *)slot);
     case FIELDS_ENUM:
         return json_string(fields_choice_text(f, *(const int64_t *)slot));
     case FIELDS_JSON:
@@ -176,6 +176,13 @@ static bool has_large_source(const struct model_resource *r)
     return base64.len / 4 * 3 > MODULE_SOURCE_OLD_MAX + padding;
 }
 
+/* Percentages were integers before format 9. */
+static bool has_fraction(const struct fields_field *f, const struct model_resource *r)
+{
+    const void *slot = (const char *)r + f->offset;
+    return f->unit == SCALAR_SHARE && *(const int64_t *)slot % SCALAR_PERCENT != 0;
+}
+
 uint64_t model_encode_format(const struct model_resource *r)
 {
     int format = limits_by_caller(r) ? 3 : format_of_urls(r);
@@ -188,6 +195,8 @@ uint64_t model_encode_format(const struct model_resource *r)
         const struct fields_field *f = &table.v[i];
         if (f->since > format && f->output != FIELDS_INPUT_ONLY && !fields_is_empty(f, r))
             format = f->since;
+        if (format < 9 && has_fraction(f, r))
+            format = 9;
     }
     if (has_large_source(r) && format < 6)
         format = 6;

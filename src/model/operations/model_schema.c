@@ -1,22 +1,17 @@
 /* API schemas have no "default": openapi-typescript would make such fields required.
  * Input schemas have "x-default" instead, and "x-reset" for a field that a PUT keeps if it is
- * omitted: the value that clears it. */
+ * omitted: the value that clears it. "x-unit": "bytes" marks a size, which may also be "10MB". */
 #include "model/operations/model_schema.h"
 
 #include <string.h>
 
+#include "base/container.h"
 #include "codec/json/json.h"
 #include "model/fields.h"
 #include "model/module_options.h"
 #include "model/policies.h"
 
-#define DURATION_PATTERN "^([0-9]+(\\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$"
-
-json_t *model_schema_or_variable(json_t *schema)
-{
-    return json_pack("{s:[o, {s:s, s:s}]}", "anyOf", schema, "type", "string", "pattern",
-                     "\\$\\{[^}]*\\}");
-}
+#define DURATION_PATTERN "^([0-9]+(\\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$"
 
 static json_t *text(const struct fields_field *f)
 {
@@ -28,8 +23,10 @@ static json_t *text(const struct fields_field *f)
 
 static json_t *integer(const struct fields_field *f)
 {
-    return json_pack("{s:s, s:I, s:I}", "type", "integer", "minimum", (json_int_t)f->min, "maximum",
-                     (json_int_t)f->max);
+    return json_pack(
+        "{s:s, s:I, s:I, s:s*}", "type", f->unit == SCALAR_SHARE ? "number" : "integer", "minimum",
+        scalar_number_shown(f->unit, f->min), "maximum", scalar_number_shown(f->unit, f->max),
+        "x-unit", f->unit == SCALAR_BYTES ? "bytes" : NULL);
 }
 
 static json_t *list(const struct fields_field *f, json_t *element)
@@ -88,7 +85,8 @@ static json_t *value_schema(const struct fields_field *f, enum model_schema_use 
         return json_pack("{s:s, s:{s:[s, s, s]}}", "type", "object", "additionalProperties", "enum",
                          "admin", "editor", "viewer");
     case FIELDS_POLICIES:
-        return policies_schema(use != MODEL_SCHEMA_OUTPUT);
+        return use == MODEL_SCHEMA_CONFIG ? policies_schema_for_editors()
+                                          : policies_schema(use == MODEL_SCHEMA_INPUT);
     case FIELDS_SOURCE:
         return json_pack("{s:s, s:s}", "type", "string", "contentEncoding", "base64");
     case FIELDS_STRING:
@@ -102,9 +100,7 @@ static json_t *value_schema(const struct fields_field *f, enum model_schema_use 
 
 static bool is_rejected(const struct fields_field *f, enum model_schema_use use)
 {
-    const bool file = strcmp(f->name, "payloadFile") == 0;
-    return f->type == FIELDS_REJECTED ? !file || use != MODEL_SCHEMA_CONFIG
-                                      : f->reject_reason != NULL;
+    return f->type == FIELDS_REJECTED ? use != MODEL_SCHEMA_CONFIG : f->reject_reason != NULL;
 }
 
 static bool is_included(const struct fields_field *f, enum model_schema_use use)
@@ -113,7 +109,8 @@ static bool is_included(const struct fields_field *f, enum model_schema_use use)
         return false;
     if (use == MODEL_SCHEMA_OUTPUT)
         return f->output != FIELDS_INPUT_ONLY;
-    return (f->flags & FIELDS_SERVER_SET) == 0 && !is_rejected(f, use);
+    return (use == MODEL_SCHEMA_CONFIG || (f->flags & FIELDS_SERVER_SET) == 0) &&
+           !is_rejected(f, use);
 }
 
 /* Returns true if the field is always present. Input may take the name and the namespace from the
@@ -167,8 +164,8 @@ static void add_field(json_t *object, const struct fields_field *f, enum model_s
 {
     const char *dot = strchr(f->name, '.');
     json_t *schema = value_schema(f, use);
-    if (use == MODEL_SCHEMA_CONFIG)
-        schema = model_schema_or_variable(schema);
+    if (use == MODEL_SCHEMA_CONFIG && (f->flags & FIELDS_SERVER_SET) != 0)
+        (void)json_object_set_new(schema, "doNotSuggest", json_true());
     (void)json_object_set_new(schema, "description", json_string(f->doc));
     if (use == MODEL_SCHEMA_INPUT) { /* a NULL value sets nothing */
         (void)json_object_set_new(schema, "x-default", default_of(f));
@@ -182,7 +179,7 @@ static void add_field(json_t *object, const struct fields_field *f, enum model_s
         add_alias(properties, f->alias, schema);
     if (use == MODEL_SCHEMA_CONFIG && f->config_alias != NULL)
         add_alias(properties, f->config_alias, schema);
-    if (is_required(f, use))
+    if (use != MODEL_SCHEMA_CONFIG && is_required(f, use))
         (void)json_array_append_new(json_object_get(object, "required"), json_string(f->name));
     json_decref(schema);
 }
@@ -202,6 +199,40 @@ static json_t *object_of(json_t *all, const struct fields_field *f, enum model_s
     return group;
 }
 
+/* Returns true if other gives f its value: f itself, its plain form, or NAMEFile. */
+static bool stands_for(const struct fields_field *other, const struct fields_field *f)
+{
+    const size_t len = strlen(f->name);
+    if (other->type != FIELDS_REJECTED)
+        return other->offset == f->offset;
+    return strncmp(other->name, f->name, len) == 0 && strcmp(other->name + len, "File") == 0;
+}
+
+/* In a file, any spelling or form of a required field will do. */
+static void require_in_file(json_t *all, const struct fields_table *table,
+                            const struct fields_field *f)
+{
+    json_t *forms = json_array();
+    for (size_t i = 0; i < table->n; i++) {
+        const struct fields_field *other = &table->v[i];
+        const char *const names[] = {other->name, other->alias, other->config_alias,
+                                     other->required_unless};
+        for (size_t k = 0; k < ARRAY_LEN(names) && stands_for(other, f); k++) {
+            if (names[k] != NULL)
+                (void)json_array_append_new(forms, json_pack("{s:[s]}", "required", names[k]));
+        }
+    }
+    if (json_array_size(forms) == 1) {
+        (void)json_array_append_new(json_object_get(all, "required"), json_string(f->name));
+    } else {
+        if (json_object_get(all, "allOf") == NULL)
+            (void)json_object_set_new(all, "allOf", json_array());
+        (void)json_array_append_new(json_object_get(all, "allOf"),
+                                    json_pack("{s:O}", "anyOf", forms));
+    }
+    json_decref(forms);
+}
+
 json_t *model_schema(enum model_kind kind, enum model_schema_use use)
 {
     json_t *all = empty_object(use);
@@ -210,6 +241,10 @@ json_t *model_schema(enum model_kind kind, enum model_schema_use use)
         const struct fields_field *f = &table.v[i];
         if (is_included(f, use))
             add_field(object_of(all, f, use), f, use);
+        if (use == MODEL_SCHEMA_CONFIG &&
+            (f->required_unless != NULL ||
+             (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED))
+            require_in_file(all, &table, f);
     }
     return all;
 }

@@ -36,6 +36,7 @@ static const struct policies_field fields[] = {
     {.path = "compress.min",
      .alias = "minSize",
      .type = POLICIES_INT,
+     .is_size = true,
      .max = INT32_MAX,
      .default_value = "1024",
      .doc = "minimum body size to compress, in bytes"},

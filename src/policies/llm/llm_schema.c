@@ -5,12 +5,82 @@
 #include "base/container.h"
 #include "base/utf8.h"
 #include "codec/json/json.h"
+#include "model/fields.h"
 #include "model/policies_checks.h"
 #include "model/policies_rules.h"
 #include "model/service_sharing.h"
 #include "policies/policy_schemas.h"
 
 enum { MODELS_MAX = 1000, TARGETS_MAX = 8, NAME_BYTES = 200, PRICE_MAX = 100000, QUOTED_MAX = 80 };
+
+enum { MODEL_DEPTH = 4 }; /* a model, its targets, a target, its price */
+
+/* Returns a copy of a model, or of a part of it, with canonical names; NULL after a problem. */
+/* NOLINTNEXTLINE(misc-no-recursion): depth bounds it */
+static json_t *respell(json_t *value, int depth, const char *path, struct model_problems *problems)
+{
+    static const char *const names[] = {"targets", "groups",     "service", "model",
+                                        "secret",  "basePath",   "price",   "input",
+                                        "cached",  "cacheWrite", "output",  NULL};
+    const char *key = NULL;
+    json_t *member = NULL;
+    bool ok = true;
+    if (depth == 0 || (!json_is_object(value) && !json_is_array(value)))
+        return json_incref(value);
+    json_t *out =
+        json_is_array(value) ? json_array() : fields_respell(value, names, path, problems);
+    for (size_t i = 0; ok && i < json_array_size(value); i++)
+        ok = json_array_append_new(
+                 out, respell(json_array_get(value, i), depth - 1, path, problems)) == 0;
+    json_object_foreach(out, key, member) ok =
+        ok && json_object_set_new(out, key, respell(member, depth - 1, path, problems)) == 0;
+    if (ok)
+        return out;
+    json_decref(out);
+    return NULL;
+}
+
+static json_t *read_models(json_t *value, const char *path, bool is_loose,
+                           struct model_problems *problems)
+{
+    const char *name = NULL;
+    json_t *model = NULL;
+    json_t *out = json_copy(value);
+    bool ok = true;
+    (void)is_loose;
+    json_object_foreach(value, name, model) ok =
+        ok && json_object_set_new(out, name, respell(model, MODEL_DEPTH, path, problems)) == 0;
+    if (ok)
+        return out;
+    json_decref(out);
+    return NULL;
+}
+
+/* Steals properties. */
+static json_t *object_schema(json_t *properties)
+{
+    return json_pack("{s:s, s:o, s:b}", "type", "object", "properties", properties,
+                     "additionalProperties", 0);
+}
+
+static json_t *models_schema(void)
+{
+    json_t *text = json_pack("{s:s}", "type", "string");
+    json_t *amount =
+        json_pack("{s:s, s:i, s:i}", "type", "number", "minimum", 0, "maximum", PRICE_MAX);
+    json_t *price = object_schema(json_pack("{s:O, s:O, s:O, s:o}", "input", amount, "cached",
+                                            amount, "cacheWrite", amount, "output", amount));
+    json_t *target =
+        object_schema(json_pack("{s:O, s:O, s:O, s:O, s:o}", "service", text, "model", text,
+                                "secret", text, "basePath", text, "price", price));
+    json_t *targets = json_pack("{s:s, s:o}", "type", "array", "items", target);
+    json_t *model = object_schema(json_pack("{s:O, s:{s:s, s:o}}", "targets", targets, "groups",
+                                            "type", "array", "items", text));
+    return json_pack("{s:s, s:{s:[o, o]}}", "type", "object", "additionalProperties", "anyOf",
+                     targets, model);
+}
+
+static const struct fields_shape models_shape = {.read = read_models, .schema = models_schema};
 
 static const struct policies_field fields[] = {
     {.path = "llm",
@@ -19,6 +89,7 @@ static const struct policies_field fields[] = {
      .since = 8,
      .doc = "LLM gateway: model aliases, provider keys, fallback and budgets"},
     {.path = "llm.models",
+     .shape = &models_shape,
      .type = POLICIES_JSON,
      .required = true,
      .max = 512 * 1024,

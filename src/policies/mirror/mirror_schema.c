@@ -18,6 +18,7 @@ static const struct policies_field fields[] = {
     {.path = "mirror.share",
      .alias = "percent",
      .type = POLICIES_PERCENT,
+     .fractions_since = 7,
      .default_value = "100",
      .doc = "percentage of requests to mirror to service"},
     {.path = "mirror.targets",

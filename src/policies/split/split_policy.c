@@ -21,7 +21,7 @@ static void *create(const json_t *section, const struct policy_scope *scope)
     struct split_config *s = mem_alloc(sizeof(*s));
     (void)scope;
     s->service = policies_fields_string(section, "split.service");
-    s->selector = traffic_selector_parse((uint32_t)policies_fields_int(section, "split.share"),
+    s->selector = traffic_selector_parse(policies_fields_share(section, "split.share"),
                                          policies_fields_string(section, "split.header"),
                                          policies_fields_string(section, "split.cookie"));
     return s;

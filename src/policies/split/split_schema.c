@@ -19,8 +19,9 @@ static const struct policies_field fields[] = {
      .doc = "canary service: NAME, or NAMESPACE/NAME if it is shared"},
     {.path = "split.share",
      .alias = "percent",
-     .type = POLICIES_INT,
-     .max = 100,
+     .type = POLICIES_PERCENT,
+     .allows_zero = true,
+     .fractions_since = 9,
      .default_value = "0",
      .doc = "percentage of callers (or client addresses, without authentication) routed to "
             "the canary; the assignment is sticky"},
@@ -38,7 +39,7 @@ static const struct policies_field fields[] = {
 
 static void check_split(struct policies_rules *r, const json_t *split)
 {
-    if (json_integer_value(json_object_get(split, "share")) == 0 &&
+    if (json_number_value(json_object_get(split, "share")) <= 0 &&
         json_object_get(split, "header") == NULL && json_object_get(split, "cookie") == NULL) {
         policies_rules_reject(
             r, "split",

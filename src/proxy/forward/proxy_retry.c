@@ -8,6 +8,7 @@
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
 #include "model/model.h"
+#include "model/scalar.h"
 #include "node/node_rate.h"
 #include "node/node_segment.h"
 #include "upstream/retry_budget.h"
@@ -28,10 +29,10 @@ uint64_t proxy_retry_delay_ms(const struct proxy_request *r)
 }
 
 /* Returns 0 if no budget applies. */
-static uint32_t percent_of(const struct proxy_request *r)
+static double percent_of(const struct proxy_request *r)
 {
     if (r->service_model->retry_budget > 0)
-        return (uint32_t)r->service_model->retry_budget;
+        return (double)r->service_model->retry_budget / SCALAR_PERCENT;
     return r->route->has_retry_rules ? DEFAULT_PERCENT : 0;
 }
 
@@ -63,13 +64,13 @@ static bool take_minimum(const struct proxy_request *r)
 bool proxy_retry_withdraw(struct proxy_request *r)
 {
     struct retry_budget *budget = r->service->retry_budget;
-    const uint32_t percent = percent_of(r);
-    if (percent == 0 || retry_budget_withdraw(budget, percent, now_s(r)) || take_minimum(r))
+    const double percent = percent_of(r);
+    if (percent <= 0 || retry_budget_withdraw(budget, percent, now_s(r)) || take_minimum(r))
         return true;
     proxy_request_count(r, PROXY_COUNTER_RETRIES_DENIED);
     if (retry_budget_may_warn(budget, now_s(r))) {
-        log_warn("proxy", "service %s/%s: not retrying: the retry budget of %u%% is used up",
-                 r->service_model->ns, r->service_model->name, (unsigned)percent);
+        log_warn("proxy", "service %s/%s: not retrying: the retry budget of %.10g%% is used up",
+                 r->service_model->ns, r->service_model->name, percent);
     }
     return false;
 }

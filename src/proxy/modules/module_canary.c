@@ -6,6 +6,7 @@
 #include "catalog/catalog_canary.h"
 #include "catalog/catalog_route.h"
 #include "model/model.h"
+#include "model/scalar.h"
 #include "node/node_segment.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
@@ -62,8 +63,8 @@ struct script_program *module_canary_choose(struct proxy_request *r)
     state->key = t->key;
     state->is_canary = is_new;
     state->is_warm = t->request_counts[is_new]++ >= WARMUP_REQUESTS;
-    state->thresholds =
-        (struct node_canaries_thresholds){(uint32_t)m->max_errors, (uint32_t)m->max_cpu};
+    state->thresholds = (struct node_canaries_thresholds){(double)m->max_errors / SCALAR_PERCENT,
+                                                          (double)m->max_cpu / SCALAR_PERCENT};
     r->canary = state;
     return program;
 }

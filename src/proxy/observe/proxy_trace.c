@@ -10,7 +10,7 @@
 #include "proxy/proxy_backend.h"
 #include "proxy/proxy_spans.h"
 
-enum { SPANS_MAX = 32, PERCENT = 100 };
+enum { SPANS_MAX = 32, SHARE_ALL = 1000000 };
 enum { STATE_MAX = 32 * 514 }; /* the longest valid tracestate: 32 members */
 enum { SPAN_STATE_MAX = 512 }; /* a longer one is not repeated in every span */
 
@@ -76,7 +76,7 @@ static struct str received_state(struct proxy_request *r)
     return ok ? state : (struct str){0};
 }
 
-/* A valid traceparent decides on sampling; otherwise options.trace_percent does. */
+/* A valid traceparent decides on sampling; otherwise options.trace_share does. */
 void proxy_trace_begin(struct proxy_request *r)
 {
     const struct proxy_options *o = &r->proxy->options;
@@ -86,7 +86,7 @@ void proxy_trace_begin(struct proxy_request *r)
     const struct http_header *f = http_head_find_name(&r->down->request->headers, TRACEPARENT);
     const bool has_parent = f != NULL && trace_context_parse(f->value, &c);
     const uint64_t random = has_parent ? 0 : make_id(r->proxy, c.trace);
-    if (has_parent ? !c.sampled : random % PERCENT >= o->trace_percent)
+    if (has_parent ? !c.sampled : random % SHARE_ALL >= o->trace_share)
         return;
     r->trace = arena_alloc(&r->down->arena, sizeof(*r->trace));
     if (r->trace == NULL)

@@ -170,6 +170,6 @@ void worker_proxy_open(struct worker *w)
     w->traces = trace_export_create(w->loop, c, w->resolver);
     options.on_trace = w->traces != NULL ? trace_export_add : NULL;
     options.on_trace_user = w->traces;
-    options.trace_percent = (uint32_t)c->otlp.trace_percent;
+    options.trace_share = (uint32_t)c->otlp.trace_share;
     w->proxy = proxy_create(w->loop, w->catalog, w->client, &options);
 }

@@ -41,7 +41,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const ajv = new Ajv2020({ strict: false, validateFormats: false });
+const ajv = new Ajv2020({ strict: false, inlineRefs: false, code: { optimize: false }, validateFormats: false });
 const nest = (path, value) => path.split('.').reduceRight((inner, key) => ({ [key]: inner }), value);
 const run = (args, options) => cli(gateway.adminUrl, args, { cwd: gateway.dir, ...options });
 const write = (name, value) => writeFileSync(join(gateway.dir, name), JSON.stringify(value));
@@ -191,16 +191,17 @@ test('configuration keys', async () => {
         const { status, stdout, stderr } = spawnSync(SERVER, ['--check', '-c', 'check.json'], { cwd: gateway.dir, encoding: 'utf8' });
         return `${status} ${stdout}${stderr}`;
     };
-    const schemas = [(await gateway.admin('GET', '/api/v1/schema/config.json')).json, JSON.parse((await run('schema')).stdout)];
+    const schemas = [(await gateway.admin('GET', '/api/v1/schema/config.json')).json, JSON.parse((await run('schema')).stdout)]
+        .map((schema) => ({ ...schema, $schema: undefined }));
     for (const [map, alias, name, value] of [['limits', 'drain_timeout_ms', 'replace_grace_ms', '5s'], ['cluster', 'non_voting', 'watch_only', false]]) {
         const config = { [map]: { [alias]: value } };
         assert.match(check(config), /^0 (?!.*unknown key)/s);
         assert.match(check({ [map]: { [alias]: 'x' } }), new RegExp(`^[^0].*${map}.${name}: expected`, 's'));
         assert.match(check({ [map]: { [alias]: value, [name]: value } }), new RegExp(`^[^0].*${alias}: is given twice, also as ${map}.${name}`, 's'));
-        for (const schema of schemas) assert.ok(ajv.validate({ ...schema, $schema: undefined }, config), ajv.errorsText());
+        for (const schema of schemas) assert.ok(ajv.validate(schema, config), ajv.errorsText());
     }
     assert.match(check({ limits: { drainTimeoutMs: '25h' } }), /replace_grace_ms: must be/);
     assert.match(check({ limits: { drain_timeot_ms: 1 } }), /did you mean drain_timeout_ms/);
     const modules = [{ name: 'm', payloadRaw: SOURCE, canaryOf: 'stable', percent: 1 }];
-    for (const schema of schemas) assert.ok(ajv.validate({ ...schema, $schema: undefined }, { proxy: { init_resources: { modules } } }), ajv.errorsText());
+    for (const schema of schemas) assert.ok(ajv.validate(schema, { proxy: { init_resources: { modules } } }), ajv.errorsText());
 });

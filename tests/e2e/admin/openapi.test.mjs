@@ -18,7 +18,7 @@ before(async () => {
 });
 after(() => gateway?.remove());
 
-const ajv = new Ajv2020({ strict: false, validateFormats: false });
+const ajv = new Ajv2020({ strict: false, inlineRefs: false, code: { optimize: false }, validateFormats: false });
 
 // Returns the schema of a response, which may refer to other schemas.
 function schemaOf(path, method, status) {

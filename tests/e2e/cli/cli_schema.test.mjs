@@ -35,7 +35,7 @@ const BAD = [
 
 test('the schema and the server agree', async () => {
     const schema = JSON.parse((await cli('', 'schema')).stdout);
-    const validate = new Ajv.default({ strict: false }).compile(schema);
+    const validate = new Ajv.default({ strict: false, inlineRefs: false, code: { optimize: false } }).compile(schema);
     const dir = temporaryDirectory();
     const file = join(dir, 'dgate.json');
     writeFileSync(join(dir, 'f.ts'), 'export const requestModifier = () => {};');

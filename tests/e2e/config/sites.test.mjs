@@ -256,8 +256,8 @@ test('both editor schemas know sites', async () => {
     const good = ['h:1', ['h:1', 'h:2'], { upstream: 'h:1', acme: false, requestTimeout: '1s', sticky: { cookie: 'c' }, '/a': './app.ts', '~/b': ['h:1'], '/c': [{ methods: ['GET'], folder: 'public' }] }];
     const bad = [3000, { uptream: 'h:1' }, { urls: ['http://h'] }, { '/a': { acme: true } }, { '/a': [{ methodz: ['GET'] }] }, { upstream: 'h:1', retries: 'many' }];
     for (const validate of [
-        new Ajv.default({ strict: false }).compile(JSON.parse((await cli('', 'schema')).stdout)),
-        new Ajv2020.default({ strict: false }).compile(JSON.parse(spawnSync(SERVER, ['--schema'], { encoding: 'utf8', maxBuffer: 1 << 24 }).stdout)),
+        new Ajv.default({ strict: false, inlineRefs: false, code: { optimize: false } }).compile(JSON.parse((await cli('', 'schema')).stdout)),
+        new Ajv2020.default({ strict: false, inlineRefs: false, code: { optimize: false } }).compile(JSON.parse(spawnSync(SERVER, ['--schema'], { encoding: 'utf8', maxBuffer: 1 << 24 }).stdout)),
     ]) {
         for (const value of good) assert.ok(validate(site(value)), JSON.stringify(validate.errors));
         for (const value of bad) assert.ok(!validate(site(value)), JSON.stringify(value));

@@ -30,7 +30,7 @@ test('the generator detects drift and bad markers', (t) => {
     writeFileSync(file, `before\n${region('policy compress')}after\n`);
     assert.equal(reference(file).status, 0);
     const filled = readFileSync(file, 'utf8');
-    assert.match(filled, /^before\n.*\| `minSize` \(or `min`\) \| integer, 0 to \d+ \| `1024` \|.*after\n$/s);
+    assert.match(filled, /^before\n.*\| `minSize` \(or `min`\) \| size, 0 to \d+ \| `1024` \|.*after\n$/s);
     assert.equal(reference('--check', file).status, 0);
 
     rejects(filled.replace('1024', '1000'), /out of date/);

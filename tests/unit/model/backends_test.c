@@ -33,6 +33,8 @@ static void test_only_new_values_need_the_new_format(void **state)
         {"{\"policies\":{\"mirror\":{\"service\":\"s\",\"percent\":5.0}}}", 3},
         {"{\"policies\":{\"mirror\":{\"service\":\"s\",\"percent\":\"0.5\"}}}", 7},
         {"{\"policies\":{\"mirror\":{\"targets\":[{\"service\":\"s\"}]}}}", 7},
+        {"{\"policies\":{\"split\":{\"service\":\"s\",\"percent\":5.0}}}", 3},
+        {"{\"policies\":{\"split\":{\"service\":\"s\",\"percent\":0.5}}}", 9},
         {"{\"policies\":{\"redirect\":{\"port\":1}}}", 7},
         {"{\"backends\":[{\"service\":\"s\",\"weight\":\"2\"}]}", 7},
         {"{\"service\":\"s\",\"retries\":0}", 7},
@@ -41,10 +43,33 @@ static void test_only_new_values_need_the_new_format(void **state)
         assert_int_equal(format_of(rows[i].members), rows[i].format);
 }
 
+static uint64_t format_of_service(double budget)
+{
+    struct model_problems problems = {0};
+    json_t *input = json_pack("{s:s, s:[s], s:i, s:f}", "name", "s", "urls", "http://h", "retries",
+                              1, "retryBudget", budget);
+    struct model_resource *r =
+        model_decode(MODEL_SERVICE, input, MODEL_FROM_API, "default", "", &problems);
+    assert_non_null(r);
+    const uint64_t format = model_encode_format(r);
+    model_destroy(r);
+    json_decref(input);
+    model_problems_finish(&problems);
+    return format;
+}
+
+static void test_a_fractional_percentage_needs_format_9(void **state)
+{
+    (void)state;
+    assert_int_equal(format_of_service(5), 7);
+    assert_int_equal(format_of_service(0.5), 9);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_new_values_need_the_new_format),
+        cmocka_unit_test(test_a_fractional_percentage_needs_format_9),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

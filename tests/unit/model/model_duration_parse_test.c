@@ -49,7 +49,7 @@ static void invalid_durations(void **state)
         "+",        "--1s",
         "1 s",      " 1s",
         "1s ",      "1S",
-        "1d",       "1s0",
+        "1w",       "1s0",
         "01",       "00",
         "1e3s",     "0x1s",
         "1.1.1s",   "9223372036854775808ns",

@@ -6,7 +6,8 @@
 static struct traffic_selector create(const char *text, json_t **section)
 {
     *section = json_text_parse(str_of(text), NULL);
-    return traffic_selector_parse((uint32_t)json_integer_value(json_object_get(*section, "share")),
+    return traffic_selector_parse((uint32_t)json_integer_value(json_object_get(*section, "share")) *
+                                      10000,
                                   json_text_str(json_object_get(*section, "header")),
                                   json_text_str(json_object_get(*section, "cookie")));
 }

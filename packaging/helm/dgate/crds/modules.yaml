@@ -67,11 +67,11 @@ spec:
                   cpu:
                     description: 'CPU time limit of one call; 0: limits.module_cpu_ms'
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   wall:
                     description: 'wall time limit of one call; 0: limits.module_wall_ms'
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   body:
                     description: 'maximum size in bytes of a body that is read or written; 0: limits.module_body_max'
                     type: integer

@@ -90,7 +90,7 @@ spec:
                   ratePeriod:
                     description: period of rateLimit
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   rateBurst:
                     description: 'burst size; 0: same as rateLimit'
                     type: integer
@@ -164,7 +164,7 @@ spec:
                       maxAge:
                         description: 'lifetime of the cookie; 0: until the browser closes'
                         type: string
-                        pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                        pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                       path:
                         description: 'Path of the cookie; empty: /'
                         type: string
@@ -187,7 +187,7 @@ spec:
                   slowStart:
                     description: 'time in which a new or recovered endpoint ramps up to its full share; 0: at once'
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   maxFails:
                     description: 'passive health check: consecutive failures after which a URL is ejected; 0: never'
                     type: integer
@@ -196,7 +196,7 @@ spec:
                   failTimeout:
                     description: how long a URL stays ejected; then one request at a time probes it
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   failStatuses:
                     description: response statuses that count as failures
                     type: array
@@ -225,11 +225,11 @@ spec:
                   healthInterval:
                     description: interval between health checks
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   healthTimeout:
                     description: timeout of one health check
                     type: string
-                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h))+$
+                    pattern: ^([0-9]+(\.[0-9]*)?(ns|us|µs|ms|s|m|h|d))+$
                   healthyThreshold:
                     description: consecutive successful checks that mark a URL as up
                     type: integer
@@ -534,7 +534,7 @@ spec:
                     maxLength: 100
                   percent:
                     description: 'percentage of callers (or client addresses, without authentication) routed to the canary; the assignment is sticky (default: 0)'
-                    type: integer
+                    type: number
                     minimum: 0
                     maximum: 100
               validate:

@@ -1,0 +1,84 @@
+// The editor schema agrees with apply --dry-run on the manual's files, and on copies with one key misspelt.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'node:test';
+import Ajv from 'ajv';
+import { parse } from 'yaml';
+import { CLI, cli } from '../lib/cli.mjs';
+import { SERVER, withGateway } from '../lib/gateway.mjs';
+
+const printed = (program, argument) => JSON.parse(execFileSync(program, [argument], { encoding: 'utf8' }));
+const schema = printed(CLI, 'schema');
+const validate = new Ajv.default({ strict: false, inlineRefs: false, code: { optimize: false } }).compile(schema);
+const RESOURCES = ['sites', 'set', 'exact', ...Object.keys(schema.definitions).map((kind) => `${kind}s`)];
+// Other errors, such as a reference to a resource of an earlier example, are beyond a schema.
+const MALFORMED = /unknown (field|section|key)|: expected |is required|must be (?!in a directory)/;
+
+// The resources of each YAML block, as [page, file].
+function* manualFiles() {
+    const pages = readdirSync('docs', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md')).sort();
+    for (const page of ['README.md', ...pages.map((name) => join('docs', name))]) {
+        if (page.includes('migration')) continue; // files of other products
+        for (const [, text] of readFileSync(page, 'utf8').matchAll(/^```yaml\n([^]*?)^```/gm)) {
+            if (!new RegExp(`^(${RESOURCES.join('|')}):`, 'm').test(text) || /^\s+image:/m.test(text)) continue;
+            const file = parse(text);
+            assert.ok(validate(file), `${page}: ${JSON.stringify(validate.errors)}`);
+            yield [page, Object.fromEntries(Object.entries(file).filter(([key]) => RESOURCES.includes(key)))];
+        }
+    }
+}
+
+// Yields [path, copy] for each key, with that key misspelt.
+function* misspelt(value, path = '') {
+    if (value === null || typeof value !== 'object') return;
+    for (const [key, member] of Object.entries(value)) {
+        const isList = Array.isArray(value);
+        const inner = isList ? path : `${path}.${path === '.sites' || /^[/~]/.test(key) ? '*' : key}`;
+        if (!isList && !inner.endsWith('*')) yield [inner, Object.fromEntries(Object.entries(value).map(([k, v]) => [k === key ? `${k}q` : k, v]))];
+        if (/\.(schema|optionsSchema|data|options|json|validate\.\w+)$/.test(inner)) continue; // the user's own JSON
+        for (const [at, copy] of misspelt(member, inner)) yield [at, isList ? value.with(Number(key), copy) : { ...value, [key]: copy }];
+    }
+}
+
+test('the server and the CLI print the same schema', () => {
+    assert.deepEqual({ ...printed(SERVER, '--schema'), $schema: '' }, { ...schema, $schema: '' });
+});
+
+test('it takes units, fractions, snake_case and variables in policies', () => {
+    const route = (more) => ({ set: 's', exact: true, routes: [{ name: 'r', paths: ['/'], ...more }] });
+    const policies = { cors: { origins: ['*'], max_age: '1d' }, compress: { minSize: '1K' }, split: { service: 's', percent: 0.5 }, respond: { status: '${STATUS}' } };
+    assert.ok(validate({ ...route({ maxRequestBody: '10MB', ratePeriod: '1d', policies }), limits: { header_max: '1M' } }), JSON.stringify(validate.errors));
+    for (const bad of [{ maxRequestBody: '10XB' }, { retries: '1K' }, { policies: { atuh: {} } }]) assert.ok(!validate(route(bad)), JSON.stringify(bad));
+});
+
+test("the manual's files and their misspelt copies", () => withGateway({}, async (gateway) => {
+    writeFileSync(join(gateway.dir, 'stub.js'), 'export const requestModifier = () => {};');
+    // Files and variables that an example presumes are replaced, so that apply reaches its fields.
+    const stubbed = (key, value) => {
+        if (typeof value !== 'string') return value;
+        if (/File$/.test(key) || /^\.\/.*\.[jt]s$/.test(value)) return './stub.js';
+        return value.replace(/\$\{\w+\}/g, 'x');
+    };
+    const dryRun = async (file) => {
+        writeFileSync(join(gateway.dir, 'file.json'), JSON.stringify(file, stubbed));
+        const { stdout, stderr } = await cli(gateway.adminUrl, 'apply --dry-run -f file.json', { cwd: gateway.dir });
+        return stdout + stderr;
+    };
+    const seen = new Set();
+    const disagreements = [];
+    const compare = async (what, file) => {
+        const output = await dryRun(file);
+        if (validate(file) === MALFORMED.test(output)) disagreements.push(`${what}: ${output.slice(0, 300)}`);
+    };
+    for (const [page, file] of manualFiles()) {
+        await compare(page, file);
+        for (const [path, copy] of misspelt(file)) {
+            if (!seen.has(path)) await compare(`${page} ${path}`, copy);
+            seen.add(path);
+        }
+    }
+    assert.deepEqual(disagreements, []);
+    assert.ok(seen.size > 100, `${seen.size} keys`);
+}));
