@@ -6,6 +6,7 @@
 #include "script/jsc/heap_memory.h"
 #include "script/jsc/jsc_private.h"
 #include "script/jsc/process_memory.h"
+#include "script/script_vm.h"
 #include "script/vm_entry.h"
 
 /* Each busy context adds 0.2 to 0.4 ms to the pause. */
@@ -79,11 +80,21 @@ bool js_shards_have_census(const struct js_shards *s)
     return true;
 }
 
+/* The synchronous collections of all shards together can take longer than limits.hang_cpu_ms. */
+static void report_progress(const struct js_shard *shard)
+{
+    const struct script_host *host = &shard->vm->host;
+    if (host->progressed != NULL && shard->vm->entry == NULL)
+        host->progressed(host->user);
+}
+
 void js_shards_collect(struct js_shards *s)
 {
     s->is_collecting = false;
-    for (size_t i = 0; i < s->count; i++)
+    for (size_t i = 0; i < s->count; i++) {
         heap_handle_collect(&s->v[i].heap);
+        report_progress(&s->v[i]);
+    }
 }
 
 void js_shards_start_collection(struct js_shards *s, bool is_full)
@@ -144,6 +155,7 @@ void js_shards_run_census(struct js_shards *s, struct heap_owner **owners, size_
             heap_census_run(&s->v[i].heap, owners + done, n, (size_t)((double)total * share));
         else
             heap_handle_collect(&s->v[i].heap);
+        report_progress(&s->v[i]);
         done += n;
     }
     heap_census_sort(owners, count);
