@@ -334,6 +334,7 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
     struct cluster *c = mem_alloc(sizeof(*c));
     *c = (struct cluster){.options = *options, .config = &options->config->cluster};
     const struct node_identity own = node_identity_of_config(options->config);
+    cluster_rejoin_init(c);
     memcpy(c->node, own.name, sizeof(c->node));
     memcpy(c->client_url, own.client_url, sizeof(c->client_url));
     memcpy(c->peer_url, own.peer_url, sizeof(c->peer_url));
@@ -384,6 +385,7 @@ static void finish(struct cluster *c)
 {
     join_client_cancel(c->admission);
     cluster_rejoin_cancel(c);
+    timeout_finish(&c->successor_retry);
     etcd_move_leader_cancel(c->move_leader);
     etcd_force_new_cancel(c->force_new);
     node_certs_destroy(c->certs);

@@ -33,6 +33,7 @@ struct cluster {
     bool is_rejoining;   /* a former member, whose new etcd member has not started yet */
     uint64_t resumed_id; /* the member whose data etcd was started from; 0: a new one, or unknown */
     struct etcd_request *successor_check;
+    struct timeout successor_retry;
     void (*on_no_successor)(struct cluster *c);
     struct bootstrap_election election;
     bool is_elected;

@@ -169,7 +169,7 @@ static bool may_leave(const struct cluster *c, struct err *e)
                       "this node has lost its etcd data: use another member; if there is none, "
                       "remove %s and start this node without cluster.join",
                       c->files.dir);
-    } else if (c->successor_check != NULL) {
+    } else if (c->successor_check != NULL || timeout_is_set(&c->successor_retry)) {
         (void)err_set(e, ERR_CONFLICT, "this node's etcd member was removed: use another node");
     } else if (c->process != NULL && c->identity.is_learner) {
         (void)err_set(e, ERR_CONFLICT, "this node is still joining: use a voting member");

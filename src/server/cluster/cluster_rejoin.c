@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "etcd/etcd_client.h"
@@ -12,7 +13,7 @@
 #include "etcd/managed/etcd_process.h"
 #include "server/cluster/cluster_internal.h"
 
-enum { MEMBERS_TIMEOUT_MS = 5000 };
+enum { MEMBERS_TIMEOUT_MS = 5000, MEMBERS_RETRY_MS = 1000 };
 
 void cluster_rejoin_cancel(struct cluster *c)
 {
@@ -20,6 +21,7 @@ void cluster_rejoin_cancel(struct cluster *c)
     c->join = NULL;
     etcd_client_cancel(c->successor_check);
     c->successor_check = NULL;
+    timeout_clear(&c->successor_retry);
 }
 
 static bool set_data_aside(struct cluster *c)
@@ -78,10 +80,23 @@ static void on_successor_checked(void *user, const struct etcd_response *a)
 {
     struct cluster *c = user;
     c->successor_check = NULL;
-    if (a->error.code == ERR_OK && lists_successor(c, a->message))
+    if (a->error.code != ERR_OK) /* members may not respond until they have a quorum */
+        timeout_set(&c->successor_retry, MEMBERS_RETRY_MS);
+    else if (lists_successor(c, a->message))
         cluster_rejoin_on_damaged(c);
     else
         c->on_no_successor(c);
+}
+
+static void on_successor_retry(struct timeout *t)
+{
+    struct cluster *c = container_of(t, struct cluster, successor_retry);
+    cluster_rejoin_if_replaced(c, c->on_no_successor);
+}
+
+void cluster_rejoin_init(struct cluster *c)
+{
+    timeout_init(&c->successor_retry, c->options.loop, on_successor_retry);
 }
 
 void cluster_rejoin_if_replaced(struct cluster *c, void (*removed)(struct cluster *c))

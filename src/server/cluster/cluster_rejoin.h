@@ -7,6 +7,8 @@
 
 struct cluster;
 
+void cluster_rejoin_init(struct cluster *c);
+
 /* Stops etcd, sets its data aside, and joins through voters, a list of client URLs. */
 void cluster_rejoin_start(struct cluster *c, struct str voters);
 
@@ -15,7 +17,7 @@ void cluster_rejoin_on_damaged(void *user);
 
 /* Handles an etcd that has exited because its member was removed. A disk snapshot from before a
  * rejoin names such a member too. The node rejoins if the cluster lists a later member at its
- * address, and otherwise calls removed. */
+ * address, and calls removed if it does not. It asks until a member responds. */
 void cluster_rejoin_if_replaced(struct cluster *c, void (*removed)(struct cluster *c));
 
 /* Stops a join, or the check of cluster_rejoin_if_replaced(), without a callback. */

@@ -6,6 +6,7 @@
 #include "cluster/lineage.h"
 #include "cluster/replicated_engine.h"
 #include "codec/json/json.h"
+#include "engine/engine.h"
 #include "etcd/etcd_client.h"
 #include "etcd/managed/etcd_members.h"
 #include "etcd/managed/etcd_process.h"
@@ -72,10 +73,12 @@ json_t *cluster_move_state(const struct cluster_move *m)
 {
     const struct cluster *c = m->recovery->cluster;
     struct replicated_engine_status s;
+    struct engine_status engine = {0};
     struct lineage own = {0};
     json_t *members = json_object();
     json_t *ids = json_object();
     replicated_engine_status_get(m->recovery->engine, &s);
+    engine_status_get(m->recovery->engine, &engine);
     (void)!lineage_read(m->recovery->store, &own, NULL);
     etcd_members_each(c->members, add_name, members);
     etcd_members_each(c->members, add_id, ids);
@@ -83,10 +86,11 @@ json_t *cluster_move_state(const struct cluster_move *m)
     const bool has_quorum = is_idle && s.log.writable && !cluster_has_moved(c);
     const bool is_stranded =
         is_idle && !s.log.writable && cluster_has_moved(c) && !c->identity.is_learner;
-    return json_pack("{s:s, s:o, s:s, s:o, s:o, s:I, s:I, s:b, s:b}", "node_id", c->node, "cluster",
-                     json_sprintf("%" PRIx64, own.cluster), "voters", cluster_stored_voters(c),
-                     "members", members, "ids", ids, "recovery", (json_int_t)own.recovery,
-                     "position", (json_int_t)own.position.count, "has_quorum", (int)has_quorum,
+    return json_pack("{s:s, s:o, s:s, s:o, s:o, s:I, s:I, s:I, s:b, s:b}", "node_id", c->node,
+                     "cluster", json_sprintf("%" PRIx64, own.cluster), "voters",
+                     cluster_stored_voters(c), "members", members, "ids", ids, "recovery",
+                     (json_int_t)own.recovery, "position", (json_int_t)own.position.count,
+                     "revision", (json_int_t)engine.revision, "has_quorum", (int)has_quorum,
                      "is_stranded", (int)is_stranded);
 }
 
@@ -177,11 +181,15 @@ static void on_recovered(void *user, const struct err *e)
         log_warn("cluster", "cannot recover the cluster at its new addresses: %s", e->msg);
 }
 
-/* A node from before a recovery may have changes that the cluster has dropped. */
+/* A node from before a recovery may have changes that the cluster has dropped. The log also has
+ * entries that change nothing; an earlier release does not say whether it has only those. */
 static void note_position(struct cluster_move *m, const json_t *own, const json_t *peer)
 {
     const uint64_t position = (uint64_t)number_of(peer, "position");
-    if (str_eq(json_text_member(peer, "cluster"), json_text_member(own, "cluster")) &&
+    const bool has_changes = json_object_get(peer, "revision") == NULL ||
+                             number_of(peer, "revision") > number_of(own, "revision");
+    if (has_changes &&
+        str_eq(json_text_member(peer, "cluster"), json_text_member(own, "cluster")) &&
         number_of(peer, "recovery") >= number_of(own, "recovery") && position > m->peer_position)
         m->peer_position = position;
 }

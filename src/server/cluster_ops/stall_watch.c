@@ -91,7 +91,7 @@ static bool is_over(const struct stall_watch *w, const struct replicated_engine_
 }
 
 /* A node that loses the quorum while it runs was current until then, and keeps serving. One that
- * starts may come from a snapshot of any age. */
+ * starts may come from a snapshot of any age, and a reload does not make it current. */
 static void check_start(struct stall_watch *w, const struct replicated_engine_status *r,
                         uint64_t peer_position)
 {

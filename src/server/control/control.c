@@ -593,7 +593,7 @@ static void on_caught_up(void *user, bool is_current)
     struct control *c = user;
     struct replicated_engine_status status = {0};
     replicated_engine_status_get(c->engine, &status);
-    if (!is_current && !scoreboard_any_serving(c->scoreboard))
+    if (!is_current)
         cluster_admin_on_start_without_quorum(c->cluster_admin);
     if (!is_current && !status.is_diverged && !status.is_excluded && !status.is_failing &&
         cluster_admin_readiness(c->cluster_admin) != SCOREBOARD_STALLED) {

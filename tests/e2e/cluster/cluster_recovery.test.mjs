@@ -1,10 +1,10 @@
 // What a recovery or a removal leaves for the nodes that come back later. tests/cluster/ adds power cuts.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { status } from '../lib/cluster.mjs';
-import { allVote, withFleet } from '../lib/fleet.mjs';
+import { allVote, eventually, withFleet } from '../lib/fleet.mjs';
 import { changeHost, restoreDiskSnapshot, takeDiskSnapshot, wipeEtcdData } from '../lib/operator_actions.mjs';
 
 test('after a recovery, a member gets a snapshot, and rejoins from a disk that knows no current address', () => withFleet(async (fleet) => {
@@ -66,6 +66,30 @@ test('a restored node without a quorum serves nothing while another node has lat
 
     await b.start();
     await c.serves('missed');
+}));
+
+test('so does one that starts first and is reloaded, and it rejoins when the quorum returns', () => withFleet(async (fleet) => {
+    const nodes = await fleet.cluster('abc');
+    const [a, b, c] = nodes;
+    await c.stop();
+    takeDiskSnapshot(c);
+    wipeEtcdData(c);
+    await c.start();
+    await allVote(nodes);
+    await c.stop();
+    await a.route('missed', '?consistency=all');
+    await Promise.all([a.stop(), b.stop()]);
+    restoreDiskSnapshot(c);
+    await c.start();
+    c.config.log_level = 'debug';
+    writeFileSync(c.file, JSON.stringify(c.config));
+    c.child.kill('SIGHUP');
+    await eventually('it has reloaded', () => c.log.split('no quorum: serving').length > 2);
+    const started = a.launch();
+    await c.reports('this node rejects all requests until it catches up');
+    await Promise.all([started, b.start()]);
+    await c.serves('missed');
+    assert.doesNotMatch(c.log, /this node was removed/);
 }));
 
 test('a node that was removed while it was down stays removed', () => withFleet(async (fleet) => {
