@@ -55,7 +55,7 @@ function isOtherType(request: DGateRequest, type: string, others: string[] = [])
 }
 
 // In these, no other byte becomes a quote or hides one. In UTF-7, "+ACI-" is a quote.
-const SAFE_CHARSET = /^(?:|utf-?8|(?:us-)?ascii|latin-?1|iso[-_]?8859[-_]\d+|windows-125\d)$/i;
+const SAFE_CHARSET = /^(?:|utf[-_]?8(?:mb4)?|(?:us-)?ascii|latin-?1|iso[-_]?8859[-_]\d+|(?:windows-|cp)125\d)$/i;
 
 function unsafeCharset(request: DGateRequest): string | undefined {
     for (const [, name = ""] of request.headers.values("Content-Type").join(";").matchAll(/charset[*\d\s]*=([^;,]*)/gi))
