@@ -217,12 +217,10 @@ export abstract class Body {
             requireUsable(b);
             if (b.#stream === undefined && !(b.#content instanceof NativeStream))
                 return b.#content instanceof Uint8Array ? b.#content.slice() : b.#content;
-            const origin = NativeStream.originOf(b.body);
             const [own, other] = (b.body as Stream).tee();
-            if (origin !== undefined) origin.copies++;
-            b.#stream = withOrigin(own, origin);
+            b.#stream = own;
             b.#content = null;
-            return withOrigin(other, origin);
+            return other;
         };
     }
 

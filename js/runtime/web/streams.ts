@@ -3,17 +3,33 @@
 
 import type * as Library from "web-streams-polyfill";
 import { viewOf } from "../bytes";
+import { origins } from "./body_origin";
+import { NativeStream } from "./native_stream";
 import { wholeStreamOf } from "./whole_stream";
 
 declare function require(name: "web-streams-polyfill"): typeof Library;
 
 let library: typeof Library | undefined;
 
+// The branches of a body of the host still count against the body budget.
+function keepOriginInTee(prototype: Stream): void {
+    const split = prototype.tee;
+    prototype.tee = function tee(this: Stream): [Stream, Stream] {
+        const origin = NativeStream.originOf(this);
+        const branches = split.call(this);
+        if (origin === undefined) return branches;
+        origin.copies++;
+        for (const branch of branches) origins.set(branch, origin);
+        return branches;
+    };
+}
+
 // Its async iterators get what those of the engine inherit.
 function load(): typeof Library {
     const made = require("web-streams-polyfill");
     const inherited: unknown = Object.getPrototypeOf(Object.getPrototypeOf((async function* () {})()));
     Object.setPrototypeOf(Object.getPrototypeOf(new made.ReadableStream().values()), Object.getPrototypeOf(inherited) as object);
+    keepOriginInTee(made.ReadableStream.prototype);
     return made;
 }
 

@@ -48,8 +48,10 @@ const MODULES = {
                    return new Response(await text.then(({ length }) => String(length), (error) => (query.has('abort') ? error.message : Promise.reject(error))));
                } };`,
     audit: `export default { fetch(request, env, ctx) {
-                ctx.waitUntil(request.clone().text());
-                return fetch(new URL(request.url).searchParams.get('to'), { method: 'POST', body: request.body });
+                const query = new URL(request.url).searchParams;
+                const [copy, body] = query.has('tee') ? request.body.tee() : [request.clone().body, request.body];
+                ctx.waitUntil(new Response(copy).text());
+                return fetch(query.get('to'), { method: 'POST', body });
             } };`,
     relay: 'export default { fetch: async (request) => new Response(String((await (await fetch(request)).text()).length)) };',
     watch: `export const responseModifier = (ctx) => ctx.upstream().watchEvents({ member: 'usage', only: ['usage'], onEvent: (e) => console.log('used', e.usage.n) });`,
@@ -301,12 +303,12 @@ describe('bodies that a program reads as a whole', { concurrency: 3 }, () => {
             assert.equal(await textOf(waiting), String(SIZE));
         }));
 
-    test('a body does not stream on while the read of its clone waits', () => {
+    for (const how of ['clone', 'tee']) test(`a body does not stream on while the read of its ${how} waits`, () => {
         let received = 0;
         const handler = (req, res) => req.on('data', (chunk) => (received += chunk.length)).on('end', () => res.end(String(received)));
         return withRoutes(['program', 'audit'], {}, handler, async (g, url) => {
             const end = await fill(g, '/program');
-            const audited = post(g, `/audit?to=${url}`, SIZE);
+            const audited = post(g, `/audit?${how}&to=${url}`, SIZE);
             await counted(g, 'waited', 1);
             for (let i = 0; i < 20; i++) await post(g, '/program', 10);
             assert.ok(received < SIZE / 2, `${received} bytes were forwarded`);
