@@ -175,6 +175,33 @@ bool bundle_is_needed(const struct bundle_request *r)
     return need_of(r) != NEEDS_NOTHING;
 }
 
+json_t *bundle_missing_imports(const struct bundle_request *r, json_t *paths)
+{
+    static const char *const endings[] = {"",     ".ts",       ".js",      ".tsx",
+                                          ".jsx", "/index.ts", "/index.js"};
+    json_t *missing = json_array();
+    char *entry = realpath(r->path, NULL);
+    if (entry == NULL)
+        return missing;
+    char *folder = project_join(entry, "..");
+    json_t *specifiers = specifiers_of(r);
+    for (size_t i = 0; i < json_array_size(specifiers); i++) {
+        const char *name = json_string_value(json_array_get(specifiers, i));
+        if (!project_is_relative(name) || is_listed(r, name) || project_has_import(folder, name))
+            continue;
+        char *path = project_join(folder, name);
+        const struct str bare = without_extension(str_of(path));
+        for (size_t e = 0; e < ARRAY_LEN(endings); e++)
+            (void)json_array_append_new(paths, json_sprintf("%.*s%s", STR_ARG(bare), endings[e]));
+        (void)json_array_append(missing, json_array_get(specifiers, i));
+        free(path);
+    }
+    json_decref(specifiers);
+    free(folder);
+    free(entry);
+    return missing;
+}
+
 /* --- esbuild's arguments --- */
 
 /* A listed module stays an import under each path that can name it. Paths are absolute, because

@@ -33,6 +33,10 @@ bool bundle_make(const struct bundle_request *r, struct bundle *ret,
                  struct model_problems *problems) __attribute__((warn_unused_result));
 void bundle_finish(struct bundle *b);
 
+/* Appends to paths the files that would satisfy the source's relative imports that are neither
+ * files nor listed. Returns those imports: a new array. */
+json_t *bundle_missing_imports(const struct bundle_request *r, json_t *paths);
+
 /* Returns the names of the modules that the source's imports may refer to: a new array. */
 json_t *bundle_imported_names(const struct bundle_request *r);
 

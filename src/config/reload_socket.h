@@ -9,6 +9,11 @@
 
 #include "base/buf.h"
 
+/* Warnings that qualify the outcome contain these. */
+#define RELOAD_SOCKET_NEEDS_RESTART " needs a restart: "
+#define RELOAD_SOCKET_NOT_IN_EFFECT "the file is not in effect: "
+#define RELOAD_SOCKET_RESTORED      "restored "
+
 enum reload_socket_outcome {
     RELOAD_SOCKET_LOST, /* no response */
     RELOAD_SOCKET_FAILED = 'f',

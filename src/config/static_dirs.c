@@ -102,7 +102,7 @@ static json_t *scope_of(const char *path, const char *key, const struct model_st
     }
     errno = ENOTDIR;
     if (stat(real, &st) != 0 || !S_ISDIR(st.st_mode)) {
-        report_warning(r, key, "%s: %s; its routes respond 503 until a reload finds it", path,
+        report_warning(r, key, "%s: %s; its routes respond 503 until it exists", path,
                        strerrordesc_np(errno));
         return NULL;
     }
@@ -131,6 +131,37 @@ void static_dirs_resolve(struct config *c, struct report *r)
         free(path);
     }
     model_strings_finish(&private);
+}
+
+static bool is_replaced(const struct config *c, size_t i, const json_t *scope)
+{
+    const char *before = static_dirs_scope(c, i);
+    const char *path = json_string_value(json_object_get(scope, "path"));
+    const struct str allowed =
+        before != NULL ? str_of(before) : directories_path(c->proxy.static_dirs.v[i]);
+    return path != NULL && str_eq(str_of(path), allowed) &&
+           !json_equal(scope, json_array_get(c->static_scopes, i));
+}
+
+json_t *static_dirs_refresh(const struct config *c)
+{
+    if (json_array_size(c->static_scopes) == 0)
+        return NULL;
+    struct report r = {.file = ""};
+    struct config now = *c;
+    json_t *scopes = NULL;
+    static_dirs_resolve(&now, &r);
+    for (size_t i = 0; i < json_array_size(now.static_scopes); i++) {
+        json_t *scope = json_array_get(now.static_scopes, i);
+        if (!is_replaced(c, i, scope))
+            continue;
+        if (scopes == NULL)
+            scopes = json_copy(c->static_scopes);
+        (void)json_array_set(scopes, i, scope);
+    }
+    json_decref(now.static_scopes);
+    report_finish(&r);
+    return scopes;
 }
 
 const char *static_dirs_scope(const struct config *c, size_t i)

@@ -13,6 +13,10 @@
  * warning for one that does not exist. */
 void static_dirs_resolve(struct config *c, struct report *r);
 
+/* Returns new scopes if a directory was created or replaced since c was loaded, and otherwise NULL.
+ * A symlink that leads somewhere new does not count: following it needs a reload. */
+json_t *static_dirs_refresh(const struct config *c) __attribute__((warn_unused_result));
+
 /* Returns the scope of entry i, borrowed from c, or NULL if its directory did not exist. */
 const char *static_dirs_scope(const struct config *c, size_t i);
 

@@ -1,5 +1,5 @@
 set: hello # for apply: names the resources of this project
-exact: true # for apply: a line that you delete is removed
+exact: true # for apply --prune: a line that you delete is removed
 modules:
   - name: hello
     payloadFile: hello.ts

@@ -191,6 +191,48 @@ bool change_merge_has_dropped(const struct change_merge *m, const json_t *fields
     return s.found;
 }
 
+/* --- drift --- */
+
+static bool is_same(const json_t *a, const json_t *b)
+{
+    return a == b || json_equal(a, b) != 0;
+}
+
+static void list_changed_members(const char *field, json_t *wanted, const json_t *stored,
+                                 struct buf *names)
+{
+    for (void *it = json_object_iter(wanted); it != NULL; it = json_object_iter_next(wanted, it)) {
+        const char *member = json_object_iter_key(it);
+        const json_t *value = json_object_iter_value(it);
+        if (!json_is_null(value) && !is_same(value, json_object_get(stored, member)))
+            (void)!buf_addf(names, "%s%s.%s", names->len > 0 ? ", " : "", field, member);
+    }
+}
+
+void change_merge_list_drift(const struct change_merge *m, const struct model_resource *wanted,
+                             bool has_files, struct buf *names)
+{
+    const struct fields_table table = fields_of(wanted->kind);
+    json_t *own = model_encode(wanted, MODEL_TO_STORE);
+    json_t *stored = model_encode(m->stored, MODEL_TO_STORE);
+    for (size_t i = 0; i < table.n; i++) {
+        const struct fields_field *f = &table.v[i];
+        json_t *value = value_at(own, f->name);
+        if (f->type == FIELDS_POLICIES || is_module_options(f)) {
+            list_changed_members(f->name, value, value_at(stored, f->name), names);
+            continue;
+        }
+        if (!has_bit(m->stated, i) || (f->flags & FIELDS_SERVER_SET) != 0 ||
+            f->output == FIELDS_INPUT_ONLY || is_same(value, value_at(stored, f->name)))
+            continue;
+        const bool is_pem = (f->flags & FIELDS_PEM) != 0 || f == fields_private_key(wanted->kind);
+        if (!has_files || !is_pem || fields_is_empty(f, m->stored))
+            (void)!buf_addf(names, "%s%s", names->len > 0 ? ", " : "", f->name);
+    }
+    json_decref(own);
+    json_decref(stored);
+}
+
 /* --- the merge --- */
 
 struct attempt {

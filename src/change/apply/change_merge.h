@@ -24,6 +24,11 @@ json_t *change_merge_fields(const struct model_resource *r, uint64_t stated)
 /* Returns true if m->stored still has a value of the last write that fields lacks. */
 bool change_merge_has_dropped(const struct change_merge *m, const json_t *fields);
 
+/* Appends the names of the values that the entry of wanted gives and m->stored does not have. With
+ * has_files, certificates only need to be present, because the server reloads them. */
+void change_merge_list_drift(const struct change_merge *m, const struct model_resource *wanted,
+                             bool has_files, struct buf *names);
+
 /* Gives *wanted the stored values that others added, and may replace it. The result must be written
  * only over m->stored. Appends the names of the stored values that it lacks to removed. Adds
  * problems at path if a guard that others added contradicts the entry. */

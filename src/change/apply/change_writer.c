@@ -152,6 +152,16 @@ struct change_writer_state change_writer_inspect(const struct change_writer *w,
     return state;
 }
 
+void change_writer_list_drift(const struct change_writer *w, const struct change_writer_entry *e,
+                              bool has_files, struct buf *names)
+{
+    struct model_resource *stored = read_stored(w, (*e->resource)->kind, e->key);
+    const struct change_merge m = {.stated = e->stated, .stored = stored};
+    if (stored != NULL)
+        change_merge_list_drift(&m, *e->resource, has_files, names);
+    model_destroy(stored);
+}
+
 static void merge(struct change_writer *w, const struct change_writer_entry *e,
                   struct model_problems *problems)
 {
@@ -160,10 +170,11 @@ static void merge(struct change_writer *w, const struct change_writer_entry *e,
     const struct model_ref ref = model_ref_of(*e->resource);
     json_t *record = read_record(w, e->key);
     struct model_resource *stored = read_stored(w, ref.kind, e->key);
+    const bool is_shared = record != NULL || str_eq(e->key, DEFAULT_NAMESPACE);
     const struct change_merge m = {.stated = e->stated,
                                    .last = json_object_get(record, "fields"),
                                    .stored = stored,
-                                   .keeps_all = e->is_owned && record != NULL};
+                                   .keeps_all = e->is_owned && is_shared};
     model_ref_label(&ref, label);
     buf_init(&removed, NAMES_MAX);
     change_merge_run(&m, e->resource, &removed, e->path, problems);

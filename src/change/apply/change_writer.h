@@ -43,6 +43,10 @@ struct change_writer_state {
 struct change_writer_state change_writer_inspect(const struct change_writer *w,
                                                  const struct change_writer_entry *e);
 
+/* Like change_merge_list_drift(), for the stored resource of an entry. */
+void change_writer_list_drift(const struct change_writer *w, const struct change_writer_entry *e,
+                              bool has_files, struct buf *names);
+
 /* Records an entry whose resource is not written. */
 void change_writer_record(struct change_writer *w, const struct change_writer_entry *e);
 

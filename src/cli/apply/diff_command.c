@@ -3,6 +3,7 @@
 #include "base/container.h"
 #include "cli/apply/plan_credentials.h"
 #include "cli/apply/plan_input.h"
+#include "cli/apply/plan_omitted.h"
 #include "cli/apply/plan_takeover.h"
 #include "cli/apply/plan_text.h"
 #include "cli/client/api_call.h"
@@ -31,6 +32,8 @@ static enum exit_status show_diff(const struct global_options *g, const struct p
         return status;
     struct client *c = client_create(&t, g->verbose);
     status = api_call_plan(c, "/api/v1/plan", t.ns, in->body, in->origins, &response);
+    if (status == EXIT_STATUS_OK)
+        plan_omitted_warn(c, t.ns, in->body);
     client_destroy(c);
     target_finish(&t);
     if (status != EXIT_STATUS_OK)

@@ -1,6 +1,7 @@
 #include "cli/apply/plan_run.h"
 
 #include "cli/apply/plan_credentials.h"
+#include "cli/apply/plan_omitted.h"
 #include "cli/apply/plan_takeover.h"
 #include "cli/apply/plan_text.h"
 #include "cli/client/api_call.h"
@@ -67,6 +68,7 @@ static enum exit_status plan_and_apply(const struct plan_run *r, struct client *
         client_response_finish(&response);
         return EXIT_STATUS_FAILED;
     }
+    plan_omitted_warn(c, ns, r->body);
     const bool is_done = r->dry_run || plan_text_count(plan) == 0;
     if (!is_machine_readable(r->globals))
         plan_text_print(plan);

@@ -23,7 +23,7 @@ enum { DEBOUNCE_MS = 5, RECREATE_MS = 250, EVENTS_MAX_BYTES = 4096 };
 struct file {
     char *path;
     const char *name; /* the last component of path */
-    int folder;       /* inotify watch descriptor of its directory */
+    int folder;       /* inotify watch descriptor of its directory; -1: missing */
     bool saved;       /* or deleted */
 };
 
@@ -71,33 +71,57 @@ static bool is_watched(const struct file_watch *w, const char *path)
     return false;
 }
 
+static bool watch_folder(const struct file_watch *w, struct file *f)
+{
+    char *folder =
+        f->name == f->path ? mem_strdup(".") : mem_dup(f->path, (size_t)(f->name - f->path));
+    f->folder = inotify_add_watch(
+        w->events, folder, IN_CLOSE_WRITE | IN_MOVED_TO | IN_DELETE | IN_MOVED_FROM | IN_MOVE_SELF);
+    free(folder);
+    return f->folder >= 0;
+}
+
 bool file_watch_add(struct file_watch *w, const char *path)
 {
     if (is_watched(w, path))
         return true;
     char *copy = mem_strdup(path);
-    char *slash = strrchr(copy, '/');
-    if (slash != NULL)
-        *slash = '\0';
-    const char *folder = slash == NULL ? "." : slash == copy ? "/" : copy;
-    const int wd = inotify_add_watch(w->events, folder,
-                                     IN_CLOSE_WRITE | IN_MOVED_TO | IN_DELETE | IN_MOVED_FROM);
-    if (slash != NULL)
-        *slash = '/';
-    const struct file f = {.path = copy, .name = slash != NULL ? slash + 1 : copy, .folder = wd};
-    if (wd < 0)
-        free(copy);
-    else
-        vec_push(&w->files, f);
-    return wd >= 0;
+    const char *slash = strrchr(copy, '/');
+    const struct file f = {.path = copy, .name = slash != NULL ? slash + 1 : copy};
+    vec_push(&w->files, f);
+    return watch_folder(w, &w->files.v[w->files.n - 1]);
+}
+
+/* Watches the directories that have appeared. Returns true if one has a watched file. */
+static bool find_folders(struct file_watch *w)
+{
+    bool any = false;
+    for (size_t i = 0; i < w->files.n; i++) {
+        struct file *f = &w->files.v[i];
+        if (f->folder < 0 && watch_folder(w, f) && access(f->path, F_OK) == 0) {
+            f->saved = true;
+            any = true;
+        }
+    }
+    return any;
+}
+
+static int idle_timeout_ms(const struct file_watch *w)
+{
+    for (size_t i = 0; i < w->files.n; i++)
+        if (w->files.v[i].folder < 0)
+            return RECREATE_MS;
+    return -1;
 }
 
 static bool mark_saved(struct file_watch *w, const struct inotify_event *e)
 {
     bool any = false;
-    for (size_t i = 0; e->len > 0 && i < w->files.n; i++) {
+    for (size_t i = 0; i < w->files.n; i++) {
         struct file *f = &w->files.v[i];
-        if (f->folder == e->wd && strcmp(f->name, e->name) == 0) {
+        if (f->folder == e->wd && (e->mask & (IN_IGNORED | IN_MOVE_SELF)) != 0)
+            f->folder = -1;
+        if (f->folder == e->wd && e->len > 0 && strcmp(f->name, e->name) == 0) {
             f->saved = true;
             any = true;
         }
@@ -137,14 +161,16 @@ bool file_watch_wait(struct file_watch *w, file_watch_poll_fn wait, void *user)
         const uint64_t now_ms = now_mono_ns() / NS_PER_MS;
         if (end_ms != 0 && now_ms >= end_ms)
             return true;
-        const int n = wait(user, fds, ARRAY_LEN(fds), end_ms != 0 ? (int)(end_ms - now_ms) : -1);
+        const int n = wait(user, fds, ARRAY_LEN(fds),
+                           end_ms != 0 ? (int)(end_ms - now_ms) : idle_timeout_ms(w));
         if (n > 0 && fds[0].revents != 0) {
             interrupt_consume(w->signals);
             return false;
         }
         if (n < 0 && errno != EINTR)
             return false;
-        if (n > 0 && fds[1].revents != 0 && read_events(w))
+        const bool has_events = n > 0 && fds[1].revents != 0 && read_events(w);
+        if (find_folders(w) || has_events)
             end_ms = now_mono_ns() / NS_PER_MS + batch_delay_ms(w);
     }
 }

@@ -14,7 +14,8 @@ struct file_watch;
 struct file_watch *file_watch_create(void);
 void file_watch_destroy(struct file_watch *w);
 
-/* Adds path unless it is already watched. Returns false if its directory cannot be watched. */
+/* Adds path unless it is already watched. Returns false if its directory cannot be watched now. A
+ * directory that is missing, now or later, is watched once it exists. */
 bool file_watch_add(struct file_watch *w, const char *path);
 
 /* Like poll(), but may return 0 before the timeout. */

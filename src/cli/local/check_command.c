@@ -62,7 +62,7 @@ static enum exit_status check(struct server_file *f, const struct arguments *a)
     if (f->path == NULL && getenv("DG_CONFIG_DATA") == NULL)
         return diag_usage(
             "there is no dgate.yaml here; use --config FILE, or name files to type-check");
-    if (!server_file_bundle(f, NULL))
+    if (!server_file_keep_private() || !server_file_bundle(f, NULL))
         return EXIT_STATUS_FAILED;
     server_file_args(f, "--check", args);
     const enum exit_status status = sibling_run(SIBLING_SERVER, args);

@@ -50,7 +50,7 @@ static void handle_line(struct dev_server *s, struct str text)
     const struct str message = json_text_member(line, "msg");
     if (is_of_supervisor && !s->is_ready)
         read_announcement(s, message);
-    if (is_of_supervisor && str_contains(message, STR(" needs a restart: ")))
+    if (is_of_supervisor && str_contains(message, STR(RELOAD_SOCKET_NEEDS_RESTART)))
         s->needs_restart = true;
     else if (json_is_object(line))
         server_output_line(s->file, line);

@@ -174,7 +174,7 @@ static enum exit_status start(struct dev *d)
             "there is no dgate.yaml here; dgate init creates one, and --config names another");
     if (access(path, R_OK) != 0)
         return diag_usage("cannot read %s: %s", path, strerror_r(errno, why, sizeof(why)));
-    if (!check_ports(&d->server))
+    if (!check_ports(&d->server) || !server_file_keep_private())
         return EXIT_STATUS_FAILED;
     d->server.file = &d->file;
     d->server.interrupt = interrupt_catch();

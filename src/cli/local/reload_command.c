@@ -16,7 +16,8 @@ static const struct usage USAGE = {
             "command prints why. Run it as the server's user or as root.",
     .options = server_file_options,
     .option_count = SERVER_FILE_OPTION_COUNT,
-    .status = "0 reloaded or unchanged, 1 rejected, 2 usage error, 4 no server or no response",
+    .status = "0 reloaded or unchanged, 1 rejected or only partly in effect, 2 usage error, 4 no "
+              "server or no response",
 };
 
 static void print_report(struct server_file *f, struct str report)
@@ -52,6 +53,21 @@ static enum exit_status print_outcome(const char *name, enum reload_socket_outco
     }
 }
 
+static enum exit_status print_result(const char *name, enum reload_socket_outcome outcome,
+                                     struct str report)
+{
+    if (outcome != RELOAD_SOCKET_RELOADED && outcome != RELOAD_SOCKET_UNCHANGED)
+        return print_outcome(name, outcome);
+    const bool needs_restart = str_contains(report, STR(RELOAD_SOCKET_NEEDS_RESTART));
+    if (needs_restart || str_contains(report, STR(RELOAD_SOCKET_NOT_IN_EFFECT))) {
+        diag_error("%s is only partly in effect%s", name,
+                   needs_restart ? "; restart the server for the rest" : "");
+        return EXIT_STATUS_FAILED;
+    }
+    const bool has_restored = str_contains(report, STR("warning: " RELOAD_SOCKET_RESTORED));
+    return print_outcome(name, has_restored ? RELOAD_SOCKET_RELOADED : outcome);
+}
+
 static enum exit_status reload(struct server_file *f, const struct arguments *a)
 {
     struct buf report;
@@ -70,8 +86,9 @@ static enum exit_status reload(struct server_file *f, const struct arguments *a)
     const enum reload_socket_outcome outcome = reload_socket_read_response(fd, &report);
     (void)close(fd);
     print_report(f, buf_str(&report));
+    const enum exit_status status = print_result(name, outcome, buf_str(&report));
     buf_finish(&report);
-    return print_outcome(name, outcome);
+    return status;
 }
 
 static enum exit_status run(struct global_options *g, char **args)

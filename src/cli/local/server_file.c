@@ -1,5 +1,6 @@
 #include "cli/local/server_file.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -72,6 +73,15 @@ void server_file_finish(struct server_file *f)
     forget_contents(f);
     free(f->path);
     f->path = NULL;
+}
+
+bool server_file_keep_private(void)
+{
+    char why[128];
+    const bool ok = module_bundles_make_private();
+    if (!ok)
+        diag_error("cannot keep bundles in memory: %s", strerror_r(errno, why, sizeof(why)));
+    return ok;
 }
 
 static bool bundle(const struct server_file *f, const struct resource_file *file, json_t *inputs)

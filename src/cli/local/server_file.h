@@ -31,6 +31,10 @@ enum exit_status server_file_run(const struct global_options *g, const struct us
 void server_file_init(struct server_file *f, const char *flag);
 void server_file_finish(struct server_file *f);
 
+/* Keeps later bundles from a running server: only the servers that this process starts read them.
+ * Returns false after it has reported an error. */
+bool server_file_keep_private(void) __attribute__((warn_unused_result));
+
 /* Bundles the modules that import files or packages, and saves them for the server. Appends the files that the modules depend on
  * to inputs, which may be NULL. Returns false after it has reported a bundling error. It leaves all
  * other errors to the server, whose environment may differ. */

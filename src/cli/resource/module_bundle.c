@@ -135,6 +135,17 @@ static json_t *listed_with(const json_t *lists, json_t *module)
     return listed;
 }
 
+/* Creating such a file makes the module a bundle. */
+static void add_missing_imports(const struct bundle_request *request, json_t *inputs)
+{
+    json_t *missing = bundle_missing_imports(request, inputs);
+    for (size_t i = 0; i < json_array_size(missing); i++) {
+        diag_note("warning: %s imports \"%s\": file not found", request->path,
+                  json_string_value(json_array_get(missing, i)));
+    }
+    json_decref(missing);
+}
+
 bool module_bundle_lists(json_t *lists, const json_t *sources, const json_t *folders,
                          json_t *inputs, struct model_problems *problems)
 {
@@ -148,11 +159,17 @@ bool module_bundle_lists(json_t *lists, const json_t *sources, const json_t *fol
             .name = json_string_value(json_object_get(module, "name")),
             .folder = json_string_value(json_array_get(folders, i)),
         };
-        if (request.path == NULL || request.name == NULL || !bundle_is_needed(&request))
+        if (request.path == NULL || request.name == NULL)
+            continue;
+        const bool is_needed = bundle_is_needed(&request);
+        if (!is_needed && inputs == NULL)
             continue;
         json_t *listed = listed_with(lists, module);
         request.listed = listed;
-        ok = bundle_module(module, &request, inputs, problems) && ok;
+        if (is_needed)
+            ok = bundle_module(module, &request, inputs, problems) && ok;
+        else
+            add_missing_imports(&request, inputs);
         json_decref(listed);
     }
     return ok;

@@ -96,6 +96,9 @@ static struct config *build(json_t *tree, struct str text, const char *path, str
     if (sites.document != NULL || !top_level_is_ignored(&top, text, c, r))
         top_level_read(&top, tree, r);
     load_resources(c, top.lists, r);
+    /* An empty "sites" says that there is none, so it deletes the last one. */
+    if (sites.document != NULL && json_object_get(c->top_level, "first") == NULL)
+        (void)json_object_set_new(c->top_level, "first", json_object());
     if (top.set != NULL && top.lists != NULL)
         (void)json_object_set(c->top_level, "set", top.set);
     kubernetes_keys_check_resources(tree, c, r);

@@ -6,7 +6,9 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +18,11 @@
 
 enum { HASH_SIZE = 17, TEXT_MAX = 256 * 1024 * 1024 };
 
+/* Internal: the path of the private bundles of "dgate check" or "dgate dev". */
+#define PRIVATE_VARIABLE "DGATE_PRIVATE_BUNDLES"
+
+static int private_fd = -1;
+
 struct location {
     char folder[PATH_MAX];
     char file[PATH_MAX];
@@ -23,12 +30,31 @@ struct location {
 
 static bool locate(const char *path, struct location *ret)
 {
+    const char *private = getenv(PRIVATE_VARIABLE);
+    ret->folder[0] = '\0';
+    if (private != NULL)
+        return snprintf(ret->file, PATH_MAX, "%s", private) < PATH_MAX;
     const char *slash = strrchr(path, '/');
     const char *name = slash != NULL ? slash + 1 : path;
     const int len = (int)(name - path);
     const int n = snprintf(ret->file, PATH_MAX, "%.*s.dgate/%s.bundles.json", len, path, name);
     (void)snprintf(ret->folder, PATH_MAX, "%.*s.dgate", len, path);
     return n > 0 && n < PATH_MAX;
+}
+
+static bool write_private(const json_t *bundles)
+{
+    return ftruncate(private_fd, 0) == 0 && lseek(private_fd, 0, SEEK_SET) == 0 &&
+           json_dumpfd(bundles, private_fd, JSON_COMPACT) == 0;
+}
+
+bool module_bundles_make_private(void)
+{
+    char path[64];
+    private_fd = memfd_create("bundles", MFD_CLOEXEC);
+    (void)snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), private_fd);
+    return private_fd >= 0 && write(private_fd, "{}", 2) == 2 &&
+           setenv(PRIVATE_VARIABLE, path, 1) == 0;
 }
 
 static void hash_entry(const json_t *entry, char out[HASH_SIZE])
@@ -89,6 +115,12 @@ static bool write_file(const char *path, const struct location *at, const json_t
     return ok;
 }
 
+static bool write_shared(const char *path, const struct location *at, const json_t *bundles)
+{
+    return json_object_size(bundles) > 0 ? is_saved(at, bundles) || write_file(path, at, bundles)
+                                         : access(at->file, F_OK) != 0 || unlink(at->file) == 0;
+}
+
 enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
                                   struct err *e)
 {
@@ -104,9 +136,7 @@ enum err_code module_bundles_save(const char *path, const json_t *before, const 
             (void)json_object_set(bundles, hash, changes);
         json_decref(changes);
     }
-    const bool ok = json_object_size(bundles) > 0
-                        ? is_saved(&at, bundles) || write_file(path, &at, bundles)
-                        : access(at.file, F_OK) != 0 || unlink(at.file) == 0;
+    const bool ok = private_fd >= 0 ? write_private(bundles) : write_shared(path, &at, bundles);
     const enum err_code rc =
         ok ? ERR_OK : err_set(e, ERR_IO, "cannot write %s: %s", at.file, strerror(errno));
     json_decref(bundles);

@@ -12,6 +12,10 @@
 enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
                                   struct err *e) __attribute__((warn_unused_result));
 
+/* From now on, this process saves bundles in memory, where only the servers that it starts read
+ * them. Returns false with errno set on failure. */
+bool module_bundles_make_private(void) __attribute__((warn_unused_result));
+
 /* Replaces the entries of modules for which there is a saved bundle. */
 void module_bundles_use(const char *path, json_t *modules, struct report *r);
 

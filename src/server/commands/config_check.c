@@ -15,6 +15,7 @@
 #include "server/control/compile_pool.h"
 #include "server/control/compile_setup.h"
 #include "server/init/init_resources.h"
+#include "server/join/node_identity.h"
 #include "server/server_keys.h"
 #include "store/store_check.h"
 
@@ -184,7 +185,14 @@ static void apply_resources(struct dry_run *r)
                                .when_served = when_served};
     struct change_options options = change_setup_options(c);
     r->changes = change_create(r->loop, r->store, r->engine, &host, &options);
-    init_resources_apply(r->changes, r->store, r->config, on_initialized, r);
+    struct init_resources_request request = {
+        .sink = r->changes, .store = r->store, .config = c, .is_check = true};
+    struct node_identity node;
+    if (c->cluster.enabled) {
+        node = node_identity_of_config(c);
+        request.node = node.name;
+    }
+    init_resources_run(&request, on_initialized, r);
     loop_run(r->loop);
     compile_pool_destroy(r->compilers);
     compile_pool_destroy(r->trials);

@@ -96,6 +96,7 @@ static void run(struct init_run *s, bool only_records, init_resources_done done)
                                                    .store = s->node.store,
                                                    .config = s->node.config,
                                                    .node = s->node.node_id,
+                                                   .file_hash = s->file,
                                                    .only_records = only_records};
     init_resources_run(&request, done, s);
 }

@@ -11,7 +11,10 @@
 #include "change/validate/change_set.h"
 #include "codec/json/json.h"
 #include "config/origins.h"
+#include "config/reload_socket.h"
+#include "server/init/init_drift.h"
 #include "server/init/init_missing.h"
+#include "server/init/init_redirects.h"
 #include "server/join/node_identity.h"
 
 /* Entries are applied in this order, so that referenced resources come first. */
@@ -31,7 +34,10 @@ static const struct {
 /* META key that marks the first start as done. It cannot collide with a resource kind. */
 #define DEFAULT_CREATED_KEY STR("init\0default-made")
 
-enum { SLOT_SIZE = NODE_IDENTITY_NAME_SIZE + 8 };
+/* META key of the hash of the file with top-level entries that a cluster node applied last. */
+#define LAST_FILE_KEY STR("init\0last-file")
+
+enum { SLOT_SIZE = NODE_IDENTITY_NAME_SIZE + 8, NAMES_MAX = 1024, HOSTS_MAX = 1024 * 1024 };
 
 struct items {
     VEC_OF(struct change_item);
@@ -57,6 +63,11 @@ struct apply_run {
     bool keep_others; /* deleting them failed, so keep them */
     size_t pruned;    /* items for top-level entries that the file no longer has */
     bool only_records;
+    bool is_check;
+    bool in_cluster;
+    struct str file_hash;
+    bool has_files; /* the current entry names certificate files */
+    struct init_drift drift;
     char slot[SLOT_SIZE];
     struct change_writer writer;
     init_resources_done done;
@@ -73,6 +84,7 @@ static void apply_run_destroy(struct apply_run *a)
     change_writer_finish(&a->writer);
     json_decref(a->writer.kept);
     init_missing_finish(&a->file);
+    init_drift_finish(&a->drift);
     model_problems_finish(&a->problems);
     free(a);
 }
@@ -128,7 +140,52 @@ static void add_member(struct apply_run *a, const struct model_ref *ref, struct 
         vec_push(&a->items, item);
 }
 
-/* Writes an entry, unless it is unchanged since a file last applied it. Takes its resource if it
+static bool has_meta(const struct apply_run *a, struct str key, struct str value)
+{
+    struct str stored = {0};
+    (void)!store_get(a->read, STORE_META, key, &stored);
+    return str_eq(stored, value);
+}
+
+/* Returns why an entry's drift must stay, or NULL. is_last: no other file has written the entry
+ * since. A deleted resource has no records, so a newer file may have dropped it unnoticed. */
+static const char *why_drift_stays(const struct apply_run *a, const char *path, bool is_last,
+                                   bool is_missing)
+{
+    if (a->in_cluster &&
+        (!is_last || (is_missing && a->only_records && !has_meta(a, LAST_FILE_KEY, a->file_hash))))
+        return "another node has applied a different file";
+    return init_drift_rejection(&a->drift, path);
+}
+
+/* Returns true if the resource of an unchanged entry differs from it and is to be restored. */
+static bool restores(struct apply_run *a, const struct change_writer_entry *e, bool is_last,
+                     bool is_missing)
+{
+    char label[MODEL_LABEL_SIZE];
+    struct buf names;
+    const struct model_ref ref = model_ref_of(*e->resource);
+    if (!e->is_owned || ref.kind == MODEL_DOCUMENT)
+        return false;
+    buf_init(&names, NAMES_MAX);
+    change_writer_list_drift(&a->writer, e, a->has_files, &names);
+    model_ref_label(&ref, label);
+    const bool differs = is_missing || names.len > 0;
+    const char *why = why_drift_stays(a, e->path, is_last, is_missing);
+    if (differs && why != NULL) {
+        model_problems_add(&a->drift.found, "", "%s %s%s: %s", label,
+                           is_missing ? "is missing" : "differs in ", buf_cstr(&names), why);
+    } else if (differs) {
+        init_drift_add_restored(&a->drift, e->path);
+        model_problems_add(&a->writer.notes, "", RELOAD_SOCKET_RESTORED "%s, %s%s", label,
+                           is_missing ? "which others deleted" : "in which others changed ",
+                           buf_cstr(&names));
+    }
+    buf_finish(&names);
+    return differs && why == NULL;
+}
+
+/* Writes an entry, unless it is unchanged and needs no restoring. Takes its resource if it
  * does. init_key is the key of its hash. */
 static void write_entry(struct apply_run *a, const struct change_writer_entry *e,
                         struct str init_key, const char *hash)
@@ -136,15 +193,17 @@ static void write_entry(struct apply_run *a, const struct change_writer_entry *e
     struct str applied = {0};
     const struct change_writer_state state = change_writer_inspect(&a->writer, e);
     const bool was_applied = store_get(a->read, STORE_META, init_key, &applied);
-    const bool is_same = str_eq(applied, str_of(hash)) || state.has_same_hash;
-    if (a->only_records) {
+    const bool is_last = str_eq(applied, str_of(hash));
+    const bool is_missing = state.revision == 0;
+    const bool is_same = (is_last || state.has_same_hash) && !state.has_dropped;
+    const bool is_restored = (is_same || a->only_records) && restores(a, e, is_last, is_missing);
+    if (a->only_records && !is_restored) {
         if (was_applied && state.revision != 0 && !state.is_recorded)
             change_writer_record(&a->writer, e);
         return;
     }
-    const bool is_missing = state.revision == 0;
     const bool is_document = (*e->resource)->kind == MODEL_DOCUMENT;
-    if (is_same && !state.has_dropped && !(is_missing && e->is_owned && !is_document)) {
+    if (is_same && !is_restored) {
         const struct model_ref ref = model_ref_of(*e->resource);
         if (!is_missing)
             change_writer_record(&a->writer, e);
@@ -360,6 +419,7 @@ static void finish(struct apply_run *a, const struct err *e)
 static void start(struct apply_run *a);
 
 /* Starts again from the current state. */
+/* NOLINTNEXTLINE(misc-no-recursion): each attempt restores fewer entries */
 static void retry(struct apply_run *a, bool keep_others)
 {
     struct apply_run *next = mem_alloc(sizeof(*next));
@@ -369,6 +429,10 @@ static void retry(struct apply_run *a, bool keep_others)
                                .set = a->set,
                                .keep_others = keep_others,
                                .only_records = a->only_records,
+                               .is_check = a->is_check,
+                               .in_cluster = a->in_cluster,
+                               .file_hash = a->file_hash,
+                               .drift.rejected = json_incref(a->drift.rejected),
                                .writer.kept = json_incref(a->writer.kept),
                                .done = a->done,
                                .user = a->user};
@@ -385,10 +449,24 @@ static void keep_members(struct apply_run *a, const struct change_result *result
     retry(a, true);
 }
 
+static void log_note(const struct apply_run *a, const char *text)
+{
+    static const char *const verbs[] = {"deleted ", "removed ", RELOAD_SOCKET_RESTORED};
+    for (size_t i = 0; a->is_check && i < ARRAY_LEN(verbs); i++) {
+        const size_t len = strlen(verbs[i]);
+        if (strncmp(text, verbs[i], len) == 0) {
+            log_warn("state", "would %.*s %s", (int)len - 2, text, text + len);
+            return;
+        }
+    }
+    log_warn("state", "%s", text);
+}
+
 static void log_notes(const struct apply_run *a)
 {
     for (size_t i = 0; i < a->writer.notes.n; i++)
-        log_warn("state", "%s", a->writer.notes.v[i].text);
+        log_note(a, a->writer.notes.v[i].text);
+    init_drift_report(&a->drift);
 }
 
 /* Records alone are not worth a failed start: the next one writes them. */
@@ -423,6 +501,7 @@ static void on_changed(void *user, const struct change_result *result)
     struct apply_run *a = user;
     if (result->error.code == ERR_CHANGED ||
         (result->error.code == ERR_NOT_FOUND && a->deletes + a->pruned > 0) ||
+        init_drift_reject(&a->drift, &result->problems, NULL) ||
         change_writer_keep_rejected(&a->writer, result)) {
         retry(a, a->keep_others);
         return;
@@ -443,7 +522,51 @@ static void on_changed(void *user, const struct change_result *result)
         finish(a, NULL);
         return;
     }
-    fail(a, result);
+    /* What others did must not prevent startup. */
+    if (init_drift_reject(&a->drift, &result->problems, result->error.msg))
+        retry(a, a->keep_others);
+    else
+        fail(a, result);
+}
+
+static bool has_certificate_files(const struct config *config, const char *list, size_t index)
+{
+    for (size_t i = 0; i < json_array_size(config->certificate_files); i++) {
+        const json_t *entry = json_array_get(config->certificate_files, i);
+        if (str_eq(json_text_member(entry, "list"), str_of(list)) &&
+            json_integer_value(json_object_get(entry, "index")) == (json_int_t)index)
+            return true;
+    }
+    return false;
+}
+
+static void guard_redirects(struct apply_run *a)
+{
+    struct buf key;
+    struct buf hosts;
+    struct str recorded = {0};
+    buf_init(&key, STORE_KEY_MAX);
+    buf_init(&hosts, HOSTS_MAX);
+    if (init_redirects_record(a->config, a->writer.slot, &key, &hosts)) {
+        (void)!store_get(a->read, STORE_META, buf_str(&key), &recorded);
+        if (!has_top_level(a->config) && !a->only_records)
+            init_redirects_check(a->config, &a->writer, recorded, &a->problems);
+        else if (has_top_level(a->config) && !str_eq(recorded, buf_str(&hosts)))
+            add_meta(a, buf_str(&key), str_of(buf_cstr(&hosts)));
+    }
+    buf_finish(&key);
+    buf_finish(&hosts);
+}
+
+static void compare_with_last_file(struct apply_run *a)
+{
+    if (a->file_hash.len == 0 || !has_top_level(a->config) ||
+        has_meta(a, LAST_FILE_KEY, a->file_hash))
+        return;
+    if (a->only_records)
+        init_drift_find_unlisted(&a->drift, &a->file, a->read);
+    else
+        add_meta(a, LAST_FILE_KEY, a->file_hash);
 }
 
 static void collect(struct apply_run *a)
@@ -460,12 +583,15 @@ static void collect(struct apply_run *a)
             (void)snprintf(path, sizeof(path), "%s%s[%zu]",
                            i < initial ? "proxy.init_resources." : "", LISTS[l].list,
                            i < initial ? i : i - initial);
+            a->has_files = has_certificate_files(a->config, LISTS[l].list, i);
             add_entry(a, LISTS[l].kind, json_array_get(list, i), path, i >= initial);
         }
         if (l == 0)
             add_default_namespace(a);
     }
     prune(a, entries);
+    guard_redirects(a);
+    compare_with_last_file(a);
 }
 
 static void submit(struct apply_run *a)
@@ -483,6 +609,7 @@ static void submit(struct apply_run *a)
     change_submit(a->sink, &request, a->items.n > 0 ? on_changed : on_recorded, a);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): each attempt restores fewer entries */
 static void start(struct apply_run *a)
 {
     struct err e = {0};
@@ -498,12 +625,18 @@ static void start(struct apply_run *a)
     if (a->problems.n == 0 && !a->only_records)
         init_missing_log(&a->file, a->read, a->keep_others ? STR("") : a->set);
     store_read_end(a->read);
-    if (a->problems.n == 0 && a->items.n + a->writer.ops.n > 0) {
+    /* The mark of the default namespace alone is not worth a revision. */
+    const size_t records = a->writer.ops.n + (has_top_level(a->config) ? a->ops.n : 0);
+    if (a->problems.n == 0 && a->items.n + records > 0) {
         submit(a);
         return;
     }
     for (size_t i = 0; i < a->items.n; i++)
         model_destroy(a->items.v[i].resource);
+    if (init_drift_reject(&a->drift, &a->problems, NULL)) {
+        retry(a, a->keep_others);
+        return;
+    }
     const bool rejected = a->problems.n > 0 && !a->only_records;
     if (rejected) {
         (void)err_set(&e, ERR_INVALID, "%s", a->problems.v[0].text);
@@ -524,6 +657,10 @@ void init_resources_run(const struct init_resources_request *request, init_resou
                             .config = request->config,
                             .set = str_of(request->config->proxy.init_set),
                             .only_records = request->only_records,
+                            .is_check = request->is_check,
+                            .in_cluster = request->node != NULL,
+                            .file_hash = str_of(request->file_hash),
+                            .drift.rejected = json_object(),
                             .writer.kept = json_object(),
                             .done = done,
                             .user = user};

@@ -1,5 +1,5 @@
 /* The resources of the server's file: applied at startup if an entry is new or differs from its last
- * applied version, but never because the resource was changed by other means. The store keeps a
+ * applied version. Top-level entries are also restored after others changed them. The store keeps a
  * hash of each entry, and a record of what the file wrote (change/apply/change_writer.h). */
 #ifndef SERVER_INIT_INIT_RESOURCES_H
 #define SERVER_INIT_INIT_RESOURCES_H
@@ -20,10 +20,12 @@ struct init_resources_request {
     struct change_sink *sink;
     struct store *store;
     const struct config *config;
-    const char *node; /* the cluster node that has this file; NULL: there is no cluster */
-    /* Changes no resource. Only records the applied entries that have no record yet, so that a
-     * later file can remove them. Never fails. */
+    const char *node;      /* the cluster node that has this file; NULL: there is no cluster */
+    const char *file_hash; /* of the node's resources; NULL without a cluster */
+    /* The file may be stale. Only restores what no other file has written since, and records the
+     * applied entries that have no record yet, so that a later file can remove them. Never fails. */
     bool only_records;
+    bool is_check; /* the store is a copy, so the log says what would happen */
 };
 
 /* Like init_resources_apply(). */

@@ -2,14 +2,17 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 
 #include "base/job_failures.h"
 #include "base/log.h"
+#include "config/reload_socket.h"
 #include "config/reloadable.h"
 #include "process/launch_store.h"
 #include "server/server_keys.h"
 #include "server/supervisor/config_file.h"
+#include "server/supervisor/dev_mode.h"
 #include "server/supervisor/memory_plan.h"
 #include "server/supervisor/self_signed.h"
 
@@ -84,8 +87,35 @@ static struct config *load(const char *flag)
 static void log_restart_required(const struct reloadable_deferred_list *deferred)
 {
     for (size_t i = 0; i < deferred->n; i++)
-        log_warn("config", "%s needs a restart: keeping %s, the file has %s", deferred->v[i].path,
-                 deferred->v[i].running, deferred->v[i].wanted);
+        log_warn("config", "%s" RELOAD_SOCKET_NEEDS_RESTART "keeping %s, the file has %s",
+                 deferred->v[i].path, deferred->v[i].running, deferred->v[i].wanted);
+    if (deferred->n > 0) {
+        job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY,
+                         RELOAD_SOCKET_NOT_IN_EFFECT "%s needs a restart", deferred->v[0].path);
+    }
+}
+
+/* A new redirect would lead to a port that opens only with a restart. Without it, the new site
+ * would be served in plain text. "dgate dev" restarts its server itself. */
+static enum err_code check_redirects(const struct config *running, const struct config *wanted,
+                                     struct err *e)
+{
+    const struct model_strings *before = &running->proxy.redirect_https;
+    const struct model_strings *hosts = &wanted->proxy.redirect_https;
+    if (running->proxy.tls.enabled || !wanted->proxy.tls.enabled || dev_mode_owner() != 0)
+        return ERR_OK;
+    for (size_t i = 0; i < hosts->n; i++) {
+        size_t at = 0;
+        while (at < before->n && strcmp(before->v[at], hosts->v[i]) != 0)
+            at++;
+        if (at == before->n) {
+            return err_set(e, ERR_INVALID,
+                           "%s is redirected to HTTPS, but the TLS port is not open; restart the "
+                           "server to apply this file",
+                           hosts->v[i]);
+        }
+    }
+    return ERR_OK;
 }
 
 /* The number of workers changes only with a restart. */
@@ -96,8 +126,8 @@ static void fit_memory(struct config *wanted, const struct launch *l)
         return;
     const uint32_t workers = memory_plan_workers(wanted);
     if (workers != l->workers)
-        log_warn("config", "workers needs a restart: keeping %u, auto gives %u", l->workers,
-                 workers);
+        log_warn("config", "workers" RELOAD_SOCKET_NEEDS_RESTART "keeping %u, auto gives %u",
+                 l->workers, workers);
     wanted->workers = l->config->workers;
 }
 
@@ -111,7 +141,9 @@ enum config_reload_result config_reload_load(const char *flag, const struct laun
     struct reloadable_deferred_list deferred = {0};
     struct config *merged = NULL;
     struct err e = {0};
-    enum err_code rc = reloadable_merge(l->config, wanted, &merged, &deferred, &e);
+    enum err_code rc = check_redirects(l->config, wanted, &e);
+    if (rc == ERR_OK)
+        rc = reloadable_merge(l->config, wanted, &merged, &deferred, &e);
     config_destroy(wanted);
     log_restart_required(&deferred);
     reloadable_deferred_finish(&deferred);

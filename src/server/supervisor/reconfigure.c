@@ -12,7 +12,9 @@
 #include "base/job_failures.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "config/static_dirs.h"
 #include "io/child.h"
+#include "io/loop.h"
 #include "process/version.h"
 #include "sandbox/sandbox.h"
 #include "server/supervisor/config_reload.h"
@@ -20,6 +22,10 @@
 #include "server/supervisor/handover.h"
 #include "server/supervisor/systemd_notify.h"
 #include "server/supervisor/upgrade_check.h"
+
+enum { DIRS_CHECK_MS = 1000 };
+
+#define NOTHING_TO_RELOAD "nothing to reload: the configuration has not changed"
 
 static const struct job_failures_subject UPGRADE = {.job = JOB_FAILURES_UPGRADE};
 
@@ -108,17 +114,23 @@ static void on_done(void *user)
 {
     struct reconfigure *r = user;
     const uint32_t workers = r->shared->workers;
+    const bool is_rollback = r->previous.config == NULL;
     discard_previous(r);
     r->stuck = false;
     if (r->upgraded_from != NULL) {
         log_info("server", "upgraded from %s to %s: control and %u worker%s replaced",
                  r->upgraded_from, version_text(), workers, workers == 1 ? "" : "s");
+    } else if (r->running == RECONFIGURE_RELOAD && r->is_unchanged) {
+        r->outcome = RELOAD_SOCKET_UNCHANGED;
+        log_info("server", NOTHING_TO_RELOAD);
     } else if (r->running == RECONFIGURE_RELOAD) {
         r->outcome = RELOAD_SOCKET_RELOADED;
         log_info("server", "reloaded: control and %u worker%s replaced", workers,
                  workers == 1 ? "" : "s");
-    } else {
+    } else if (is_rollback) {
         log_info("server", "the previous configuration is in effect again");
+    } else {
+        log_info("server", "the workers serve the new static directories");
     }
     free(r->upgraded_from);
     r->upgraded_from = NULL;
@@ -136,10 +148,78 @@ void reconfigure_init(struct reconfigure *r, struct process_slot *process_slots,
                                           .user = r};
 }
 
+/* Returns NULL on failure. */
+static struct config *copy_config(const struct config *c, struct err *e)
+{
+    struct config *copy = NULL;
+    json_t *json = config_to_json(c);
+    (void)!config_from_json(json, &copy, e);
+    json_decref(json);
+    return copy;
+}
+
+/* Replaces only the processes of one role. Takes ownership of c, which may be NULL. */
+static bool replace_role(struct reconfigure *r, struct config *c, enum launch_role role,
+                         struct err *e)
+{
+    if (c == NULL || !set_launch_config(r, c, e)) {
+        config_destroy(c);
+        return false;
+    }
+    for (size_t i = 0; i < r->rolling.count; i++) {
+        const struct process_slot *k = &r->rolling.process_slots[i];
+        if (k->role != role && k->now != NULL && k->now->generation == r->previous.generation)
+            k->now->generation = r->shared->generation;
+    }
+    rolling_restart_begin(&r->rolling);
+    return true;
+}
+
+/* A new control process compares the top-level entries with the store. */
+static void restore_resources(struct reconfigure *r)
+{
+    struct err e = {0};
+    if (json_object_get(r->launch->config->top_level, "first") == NULL) {
+        r->outcome = RELOAD_SOCKET_UNCHANGED;
+        log_info("server", NOTHING_TO_RELOAD);
+    } else if (replace_role(r, copy_config(r->launch->config, &e), LAUNCH_CONTROL, &e)) {
+        r->running = RECONFIGURE_RELOAD;
+        r->is_unchanged = true;
+    } else {
+        log_error("server", "the configuration is not reloaded: %s", e.msg);
+        config_reload_report("", e.msg);
+    }
+}
+
+/* The sandbox of a worker allows a directory, not its path. The file is not read for this. */
+static void follow_static_dirs(struct reconfigure *r)
+{
+    struct err e = {0};
+    const uint64_t now = loop_now_ms(r->shared->loop);
+    if (now < r->dirs_check_ms || !reconfigure_can_begin(r) || r->rolling.active)
+        return;
+    r->dirs_check_ms = now + DIRS_CHECK_MS;
+    json_t *scopes = static_dirs_refresh(r->launch->config);
+    if (scopes == NULL)
+        return;
+    struct config *c = copy_config(r->launch->config, &e);
+    if (c != NULL) {
+        json_decref(c->static_scopes);
+        c->static_scopes = json_incref(scopes);
+    }
+    /* Even a rollback has the new scopes, so that a failure does not repeat every second. */
+    json_decref(r->launch->config->static_scopes);
+    r->launch->config->static_scopes = scopes;
+    log_info("server", "a static directory is new or was replaced: replacing the workers");
+    if (!replace_role(r, c, LAUNCH_WORKER, &e))
+        log_error("server", "cannot serve the new static directory: %s", e.msg);
+}
+
 void reconfigure_reload(struct reconfigure *r, const char *cause)
 {
     log_info("server", "reloading the configuration (%s)", cause);
     r->outcome = RELOAD_SOCKET_FAILED;
+    r->is_unchanged = false;
     struct config *c = NULL;
     struct err e = {0};
     switch (config_reload_load(r->flag, r->launch, &c)) {
@@ -147,8 +227,7 @@ void reconfigure_reload(struct reconfigure *r, const char *cause)
         log_error("server", "the configuration is not reloaded: keeping the current one");
         return;
     case CONFIG_RELOAD_UNCHANGED:
-        r->outcome = RELOAD_SOCKET_UNCHANGED;
-        log_info("server", "nothing to reload: the configuration has not changed");
+        restore_resources(r);
         return;
     case CONFIG_RELOAD_CHANGED:
     default:
@@ -305,6 +384,8 @@ void reconfigure_step(struct reconfigure *r)
         r->waiting = RECONFIGURE_NONE;
         begin(r, kind);
     }
+    if (atomic_load(&r->shared->scoreboard->control_ready) != 0)
+        follow_static_dirs(r);
     if (r->rolling.active)
         rolling_restart_step(&r->rolling);
 }

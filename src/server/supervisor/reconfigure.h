@@ -33,7 +33,9 @@ struct reconfigure {
     enum reload_socket_outcome outcome; /* of the last reload; FAILED until it has succeeded */
     char *upgraded_from;                /* old version, until the upgrade completes */
     uint32_t last_generation;
-    bool stuck; /* the rolling restart keeps failing */
+    bool is_unchanged;      /* the running reload only restores resources */
+    uint64_t dirs_check_ms; /* when the static directories are checked next */
+    bool stuck;             /* the rolling restart keeps failing */
 };
 
 /* The caller sets shared, launch, storage, flag and program first. The slots are borrowed. */

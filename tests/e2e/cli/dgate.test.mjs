@@ -1,11 +1,11 @@
 // The dgate command: help, completion, run, reload and check.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { CLI } from '../lib/cli.mjs';
-import { DGATE, dgate } from '../lib/dgate.mjs';
+import { DGATE, dgate, startDev } from '../lib/dgate.mjs';
 import { Gateway, withGateway } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
@@ -59,9 +59,9 @@ test('reload waits, and fails with the reason', async (t) => {
     await reload({ 'dgate.yaml': FILE.replace('modules: [m]', 'service: gone') }, 1, /gone[^]*is not reloaded/, 'two');
     await reload({ 'dgate.yaml': FILE, 'm.ts': '\nlet = = 1;' }, 1, /m\.ts:2:\d+: /, 'two');
     await reload({ 'dgate.yaml': `${FILE}log_level: error\n`, 'm.ts': responding('"three"') }, 0, /reloaded/, 'three');
-    await reload({ 'dgate.yaml': FILE.replace('workers: 1', 'workers: 2') }, 0, /^warning: workers needs a restart/, 'three');
+    await reload({ 'dgate.yaml': FILE.replace('workers: 1', 'workers: 2') }, 1, /^warning: workers needs a restart[^]*only partly in effect/, 'three');
 
-    writeFiles(gateway.dir, { 'm.ts': responding('"four"'), 'other.yaml': SETTINGS });
+    writeFiles(gateway.dir, { 'dgate.yaml': FILE, 'm.ts': responding('"four"'), 'other.yaml': SETTINGS });
     const together = await Promise.all([1, 2, 3].map(() => dgate('/', ['reload', '-c', gateway.file])));
     assert.deepEqual(together.map((r) => r.status), [0, 0, 0]);
     assert.equal((await gateway.proxy('/')).text, 'four');
@@ -91,9 +91,23 @@ test('run and reload bundle npm imports, which survive an upgrade', async (t) =>
     assert.equal((await gateway.proxy('/')).text, 'two');
 });
 
+test('check and dev leave the bundles of a running server alone', async (t) => {
+    const gateway = await run(t, { 'dgate.yaml': FILE, 'm.ts': `import { text } from "./text";\n${responding('text')}`, 'text.ts': 'export const text = "one";' });
+    writeFiles(gateway.dir, { 'text.ts': 'export const text = "draft";' });
+    await expect(gateway.dir, ['check'], 0, /dgate\.yaml: ok/);
+    const dev = await startDev(t, gateway.dir);
+    assert.equal((await dev.get('/')).text, 'draft');
+    dev.child.kill('SIGINT');
+    await dev.exited;
+    gateway.child.kill('SIGHUP');
+    await gateway.logged('nothing to reload');
+    assert.equal((await gateway.proxy('/')).text, 'one');
+});
+
 test('check and test work on the project that init writes', async (t) => {
     const dir = npmProject(t, {});
     await expect(dir, ['init'], 0, /dgate\.yaml/);
+    assert.match(readFileSync(join(dir, 'dgate.yaml'), 'utf8'), /apply --prune: a line that you delete/);
     await expect(dir, ['test'], 0, /# fail 0/);
     await expect(dir, ['check'], 0, /dgate\.yaml: ok/);
     writeFiles(dir, { 'wrong.ts': 'export const n: number = "text";\n', 'bad.yaml': 'routes: [{ name: r, paths: [/], methods: [GET], service: gone }]' });

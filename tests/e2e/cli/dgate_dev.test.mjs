@@ -64,6 +64,21 @@ test('imports are bundled and watched', async (t) => {
     assert.equal((await dev.get('/')).text, 'two');
 });
 
+test('an import is watched before it exists, and after its folder is recreated', async (t) => {
+    const dir = npmProject(t, { 'dgate.yaml': FILE, 'm.ts': `import { text } from "./lib/text";\n${responding('text')}` });
+    const dev = await startDev(t, dir);
+    assert.match(dev.output, /m\.ts imports "\.\/lib\/text": file not found/);
+    for (const text of ['one', 'two']) {
+        const from = dev.output.length;
+        writeFiles(dir, { 'lib/text.ts': `export const text = "${text}";` });
+        await dev.printed(/: live\n/, from);
+        assert.equal((await dev.get('/')).text, text);
+        const before = dev.output.length;
+        rmSync(join(dir, 'lib'), { recursive: true });
+        await dev.printed(/deleted: not live/, before);
+    }
+});
+
 test('a killed dgate dev leaves no server and no data', async (t) => {
     const dev = await startDev(t, npmProject(t, { 'dgate.yaml': FILE, 'm.ts': responding('"one"') }));
     const { pids, data } = serverOf(dev);

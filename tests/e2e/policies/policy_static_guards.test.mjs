@@ -70,12 +70,12 @@ test('a root must be allowed for its namespace, and reloads change that', async 
         assert.deepEqual([await text(gateway, '/a/x.txt'), await text(gateway, '/all/x.txt')], ['a', 'all']);
         assertError(await gateway.proxy('/late/x.txt'), coded('files_unavailable'));
 
-        // The same configuration finds a directory that is new or was replaced.
+        // A directory that is new or was replaced needs no reload.
         site.write({ 'late/x.txt': 'late', 'next/x.txt': 'replaced' });
         renameSync(site.path('all'), site.path('former'));
         renameSync(site.path('next'), site.path('all'));
-        await reload(gateway);
-        assert.deepEqual([await text(gateway, '/late/x.txt'), await text(gateway, '/all/x.txt')], ['late', 'replaced']);
+        const serves = async (path, want) => (await gateway.proxy(path)).text === want;
+        await until('both are served', async () => (await serves('/late/x.txt', 'late')) && serves('/all/x.txt', 'replaced'));
 
         await reload(gateway, [`other:${site.path('a')}`]);
         assertError(await gateway.proxy('/a/x.txt'), coded('files_unavailable'));

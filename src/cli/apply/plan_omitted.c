@@ -1,0 +1,49 @@
+#include "cli/apply/plan_omitted.h"
+
+#include "cli/term/diag.h"
+#include "codec/json/json.h"
+#include "codec/url.h"
+
+enum { PATH_MAX_BYTES = 8192, HTTP_OK = 200 };
+
+static void print_deletions(const json_t *changes, struct str set)
+{
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *change = json_array_get(changes, i);
+        const struct str ns = json_text_member(change, "namespace");
+        if (!str_eq(json_text_member(change, "action"), STR("delete")))
+            continue;
+        diag_note("warning: %.*s %.*s%s%.*s is in the set %.*s but not in the files; it stays "
+                  "without --prune",
+                  STR_ARG(json_text_member(change, "resource")), STR_ARG(ns), ns.len > 0 ? "/" : "",
+                  STR_ARG(json_text_member(change, "name")), STR_ARG(set));
+    }
+}
+
+void plan_omitted_warn(struct client *c, const char *ns, json_t *body)
+{
+    struct client_response response = {0};
+    struct buf path;
+    const struct str set = json_text_member(body, "set");
+    if (set.len == 0 || !json_is_true(json_object_get(body, "exact")) ||
+        json_object_get(body, "prune") != NULL)
+        return;
+    json_t *pruning = json_copy(body);
+    (void)json_object_set_new(pruning, "prune", json_true());
+    (void)json_object_set_new(pruning, "allowEmpty", json_true());
+    buf_init(&path, PATH_MAX_BYTES);
+    if (buf_addf(&path, "/api/v1/plan%s", ns != NULL ? "?namespace=" : "") &&
+        url_encode(&path, str_of(ns))) {
+        const struct client_request post = {
+            .method = "POST", .path = buf_cstr(&path), .body = pruning};
+        (void)!client_send(c, &post, &response);
+    }
+    if (response.status == HTTP_OK)
+        print_deletions(json_object_get(json_object_get(response.json, "data"), "changes"), set);
+    else
+        diag_note("warning: the set %.*s may have members that the files lack; see diff --prune",
+                  STR_ARG(set));
+    client_response_finish(&response);
+    buf_finish(&path);
+    json_decref(pruning);
+}

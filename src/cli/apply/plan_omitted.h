@@ -1,0 +1,12 @@
+/* Omitted members: "exact" removes the fields that the files omit, but only --prune removes whole
+ * resources. A plan without it names them. */
+#ifndef CLI_APPLY_PLAN_OMITTED_H
+#define CLI_APPLY_PLAN_OMITTED_H
+
+#include "cli/client/client.h"
+
+/* Prints a warning for each member of body's set that it lacks, if body is exact and does not
+ * prune. ns may be NULL. */
+void plan_omitted_warn(struct client *c, const char *ns, json_t *body);
+
+#endif

@@ -1,0 +1,94 @@
+#include "server/init/init_drift.h"
+
+#include "base/job_failures.h"
+#include "base/log.h"
+#include "change/apply/change_writer.h"
+#include "codec/json/json.h"
+#include "config/reload_socket.h"
+
+enum { LOGGED_MAX = 10 };
+
+static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_FILE_DRIFT};
+
+void init_drift_finish(struct init_drift *d)
+{
+    json_decref(d->rejected);
+    json_decref(d->restored);
+    model_problems_finish(&d->found);
+}
+
+const char *init_drift_rejection(const struct init_drift *d, const char *path)
+{
+    return json_string_value(json_object_get(d->rejected, path));
+}
+
+void init_drift_add_restored(struct init_drift *d, const char *path)
+{
+    if (d->restored == NULL)
+        d->restored = json_array();
+    (void)json_array_append_new(d->restored, json_string(path));
+}
+
+static void reject(struct init_drift *d, struct str path, const char *why)
+{
+    (void)json_object_setn_new(d->rejected, path.p, path.len, json_text_string(str_of(why)));
+}
+
+bool init_drift_reject(struct init_drift *d, const struct model_problems *problems, const char *why)
+{
+    const size_t before = json_object_size(d->rejected);
+    for (size_t i = 0; i < json_array_size(d->restored); i++) {
+        const struct str path = json_text_str(json_array_get(d->restored, i));
+        for (size_t p = 0; p < problems->n; p++) {
+            if (str_starts(str_of(problems->v[p].path), path))
+                reject(d, path, problems->v[p].text);
+        }
+    }
+    const bool rejects_all = why != NULL && json_object_size(d->rejected) == before;
+    for (size_t i = 0; rejects_all && i < json_array_size(d->restored); i++)
+        reject(d, json_text_str(json_array_get(d->restored, i)), why);
+    return json_object_size(d->rejected) > before;
+}
+
+struct search {
+    struct init_drift *drift;
+    const struct init_missing *file;
+    struct store_read *read;
+};
+
+static bool add_if_unlisted(void *user, struct str key, struct str value)
+{
+    const struct search *s = user;
+    const struct str resource = str_skip(key, STR("init\0").len);
+    struct model_ref ref;
+    char label[MODEL_LABEL_SIZE];
+    (void)value;
+    if (init_missing_contains(s->file, key) || !model_key_parse(resource, &ref) ||
+        !change_writer_is_owned(s->read, resource))
+        return true;
+    model_ref_label(&ref, label);
+    model_problems_add(&s->drift->found, "", "%s is only in the file of another node", label);
+    return true;
+}
+
+void init_drift_find_unlisted(struct init_drift *d, const struct init_missing *file,
+                              struct store_read *read)
+{
+    struct search s = {d, file, read};
+    store_each(read, STORE_META, STR("init\0"), STR(""), add_if_unlisted, &s);
+}
+
+void init_drift_report(const struct init_drift *d)
+{
+    const size_t n = d->found.n;
+    for (size_t i = 0; i < n && i < LOGGED_MAX; i++)
+        log_warn("state", RELOAD_SOCKET_NOT_IN_EFFECT "%s", d->found.v[i].text);
+    if (n > LOGGED_MAX)
+        log_warn("state", RELOAD_SOCKET_NOT_IN_EFFECT "%zu more resources differ", n - LOGGED_MAX);
+    if (n == 0) {
+        job_failures_clear(&SUBJECT);
+        return;
+    }
+    job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY, RELOAD_SOCKET_NOT_IN_EFFECT "%s%s",
+                     d->found.v[0].text, n > 1 ? "; the log names more" : "");
+}

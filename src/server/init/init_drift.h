@@ -1,0 +1,34 @@
+/* Drift: the differences between the top-level entries of the server's file and the store that the
+ * file does not undo. They are logged, and reported as a job failure until the next reload. */
+#ifndef SERVER_INIT_INIT_DRIFT_H
+#define SERVER_INIT_INIT_DRIFT_H
+
+#include "change/change_request.h"
+#include "server/init/init_missing.h"
+
+/* One attempt to apply a file. */
+struct init_drift {
+    json_t *rejected; /* entry's path -> why it cannot be restored; outlives the attempt */
+    json_t *restored; /* the paths of the entries that this attempt restores */
+    struct model_problems found;
+};
+
+void init_drift_finish(struct init_drift *d);
+
+/* Returns why the entry at path cannot be restored, or NULL. */
+const char *init_drift_rejection(const struct init_drift *d, const char *path);
+
+void init_drift_add_restored(struct init_drift *d, const char *path);
+
+/* Rejects the restored entries that problems name. If there is none and why is not NULL, rejects
+ * all of them. Returns true if it rejected one, so that another attempt may succeed. */
+bool init_drift_reject(struct init_drift *d, const struct model_problems *problems,
+                       const char *why);
+
+/* Adds the resources that the file of another node owns and this one lacks. */
+void init_drift_find_unlisted(struct init_drift *d, const struct init_missing *file,
+                              struct store_read *read);
+
+void init_drift_report(const struct init_drift *d);
+
+#endif
