@@ -194,6 +194,7 @@ async function exercise(kind, fields, { needed, values }, cleared) {
     // The server rejects most of these, which the form must then say.
     for (const [i, path] of alone.entries()) {
         cleared.add(path);
+        if (kind === 'route' && path === 'methods') withoutOne[i] = { error: 'only a new route may omit methods' };
         if (withoutOne[i].error && valueAt(created.data, path) === '**redacted**' && schemas[`${kind[0].toUpperCase()}${kind.slice(1)}Input`].required.includes(path)) continue;
         await api('DELETE', address);
         await api('PUT', address, withSource(kind, full));
