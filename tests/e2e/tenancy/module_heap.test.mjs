@@ -15,7 +15,7 @@ const LEAKS = {
     buffers: 'kept.push(new Uint8Array(new ArrayBuffer(2 ** 20)).fill(1).buffer)',
     bodies: 'kept.push(await request.arrayBuffer())',
     weakmap: 'const key = {}; kept.push(key); weak.set(key, new Array(2 ** 17).fill(0.5))',
-    compressors: 'for (let i = 0; i < 4; i++) kept.push(new CompressionStream("gzip"))',
+    compressors: 'for (let i = 0; i < 60; i++) kept.push(new CompressionStream("gzip"))',
     intl: 'for (let i = 0; i < 30; i++) kept.push(new Intl.DateTimeFormat("en", { dateStyle: "full" }))',
 };
 const leaker = (leak) => `const kept = [], weak = new WeakMap();
