@@ -25,11 +25,19 @@ enum {
     CRASH_WINDOW_MS = 10000,
     BACKOFF_FIRST_MS = 250,
     BACKOFF_MAX_MS = 5000,
+    /* limits.drain_timeout_ms is for workers. A short one would lose admin requests and module
+     * writes, and a long one would let one admin client hold up the next control process. */
+    CONTROL_DRAIN_MS = 30000,
 };
 
 static void on_restart(struct timeout *t)
 {
     process_slot_start(container_of(t, struct process_slot, restart));
+}
+
+static uint64_t drain_ms(const struct process_slot *k)
+{
+    return k->role == LAUNCH_CONTROL ? CONTROL_DRAIN_MS : k->shared->drain_ms;
 }
 
 static void on_drain_timeout(struct timeout *t)
@@ -43,7 +51,7 @@ static void on_drain_timeout(struct timeout *t)
     }
     log_warn("server",
              "%s (process %d) was replaced %" PRIu64 " ms ago: closing its remaining connections",
-             k->name, (int)child_pid(k->old->child), k->shared->drain_ms);
+             k->name, (int)child_pid(k->old->child), drain_ms(k));
     k->is_aborting = true;
     child_signal(k->old->child, k->role == LAUNCH_WORKER ? WORKER_SIGNAL_ABORT : SIGKILL);
     timeout_set(&k->grace, WORKER_ABORT_MS);
@@ -287,7 +295,7 @@ static void start_draining(struct process_slot *k, struct process_slot_process *
 {
     k->old = p;
     k->is_aborting = false;
-    timeout_set(&k->grace, k->shared->drain_ms);
+    timeout_set(&k->grace, drain_ms(k));
 }
 
 enum err_code process_slot_adopt(struct process_slot *k, const struct process_slot_process *p,

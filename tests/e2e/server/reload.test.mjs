@@ -375,3 +375,18 @@ test('a stop during a reload ends old and new processes', async () => {
         });
     });
 });
+
+test('an admin request in progress outlives the drain timeout of workers', () =>
+    withGateway({ limits: { drain_timeout_ms: 0 } }, async (gateway) => {
+        const port = Number(new URL(gateway.adminUrl).port);
+        const body = JSON.stringify({ urls: ['http://127.0.0.1:1'] });
+        const [idle, writer] = [await Raw.connect(port), await Raw.connect(port)];
+        writer.send(`PUT /api/v1/service/late HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nExpect: 100-continue\r\nContent-Length: ${body.length}\r\n\r\n`);
+        await writer.see(/100 Continue/);
+        await reload(gateway, (c) => (c.tags = ['new']), /reloading the configuration/);
+        await idle.end(); // the old control process drains
+        writer.send(body);
+        await writer.see(/HTTP\/1.1 201/);
+        await gateway.logged(/reloaded: control and 2 workers replaced/);
+        assert.equal((await gateway.admin('GET', '/api/v1/service/late')).status, 200);
+    }));
