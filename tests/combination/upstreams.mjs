@@ -18,6 +18,17 @@ async function listen(server) {
     return server.address().port;
 }
 
+// The previous response on the connection may be complete but not ended. Node.js would then send
+// 100 Continue after the final head, as the start of the body.
+const continueInOrder = (handler) => (req, res) => {
+    const serve = () => {
+        res.writeContinue();
+        handler(req, res);
+    };
+    if (res.socket) serve();
+    else res.once('socket', serve);
+};
+
 export class Upstreams {
     calm = true;
     mirrored = new Set(); // IDs of the latest requests that the mirror got
@@ -29,10 +40,11 @@ export class Upstreams {
 
     async start(dir, certificate) {
         const handler = (name) => (req, res) => this.#serve(name, req, res).catch(() => res.destroy());
-        const http1 = (name) => http.createServer(handler(name)).on('upgrade', (req, socket) => this.#upgrade(name, req, socket));
+        const http1 = (name) => http.createServer(handler(name)).on('checkContinue', continueInOrder(handler(name)))
+            .on('upgrade', (req, socket) => this.#upgrade(name, req, socket));
         for (const name of ['http', 'provider', 'mirror']) this[name] = `http://${HOST}:${await listen(http1(name))}`;
         this.h2c = `h2c://${HOST}:${await listen(http2.createServer(handler('h2c')))}`;
-        this.https = `https://${HOST}:${await listen(http2.createSecureServer({ ...certificate, allowHTTP1: true }, handler('https')))}`;
+        this.https = `https://${HOST}:${await listen(http2.createSecureServer({ ...certificate, allowHTTP1: true }, handler('https')).on('checkContinue', continueInOrder(handler('https'))))}`;
         this.socket = join(dir, 'upstream.sock');
         this.unix = `unix:${this.socket}`;
         await once(http1('unix').listen(this.socket), 'listening');
