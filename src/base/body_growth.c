@@ -7,6 +7,17 @@ enum {
     WAITING_UPLOAD_PARTS = 4, /* a waiting upload asks for at most this part of the budget */
 };
 
+uint64_t body_growth_begin_wait(struct body_wait *w, uint64_t now_ms, uint64_t limit_ms)
+{
+    w->began_ms = now_ms;
+    return w->total_ms < limit_ms ? limit_ms - w->total_ms : 0;
+}
+
+void body_growth_end_wait(struct body_wait *w, uint64_t now_ms)
+{
+    w->total_ms += now_ms - w->began_ms;
+}
+
 /* A body of unknown length gets twice as much at each step. */
 size_t body_growth_next(const struct body_growth *body)
 {

@@ -1,5 +1,5 @@
 /* Body growth: how much of the body budget (body_budget.h) to reserve for a body that is being
- * read. */
+ * read, and how long to wait for it. */
 #ifndef BASE_BODY_GROWTH_H
 #define BASE_BODY_GROWTH_H
 
@@ -11,6 +11,16 @@ struct body_growth {
     size_t max;
     bool is_http2;
 };
+
+/* The waits of one body share a timeout, however many steps it takes. */
+struct body_wait {
+    uint64_t total_ms; /* of the waits that have ended */
+    uint64_t began_ms;
+};
+
+/* Returns the timeout of this wait: what is left of limit_ms. */
+uint64_t body_growth_begin_wait(struct body_wait *w, uint64_t now_ms, uint64_t limit_ms);
+void body_growth_end_wait(struct body_wait *w, uint64_t now_ms);
 
 /* Returns the size of the next reservation. */
 size_t body_growth_next(const struct body_growth *body);

@@ -3,6 +3,7 @@
 #ifndef PROXY_MODULES_MODULE_CALL_H
 #define PROXY_MODULES_MODULE_CALL_H
 
+#include "base/body_growth.h"
 #include "proxy/proxy_request.h"
 #include "script/script.h"
 
@@ -28,6 +29,7 @@ struct proxy_modules {
     /* See module_memory.h. */
     struct body_claim *claim; /* may be NULL */
     size_t reserved;          /* for the body that is being read; 0: nothing */
+    struct body_wait waited;  /* by that body */
     bool awaits_memory;
 };
 

@@ -77,15 +77,18 @@ static enum body_budget_state grow(struct proxy_request *r, const struct body_gr
     m->awaits_memory = state == BODY_BUDGET_WAITING;
     if (m->awaits_memory) {
         m->reserved = later;
-        proxy_request_timer_set(r, o->body_wait_ms);
+        const uint64_t now_ms = loop_now_ms(r->proxy->loop);
+        proxy_request_timer_set(r, body_growth_begin_wait(&m->waited, now_ms, o->body_wait_ms));
     }
     return state;
 }
 
 static void end_wait(struct proxy_request *r)
 {
-    if (r->modules->awaits_memory)
-        proxy_request_timer_clear(r);
+    if (!r->modules->awaits_memory)
+        return;
+    proxy_request_timer_clear(r);
+    body_growth_end_wait(&r->modules->waited, loop_now_ms(r->proxy->loop));
     r->modules->awaits_memory = false;
 }
 
@@ -119,6 +122,7 @@ void module_memory_settle(struct proxy_request *r)
     if (m->claim == NULL && size <= BODY_BUDGET_FREE)
         return;
     end_wait(r);
+    m->waited = (struct body_wait){0};
     body_budget_set(r->proxy->options.bodies, &m->claim, namespace_of(r), size);
 }
 

@@ -47,6 +47,7 @@ struct host_collector {
     double ticket; /* of the collectorAdd() that waits; 0: none */
     struct loop_task task;
     struct timeout wait;
+    struct body_wait waited;
 };
 
 static void destroy(struct host_collector *c)
@@ -110,6 +111,7 @@ static void on_task(struct loop_task *t)
         return;
     c->ticket = 0;
     timeout_clear(&c->wait);
+    body_growth_end_wait(&c->waited, loop_now_ms(r->vm->loop));
     if (c->failure == NO_FAILURE) {
         script_run_settle(r, ticket, SCRIPT_RUN_RESOLVE, NULL);
         return;
@@ -164,7 +166,9 @@ static enum body_budget_state grow(struct host_collector *c)
     const enum body_budget_state state = body_budget_reserve(host->bodies, &c->claim, &q);
     if (state == BODY_BUDGET_WAITING) {
         c->reserved = later;
-        timeout_set_from_now(&c->wait, host->body_wait_ms);
+        const uint64_t now_ms = loop_now_ms(r->vm->loop);
+        timeout_set_from_now(&c->wait,
+                             body_growth_begin_wait(&c->waited, now_ms, host->body_wait_ms));
     }
     return state;
 }
