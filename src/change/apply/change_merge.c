@@ -2,15 +2,15 @@
  * are not the file's, and decodes the result. If that is invalid, it tries again with fewer. */
 #include "change/apply/change_merge.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "change/apply/change_omitted.h"
 #include "codec/json/json.h"
+#include "codec/json/json_hash.h"
 #include "model/fields.h"
 
-enum { HASH_SIZE = 17, NAME_SIZE = 384 };
+enum { NAME_SIZE = 384 };
 
 /* A value of a resource: a field, or a member of a map. */
 struct unit {
@@ -128,20 +128,15 @@ static void each_unit_of(const struct model_resource *r, unit_fn fn, void *user)
 }
 
 /* All certificates have one hash, because the server reloads their files without a new record. */
-static void hash_unit(const struct unit *u, char out[HASH_SIZE])
+static void hash_unit(const struct unit *u, char out[JSON_HASH_SIZE])
 {
-    struct buf text;
-    buf_init(&text, SIZE_MAX / 4);
-    if ((u->field->flags & FIELDS_PEM) == 0)
-        (void)!json_text_write(&text, u->value);
-    (void)snprintf(out, HASH_SIZE, "%016" PRIx64, str_hash(buf_str(&text)));
-    buf_finish(&text);
+    json_hash_value((u->field->flags & FIELDS_PEM) == 0 ? u->value : NULL, out);
 }
 
 /* Returns true if the last write gave u its value. */
 static bool was_written(const json_t *last, const struct unit *u)
 {
-    char hash[HASH_SIZE];
+    char hash[JSON_HASH_SIZE];
     const json_t *recorded = json_object_get(last, u->name);
     if (recorded == NULL)
         return false;
@@ -157,7 +152,7 @@ struct listing {
 static void add_hash(void *user, const struct unit *u)
 {
     const struct listing *l = user;
-    char hash[HASH_SIZE];
+    char hash[JSON_HASH_SIZE];
     if (u->member == NULL && has_bit(l->skipped, u->index))
         return;
     hash_unit(u, hash);

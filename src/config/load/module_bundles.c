@@ -3,7 +3,6 @@
 #include "config/load/module_bundles.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,9 +13,10 @@
 
 #include "base/private_file.h"
 #include "codec/json/json.h"
+#include "codec/json/json_hash.h"
 #include "config/file_text.h"
 
-enum { HASH_SIZE = 17, TEXT_MAX = 256 * 1024 * 1024 };
+enum { TEXT_MAX = 256 * 1024 * 1024 };
 
 /* Internal: the path of the private bundles of "dgate check" or "dgate dev". */
 #define PRIVATE_VARIABLE "DGATE_PRIVATE_BUNDLES"
@@ -55,15 +55,6 @@ bool module_bundles_make_private(void)
     (void)snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), private_fd);
     return private_fd >= 0 && write(private_fd, "{}", 2) == 2 &&
            setenv(PRIVATE_VARIABLE, path, 1) == 0;
-}
-
-static void hash_entry(const json_t *entry, char out[HASH_SIZE])
-{
-    struct buf text;
-    buf_init(&text, TEXT_MAX);
-    (void)!json_text_write(&text, entry);
-    (void)snprintf(out, HASH_SIZE, "%016" PRIx64, str_hash(buf_str(&text)));
-    buf_finish(&text);
 }
 
 static json_t *changes_of(json_t *before, json_t *after)
@@ -129,9 +120,9 @@ enum err_code module_bundles_save(const char *path, const json_t *before, const 
         return err_set(e, ERR_INVALID, "%s: the path is too long", path);
     json_t *bundles = json_object();
     for (size_t i = 0; i < json_array_size(before); i++) {
-        char hash[HASH_SIZE];
+        char hash[JSON_HASH_SIZE];
         json_t *changes = changes_of(json_array_get(before, i), json_array_get(after, i));
-        hash_entry(json_array_get(before, i), hash);
+        json_hash_value(json_array_get(before, i), hash);
         if (json_object_size(changes) > 0)
             (void)json_object_set(bundles, hash, changes);
         json_decref(changes);
@@ -170,8 +161,8 @@ void module_bundles_use(const char *path, json_t *modules, struct report *r)
     if (bundles == NULL)
         report_warning(r, "", "cannot read the bundled modules in %s: %s", at.file, e.msg);
     for (size_t i = 0; i < json_array_size(modules); i++) {
-        char hash[HASH_SIZE];
-        hash_entry(json_array_get(modules, i), hash);
+        char hash[JSON_HASH_SIZE];
+        json_hash_value(json_array_get(modules, i), hash);
         apply_changes(json_array_get(modules, i), json_object_get(bundles, hash));
     }
     json_decref(bundles);

@@ -1,33 +1,30 @@
 #include "server/init/init_node.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/container.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "change/kv/system_entries.h"
 #include "codec/json/json.h"
-
-enum { FILE_MAX = 1024 * 1024 * 1024, HASH_SIZE = 17 };
+#include "codec/json/json_hash.h"
 
 struct init_run {
     struct init_node node;
-    char file[HASH_SIZE]; /* hash; "": too large to hash, always treated as changed */
+    char file[JSON_HASH_SIZE];
     init_resources_done done;
     void *user;
 };
 
-static void hash_file(const struct config *config, char out[HASH_SIZE])
+static void hash_file(const struct config *config, char out[JSON_HASH_SIZE])
 {
-    struct buf text;
-    const json_t *first = json_object_get(config->top_level, "first");
-    buf_init(&text, FILE_MAX);
-    if (buf_addf(&text, "%d %s ", (int)config->disable_default_namespace, config->proxy.init_set) &&
-        (config->init_resources == NULL || json_text_write(&text, config->init_resources)) &&
-        (first == NULL || json_text_write(&text, first)))
-        (void)snprintf(out, HASH_SIZE, "%016llx", (unsigned long long)str_hash(buf_str(&text)));
-    buf_finish(&text);
+    const json_t *const parts[] = {config->init_resources,
+                                   json_object_get(config->top_level, "first")};
+    json_t *prefix =
+        json_sprintf("%d %s ", (int)config->disable_default_namespace, config->proxy.init_set);
+    json_hash_values(json_text_str(prefix), parts, ARRAY_LEN(parts), out);
+    json_decref(prefix);
 }
 
 static bool on_hash_entry(void *user, struct str key, struct str value)
@@ -116,7 +113,7 @@ void init_node_apply(const struct init_node *node, init_resources_done done, voi
     *s = (struct init_run){.node = *node, .done = done, .user = user};
     hash_file(node->config, s->file);
     const struct str hash = json_text_str(json_object_get(last, "hash"));
-    if (hash.len > 0 && str_eq(hash, str_of(s->file))) {
+    if (str_eq(hash, str_of(s->file))) {
         run(s, true, on_only_recorded);
     } else if (joins) {
         if (json_object_size(node->config->init_resources) > 0) {

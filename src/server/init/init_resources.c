@@ -10,6 +10,7 @@
 #include "change/apply/change_writer.h"
 #include "change/validate/change_set.h"
 #include "codec/json/json.h"
+#include "codec/json/json_hash.h"
 #include "config/origins.h"
 #include "config/reload_socket.h"
 #include "server/init/init_drift.h"
@@ -103,16 +104,6 @@ static void add_meta(struct apply_run *a, struct str key, struct str value)
                            .key = copy_string(a, key),
                            .value = copy_string(a, value)};
     vec_push(&a->ops, op);
-}
-
-static bool hash_entry(const json_t *entry, char out[17])
-{
-    struct buf text;
-    buf_init(&text, (size_t)16 * 1024 * 1024);
-    bool ok = json_text_write(&text, entry);
-    (void)snprintf(out, 17, "%016llx", (unsigned long long)str_hash(buf_str(&text)));
-    buf_finish(&text);
-    return ok;
 }
 
 /* Adds an unchanged resource to the file's set by rewriting it as is. A resource that another set
@@ -233,8 +224,9 @@ static void add_entry(struct apply_run *a, enum model_kind kind, json_t *entry, 
     struct buf key;
     buf_init(&key, STORE_KEY_MAX);
     const struct model_ref ref = model_ref_of(r);
-    char hash[17];
-    if (hash_entry(entry, hash) && buf_add(&key, HASH_PREFIX) && model_key(&key, &ref)) {
+    char hash[JSON_HASH_SIZE];
+    json_hash_value(entry, hash);
+    if (buf_add(&key, HASH_PREFIX) && model_key(&key, &ref)) {
         const struct change_writer_entry e = {.key = str_skip(buf_str(&key), HASH_PREFIX.len),
                                               .resource = &r,
                                               .stated = change_merge_stated(kind, entry),
@@ -244,8 +236,7 @@ static void add_entry(struct apply_run *a, enum model_kind kind, json_t *entry, 
         init_missing_add(&a->file, buf_str(&key));
         write_entry(a, &e, buf_str(&key), hash);
     } else {
-        model_problems_add(&a->problems, path,
-                           "the entry is too large, or its names are too long for a store key");
+        model_problems_add(&a->problems, path, "the entry's names are too long for a store key");
     }
     model_destroy(r);
     buf_finish(&key);
