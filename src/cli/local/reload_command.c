@@ -5,6 +5,7 @@
 #include "cli/local/server_file.h"
 #include "cli/local/server_output.h"
 #include "cli/term/diag.h"
+#include "config/load/module_bundles.h"
 #include "config/reload_socket.h"
 
 static const struct usage USAGE = {
@@ -68,12 +69,11 @@ static enum exit_status print_result(const char *name, enum reload_socket_outcom
     return print_outcome(name, has_restored ? RELOAD_SOCKET_RELOADED : outcome);
 }
 
-static enum exit_status reload(struct server_file *f, const struct arguments *a)
+/* Sets *is_rejected to false if the server may use the new bundles. */
+static enum exit_status request(struct server_file *f, bool *is_rejected)
 {
     struct buf report;
     const char *name = f->path != NULL ? f->path : "the default configuration";
-    if (command_check_operands(a, 0) != EXIT_STATUS_OK)
-        return EXIT_STATUS_USAGE;
     if (!server_file_bundle(f, NULL))
         return print_outcome(name, RELOAD_SOCKET_FAILED);
     const int fd = reload_socket_connect(f->path, 0);
@@ -85,9 +85,25 @@ static enum exit_status reload(struct server_file *f, const struct arguments *a)
     }
     const enum reload_socket_outcome outcome = reload_socket_read_response(fd, &report);
     (void)close(fd);
+    *is_rejected = outcome == RELOAD_SOCKET_FAILED;
     print_report(f, buf_str(&report));
     const enum exit_status status = print_result(name, outcome, buf_str(&report));
     buf_finish(&report);
+    return status;
+}
+
+/* The server reads the bundles from their file, so they are saved before it can reject them. */
+static enum exit_status reload(struct server_file *f, const struct arguments *a)
+{
+    struct err e = {0};
+    bool is_rejected = true;
+    if (command_check_operands(a, 0) != EXIT_STATUS_OK)
+        return EXIT_STATUS_USAGE;
+    struct module_bundles_snapshot *before = module_bundles_snapshot_create(f->path);
+    const enum exit_status status = request(f, &is_rejected);
+    if (is_rejected && module_bundles_snapshot_restore(before, &e) != ERR_OK)
+        diag_error("%s", e.msg);
+    module_bundles_snapshot_destroy(before);
     return status;
 }
 

@@ -3,14 +3,17 @@
 #include "config/load/module_bundles.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/mem.h"
 #include "base/private_file.h"
 #include "codec/json/json.h"
 #include "codec/json/json_hash.h"
@@ -75,15 +78,21 @@ static json_t *changes_of(json_t *before, json_t *after)
     return changes;
 }
 
+static json_t *read_saved(const struct location *at, struct err *e)
+{
+    struct buf text;
+    buf_init(&text, TEXT_MAX);
+    json_t *saved =
+        file_text_read(at->file, &text, e) == ERR_OK ? json_text_parse(buf_str(&text), e) : NULL;
+    buf_finish(&text);
+    return saved;
+}
+
 /* An unchanged file is not written, so that a reload works in a read-only folder. */
 static bool is_saved(const struct location *at, const json_t *bundles)
 {
-    struct buf text;
     struct err e = {0};
-    buf_init(&text, TEXT_MAX);
-    json_t *saved =
-        file_text_read(at->file, &text, &e) == ERR_OK ? json_text_parse(buf_str(&text), &e) : NULL;
-    buf_finish(&text);
+    json_t *saved = read_saved(at, &e);
     const bool is_equal = json_equal(saved, bundles) != 0;
     json_decref(saved);
     return is_equal;
@@ -134,6 +143,45 @@ enum err_code module_bundles_save(const char *path, const json_t *before, const 
     return rc;
 }
 
+struct module_bundles_snapshot {
+    const char *path; /* borrowed; NULL: there is nothing to restore */
+    struct location at;
+    int lock; /* the folder; -1: it does not exist */
+    json_t *bundles;
+};
+
+struct module_bundles_snapshot *module_bundles_snapshot_create(const char *path)
+{
+    struct err e = {0};
+    struct module_bundles_snapshot *s = mem_alloc(sizeof(*s));
+    *s = (struct module_bundles_snapshot){.lock = -1};
+    if (path == NULL || !locate(path, &s->at))
+        return s;
+    s->lock = open(s->at.folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (s->lock >= 0)
+        (void)flock(s->lock, LOCK_EX);
+    s->bundles = read_saved(&s->at, &e);
+    if (s->bundles != NULL || access(s->at.file, F_OK) != 0)
+        s->path = path;
+    return s;
+}
+
+void module_bundles_snapshot_destroy(struct module_bundles_snapshot *s)
+{
+    if (s->lock >= 0)
+        (void)close(s->lock);
+    json_decref(s->bundles);
+    free(s);
+}
+
+enum err_code module_bundles_snapshot_restore(const struct module_bundles_snapshot *s,
+                                              struct err *e)
+{
+    if (s->path == NULL || write_shared(s->path, &s->at, s->bundles))
+        return ERR_OK;
+    return err_set(e, ERR_IO, "cannot restore %s: %s", s->at.file, strerror(errno));
+}
+
 static void apply_changes(json_t *module, json_t *changes)
 {
     const char *key = NULL;
@@ -150,14 +198,10 @@ static void apply_changes(json_t *module, json_t *changes)
 void module_bundles_use(const char *path, json_t *modules, struct report *r)
 {
     struct location at;
-    struct buf text;
     struct err e = {0};
     if (json_array_size(modules) == 0 || !locate(path, &at) || access(at.file, F_OK) != 0)
         return;
-    buf_init(&text, TEXT_MAX);
-    json_t *bundles =
-        file_text_read(at.file, &text, &e) == ERR_OK ? json_text_parse(buf_str(&text), &e) : NULL;
-    buf_finish(&text);
+    json_t *bundles = read_saved(&at, &e);
     if (bundles == NULL)
         report_warning(r, "", "cannot read the bundled modules in %s: %s", at.file, e.msg);
     for (size_t i = 0; i < json_array_size(modules); i++) {

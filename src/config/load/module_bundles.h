@@ -12,6 +12,16 @@
 enum err_code module_bundles_save(const char *path, const json_t *before, const json_t *after,
                                   struct err *e) __attribute__((warn_unused_result));
 
+/* The saved bundles at one time. While it exists, other processes wait for their own. */
+struct module_bundles_snapshot;
+
+struct module_bundles_snapshot *module_bundles_snapshot_create(const char *path);
+void module_bundles_snapshot_destroy(struct module_bundles_snapshot *s);
+
+/* Undoes each module_bundles_save() since the snapshot. */
+enum err_code module_bundles_snapshot_restore(const struct module_bundles_snapshot *s,
+                                              struct err *e) __attribute__((warn_unused_result));
+
 /* From now on, this process saves bundles in memory, where only the servers that it starts read
  * them. Returns false with errno set on failure. */
 bool module_bundles_make_private(void) __attribute__((warn_unused_result));

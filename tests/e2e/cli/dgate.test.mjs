@@ -1,7 +1,7 @@
 // The dgate command: help, completion, run, reload and check.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { CLI } from '../lib/cli.mjs';
@@ -91,7 +91,7 @@ test('run and reload bundle npm imports, which survive an upgrade', async (t) =>
     assert.equal((await gateway.proxy('/')).text, 'two');
 });
 
-test('check and dev leave the bundles of a running server alone', async (t) => {
+test('check, dev and a rejected reload leave the bundles of a running server alone', async (t) => {
     const gateway = await run(t, { 'dgate.yaml': FILE, 'm.ts': `import { text } from "./text";\n${responding('text')}`, 'text.ts': 'export const text = "one";' });
     writeFiles(gateway.dir, { 'text.ts': 'export const text = "draft";' });
     await expect(gateway.dir, ['check'], 0, /dgate\.yaml: ok/);
@@ -99,8 +99,16 @@ test('check and dev leave the bundles of a running server alone', async (t) => {
     assert.equal((await dev.get('/')).text, 'draft');
     dev.child.kill('SIGINT');
     await dev.exited;
+    for (const rejected of [`${FILE}log_level: loud\n`, FILE.replace('modules: [m]', 'service: gone')]) {
+        writeFiles(gateway.dir, { 'dgate.yaml': rejected });
+        for (const { status } of await Promise.all([1, 2].map(() => dgate(gateway.dir, ['reload'])))) assert.equal(status, 1);
+    }
+    writeFiles(gateway.dir, { 'dgate.yaml': FILE, 'other.yaml': FILE });
+    await expect(gateway.dir, ['reload', '-c', 'other.yaml'], 4, /no server runs/);
+    assert.deepEqual(readdirSync(join(gateway.dir, '.dgate')).filter((name) => name.includes('bundles')), ['dgate.yaml.bundles.json']);
+    const from = gateway.log.length;
     gateway.child.kill('SIGHUP');
-    await gateway.logged('nothing to reload');
+    await gateway.logged('nothing to reload', from);
     assert.equal((await gateway.proxy('/')).text, 'one');
 });
 
