@@ -28,6 +28,21 @@ test('an upgrade changes nothing, and the next edit of the file takes effect', a
     }
 });
 
+test('a policy that is deleted together with the upgrade stays, and is reported', async () => {
+    const config = { workers: 1, proxy: { init_resources: { routes: [route('inner', { respond: { text: 'ok' } })] } } };
+    const node = await startReleased(LAST_RELEASE, (options) => new Gateway(config, options).start());
+    try {
+        node.config.proxy.init_resources.routes = [route('inner')];
+        writeFileSync(node.file, JSON.stringify(node.config));
+        await upgrade(node);
+        await node.logged('route default/inner has policies.respond, which the file lacks');
+        assert.equal((await node.proxy('/inner')).text, 'ok');
+        assert.match((await node.admin('GET', '/api/v1/attention')).text, /inner has policies\.respond/);
+    } finally {
+        await node.remove();
+    }
+});
+
 test('a node of the last release follows what the file of a newer one removes', () => withServers(async (servers) => {
     const respond = { respond: { text: 'ok' } };
     const old = await startReleased(LAST_RELEASE, (options) => servers.node('old', undefined, {}, options));

@@ -1,5 +1,5 @@
-/* A record is {"fields": see change_merge_fields(), "owned": true, "id": text, "hash": text}; only
- * the first member is always present. */
+/* A record is {"fields": see change_merge_fields(), "leftovers": likewise, "owned": true, "id": text,
+ * "hash": text}; only the first member is always present. */
 #include "change/apply/change_writer.h"
 
 #include <string.h>
@@ -23,6 +23,7 @@ void change_writer_finish(struct change_writer *w)
     }
     vec_finish(&w->ops);
     model_problems_finish(&w->notes);
+    model_problems_finish(&w->leftovers);
     json_decref(w->listed);
     json_decref(w->deleted);
     w->listed = w->deleted = NULL;
@@ -103,12 +104,60 @@ static bool has_secret(const struct model_resource *r)
     return has;
 }
 
-void change_writer_record(struct change_writer *w, const struct change_writer_entry *e)
+/* Adds to record, and reports, the candidates that r has and the record's fields lack. */
+static void add_leftovers(struct change_writer *w, json_t *record, json_t *candidates,
+                          const struct model_resource *r)
+{
+    const json_t *fields = json_object_get(record, "fields");
+    const char *name = NULL;
+    json_t *hash = NULL;
+    char label[MODEL_LABEL_SIZE];
+    struct buf names;
+    json_t *present = change_merge_fields(r, UINT64_MAX);
+    json_t *leftovers = json_object();
+    buf_init(&names, NAMES_MAX);
+    json_object_foreach(candidates, name, hash)
+    {
+        if (json_object_get(fields, name) != NULL ||
+            !json_equal(hash, json_object_get(present, name)))
+            continue;
+        (void)json_object_set(leftovers, name, hash);
+        (void)!buf_addf(&names, "%s%s", names.len > 0 ? ", " : "", name);
+    }
+    const struct model_ref ref = model_ref_of(r);
+    model_ref_label(&ref, label);
+    if (names.len > 0) {
+        model_problems_add(&w->leftovers, "", "%s has %s, which the file lacks", label,
+                           buf_cstr(&names));
+        (void)json_object_set(record, "leftovers", leftovers);
+    }
+    buf_finish(&names);
+    json_decref(leftovers);
+    json_decref(present);
+}
+
+/* The same for the leftovers of the last record and the stored resource. */
+static void add_stored_leftovers(struct change_writer *w, const struct change_writer_entry *e,
+                                 json_t *record, const json_t *last)
+{
+    json_t *candidates = json_object_get(last, "leftovers");
+    struct model_resource *stored =
+        candidates != NULL ? read_stored(w, (*e->resource)->kind, e->key) : NULL;
+    if (stored != NULL)
+        add_leftovers(w, record, candidates, stored);
+    model_destroy(stored);
+}
+
+void change_writer_find_leftovers(struct change_writer *w, const struct change_writer_entry *e)
+{
+    json_t *record = read_record(w, e->key);
+    add_stored_leftovers(w, e, record, record);
+    json_decref(record);
+}
+
+static json_t *make_record(const struct change_writer *w, const struct change_writer_entry *e)
 {
     const struct model_resource *r = *e->resource;
-    if (r->kind == MODEL_DOCUMENT)
-        return;
-    json_t *last = read_record(w, e->key);
     json_t *record = json_pack("{s:o}", "fields", change_merge_fields(r, e->stated));
     if (e->is_owned)
         (void)json_object_set_new(record, "owned", json_true());
@@ -116,13 +165,29 @@ void change_writer_record(struct change_writer *w, const struct change_writer_en
         (void)json_object_set_new(record, "id", json_text_string(w->id));
     if (e->hash != NULL && !has_secret(r))
         (void)json_object_set_new(record, "hash", json_string(e->hash));
+    return record;
+}
+
+/* Takes both records. */
+static void replace_record(struct change_writer *w, struct str key, json_t *last, json_t *record)
+{
     if (!json_equal(record, last))
-        write_record(w, e->key, record);
+        write_record(w, key, record);
     if (w->listed == NULL)
         w->listed = json_object();
-    (void)json_object_setn_new_nocheck(w->listed, e->key.p, e->key.len, json_true());
+    (void)json_object_setn_new_nocheck(w->listed, key.p, key.len, json_true());
     json_decref(record);
     json_decref(last);
+}
+
+void change_writer_record(struct change_writer *w, const struct change_writer_entry *e)
+{
+    if ((*e->resource)->kind == MODEL_DOCUMENT)
+        return;
+    json_t *last = read_record(w, e->key);
+    json_t *record = make_record(w, e);
+    add_stored_leftovers(w, e, record, last);
+    replace_record(w, e->key, last, record);
 }
 
 struct change_writer_state change_writer_inspect(const struct change_writer *w,
@@ -185,12 +250,39 @@ static void merge(struct change_writer *w, const struct change_writer_entry *e,
     json_decref(record);
 }
 
+/* Returns the values that may be leftovers after a write, or NULL. */
+static json_t *leftover_candidates(const struct change_writer *w,
+                                   const struct change_writer_entry *e, const json_t *last)
+{
+    if (last != NULL || w->id.len > 0)
+        return json_incref(json_object_get(last, "leftovers"));
+    struct model_resource *stored = read_stored(w, (*e->resource)->kind, e->key);
+    if (stored == NULL)
+        return NULL;
+    json_t *candidates = change_merge_fields(stored, UINT64_MAX);
+    json_t *own = change_merge_fields(*e->resource, UINT64_MAX); /* includes derived values */
+    for (void *it = json_object_iter(own); it != NULL; it = json_object_iter_next(own, it))
+        (void)json_object_del(candidates, json_object_iter_key(it));
+    json_decref(own);
+    if (str_eq(e->key, DEFAULT_NAMESPACE))
+        (void)json_object_del(candidates, "tags"); /* the server's */
+    model_destroy(stored);
+    return candidates;
+}
+
 void change_writer_merge(struct change_writer *w, const struct change_writer_entry *e,
                          struct model_problems *problems)
 {
-    change_writer_record(w, e);
-    if ((*e->resource)->kind != MODEL_DOCUMENT)
-        merge(w, e, problems);
+    if ((*e->resource)->kind == MODEL_DOCUMENT)
+        return;
+    json_t *last = read_record(w, e->key);
+    json_t *record = make_record(w, e);
+    json_t *candidates = leftover_candidates(w, e, last);
+    merge(w, e, problems);
+    if (candidates != NULL)
+        add_leftovers(w, record, candidates, *e->resource);
+    json_decref(candidates);
+    replace_record(w, e->key, last, record);
 }
 
 /* --- pruning --- */

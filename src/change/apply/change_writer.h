@@ -15,10 +15,11 @@ struct change_writer {
 
     struct {
         VEC_OF(struct engine_op);
-    } ops;                       /* update the records; submit them with the change */
-    struct model_problems notes; /* what is removed, and what stays; report them on success */
-    json_t *listed;              /* the store keys of the entries */
-    json_t *deleted;             /* the labels of the pruned resources */
+    } ops;                           /* update the records; submit them with the change */
+    struct model_problems notes;     /* what is removed, and what stays; report them on success */
+    struct model_problems leftovers; /* see change_writer_find_leftovers() */
+    json_t *listed;                  /* the store keys of the entries */
+    json_t *deleted;                 /* the labels of the pruned resources */
 };
 
 void change_writer_finish(struct change_writer *w);
@@ -46,6 +47,11 @@ struct change_writer_state change_writer_inspect(const struct change_writer *w,
 /* Like change_merge_list_drift(), for the stored resource of an entry. */
 void change_writer_list_drift(const struct change_writer *w, const struct change_writer_entry *e,
                               bool has_files, struct buf *names);
+
+/* Adds a line to w->leftovers if the stored resource has values that the first recorded write kept,
+ * and that the entry still lacks. An earlier release may have written them from the same file. Only
+ * writers without an id have leftovers. The next two functions do this too. */
+void change_writer_find_leftovers(struct change_writer *w, const struct change_writer_entry *e);
 
 /* Records an entry whose resource is not written. */
 void change_writer_record(struct change_writer *w, const struct change_writer_entry *e);

@@ -8,6 +8,10 @@
 
 enum { LOGGED_MAX = 10 };
 
+#define LEFTOVER_ADVICE                                                                            \
+    "; the file has no record of writing that, so remove it with dgate apply --exact or the "      \
+    "admin API, or add it to the file"
+
 static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_FILE_DRIFT};
 
 void init_drift_finish(struct init_drift *d)
@@ -91,4 +95,21 @@ void init_drift_report(const struct init_drift *d)
     }
     job_failures_set(&SUBJECT, JOB_FAILURES_NO_RETRY, RELOAD_SOCKET_NOT_IN_EFFECT "%s%s",
                      d->found.v[0].text, n > 1 ? "; the log names more" : "");
+}
+
+void init_drift_report_leftovers(const struct model_problems *leftovers)
+{
+    const struct job_failures_subject s = {.job = JOB_FAILURES_FILE_DRIFT,
+                                           .item = STR("leftovers")};
+    const size_t n = leftovers->n;
+    for (size_t i = 0; i < n && i < LOGGED_MAX; i++)
+        log_warn("state", "%s" LEFTOVER_ADVICE, leftovers->v[i].text);
+    if (n > LOGGED_MAX)
+        log_warn("state", "%zu more resources have fields that the file lacks", n - LOGGED_MAX);
+    if (n == 0) {
+        job_failures_clear(&s);
+        return;
+    }
+    job_failures_set(&s, JOB_FAILURES_NO_RETRY, "%s%s" LEFTOVER_ADVICE, leftovers->v[0].text,
+                     n > 1 ? " (the log names more)" : "");
 }

@@ -31,4 +31,7 @@ void init_drift_find_unlisted(struct init_drift *d, const struct init_missing *f
 
 void init_drift_report(const struct init_drift *d);
 
+/* Reports the leftovers of change/apply/change_writer.h. They do not fail a reload. */
+void init_drift_report_leftovers(const struct model_problems *leftovers);
+
 #endif

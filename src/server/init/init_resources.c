@@ -191,6 +191,8 @@ static void write_entry(struct apply_run *a, const struct change_writer_entry *e
     if (a->only_records && !is_restored) {
         if (was_applied && state.revision != 0 && !state.is_recorded)
             change_writer_record(&a->writer, e);
+        else
+            change_writer_find_leftovers(&a->writer, e);
         return;
     }
     const bool is_document = (*e->resource)->kind == MODEL_DOCUMENT;
@@ -458,6 +460,7 @@ static void log_notes(const struct apply_run *a)
     for (size_t i = 0; i < a->writer.notes.n; i++)
         log_note(a, a->writer.notes.v[i].text);
     init_drift_report(&a->drift);
+    init_drift_report_leftovers(&a->writer.leftovers);
 }
 
 /* Records alone are not worth a failed start: the next one writes them. */

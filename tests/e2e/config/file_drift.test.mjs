@@ -78,6 +78,7 @@ test('a node with another file undoes nothing, and says so', () => withServers(a
     await settled([first, second]);
     await reload(second, 1, /default\/a differs in policies\.access: another node[^]*default\/new is missing[^]*default\/old is only in the file of another node/);
     assert.match(await doctor(second), /the file is not in effect/);
+    assert.deepEqual(await Promise.all(['/a', '/old', '/new'].map((path) => status(second, path))), [200, 200, 404]);
 
     write(first, { routes: newer });
     await reload(first, 0, /reloaded/);
@@ -91,6 +92,28 @@ test('a node with another file undoes nothing, and says so', () => withServers(a
     await reload(first, 0, /reloaded/);
     await reload(second, 1, /default\/a differs in policies\.access[^]*default\/new is missing/);
     assert.deepEqual([(await read(second, 'route/a')).policies.access.allow, await status(second, '/new')], [['10.1.0.0/16'], 404]);
+}));
+
+test('a field that the file keeps without a record of it is reported until it is settled', () => withGateway({ workers: 1 }, async (gateway) => {
+    const bare = (name, more) => ({ name, paths: [`/${name}`], ...more });
+    await gateway.put('route', bare('a', { hosts: ['a.test'], policies: { access: false } }));
+    await gateway.put('route', bare('plain', { tags: ['replaced'] }));
+    await gateway.put('route', bare('inner', { policies: { access: false } }));
+    const save = (more) => write(gateway, {
+        namespaces: [{ name: 'default' }], routes: [bare('a', more), bare('plain')], proxy: { ...gateway.config.proxy, init_resources: { routes: [bare('inner')] } },
+    });
+    save();
+    const first = await reload(gateway, 0, /route default\/inner has policies\.access, which[^]*route default\/a has hosts, policies\.access, which the file lacks/);
+    assert.equal(first.match(/which the file lacks/g).length, 2);
+    await change(gateway, 'PATCH', 'route/inner', { policies: { access } });
+    await change(gateway, 'PATCH', 'route/plain', { policies: { access } });
+    save({ hosts: ['a.test'] });
+    assert.equal((await reload(gateway, 0, /a has policies\.access, which/)).match(/which the file lacks/g).length, 1);
+    await reload(gateway, 0, /a has policies\.access, which[^]*nothing to reload/);
+    assert.match(await doctor(gateway), /route default\/a has policies\.access, which the file lacks/);
+    save({ policies: { access: false } });
+    await reload(gateway, 0, /removed from route default\/a: hosts/);
+    assert.doesNotMatch(await doctor(gateway), /the file lacks/);
 }));
 
 const site = { policies: { respond } };
