@@ -26,7 +26,7 @@
 enum {
     NAME_SIZE = 96,
     WARN_INTERVAL_MS = 10 * 60 * 1000,
-    DRAIN_MS = 1000,
+    DRAIN_MS = 1000,                /* for each request of the final export */
     WRITE_COST = 20,                /* cost of writing a series; a lookup costs 1 */
     WORK_BUDGET = 250 * WRITE_COST, /* budget per loop iteration */
 };
@@ -325,6 +325,8 @@ static void on_sent(void *user, const char *why)
             log_warn("server", "metrics were not sent: %s (otlp.endpoint)", why);
             e->warned_ms = now;
         }
+    } else if (e->drained != NULL) {
+        timeout_set(&e->timer, DRAIN_MS);
     }
     schedule_next(e);
 }
