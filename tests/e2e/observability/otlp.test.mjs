@@ -134,6 +134,9 @@ test('an attempt\'s span ends at the request timeout, and excludes later module 
         }`);
         await gateway.put('service', { name: 's', urls: [url], totalTimeout: '300ms' });
         await gateway.put('route', { name: 'r', paths: ['/'], methods: ['*'], service: 's', modules: ['m'] });
+        // Loading the module counts toward the timeout, so an unsampled request does that first.
+        const headers = { traceparent: `00-${TRACE}-${PARENT}-00` };
+        await until('the module has loaded', async () => (await gateway.proxy('/', { headers })).text === 'late');
         assert.equal((await gateway.proxy('/')).status, 504);
         const spans = await spansOf(collector, 3);
         const attempt = spans.find((span) => span.attributes['url.full']);
@@ -281,20 +284,23 @@ test('an abandoned change still commits during the final flush', async () => {
     await withUpstream(silent, (endpoint) => withGateway({ workers: 1, otlp: { endpoint, trace_percent: 0, metrics_interval_ms: 0 } }, async (gateway) => {
         await gateway.module('m', 'export const requestHandler = () => console.log("seen");');
         await gateway.put('route', { name: 'm', paths: ['/m'], methods: ['GET'], modules: ['m'] });
+        // The change waits for a schema check. Unlike compiling, that fits into the flush on a busy machine.
+        await gateway.put('collection', { name: 'c', schema: { type: 'string' } });
+        await gateway.put('document', { id: 'first', collection: 'c', data: 'x' });
+        const late = '/api/v1/document/default/c/late';
         await gateway.proxy('/m');
         await until('lines are under way', () => sent > 0);
-        const [compiler] = childrenOf(gateway.children('control')[0].pid);
-        process.kill(compiler.pid, 'SIGSTOP');
-        const put = http.request(`${gateway.adminUrl}/api/v1/module/late`, { method: 'PUT', agent: false }).on('error', () => {});
-        const payloadRaw = Array.from({ length: 10 }, (_, i) => `export const f${i} = (a: number) => [a, ${i}].map((x) => x * 2);\n`).join('');
-        await new Promise((done) => put.end(JSON.stringify({ payloadRaw }), done));
-        assert.equal((await gateway.admin('GET', '/api/v1/module')).json.count, 1);
+        const helpers = childrenOf(gateway.children('control')[0].pid);
+        for (const { pid } of helpers) process.kill(pid, 'SIGSTOP');
+        const put = http.request(`${gateway.adminUrl}/api/v1/document`, { method: 'PUT', agent: false }).on('error', () => {});
+        await new Promise((done) => put.end(JSON.stringify({ id: 'late', collection: 'c', data: 'x' }), done));
+        assert.equal((await gateway.admin('GET', late)).status, 404);
         put.destroy();
         gateway.child.kill('SIGTERM');
         await until('the workers have ended', () => gateway.children('worker').length === 0);
-        process.kill(compiler.pid, 'SIGCONT');
+        for (const { pid } of helpers) process.kill(pid, 'SIGCONT');
         assert.deepEqual(await gateway.exited, { code: 0, signal: null });
-        await withGateway({}, async (next) => assert.equal((await next.admin('GET', '/api/v1/module/late')).status, 200), { dir: gateway.dir });
+        await withGateway({}, async (next) => assert.equal((await next.admin('GET', late)).status, 200), { dir: gateway.dir });
     }));
 });
 
