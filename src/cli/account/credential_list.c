@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "auth/credential.h"
 #include "base/container.h"
@@ -12,6 +13,8 @@
 #include "cli/term/diag.h"
 #include "cli/term/terminal.h"
 #include "codec/json/json.h"
+
+#define MISSING "--revoke: missing ID or key"
 
 /* Returns the credential with all columns, so that the rows of a table match. */
 static json_t *make_row(const json_t *credential)
@@ -92,25 +95,48 @@ static bool is_id(struct str text)
 
 /* Everything but an ID counts as a key. So only its hash is sent or printed, and no other document
  * of the collection can be deleted. */
-enum exit_status credential_list_revoke(struct client *c, const struct credential_list_filter *f,
-                                        const char *which)
+static enum exit_status revoke_one(struct client *c, const struct credential_list_filter *f,
+                                   struct str given)
 {
     char id[CREDENTIAL_ID_SIZE];
     struct client_response response = {0};
     const struct client_request delete = {.method = "DELETE"};
-    char *text = strcmp(which, "-") == 0 ? terminal_prompt("key or ID: ", true) : mem_strdup(which);
-    const struct str given = str_of(text);
     const struct model_ref ref = {.kind = MODEL_DOCUMENT,
                                   .ns = str_of(f->ns),
                                   .collection = str_of(f->collection),
                                   .name = is_id(given) ? given : credential_id(given, id)};
-    const enum exit_status status = given.len > 0 ? api_call_resource(c, &delete, &ref, &response)
-                                                  : diag_usage("--revoke: missing ID or key");
+    const enum exit_status status = api_call_resource(c, &delete, &ref, &response);
     if (status == EXIT_STATUS_OK)
         diag_note("%.*s revoked", STR_ARG(ref.name));
     else if (status == EXIT_STATUS_FAILED)
-        diag_hint("nothing was revoked; --list shows the IDs");
+        diag_hint("that credential was not revoked; --list shows the IDs");
     client_response_finish(&response);
-    free(text);
     return status;
+}
+
+/* A failure does not stop the later lines: they may be leaked keys too. */
+static enum exit_status revoke_input(struct client *c, const struct credential_list_filter *f)
+{
+    const bool is_typed = isatty(STDIN_FILENO) == 1;
+    enum exit_status status = EXIT_STATUS_OK;
+    size_t count = 0;
+    char *line = NULL;
+    while ((line = terminal_prompt(is_typed ? "key or ID: " : "", true)) != NULL) {
+        const struct str given = str_trim(str_of(line));
+        const enum exit_status one = given.len > 0 ? revoke_one(c, f, given) : EXIT_STATUS_OK;
+        status = status == EXIT_STATUS_OK ? one : status;
+        count += given.len > 0;
+        free(line);
+        if (is_typed)
+            break;
+    }
+    return count > 0 ? status : diag_usage(MISSING);
+}
+
+enum exit_status credential_list_revoke(struct client *c, const struct credential_list_filter *f,
+                                        const char *which)
+{
+    if (*which == '\0')
+        return diag_usage(MISSING);
+    return strcmp(which, "-") == 0 ? revoke_input(c, f) : revoke_one(c, f, str_of(which));
 }
