@@ -176,6 +176,17 @@ static bool restores(struct apply_run *a, const struct change_writer_entry *e, b
     return differs && why == NULL;
 }
 
+/* An edit of its entry brings back even a document, which may be a revoked key. */
+static void note_return(struct apply_run *a, const struct model_resource *r)
+{
+    char label[MODEL_LABEL_SIZE];
+    const struct model_ref ref = model_ref_of(r);
+    model_ref_label(&ref, label);
+    model_problems_add(&a->writer.notes, "",
+                       RELOAD_SOCKET_RESTORED "%s, which others deleted, because its entry changed",
+                       label);
+}
+
 /* Writes an entry, unless it is unchanged and needs no restoring. Takes its resource if it
  * does. init_key is the key of its hash. */
 static void write_entry(struct apply_run *a, const struct change_writer_entry *e,
@@ -203,6 +214,8 @@ static void write_entry(struct apply_run *a, const struct change_writer_entry *e
         add_member(a, &ref, e->key, e->path);
         return;
     }
+    if (was_applied && is_missing && !is_restored)
+        note_return(a, *e->resource);
     change_writer_merge(&a->writer, e, &a->problems);
     const struct change_item item = {.command = CHANGE_PUT,
                                      .resource = *e->resource,

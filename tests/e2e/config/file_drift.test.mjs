@@ -153,3 +153,16 @@ test('an exact plan without --prune names the members that the file omits', () =
     for (const command of ['diff', 'apply']) await run([command], 0, /route default\/b is in the set p but not in the files; it stays without --prune/);
     await run(['apply', '--prune'], 0, /1 to delete/);
 }));
+
+test('a deleted document returns only if its entry changes, and the reload says so', () => {
+    const documents = (caller) => [{ id: 'd', collection: 'c', data: { caller } }];
+    return withGateway({ workers: 1, collections: [{ name: 'c' }], documents: documents('a') }, async (gateway) => {
+        const path = 'document/default/c/d';
+        await change(gateway, 'DELETE', path);
+        await reload(gateway, 0, /nothing to reload/);
+        assert.equal(await read(gateway, path), undefined);
+        write(gateway, { documents: documents('b') });
+        await reload(gateway, 0, /restored document default\/c\/d, which others deleted, because its entry changed/);
+        assert.deepEqual((await read(gateway, path)).data, { caller: 'b' });
+    });
+});
