@@ -1,15 +1,15 @@
 /* The schema is first built for canonical values, from the key table and model_schema(). Then
- * config/file_schema.h adds what only files allow. It uses only keywords that draft-07 and draft
- * 2020-12 share. Other spellings of a name are accepted but not offered ("doNotSuggest" of
- * yaml-language-server). */
+ * config/file_schema.h and config/schema_spellings.h add what only files allow. It uses only
+ * keywords that draft-07 and draft 2020-12 share. Older names are accepted but not offered
+ * ("doNotSuggest" of yaml-language-server). */
 #include "config/config_schema.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config/file_schema.h"
 #include "config/keys.h"
+#include "config/schema_spellings.h"
 #include "config/sites_schema.h"
 #include "model/operations/model_schema.h"
 
@@ -156,19 +156,6 @@ static json_t *default_of(const struct keys_key *k)
     return k->default_text != NULL ? json_string(k->default_text) : NULL;
 }
 
-/* Converts allow_list to allowList. Returns false if the name does not change. */
-static bool to_camel_case(const char *name, char out[NAME_SIZE])
-{
-    size_t n = 0;
-    for (const char *p = name; *p != '\0' && n + 1 < NAME_SIZE; p++) {
-        const bool next = *p == '_' && p[1] != '\0';
-        p += next;
-        out[n++] = (char)(next ? toupper((unsigned char)*p) : *p);
-    }
-    out[n] = '\0';
-    return strcmp(name, out) != 0;
-}
-
 static json_t *description_of(const struct keys_key *k)
 {
     if (k->note != NULL)
@@ -178,7 +165,6 @@ static json_t *description_of(const struct keys_key *k)
 
 static void add_key(json_t *root, const struct keys_key *k, const char *path)
 {
-    char other[NAME_SIZE];
     const char *name = keys_last_name(path);
     const char *key_name = NULL;
     json_t *properties = parent_properties(json_object_get(root, "properties"), k->path, &key_name);
@@ -189,13 +175,7 @@ static void add_key(json_t *root, const struct keys_key *k, const char *path)
         (void)json_object_set_new(schema, "default", default_value);
     if (keys_is_legacy(k))
         (void)json_object_set_new(schema, "doNotSuggest", json_true());
-    (void)json_object_set(properties, name, schema);
-    if (!keys_is_legacy(k) && to_camel_case(name, other)) {
-        json_t *alias = json_copy(schema);
-        (void)json_object_set_new(alias, "doNotSuggest", json_true());
-        (void)json_object_set_new(properties, other, alias);
-    }
-    json_decref(schema);
+    (void)json_object_set_new(properties, name, schema);
 }
 
 /* Returns an object schema whose properties refer to those of the kind's definition. */
@@ -248,6 +228,7 @@ static json_t *of_file(const char *draft)
                                                   references_to(definitions, MODEL_SERVICE),
                                                   references_to(definitions, MODEL_DOMAIN)));
     (void)json_object_set_new(root, "definitions", definitions);
+    schema_spellings_add(root);
     return root;
 }
 

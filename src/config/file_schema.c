@@ -2,42 +2,8 @@
 
 #include "codec/json/json.h"
 
-enum { NAME_SIZE = 128 };
-
 #define VARIABLE "\\$\\{"
 #define SIZE     "^[0-9]+(\\.[0-9]+)? ?([bB]|[kKmMgGtT][iI]?[bB]?)$"
-
-/* Converts maxAge to max_age. Returns false if the name does not change. */
-static bool to_snake_case(const char *name, char out[NAME_SIZE])
-{
-    size_t n = 0;
-    for (const char *p = name; *p != '\0' && n + 2 < NAME_SIZE; p++) {
-        if (*p >= 'A' && *p <= 'Z' && p != name)
-            out[n++] = '_';
-        out[n++] = str_lower(*p);
-    }
-    out[n] = '\0';
-    return !str_eq(str_of(name), str_of(out));
-}
-
-static void add_snake_case(json_t *properties)
-{
-    const char *name = NULL;
-    json_t *schema = NULL;
-    json_t *aliases = json_object();
-    json_object_foreach(properties, name, schema)
-    {
-        char other[NAME_SIZE];
-        if (!to_snake_case(name, other))
-            continue;
-        json_t *alias = json_copy(schema);
-        (void)json_object_del(alias, "description");
-        (void)json_object_set_new(alias, "doNotSuggest", json_true());
-        (void)json_object_set_new(aliases, other, alias);
-    }
-    (void)json_object_update_missing(properties, aliases);
-    json_decref(aliases);
-}
 
 /* "pattern" applies only to strings, and the bounds only to numbers. */
 static void allow_text(json_t *schema)
@@ -74,8 +40,6 @@ static void extend(json_t *schema) /* NOLINT(misc-no-recursion): our own schemas
         extend(json_array_get(alternatives, i));
     extend(json_object_get(schema, "items"));
     extend(json_object_get(schema, "additionalProperties"));
-    if (properties != NULL)
-        add_snake_case(properties);
     allow_text(schema);
 }
 

@@ -4,8 +4,8 @@
 
 #include <jansson.h>
 
-/* Returns a new schema that also accepts snake_case names, sizes with a unit, and "${NAME}" for any
- * scalar. Takes ownership of canonical. */
+/* Returns a new schema that also accepts sizes with a unit, and "${NAME}" for any scalar. Takes
+ * ownership of canonical. */
 json_t *file_schema_create(json_t *canonical) __attribute__((warn_unused_result));
 
 #endif

@@ -124,33 +124,43 @@ static json_t *read_source(struct loader *d, const char *name, const char *path)
 /* Fields that name a file, and the field that receives its contents. */
 static const struct source {
     enum model_kind kind;
-    const char *names[2];
+    const char *name;
     const char *target;
-    const char *exclusive[3]; /* mutually exclusive with the file */
+    const char *exclusive[2]; /* mutually exclusive with the file */
 } sources[] = {
-    {MODEL_MODULE,
-     {"payloadFile", "payload_file"},
-     "payloadRaw",
-     {"payload", "payloadRaw", "payload_raw"}},
-    {MODEL_DOMAIN, {"certFile", "cert_file"}, "cert", {"cert"}},
-    {MODEL_DOMAIN, {"keyFile", "key_file"}, "key", {"key"}},
-    {MODEL_DOMAIN, {"clientCaFile", "client_ca_file"}, "clientCa", {"clientCa", "client_ca"}},
-    {MODEL_LISTENER, {"certFile", "cert_file"}, "cert", {"cert"}},
-    {MODEL_LISTENER, {"keyFile", "key_file"}, "key", {"key"}},
-    {MODEL_LISTENER, {"clientCaFile", "client_ca_file"}, "clientCa", {"clientCa", "client_ca"}},
-    {MODEL_SERVICE, {"tlsCaFile", "tls_ca_file"}, "tlsCa", {"tlsCa", "tls_ca"}},
-    {MODEL_SERVICE, {"tlsCertFile", "tls_cert_file"}, "tlsCert", {"tlsCert", "tls_cert"}},
-    {MODEL_SERVICE, {"tlsKeyFile", "tls_key_file"}, "tlsKey", {"tlsKey", "tls_key"}},
-    {MODEL_SECRET, {"dataFile", "data_file"}, "data", {"data"}},
+    {MODEL_MODULE, "payloadFile", "payloadRaw", {"payload", "payloadRaw"}},
+    {MODEL_DOMAIN, "certFile", "cert", {"cert"}},
+    {MODEL_DOMAIN, "keyFile", "key", {"key"}},
+    {MODEL_DOMAIN, "clientCaFile", "clientCa", {"clientCa"}},
+    {MODEL_LISTENER, "certFile", "cert", {"cert"}},
+    {MODEL_LISTENER, "keyFile", "key", {"key"}},
+    {MODEL_LISTENER, "clientCaFile", "clientCa", {"clientCa"}},
+    {MODEL_SERVICE, "tlsCaFile", "tlsCa", {"tlsCa"}},
+    {MODEL_SERVICE, "tlsCertFile", "tlsCert", {"tlsCert"}},
+    {MODEL_SERVICE, "tlsKeyFile", "tlsKey", {"tlsKey"}},
+    {MODEL_SECRET, "dataFile", "data", {"data"}},
 };
 
-/* Replaces the file name with the file's contents. Returns false after reporting a problem. */
-static bool inline_file(struct loader *d, json_t *entry, const char *path, const struct source *s,
-                        const char *name)
+/* Returns the key under which entry has the field, in any spelling; or NULL. */
+static const char *key_of(enum model_kind kind, json_t *entry, const char *field)
 {
-    const json_t *file = json_object_get(entry, name);
-    if (file == NULL)
+    return fields_key_in(kind, entry, fields_find(kind, str_of(field), MODEL_FROM_CONFIG));
+}
+
+/* Returns true if entry had the field. */
+static bool remove_field(enum model_kind kind, json_t *entry, const char *field)
+{
+    const char *key = field != NULL ? key_of(kind, entry, field) : NULL;
+    return key != NULL && json_object_del(entry, key) == 0;
+}
+
+/* Replaces the file name with the file's contents. Returns false after reporting a problem. */
+static bool inline_file(struct loader *d, json_t *entry, const char *path, const struct source *s)
+{
+    const char *name = key_of(s->kind, entry, s->name);
+    if (name == NULL)
         return true;
+    const json_t *file = json_object_get(entry, name);
     char where[PATH_BYTES];
     (void)snprintf(where, sizeof(where), "%s.%s", path, name);
     json_t *text = NULL;
@@ -162,10 +172,9 @@ static bool inline_file(struct loader *d, json_t *entry, const char *path, const
         const struct str data = file_text_without_newline(json_text_str(text));
         (void)json_string_setn(text, data.p, data.len);
     }
-    for (size_t i = 0; i < ARRAY_LEN(s->exclusive) && s->exclusive[i] != NULL; i++) {
-        if (json_object_get(entry, s->exclusive[i]) != NULL)
+    for (size_t i = 0; i < ARRAY_LEN(s->exclusive); i++) {
+        if (remove_field(s->kind, entry, s->exclusive[i]))
             report_problem(d->r, where, "must not be given together with %s", s->exclusive[i]);
-        (void)json_object_del(entry, s->exclusive[i]);
     }
     (void)json_object_del(entry, name);
     if (text != NULL)
@@ -176,9 +185,10 @@ static bool inline_file(struct loader *d, json_t *entry, const char *path, const
 static void inline_files(struct loader *d, enum model_kind kind, json_t *entry, const char *path)
 {
     bool ok = true;
-    for (size_t i = 0; i < ARRAY_LEN(sources); i++)
-        for (size_t k = 0; k < ARRAY_LEN(sources[i].names) && sources[i].kind == kind; k++)
-            ok = inline_file(d, entry, path, &sources[i], sources[i].names[k]) && ok;
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+        if (sources[i].kind == kind)
+            ok = inline_file(d, entry, path, &sources[i]) && ok;
+    }
     if (ok)
         return;
     /* Use a placeholder source, or no certificate, so that the rest of the entry is still
@@ -186,9 +196,8 @@ static void inline_files(struct loader *d, enum model_kind kind, json_t *entry, 
     if (kind == MODEL_MODULE)
         (void)json_object_set_new(entry, "payloadRaw", json_string(" "));
     for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        for (size_t k = 0; k < ARRAY_LEN(sources[i].exclusive) && kind != MODEL_MODULE; k++)
-            if (sources[i].kind == kind && sources[i].exclusive[k] != NULL)
-                (void)json_object_del(entry, sources[i].exclusive[k]);
+        if (sources[i].kind == kind && kind != MODEL_MODULE)
+            (void)remove_field(kind, entry, sources[i].target);
     }
     if (kind == MODEL_SECRET)
         (void)json_object_set_new(entry, "data", json_string(" "));
@@ -327,12 +336,10 @@ static json_t *files_of(enum model_kind kind, const json_t *entry, const char *d
 {
     json_t *files = json_object();
     for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        for (size_t k = 0; k < ARRAY_LEN(sources[i].names) && sources[i].kind == kind; k++) {
-            char file[FILE_PATH_BYTES];
-            const char *name = json_string_value(json_object_get(entry, sources[i].names[k]));
-            if (name != NULL && resolve(dir, name, file))
-                (void)json_object_set_new(files, sources[i].target, json_text_string(str_of(file)));
-        }
+        char file[FILE_PATH_BYTES];
+        const char *name = json_string_value(fields_member(entry, sources[i].name));
+        if (sources[i].kind == kind && name != NULL && resolve(dir, name, file))
+            (void)json_object_set_new(files, sources[i].target, json_text_string(str_of(file)));
     }
     return files;
 }

@@ -140,10 +140,10 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
         .unit = SCALAR_BYTES, .output = FIELDS_OMIT_EMPTY, AT(member), .max = INT64_C(1) << 50,    \
         .doc = (text)                                                                              \
     }
-#define DURATION_FIELD(field, snake, member, text)                                                 \
+#define DURATION_FIELD(field, snake, member, text, standard_name)                                  \
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_DURATION, AT(member), .max = NS_PER_DAY, \
-        .doc = (text)                                                                              \
+        .standard = (standard_name), .doc = (text)                                                 \
     }
 /* Service tuning fields; omitted from output when they have their default. */
 #define TUNING_INT_FIELD(field, snake, member, low, high, initial, text)                           \
@@ -162,10 +162,11 @@ static const struct fields_choice collection_types[] = {{"document", 0}, {NULL, 
         AT(member), .min = (low), .max = (high), .doc = (text)                                     \
     }
 /* A route's override of a service's duration. */
-#define FORWARDING_DURATION_FIELD(field, snake, member, text)                                      \
+#define FORWARDING_DURATION_FIELD(field, snake, member, text, standard_name)                       \
     {                                                                                              \
         .name = (field), .alias = (snake), .type = FIELDS_DURATION, .output = FIELDS_OMIT_EMPTY,   \
-        AT(route.forwarding.member), .max = NS_PER_DAY, .since = 7, .doc = (text)                  \
+        AT(route.forwarding.member), .max = NS_PER_DAY, .since = 7, .standard = (standard_name),   \
+        .doc = (text)                                                                              \
     }
 /* A module limit; 0 selects the server's limit and is omitted from output. */
 #define MODULE_LIMIT_FIELD(field, snake, member, kind, high, text)                                 \
@@ -379,7 +380,7 @@ static const struct fields_field service_fields[] = {
      .max = 100,
      .doc = "maximum retries, capped by limits.retries_max"},
     DURATION_FIELD("retryTimeout", "retry_timeout_ms", service.retry_timeout_ns,
-                   "delay before each retry"),
+                   "delay before each retry", "retryDelay"),
     {.name = "retryBudget",
      .alias = "retry_budget",
      .type = FIELDS_INT,
@@ -414,9 +415,9 @@ static const struct fields_field service_fields[] = {
                .output = FIELDS_OMIT_EMPTY, .since = 9,
                .doc = "shed load with 503 while the upstream's latency rises with its load"),
     DURATION_FIELD("connectTimeout", "connect_timeout_ms", service.connect_timeout_ns,
-                   "connect timeout; 0: limits.connect_timeout_ms"),
+                   "connect timeout; 0: limits.connect_timeout_ms", NULL),
     DURATION_FIELD("requestTimeout", "request_timeout_ms", service.request_timeout_ns,
-                   "response header timeout; 0: limits.request_timeout_ms"),
+                   "response header timeout; 0: limits.request_timeout_ms", "attemptTimeout"),
     TUNING_DURATION_FIELD(
         "totalTimeout", "total_timeout_ms", service.total_timeout_ns, 0, 0,
         "timeout of the whole request, including retries and the response body; 0: "
@@ -631,10 +632,12 @@ static const struct fields_field route_fields[] = {
             "which each request gets one by weight"},
     FORWARDING_DURATION_FIELD("totalTimeout", "total_timeout_ms", total_timeout_ns,
                               "timeout of the whole request, including retries and the response "
-                              "body; 0: the service's"),
+                              "body; 0: the service's",
+                              NULL),
     FORWARDING_DURATION_FIELD("attemptTimeout", "attempt_timeout_ms", attempt_timeout_ns,
                               "response header timeout of each attempt; 0: the service's "
-                              "requestTimeout"),
+                              "attemptTimeout",
+                              NULL),
     {.name = "retries",
      .type = FIELDS_INT,
      .output = FIELDS_OMIT_EMPTY,
@@ -654,7 +657,7 @@ static const struct fields_field route_fields[] = {
      .since = 7,
      .doc = "response statuses after which an idempotent request is retried"},
     FORWARDING_DURATION_FIELD("retryTimeout", "retry_timeout_ms", retry_timeout_ns,
-                              "delay before each retry; 0: the service's"),
+                              "delay before each retry; 0: the service's", "retryDelay"),
     NS_FIELD(route.ns),
     {.name = "modules",
      .type = FIELDS_STRINGS,

@@ -51,9 +51,7 @@ static json_t *find_sources(const json_t *modules, const char *dir)
     json_array_foreach(modules, i, module)
     {
         struct buf path;
-        const json_t *file = json_object_get(module, "payloadFile");
-        const char *name =
-            json_string_value(file != NULL ? file : json_object_get(module, "payload_file"));
+        const char *name = json_string_value(fields_member(module, "payloadFile"));
         const bool is_absolute = *dir == '\0' || (name != NULL && *name == '/');
         buf_init(&path, PATH_MAX_BYTES);
         const bool ok = name != NULL && (is_absolute ? buf_addf(&path, "%s", name)
@@ -76,8 +74,7 @@ static json_t *add_placeholders(json_t *list)
         const json_t *data = json_object_get(entry, "data");
         const char *text = json_string_value(data);
         const bool is_omitted = data == NULL || (text != NULL && strcmp(text, MODEL_REDACTED) == 0);
-        const bool has_file = json_object_get(entry, "dataFile") != NULL ||
-                              json_object_get(entry, "data_file") != NULL;
+        const bool has_file = fields_member(entry, "dataFile") != NULL;
         if (!json_is_object(entry) || !is_omitted || has_file)
             continue;
         (void)json_object_set_new(entry, "data", json_string(" "));

@@ -114,6 +114,22 @@ test('canaryOf and percent of a module', async () => {
     await exits('--complete module create next --perc', 0, /^--percent\t/);
 });
 
+for (const [kind, others, alias, name] of [
+    ['service', { urls: [IDP] }, 'retryDelay', 'retryTimeout'],
+    ['service', { urls: [IDP] }, 'attemptTimeout', 'requestTimeout'],
+    ['route', { ...ROUTE, paths: ['/timed'] }, 'retryDelay', 'retryTimeout'],
+]) {
+    test(`${alias} of a ${kind} is ${name}`, async () => {
+        const path = `${kind}/default/timed`;
+        const stored = await ok('PUT', path, { ...others, [alias]: '2s' });
+        assert.deepEqual([stored[name], stored[alias]], [2e9, undefined]);
+        assert.equal((await ok('PATCH', path, { [alias]: '3s' }))[name], 3e9);
+        await exits(`${kind} patch timed ${alias}=4s`, 0);
+        assert.equal((await ok('GET', path))[name], 4e9);
+        await rejected('PUT', path, { ...others, [alias]: '1s', [name]: '1s' }, /is given twice/);
+    });
+}
+
 test('apply and diff take aliases and --adopt', async () => {
     write('a.json', { routes: [{ name: 'applied', ...ROUTE, paths: ['/b'], policies: { compress: { minSize: 5 } } }] });
     await exits('apply -f a.json --set first', 0, /1 to create/);

@@ -12,6 +12,7 @@ const resources = (lists) => ({ proxy: { init_resources: lists } });
 const GOOD = [
     { version: 'v1', workers: 2, storage: { type: 'memory' }, proxy: { port: '${PORT:-80}', host: ['127.0.0.1', '::1'], rate_limit: { requests: 5, period: '1m' } } },
     { admin: { auth_method: 'basic', basic_auth: { users: [{ username: 'a', password: 'b' }] } }, limits: { module_cpu_ms: 50, header_timeout_ms: '1.5s' } },
+    { LogLevel: 'warn', PROXY: { Rate_Limit: { Requests: 5 }, InitResources: { Services: [{ NAME: 's', URLs: ['http://h'], 'Retry-Delay': '1s' }] } } },
     resources({
         services: [{ name: 's', urls: ['http://h'], retries: 2, requestTimeout: '5s', connect_timeout_ms: 100 }],
         routes: [{ name: 'r', paths: ['/a'], methods: ['GET'], service: 's', strip_path: true }, { name: 'q', paths: ['/b'], methods: ['GET'], service: 's', stripPath: '${STRIP:-true}' }],
@@ -22,6 +23,10 @@ const GOOD = [
 ];
 const BAD = [
     { proxy: { prot: 80 } },
+    { loglevel: 'warn' },
+    { Proxy: { Port: 65536 } },
+    resources({ routes: [{ Name: 'r', Methods: ['GET'] }] }),
+    resources({ services: [{ name: 's', urls: ['http://h'], RETRIES: 101 }] }),
     { proxy: { port: 65536 } },
     { proxy: { port: 'eighty' } },
     { storage: { type: 'disk' } },

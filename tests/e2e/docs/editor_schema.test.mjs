@@ -1,4 +1,5 @@
-// The editor schema agrees with apply --dry-run on the manual's files, and on copies with one key misspelt.
+// The editor schema agrees with apply --dry-run on the manual's files, and on copies with one key misspelt
+// or all keys in another case.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,12 +10,13 @@ import { parse } from 'yaml';
 import { CLI, cli } from '../lib/cli.mjs';
 import { SERVER, withGateway } from '../lib/gateway.mjs';
 
-const printed = (program, argument) => JSON.parse(execFileSync(program, [argument], { encoding: 'utf8' }));
+const printed = (program, argument) => JSON.parse(execFileSync(program, [argument], { encoding: 'utf8', maxBuffer: 1 << 24 }));
 const schema = printed(CLI, 'schema');
 const validate = new Ajv.default({ strict: false, inlineRefs: false, code: { optimize: false } }).compile(schema);
 const RESOURCES = ['sites', 'set', 'exact', ...Object.keys(schema.definitions).map((kind) => `${kind}s`)];
 // Other errors, such as a reference to a resource of an earlier example, are beyond a schema.
 const MALFORMED = /unknown (field|section|key)|: expected |is required|must be (?!in a directory)/;
+const USER_JSON = /\.(schema|optionsSchema|data|options|json|validate\.\w+)$/;
 
 // The resources of each YAML block, as [page, file].
 function* manualFiles() {
@@ -37,9 +39,17 @@ function* misspelt(value, path = '') {
         const isList = Array.isArray(value);
         const inner = isList ? path : `${path}.${path === '.sites' || /^[/~]/.test(key) ? '*' : key}`;
         if (!isList && !inner.endsWith('*')) yield [inner, Object.fromEntries(Object.entries(value).map(([k, v]) => [k === key ? `${k}q` : k, v]))];
-        if (/\.(schema|optionsSchema|data|options|json|validate\.\w+)$/.test(inner)) continue; // the user's own JSON
+        if (USER_JSON.test(inner)) continue;
         for (const [at, copy] of misspelt(member, inner)) yield [at, isList ? value.with(Number(key), copy) : { ...value, [key]: copy }];
     }
+}
+
+// Returns a copy in which stripPath is STRIP_PATH.
+function shouted(value, path = '') {
+    if (value === null || typeof value !== 'object' || USER_JSON.test(path)) return value;
+    if (Array.isArray(value)) return value.map((member) => shouted(member, path));
+    const respell = (key) => (path !== '.sites' && /^[a-z]\w*$/.test(key) ? key.replace(/(?<=[a-z])[A-Z]/g, '_$&').toUpperCase() : key);
+    return Object.fromEntries(Object.entries(value).map(([key, member]) => [respell(key), shouted(member, `${path}.${key}`)]));
 }
 
 test('the server and the CLI print the same schema', () => {
@@ -58,7 +68,7 @@ test("the manual's files and their misspelt copies", () => withGateway({}, async
     // Files and variables that an example presumes are replaced, so that apply reaches its fields.
     const stubbed = (key, value) => {
         if (typeof value !== 'string') return value;
-        if (/File$/.test(key) || /^\.\/.*\.[jt]s$/.test(value)) return './stub.js';
+        if (/File$/i.test(key) || /^\.\/.*\.[jt]s$/.test(value)) return './stub.js';
         return value.replace(/\$\{\w+\}/g, 'x');
     };
     const dryRun = async (file) => {
@@ -74,6 +84,8 @@ test("the manual's files and their misspelt copies", () => withGateway({}, async
     };
     for (const [page, file] of manualFiles()) {
         await compare(page, file);
+        await compare(`${page} in upper case`, shouted(file));
+        assert.ok(validate(shouted(file)), `${page}: ${JSON.stringify(validate.errors)}`);
         for (const [path, copy] of misspelt(file)) {
             if (!seen.has(path)) await compare(`${page} ${path}`, copy);
             seen.add(path);
