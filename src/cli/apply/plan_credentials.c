@@ -45,7 +45,8 @@ static bool has_variable(json_t *variables, struct str text, bool only_credentia
 
 static bool is_credential(const struct position *at, const json_t *value)
 {
-    const bool is_named = credential_name_matches(str_of(at->key));
+    const struct str key = str_of(at->key);
+    const bool is_named = credential_name_matches(key) || str_ends_nocase(key, STR("salt"));
     return json_is_string(value) &&
            ((is_named && at->is_header) ||
             has_variable(at->variables, json_text_str(value), !is_named && !at->is_header));

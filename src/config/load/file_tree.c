@@ -43,11 +43,18 @@ static const char *lookup(void *user, const char *name)
     return value;
 }
 
-/* Returns true if the last segment of path starts with "payload": source code is never expanded. */
+/* Returns true if the last segment of path starts with "payload", in any letter case for a module:
+ * source code is never expanded. */
 static bool is_source(const char *path)
 {
-    const char *dot = strrchr(path, '.');
-    return str_starts(str_of(dot == NULL ? path : dot + 1), STR("payload"));
+    struct str parent = {0};
+    struct str name = str_of(path);
+    for (size_t dot = str_index(name, '.', 0); dot < name.len; dot = str_index(name, '.', 0)) {
+        parent = str_slice(name, 0, dot);
+        name = str_skip(name, dot + 1);
+    }
+    return str_starts_nocase(parent, STR("modules[")) ? str_starts_nocase(name, STR("payload"))
+                                                      : str_starts(name, STR("payload"));
 }
 
 static bool has_command(struct str text)

@@ -23,9 +23,14 @@ enum { PATH_MAX_BYTES = 4096 };
  * in a file of lists. */
 static bool is_resource(const char *path)
 {
-    const size_t name = strcspn(path, ".[");
-    return path[name] == '[' || str_starts_nocase(str_of(path), STR("sites.")) ||
-           strncmp(path, ROOT, sizeof(ROOT) - 1) == 0;
+    const struct str text = str_of(path);
+    const size_t first = strcspn(path, ".[");
+    const struct str name = str_slice(text, 0, first);
+    if (path[first] != '.')
+        return path[first] == '[';
+    const struct str second = str_slice(text, first + 1, str_index(text, '.', first + 1));
+    return fields_is_spelling("sites", name) ||
+           (fields_is_spelling("proxy", name) && fields_is_spelling("init_resources", second));
 }
 
 /* Warns about the keys of tree that are no settings of the server. */
@@ -62,27 +67,6 @@ static json_t *find_sources(const json_t *modules, const char *dir)
     return sources;
 }
 
-/* Secrets and documents with missing or redacted data keep the server's value. Gives them
- * placeholder data for validation, and returns their indexes. */
-static json_t *add_placeholders(json_t *list)
-{
-    json_t *indexes = json_array();
-    size_t i = 0;
-    json_t *entry = NULL;
-    json_array_foreach(list, i, entry)
-    {
-        const json_t *data = json_object_get(entry, "data");
-        const char *text = json_string_value(data);
-        const bool is_omitted = data == NULL || (text != NULL && strcmp(text, MODEL_REDACTED) == 0);
-        const bool has_file = fields_member(entry, "dataFile") != NULL;
-        if (!json_is_object(entry) || !is_omitted || has_file)
-            continue;
-        (void)json_object_set_new(entry, "data", json_string(" "));
-        (void)json_array_append_new(indexes, json_integer((json_int_t)i));
-    }
-    return indexes;
-}
-
 /* Returns the value of a field under any of its spellings. With take, also removes it from
  * entry. */
 static json_t *value_of(enum model_kind kind, json_t *entry, const char *field, bool take)
@@ -93,6 +77,28 @@ static json_t *value_of(enum model_kind kind, json_t *entry, const char *field, 
     if (name != NULL && take)
         (void)json_object_del(entry, name);
     return value;
+}
+
+/* Secrets and documents with missing or redacted data keep the server's value. Gives them
+ * placeholder data for validation, and returns their indexes. */
+static json_t *add_placeholders(enum model_kind kind, json_t *list)
+{
+    json_t *indexes = json_array();
+    size_t i = 0;
+    json_t *entry = NULL;
+    json_array_foreach(list, i, entry)
+    {
+        const json_t *data = fields_member(entry, "data");
+        const char *text = json_string_value(data);
+        const bool is_omitted = data == NULL || (text != NULL && strcmp(text, MODEL_REDACTED) == 0);
+        const bool has_file = fields_member(entry, "dataFile") != NULL;
+        if (!json_is_object(entry) || !is_omitted || has_file)
+            continue;
+        json_decref(value_of(kind, entry, "data", true));
+        (void)json_object_set_new(entry, "data", json_string(" "));
+        (void)json_array_append_new(indexes, json_integer((json_int_t)i));
+    }
+    return indexes;
 }
 
 /* Returns true if an entry has no private key, neither inline nor as a file. */
@@ -160,8 +166,8 @@ static void load_lists(const struct resources_input *in, struct report *r,
     ret->folders = json_array();
     for (size_t i = 0; i < json_array_size(ret->sources); i++)
         (void)json_array_append_new(ret->folders, json_text_string(str_of(in->dir)));
-    json_t *secrets = add_placeholders(json_object_get(lists, "secrets"));
-    json_t *documents = add_placeholders(json_object_get(lists, "documents"));
+    json_t *secrets = add_placeholders(MODEL_SECRET, json_object_get(lists, "secrets"));
+    json_t *documents = add_placeholders(MODEL_DOCUMENT, json_object_get(lists, "documents"));
     json_t *of_domains = take_certificates(MODEL_DOMAIN, json_object_get(lists, "domains"));
     json_t *of_services = take_certificates(MODEL_SERVICE, json_object_get(lists, "services"));
     json_t *of_listeners = take_certificates(MODEL_LISTENER, json_object_get(lists, "listeners"));
@@ -213,7 +219,9 @@ static enum err_code load(const char *path, struct report *r, struct resource_fi
         return rc;
     char *dir = file_text_directory(path);
     r->lines = lines;
-    ret->sites = json_incref(json_object_get(tree, "sites"));
+    key_names_normalize_one(tree, "proxy", r);
+    key_names_normalize_one(json_object_get(tree, "proxy"), ROOT, r);
+    ret->sites = json_incref(fields_member(tree, "sites"));
     struct sites sites = sites_file_expand(tree, path, r);
     const json_t *initial = json_object_get(json_object_get(tree, "proxy"), "init_resources");
     ret->expansion = json_deep_copy(sites.document);

@@ -241,7 +241,8 @@ json_t *model_schema(enum model_kind kind, enum model_schema_use use)
         const struct fields_field *f = &table.v[i];
         if (is_included(f, use))
             add_field(object_of(all, f, use), f, use);
-        if (use == MODEL_SCHEMA_CONFIG &&
+        /* apply keeps the stored data of a secret or document, and export omits it */
+        if (use == MODEL_SCHEMA_CONFIG && strcmp(f->name, "data") != 0 &&
             (f->required_unless != NULL ||
              (f->flags & (FIELDS_REQUIRED | FIELDS_NS)) == FIELDS_REQUIRED))
             require_in_file(all, &table, f);

@@ -60,6 +60,7 @@ test('it takes units, fractions, snake_case and variables in policies', () => {
     const route = (more) => ({ set: 's', exact: true, routes: [{ name: 'r', paths: ['/'], ...more }] });
     const policies = { cors: { origins: ['*'], max_age: '1d' }, compress: { minSize: '1K' }, split: { service: 's', percent: 0.5 }, respond: { status: '${STATUS}' } };
     assert.ok(validate({ ...route({ maxRequestBody: '10MB', ratePeriod: '1d', policies }), limits: { header_max: '1M' } }), JSON.stringify(validate.errors));
+    assert.ok(validate({ secrets: [{ name: 's' }] }), 'as export writes it');
     for (const bad of [{ maxRequestBody: '10XB' }, { retries: '1K' }, { policies: { atuh: {} } }]) assert.ok(!validate(route(bad)), JSON.stringify(bad));
 });
 
