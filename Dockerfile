@@ -8,6 +8,7 @@ COPY package.json package-lock.json .npmrc ./
 COPY tools tools
 RUN tools/bootstrap
 COPY . .
+ARG DGATE_COMMIT
 RUN make && tools/image-root /image
 
 FROM golang:1.26 AS build-etcd

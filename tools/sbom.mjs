@@ -48,7 +48,7 @@ const debian = [...new Set([...libraries.map(([, name]) => name), ...more])].fil
 const others = libraries.filter(([, name]) => name === '-').map(([file]) => ({ type: 'library', 'bom-ref': file, name: basename(file) }));
 
 const components = [...debian, ...others, ...npm.sort((a, b) => (a.purl < b.purl ? -1 : 1))];
-const [, version] = /^project\(dgate VERSION (\S+)/m.exec(readFileSync('CMakeLists.txt', 'utf8')) ?? [];
+const version = execFileSync('tools/version', { encoding: 'utf8' }).trim();
 const dgate = { type: 'application', 'bom-ref': 'dgate', name: 'dgate', version, licenses: [{ license: { id: 'Apache-2.0' } }] };
 writeFileSync(out, `${JSON.stringify({
     $schema: 'http://cyclonedx.org/schema/bom-1.5.schema.json',

@@ -14,6 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/ca_file.h"
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -59,8 +60,7 @@ static const char *const SYSTEM_PATHS[] = {
 
 /* The resolver and OpenSSL read these. */
 static const char *const NETWORK_PATHS[] = {"/etc", "/usr/local/share/ca-certificates"};
-static const char *const NETWORK_LINKS[] = {"/etc/resolv.conf", "/etc/hosts",
-                                            "/etc/ssl/certs/ca-certificates.crt"};
+static const char *const NETWORK_LINKS[] = {"/etc/resolv.conf", "/etc/hosts"};
 static const char *const FILE_VARIABLES[] = {"SSL_CERT_FILE", "CARES_HOSTS"};
 static const char *const PATH_VARIABLES[] = {"SSL_CERT_DIR", "OPENSSL_CONF", "OPENSSL_MODULES"};
 
@@ -147,6 +147,7 @@ static void allow_network(const struct ruleset *r)
         allow(r, NETWORK_PATHS[i], READ);
     for (size_t i = 0; i < ARRAY_LEN(NETWORK_LINKS); i++)
         allow_replaceable(r, NETWORK_LINKS[i], READ);
+    allow_replaceable(r, ca_file_find(NULL), READ);
     for (size_t i = 0; i < ARRAY_LEN(FILE_VARIABLES); i++)
         allow_replaceable(r, getenv(FILE_VARIABLES[i]), READ);
     for (size_t i = 0; i < ARRAY_LEN(PATH_VARIABLES); i++)

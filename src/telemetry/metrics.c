@@ -7,6 +7,7 @@
 #include "base/container.h"
 #include "base/now.h"
 #include "base/time_units.h"
+#include "base/version.h"
 #include "codec/prometheus.h"
 #include "io/child.h"
 #include "node/node_breakers.h"
@@ -203,12 +204,24 @@ static bool write_memory(struct buf *b, const struct scoreboard *scoreboard)
     return ok;
 }
 
+enum { BUILD_LABELS_MAX = 256 };
+
+static bool write_build(struct buf *b, const char *version)
+{
+    struct buf labels;
+    buf_init(&labels, BUILD_LABELS_MAX);
+    const bool ok = prometheus_add_label(&labels, "version", str_of(version)) &&
+                    prometheus_add_label(&labels, "commit", str_of(version_commit())) &&
+                    prometheus_family(b, "dgate_build_info", PROMETHEUS_GAUGE,
+                                      "Always 1; the labels have the version and the commit.") &&
+                    prometheus_number(b, "dgate_build_info", "", buf_str(&labels), 1);
+    buf_finish(&labels);
+    return ok;
+}
+
 static bool write_server(struct buf *b, const struct scoreboard *scoreboard, const char *version)
 {
-    const struct prometheus_label label = {"version", str_of(version)};
-    return prometheus_family(b, "dgate_build_info", PROMETHEUS_GAUGE,
-                             "Always 1; the label has the server version.") &&
-           prometheus_sample(b, "dgate_build_info", &label, 1) &&
+    return write_build(b, version) &&
            prometheus_family(b, "dgate_start_time_seconds", PROMETHEUS_GAUGE,
                              "Server start time, in Unix seconds.") &&
            prometheus_decimal(b, "dgate_start_time_seconds",

@@ -13,6 +13,7 @@
 #include "base/now.h"
 #include "base/time_units.h"
 #include "base/utf8.h"
+#include "base/version.h"
 #include "codec/http/retry_after.h"
 #include "codec/json/json.h"
 #include "common/http_setup.h"
@@ -20,7 +21,6 @@
 #include "http/client/buffered_request.h"
 #include "io/loop.h"
 #include "io/timeout.h"
-#include "process/version.h"
 #include "telemetry/otlp_attributes.h"
 #include "upstream/upstream_url.h"
 

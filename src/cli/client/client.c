@@ -6,9 +6,11 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "base/ca_file.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
+#include "base/version.h"
 #include "cli/client/credentials.h"
 #include "cli/term/diag.h"
 #include "codec/json/json.h"
@@ -76,7 +78,7 @@ struct client *client_create(struct target *t, bool verbose)
     if (c->easy == NULL)
         abort(); /* out of memory */
     (void)uname(&machine);
-    (void)snprintf(agent, sizeof(agent), "DGate CLI %s;os=linux;arch=%s", DGATE_VERSION,
+    (void)snprintf(agent, sizeof(agent), "DGate CLI %s;os=linux;arch=%s", version_text(),
                    machine.machine);
     (void)curl_easy_setopt(c->easy, CURLOPT_ERRORBUFFER, c->error);
     (void)curl_easy_setopt(c->easy, CURLOPT_USERAGENT, agent);
@@ -89,7 +91,9 @@ struct client *client_create(struct target *t, bool verbose)
     (void)curl_easy_setopt(c->easy, CURLOPT_XFERINFODATA, c);
     (void)curl_easy_setopt(c->easy, CURLOPT_NOPROGRESS, 0L);
     const char *ca_file = getenv("SSL_CERT_FILE");
-    if (ca_file != NULL && *ca_file != '\0')
+    if (ca_file == NULL || *ca_file == '\0')
+        ca_file = ca_file_find(curl_version_info(CURLVERSION_NOW)->cainfo);
+    if (ca_file != NULL)
         (void)curl_easy_setopt(c->easy, CURLOPT_CAINFO, ca_file);
     return c;
 }

@@ -5,6 +5,7 @@
 
 #include "base/container.h"
 #include "base/program_name.h"
+#include "base/version.h"
 #include "cli/term/table.h"
 
 enum {
@@ -138,6 +139,6 @@ bool global_options_print_info(int option, const struct usage *usage)
     if (option == GLOBAL_OPTIONS_HELP)
         usage_print(usage, stdout);
     else if (option == GLOBAL_OPTIONS_VERSION)
-        (void)printf("dgate%s version %s\n", program_name_is_front() ? "" : "-cli", DGATE_VERSION);
+        version_print(program_name_is_front() ? "dgate version" : "dgate-cli version");
     return option == GLOBAL_OPTIONS_HELP || option == GLOBAL_OPTIONS_VERSION;
 }

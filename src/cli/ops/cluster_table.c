@@ -1,11 +1,15 @@
 #include "cli/ops/cluster_table.h"
 
+#include <stdio.h>
+
 #include "base/container.h"
 #include "cli/ops/cluster_rotation.h"
 #include "cli/term/diag.h"
 #include "cli/term/table.h"
 #include "cli/term/terminal.h"
 #include "codec/json/json.h"
+
+enum { VERSION_SIZE = 128 };
 
 static struct str role_of(const json_t *member)
 {
@@ -23,6 +27,17 @@ static struct str state_of(const json_t *member)
         return json_is_false(alive) ? STR("down") : STR("unknown");
     return json_text_member(member, "problem").len > 0 ? json_text_member(member, "problem")
                                                        : STR("up");
+}
+
+/* The commit is SemVer build metadata, so that scripts find the columns where they were. */
+static void add_version(struct table *t, const json_t *member)
+{
+    char text[VERSION_SIZE];
+    const struct str version = json_text_member(member, "version");
+    const struct str commit = json_text_member(member, "commit");
+    (void)snprintf(text, sizeof(text), "%.*s%s%.*s", STR_ARG(version), commit.len > 0 ? "+" : "",
+                   STR_ARG(commit));
+    table_add(t, str_of(text));
 }
 
 void cluster_table_print(const json_t *status)
@@ -45,7 +60,7 @@ void cluster_table_print(const json_t *status)
         table_add(t, json_text_member(m, "id"));
         table_add(t, role_of(m));
         table_add(t, json_text_member(m, "addr"));
-        table_add(t, json_text_member(m, "version"));
+        add_version(t, m);
         table_add(t, state_of(m));
     }
     table_print(t, terminal_width());

@@ -1,5 +1,6 @@
 #include "cli/ops/version_command.h"
 
+#include "base/version.h"
 #include "cli/client/api_call.h"
 #include "cli/client/print.h"
 
@@ -17,7 +18,7 @@ static enum exit_status show_versions(struct client *c, const struct target *t,
     const enum exit_status status = api_call_send(c, &get, &response);
     (void)t;
     json_t *versions =
-        json_pack("{s:s, s:O*}", "client", DGATE_VERSION, "server",
+        json_pack("{s:s, s:O*}", "client", version_text(), "server",
                   status == EXIT_STATUS_OK ? json_object_get(response.json, "version") : NULL);
     print_value(g->format, versions);
     json_decref(versions);

@@ -6,9 +6,9 @@
 #include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/buf.h"
+#include "base/ca_file.h"
 #include "base/container.h"
 #include "base/mem.h"
 #include "http/client_base/client_failure.h"
@@ -31,8 +31,8 @@ struct client {
     struct fetch_curl_options options;
     struct loop *loop;
     struct fetch_curl_loop *transfers;
-    CURLSH *sessions; /* TLS session cache */
-    bool has_bundle;  /* the CA certificates are in one file, which is read once */
+    CURLSH *sessions;   /* TLS session cache */
+    const char *bundle; /* the system's CA certificates, which are read once; may be NULL */
     struct ilist calls;
     struct fetch_curl_slots slots;
 };
@@ -210,16 +210,22 @@ static const char *find_proxy(struct call *c)
     return proxy.url;
 }
 
+/* libcurl does not cache certificates from a CA directory between connections. */
+static bool set_system_cas(CURL *easy, const char *bundle)
+{
+    return bundle == NULL || (curl_easy_setopt(easy, CURLOPT_CAINFO, bundle) == CURLE_OK &&
+                              curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, bundle) == CURLE_OK &&
+                              curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK);
+}
+
 static bool set_request(struct call *c, const struct http_client_request *r)
 {
     const struct client *k = c->client;
     /* We read the proxy variables ourselves; libcurl must not. */
-    bool ok = fetch_curl_request_set(c->easy, r, &k->options, &c->headers) &&
+    bool ok = set_system_cas(c->easy, k->bundle) &&
+              fetch_curl_request_set(c->easy, r, &k->options, &c->headers) &&
               curl_easy_setopt(c->easy, CURLOPT_PROXY, find_proxy(c)) == CURLE_OK &&
               curl_easy_setopt(c->easy, CURLOPT_NOPROXY, "") == CURLE_OK;
-    /* libcurl does not cache certificates from a CA directory between connections. */
-    if (k->has_bundle)
-        ok = ok && curl_easy_setopt(c->easy, CURLOPT_CAPATH, NULL) == CURLE_OK;
     ok = ok && curl_easy_setopt(c->easy, CURLOPT_SHARE, k->sessions) == CURLE_OK;
     set_callbacks(c);
     return ok;
@@ -524,7 +530,6 @@ struct http_client *fetch_curl_create(struct loop *loop, const struct fetch_curl
     if (k->sessions == NULL)
         abort();
     (void)curl_share_setopt(k->sessions, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
-    const char *bundle = curl_version_info(CURLVERSION_NOW)->cainfo;
-    k->has_bundle = bundle != NULL && access(bundle, R_OK) == 0;
+    k->bundle = ca_file_find(curl_version_info(CURLVERSION_NOW)->cainfo);
     return &k->base;
 }

@@ -4,10 +4,14 @@
 #include <openssl/ssl.h>
 #include <stdlib.h>
 
+#include "base/ca_file.h"
+
 const char *tls_system_ca_file(void)
 {
     const char *path = getenv("SSL_CERT_FILE");
-    return path != NULL && *path != '\0' ? path : X509_get_default_cert_file();
+    if (path == NULL || *path == '\0')
+        path = ca_file_find(X509_get_default_cert_file());
+    return path != NULL ? path : X509_get_default_cert_file();
 }
 
 void tls_system_ca_load(struct ssl_ctx_st *ctx)

@@ -4,7 +4,7 @@
 
 struct ssl_ctx_st;
 
-/* Returns $SSL_CERT_FILE, or OpenSSL's default file if the variable is unset or empty. */
+/* Returns $SSL_CERT_FILE, or the system's bundle if the variable is unset or empty. */
 const char *tls_system_ca_file(void);
 
 /* Makes the context trust that file and OpenSSL's CA directory ($SSL_CERT_DIR). Takes about

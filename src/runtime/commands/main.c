@@ -7,6 +7,7 @@
 #include "base/arguments.h"
 #include "base/container.h"
 #include "base/program_name.h"
+#include "base/version.h"
 #include "bundle/project_usage.h"
 #include "codec/json/json.h"
 #include "runtime/commands/bench_command.h"
@@ -71,7 +72,7 @@ int main(int argc, char **argv)
         return ARGUMENTS_OK;
     }
     if (is_either(argv[1], "-v", "--version")) {
-        (void)printf("dgate-runtime %s\n", DGATE_VERSION);
+        version_print("dgate-runtime");
         return ARGUMENTS_OK;
     }
     if (strcmp(argv[1], "--describe") == 0) { /* for tools/manual.mjs */

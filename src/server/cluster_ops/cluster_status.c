@@ -1,10 +1,10 @@
 #include "server/cluster_ops/cluster_status.h"
 
 #include "base/container.h"
+#include "base/version.h"
 #include "cluster/replicated_engine.h"
 #include "codec/json/json.h"
 #include "codec/prometheus.h"
-#include "process/version.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_membership.h"
 #include "server/cluster/revocation.h"
@@ -124,6 +124,7 @@ void cluster_status_announce(const struct cluster *c, struct engine *g)
     replicated_engine_status_get(g, &r);
     json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", STORE_FORMAT,
                              "problem", problem_of(c, &r));
+    set(self, "commit", json_string(version_commit()));
     set(self, "peer_url", json_string(cluster_peer_url(c)));
     if (r.is_failing)
         set(self, STALL_WATCH_FAILING_AT, json_integer((json_int_t)r.position.count));

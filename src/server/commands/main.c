@@ -13,12 +13,12 @@
 #include "base/log_tap.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/version.h"
 #include "codec/json/json.h"
 #include "config/config.h"
 #include "etcd/managed/etcd_process.h"
 #include "process/launch.h"
 #include "process/launch_store.h"
-#include "process/version.h"
 #include "script/compiler/compiler.h"
 #include "server/ca_bundle.h"
 #include "server/child_sandbox.h"
@@ -277,7 +277,7 @@ static int dispatch(const char *argv0, struct arguments *line)
             command_line_schema(stdout);
             return EXIT_SUCCESS;
         case COMMAND_LINE_VERSION:
-            (void)printf("dgate-server %s\n", version_text());
+            version_print("dgate-server");
             return EXIT_SUCCESS;
         case COMMAND_LINE_HELP:
             usage_print(&command_line_usage, stdout);

@@ -5,11 +5,11 @@
 
 #include "admin/router/admin.h"
 #include "base/mem.h"
+#include "base/version.h"
 #include "common/http_setup.h"
 #include "process/launch.h"
 #include "process/scoreboard.h"
 #include "process/sockets.h"
-#include "process/version.h"
 #include "server/cluster/cluster_membership.h"
 #include "server/control/control_internal.h"
 #include "server/control/control_listeners.h"

@@ -37,7 +37,7 @@ test('a running server joins, and a non-voting node is promoted', () => withServ
 
     const c = await servers.node('c', a, { cluster: { ...cluster, non_voting: true } });
     await settled([a, b, c]);
-    await run(b, 'status -o table', 0, /^a +(leader|voter) +https:\S+ +\S+ +up$[^]*^c +non-voter /m);
+    await run(b, 'status -o table', 0, /^a +(leader|voter) +https:\S+ +\d+\.\d+\.\d+\+\S+ +up$[^]*^c +non-voter /m);
     await run(c, 'found-again c', 1, /is non-voting/);
     await run(b, 'promote nobody', 1, /no node "nobody"/);
     await run(b, 'promote c', 0, /c is a voting member/);

@@ -88,5 +88,5 @@ test('discover.kubernetes is rejected without the controller', () => withGateway
 
 test("the chart's default image has the server's version", () => {
     const [version] = /\d+\.\d+\.\d+/.exec(spawnSync(SERVER, ['--version'], { encoding: 'utf8' }).stdout);
-    assert.ok(readFileSync('packaging/helm/dgate/Chart.yaml', 'utf8').includes(`\nappVersion: ${version}\n`));
+    assert.ok(readFileSync('packaging/helm/dgate/Chart.yaml', 'utf8').includes(`\nversion: ${version}\nappVersion: ${version}\n`));
 });

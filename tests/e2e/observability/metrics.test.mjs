@@ -4,6 +4,7 @@ import test from 'node:test';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics, parse } from '../lib/metrics.mjs';
 import { Raw } from '../lib/raw.mjs';
+import { VERSION, builtFrom } from '../lib/version.mjs';
 
 // Waits until the workers have told of what happened; they do so every 20 ms.
 const told = (gateway, what, check) => until(what, async () => {
@@ -116,7 +117,7 @@ test('gauges tell what is now, of each worker', async () => {
 
         const started = m.value('dgate_start_time_seconds');
         assert.ok(started <= Date.now() / 1000 && started > Date.now() / 1000 - 60);
-        assert.equal(m.families.get('dgate_build_info').samples[`version="${(await gateway.admin('GET', '/healthz')).json.version}"`], 1);
+        assert.deepEqual({ ...m.families.get('dgate_build_info').samples }, { [`version="${VERSION}",commit="${builtFrom()}"`]: 1 });
         for (const process of ['supervisor', 'control', 'worker-0', 'worker-1'])
             assert.ok(m.value('dgate_process_resident_memory_bytes', `process="${process}"`) > 1e6, process);
         for (const { pid, role } of gateway.children('worker')) {

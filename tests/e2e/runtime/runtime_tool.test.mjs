@@ -1037,5 +1037,5 @@ test('wrong usage is refused with what is allowed', async () => {
         assert.match(stdout, /^usage: dgate-runtime /);
         assert.equal(status, 0);
     }
-    assert.match((await run(['--version'])).stdout, /^dgate-runtime \d+\.\d+\.\d+\n$/);
+    assert.match((await run(['--version'])).stdout, /^dgate-runtime \d+\.\d+\.\d+ \(commit \S+\)\n$/);
 });

@@ -5,8 +5,8 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { temporaryDirectory } from '../lib/gateway.mjs';
+import { VERSION } from '../lib/version.mjs';
 
-const VERSION = /^project\(dgate VERSION (\S+)/m.exec(readFileSync('CMakeLists.txt', 'utf8'))[1];
 // As in docs/guides/modules/testing.md.
 const TSCONFIG = /^`tsconfig.json`:\n\n```json\n([^]*?)^```/m.exec(readFileSync('docs/guides/modules/testing.md', 'utf8'))[1];
 const FILES = {

@@ -10,7 +10,7 @@ import { Raw } from '../lib/raw.mjs';
 const run = (args, options) => spawnSync(SERVER, args, { encoding: 'utf8', timeout: 20000, ...options });
 
 test('--version and --help', () => {
-    assert.match(run(['--version']).stdout, /^dgate-server \d+\.\d+\.\d+\n$/);
+    assert.match(run(['--version']).stdout, /^dgate-server \d+\.\d+\.\d+ \(commit \S+\)\n$/);
     assert.match(run(['--help']).stdout, /usage: dgate-server/);
     assert.equal(run(['--nonsense']).status, 1);
     assert.equal(run(['extra']).status, 1);

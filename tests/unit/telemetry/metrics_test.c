@@ -166,7 +166,7 @@ static void test_server_metrics(void **state)
     atomic_store(&scoreboard->revision, 77);
     atomic_store(&scoreboard->worker[0].pid, getpid());
     write_all();
-    assert_line("dgate_build_info{version=\"1.2.3\"} 1");
+    assert_line("dgate_build_info{version=\"1.2.3\",commit=\"unknown\"} 1");
     assert_line("dgate_start_time_seconds 1700000000.007");
     assert_line("dgate_control_restarts_total 2");
     assert_line("dgate_state_revision 77");

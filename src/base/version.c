@@ -1,0 +1,21 @@
+#include "base/version.h"
+
+#include <stdio.h>
+
+/* The build generates this. Only the programs link it, so a commit does not relink the tests. */
+extern const char version_built_from[] __attribute__((weak));
+
+const char *version_text(void)
+{
+    return DGATE_VERSION;
+}
+
+const char *version_commit(void)
+{
+    return version_built_from != NULL ? version_built_from : "unknown";
+}
+
+void version_print(const char *program)
+{
+    (void)printf("%s %s (commit %s)\n", program, version_text(), version_commit());
+}

@@ -1,0 +1,14 @@
+/* Program version. */
+#ifndef BASE_VERSION_H
+#define BASE_VERSION_H
+
+/* Returns a static string such as "0.2.0". */
+const char *version_text(void);
+
+/* Returns the commit that the program was built from, as tools/version prints it. */
+const char *version_commit(void);
+
+/* Prints the line of --version, such as "dgate-server 0.2.0 (commit 0123456789ab)". */
+void version_print(const char *program);
+
+#endif
