@@ -399,8 +399,13 @@ static bool open_channel(struct resolver *r, ares_channel *ret)
         ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB | ARES_OPT_RESOLVCONF;
     const bool ok = ares_init_options(ret, &ares, mask) == ARES_SUCCESS;
     free(path);
-    return ok && (r->options.servers == NULL ||
-                  ares_set_servers_ports_csv(*ret, r->options.servers) == ARES_SUCCESS);
+    if (ok && r->options.servers != NULL &&
+        ares_set_servers_ports_csv(*ret, r->options.servers) != ARES_SUCCESS) {
+        ares_destroy(*ret);
+        *ret = NULL;
+        return false;
+    }
+    return ok;
 }
 
 /* on_answer() restarts the pending queries. */

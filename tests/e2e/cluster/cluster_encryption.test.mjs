@@ -6,6 +6,7 @@ import { after, test } from 'node:test';
 import { settled, TIMEOUT_MS, withServers } from '../lib/cluster.mjs';
 import { encryption, filesWith, newKey, reloadKeys, SECRET_ROUTE, storageWith, usesKey } from '../lib/encryption.mjs';
 import { temporaryDirectory, until } from '../lib/gateway.mjs';
+import { jobFails, jobRecovers } from '../lib/jobs.mjs';
 
 const VALUE = 'a-value-that-nobody-may-read';
 const directories = [];
@@ -66,9 +67,11 @@ test('turning encryption on waits for every node, and a node that missed it stop
     await reloadKeys(a, [key]);
     await until('w is named', async () => (await encryption(a)).waitingFor.some((why) => why.startsWith('node w:')), TIMEOUT_MS, 100);
     assert.equal((await encryption(a)).keyId, null);
+    await jobFails(a, 'key_rotation', /cannot change the encryption key yet: node w:/);
 
     await w.stop();
     await usesKey(a, key);
+    await jobRecovers(a, 'key_rotation');
     await a.put('secret', { name: 's', data: 'new' });
     const starting = servers.restart(w).catch(() => {});
     await until('w names the key', () => servers.all.at(-1).log.includes(key.id), TIMEOUT_MS);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 import { until } from '../lib/gateway.mjs';
+import { jobFails } from '../lib/jobs.mjs';
 import { endpointSlice, gateway, httpRoute, MockCluster, secret, verdict } from '../lib/kubernetes.mjs';
 import { Load } from '../lib/load.mjs';
 import { metrics } from '../lib/metrics.mjs';
@@ -191,6 +192,7 @@ test('without the API server a pod stays ready and serves, even if its control p
     const mark = pod.log.length;
     process.kill(pod.children('control')[0].pid, 'SIGKILL');
     await pod.logged('cannot list httproutes', mark);
+    await jobFails(pod, 'kubernetes', /cannot list httproutes/);
     assert.deepEqual([await pod.probe('/healthz'), await pod.probe('/readyz')], [200, 200]);
     await load.more(20);
 

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { Gateway, SERVER, temporaryDirectory, until, withUpstream } from '../lib/gateway.mjs';
+import { jobFails, jobRecovers } from '../lib/jobs.mjs';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -165,6 +166,9 @@ test('a program with another compiler compiles the stored modules again; one tha
         await until('it is done', () => /that were compiled again: 1\n/.test(second.log), 60000);
         await second.logged(/cannot recompile, keeping the previous compiled code: module default\/large.*module_source_max/);
         for (const name of ['small', 'large']) assert.equal((await second.proxy(`/${name}`)).text, name);
+        assert.equal((await jobFails(second, 'recompile', /previous compiled code runs.*module_source_max/)).name, 'large');
+        await second.module('large', 'export const requestHandler = () => new Response("short");');
+        await jobRecovers(second, 'recompile');
     } finally {
         await second.stop();
         rmSync(dir, { recursive: true });

@@ -1,3 +1,4 @@
+#include "base/job_failures.h"
 #include "cluster/memory_log.h"
 #include "cluster/replicated_engine.h"
 #include "cluster/stage_sweep.h"
@@ -82,6 +83,30 @@ static void test_a_stage_that_was_swept_is_never_committed(void **state)
         .type = ENGINE_COMMIT, .table = STORE_META, .key = staged_key(STR("s"), keys[1])};
     assert_int_equal(contract_change(c, &op, 1, NULL, 0).outcome, ENGINE_REJECTED);
     buf_finish(&part);
+}
+
+static void on_snapshot(void *user, const struct err *e)
+{
+    (void)e;
+    *(bool *)user = true;
+}
+
+static void test_a_failed_compaction_is_reported(void **state)
+{
+    struct contract *c = *state;
+    const struct job_failures_subject subject = {.job = JOB_FAILURES_CLUSTER_MAINTENANCE,
+                                                 .item = STR("compaction")};
+    const unsigned losses[] = {100, 0};
+    (void)contract_put(c, STR("route\0default\0one"));
+    for (size_t i = 0; i < ARRAY_LEN(losses); i++) {
+        bool is_done = false;
+        contract_hub.lost = losses[i];
+        while (!replicated_engine_snapshot(c->engine, 0, on_snapshot, &is_done))
+            loop_turn(c->loop, false);
+        while (!is_done)
+            loop_turn(c->loop, false);
+        assert_int_equal(job_failures_get(&subject) != NULL, losses[i] > 0);
+    }
 }
 
 /* --- three nodes --- */
@@ -324,6 +349,7 @@ int main(void)
         ENGINE_CONTRACT_TESTS(setup_unreliable, teardown),
         cmocka_unit_test_setup_teardown(test_a_stage_that_was_swept_is_never_committed, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_a_failed_compaction_is_reported, setup, teardown),
         cmocka_unit_test(test_three_nodes_converge),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 /* Tests the resolver against an in-process DNS server. */
 #include <sys/stat.h>
 
+#include "base/job_failures.h"
 #include "io/name_server.h"
 #include "io/resolver.h"
 
@@ -275,6 +276,16 @@ static void test_files_change(void **state)
     until_address("up.test", 2);
     until((name_server_serve(), b.calls == 1));
     assert_true(b.ok);
+
+    /* c-ares loads any resolv.conf, so the list of servers causes the failure. */
+    const struct job_failures_subject subject = {.job = JOB_FAILURES_RESOLVER};
+    const char first = names.text[0];
+    names.text[0] = '!';
+    write_file(conf, "nameserver 127.0.0.1\n");
+    until((until_address("up.test", 2), job_failures_get(&subject) != NULL));
+    names.text[0] = first;
+    write_file(conf, "nameserver 127.0.0.1\noptions ndots:2\n");
+    until((until_address("up.test", 2), job_failures_get(&subject) == NULL));
 
     options.resolv_conf = NULL;
     assert_int_equal(unsetenv("CARES_HOSTS"), 0);
