@@ -97,36 +97,19 @@ static bool is_open(const struct guard_gaps_scope *s, const struct model_route *
            !is_guarded(s, route);
 }
 
-/* names is a list of header names, or a map with them as keys. */
-static bool has_header(json_t *names, const char *name)
-{
-    const char *key = NULL;
-    json_t *value = NULL;
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        if (str_eq_nocase(json_text_str(json_array_get(names, i)), str_of(name)))
-            return true;
-    }
-    json_object_foreach(names, key, value)
-    {
-        if (str_eq_nocase(str_of(key), str_of(name)))
-            return true;
-    }
-    return false;
-}
-
 /* Returns true if the upstream can get the client's header of that name. */
 static bool passes_header(const struct check *c, const char *name)
 {
     static const char *const removers[] = {"auth.headers", "auth.forward.take",
                                            "headers.request.set", "headers.request.remove"};
     for (size_t i = 0; i < ARRAY_LEN(removers); i++) {
-        if (has_header(in_effect(c->scope, c->route, removers[i]), name))
+        if (json_text_has_name(in_effect(c->scope, c->route, removers[i]), str_of(name)))
             return false;
     }
     return backends_has_service(c->route) && c->route->modules.n == 0;
 }
 
-/* Returns the first of the names, as for has_header(), that the upstream can get, or NULL. */
+/* Returns the first element or key of names that the upstream can get, or NULL. */
 static const char *first_passed(const struct check *c, json_t *names)
 {
     const char *key = NULL;

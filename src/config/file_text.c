@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -60,6 +61,13 @@ char *file_text_directory(const char *path)
     if (slash == NULL)
         return mem_strdup("");
     return mem_dup(path, slash == path ? 1 : (size_t)(slash - path));
+}
+
+bool file_text_join(char out[PATH_MAX], const char *dir, const char *name)
+{
+    const bool needs_slash = dir[0] != '\0' && !str_ends(str_of(dir), STR("/"));
+    const int n = snprintf(out, PATH_MAX, "%s%s%s", dir, needs_slash ? "/" : "", name);
+    return n > 0 && n < PATH_MAX;
 }
 
 struct str file_text_without_newline(struct str text)

@@ -2,6 +2,8 @@
 #ifndef CONFIG_FILE_TEXT_H
 #define CONFIG_FILE_TEXT_H
 
+#include <limits.h>
+
 #include "base/buf.h"
 #include "base/err.h"
 
@@ -22,6 +24,11 @@ enum err_code file_text_read_utf8(const char *path, struct buf *b, struct err *e
 /* Returns the directory of path, to resolve relative names; "" if it has none. The caller frees
  * it. */
 char *file_text_directory(const char *path);
+
+/* Writes the path of name in dir, which may be "" or end with a slash. Returns false if it is too
+ * long. */
+bool file_text_join(char out[PATH_MAX], const char *dir, const char *name)
+    __attribute__((warn_unused_result));
 
 /* Returns text without one final LF or CRLF, which echo and editors append. */
 struct str file_text_without_newline(struct str text);

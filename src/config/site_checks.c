@@ -36,28 +36,14 @@ static json_t *rule_in(json_t *policies, const struct rule *rule)
     return value;
 }
 
-/* group is a list of texts, or a map. */
-static bool has_name(json_t *group, struct str name)
-{
-    for (size_t i = 0; i < json_array_size(group); i++) {
-        if (str_eq_nocase(json_text_str(json_array_get(group, i)), name))
-            return true;
-    }
-    for (void *it = json_object_iter(group); it != NULL; it = json_object_iter_next(group, it)) {
-        if (str_eq_nocase(str_of(json_object_iter_key(it)), name))
-            return true;
-    }
-    return false;
-}
-
 static bool has_all(json_t *group, json_t *wanted)
 {
     for (size_t i = 0; i < json_array_size(wanted); i++) {
-        if (!has_name(group, json_text_str(json_array_get(wanted, i))))
+        if (!json_text_has_name(group, json_text_str(json_array_get(wanted, i))))
             return false;
     }
     for (void *it = json_object_iter(wanted); it != NULL; it = json_object_iter_next(wanted, it)) {
-        if (!has_name(group, str_of(json_object_iter_key(it))))
+        if (!json_text_has_name(group, str_of(json_object_iter_key(it))))
             return false;
     }
     return true;
@@ -68,7 +54,7 @@ static bool accepts(const struct site_block *site, const struct site_block *path
     char tag[TEXT_SIZE];
     json_t *tags = value_of(path, "tags");
     (void)snprintf(tag, sizeof(tag), "accept:%s", gap);
-    return has_name(tags != NULL ? tags : value_of(site, "tags"), str_of(tag));
+    return json_text_has_name(tags != NULL ? tags : value_of(site, "tags"), str_of(tag));
 }
 
 void site_checks_path(const struct site_block *site, const struct site_block *path,

@@ -422,6 +422,19 @@ static void replace_invalid_utf8(struct buf *b, struct str s)
     }
 }
 
+bool json_text_has_name(json_t *names, struct str name)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (str_eq_nocase(json_text_str(json_array_get(names, i)), name))
+            return true;
+    }
+    for (void *it = json_object_iter(names); it != NULL; it = json_object_iter_next(names, it)) {
+        if (str_eq_nocase(str_of(json_object_iter_key(it)), name))
+            return true;
+    }
+    return false;
+}
+
 json_t *json_text_string(struct str s)
 {
     assert(s.len <= SIZE_MAX / 16);

@@ -37,6 +37,10 @@ struct str json_text_str(const json_t *value);
 /* The same for a member of object, which may be NULL. */
 struct str json_text_member(const json_t *object, const char *name);
 
+/* Returns true if names, a list of strings or an object, has that element or key in any letter
+ * case. names may be NULL. */
+bool json_text_has_name(json_t *names, struct str name);
+
 /* Creates a JSON string. Invalid UTF-8 bytes become U+FFFD. */
 json_t *json_text_string(struct str s) __attribute__((warn_unused_result));
 

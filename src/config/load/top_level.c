@@ -111,12 +111,6 @@ void top_level_finish(struct top_level *t)
 
 /* --- stores of earlier releases --- */
 
-static bool join(char out[PATH_MAX], const char *dir, const char *name)
-{
-    const int n = snprintf(out, PATH_MAX, "%s/%s", dir, name);
-    return n > 0 && n < PATH_MAX;
-}
-
 static bool file_has(const char *path, const char *marker)
 {
     struct buf text;
@@ -133,8 +127,9 @@ static bool is_unchanged_since_upgrade(const struct config *c, const char *marke
 {
     char path[PATH_MAX];
     struct stat st;
-    if (c->storage != CONFIG_STORAGE_FILE || !join(path, c->storage_dir, "data.mdb") ||
-        stat(path, &st) != 0 || st.st_size == 0 || !join(path, c->storage_dir, MARKER_NAME))
+    if (c->storage != CONFIG_STORAGE_FILE || !file_text_join(path, c->storage_dir, "data.mdb") ||
+        stat(path, &st) != 0 || st.st_size == 0 ||
+        !file_text_join(path, c->storage_dir, MARKER_NAME))
         return false;
     return access(path, F_OK) != 0 ? errno == ENOENT : file_has(path, marker);
 }
@@ -170,7 +165,7 @@ void top_level_write_marker(const struct config *c, const char *dir)
     const char *ignored = json_string_value(json_object_get(c->top_level, "ignored"));
     const char *marker = ignored != NULL ? ignored : "applied\n";
     if (c->storage != CONFIG_STORAGE_FILE || c->top_level == NULL ||
-        !join(path, dir, MARKER_NAME) || file_has(path, marker))
+        !file_text_join(path, dir, MARKER_NAME) || file_has(path, marker))
         return;
     if (!private_file_write(path, str_of(marker)))
         log_warn("state", "cannot write %s: %s", path, strerror_r(errno, why, sizeof(why)));

@@ -122,15 +122,6 @@ static const struct policies_field fields[] = {
      .doc = "names of headers to remove"},
 };
 
-static bool has_name(json_t *map, struct str name)
-{
-    for (void *it = json_object_iter(map); it != NULL; it = json_object_iter_next(map, it)) {
-        if (str_eq_nocase(str_of(json_object_iter_key(it)), name))
-            return true;
-    }
-    return false;
-}
-
 static void check_headers(struct policies_rules *r, const json_t *headers)
 {
     const json_t *request = json_object_get(headers, "request");
@@ -143,8 +134,9 @@ static void check_headers(struct policies_rules *r, const json_t *headers)
         char path[POLICIES_PATH_SIZE];
         const struct str name = json_text_member(json_array_get(secrets, i), "name");
         (void)snprintf(path, sizeof(path), "headers.request.secrets[%zu].name", i);
-        if (has_name(seen, name) || has_name(json_object_get(request, "set"), name) ||
-            has_name(json_object_get(request, "add"), name))
+        if (json_text_has_name(seen, name) ||
+            json_text_has_name(json_object_get(request, "set"), name) ||
+            json_text_has_name(json_object_get(request, "add"), name))
             policies_rules_reject(r, path, "is given twice in set, add and secrets");
         (void)json_object_setn_new(seen, name.p, name.len, json_true());
     }

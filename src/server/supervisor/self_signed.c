@@ -21,10 +21,10 @@
 /* Browsers reject longer lifetimes. The certificate is replaced DAYS_LEFT before it expires. */
 enum { DAYS = 397, DAYS_LEFT = 14, PEM_MAX = 64 * 1024 };
 
-#define CERTIFICATE "/tls-certificate.pem"
-#define KEY         "/tls-key.pem"
-#define CA          "/local-ca.pem"
-#define CA_KEY      "/local-ca-key.pem"
+#define CERTIFICATE "tls-certificate.pem"
+#define KEY         "tls-key.pem"
+#define CA          "local-ca.pem"
+#define CA_KEY      "local-ca-key.pem"
 
 enum { NAMES_MAX = 2 * CONFIG_HOSTS_MAX + 4 };
 
@@ -41,14 +41,7 @@ static bool read_file(const char *dir, const char *name, struct buf *text)
 {
     char path[PATH_MAX];
     struct err e = {0};
-    const int n = snprintf(path, sizeof(path), "%s%s", dir, name);
-    return n > 0 && (size_t)n < sizeof(path) && file_text_read(path, text, &e) == ERR_OK;
-}
-
-static bool join(const char *dir, const char *name, char path[PATH_MAX])
-{
-    const int n = snprintf(path, PATH_MAX, "%s%s", dir, name);
-    return n > 0 && n < PATH_MAX;
+    return file_text_join(path, dir, name) && file_text_read(path, text, &e) == ERR_OK;
 }
 
 /* Adds the hosts, except wildcard addresses. */
@@ -90,7 +83,7 @@ static bool load_saved(const struct config *c, struct config_tls *t, const char 
     buf_init(&cert, PEM_MAX);
     buf_init(&key, PEM_MAX);
     const bool usable =
-        read_file(dir, CERTIFICATE, &cert) && join(dir, KEY, path) &&
+        read_file(dir, CERTIFICATE, &cert) && file_text_join(path, dir, KEY) &&
         server_keys_read_file(c, path, &key, &e) == ERR_OK &&
         certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
         certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY &&
@@ -106,8 +99,7 @@ static bool load_saved(const struct config *c, struct config_tls *t, const char 
 static enum err_code write_file(const char *dir, const char *name, const char *text, struct err *e)
 {
     char path[PATH_MAX];
-    const int n = snprintf(path, sizeof(path), "%s%s", dir, name);
-    if (n < 0 || (size_t)n >= sizeof(path))
+    if (!file_text_join(path, dir, name))
         return err_set(e, ERR_IO, "%s: the path is too long", dir);
     if (private_file_write(path, str_of(text)))
         return ERR_OK;
@@ -125,9 +117,9 @@ static enum err_code generate(const struct config *c, struct config_tls *t, cons
     config_set_certificate(t, cert, key);
     struct err saved = {0};
     char path[PATH_MAX];
-    if (dir != NULL &&
-        ((join(dir, KEY, path) && server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
-         write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK))
+    if (dir != NULL && ((file_text_join(path, dir, KEY) &&
+                         server_keys_write_file(c, path, str_of(key), &saved) != ERR_OK) ||
+                        write_file(dir, CERTIFICATE, cert, &saved) != ERR_OK))
         log_warn("server", "cannot save the generated certificate: %s", saved.msg);
     free(cert);
     free(key);
@@ -173,7 +165,7 @@ static json_t *load_ca(const struct config *c, const char *dir)
     buf_init(&cert, PEM_MAX);
     buf_init(&key, PEM_MAX);
     const bool usable =
-        read_file(dir, CA, &cert) && join(dir, CA_KEY, path) &&
+        read_file(dir, CA, &cert) && file_text_join(path, dir, CA_KEY) &&
         server_keys_read_file(c, path, &key, &e) == ERR_OK &&
         certificate_read(buf_str(&cert), buf_str(&key), &saved, NULL) == ERR_OK &&
         certificate_expires_ms(saved) > now_wall_ms() + (int64_t)DAYS_LEFT * MS_PER_DAY;
@@ -193,7 +185,8 @@ static json_t *create_ca(const struct config *c, const char *dir)
     char *key = NULL;
     char path[PATH_MAX];
     struct err e = {0};
-    const bool ok = join(dir, CA_KEY, path) && local_ca_generate(&cert, &key, &e) == ERR_OK &&
+    const bool ok = file_text_join(path, dir, CA_KEY) &&
+                    local_ca_generate(&cert, &key, &e) == ERR_OK &&
                     server_keys_write_file(c, path, str_of(key), &e) == ERR_OK &&
                     write_file(dir, CA, cert, &e) == ERR_OK;
     json_t *ca = ok ? json_pack("{s:s, s:s}", "cert", cert, "key", key) : NULL;
@@ -207,7 +200,7 @@ static json_t *create_ca(const struct config *c, const char *dir)
 static void fill_ca(struct config *c, const char *dir)
 {
     char path[PATH_MAX];
-    if (!c->proxy.tls.enabled || dir == NULL || !join(dir, CA, path))
+    if (!c->proxy.tls.enabled || dir == NULL || !file_text_join(path, dir, CA))
         return;
     json_decref(c->local_ca);
     c->local_ca = load_ca(c, dir);
