@@ -2,16 +2,18 @@
  * "hash": text}; only the first member is always present. */
 #include "change/apply/change_writer.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "change/apply/change_exposure.h"
 #include "change/apply/change_merge.h"
 #include "change/change_secrets.h"
 #include "change/kv/kv_value.h"
 #include "codec/json/json.h"
 #include "engine/writer_records.h"
 
-enum { NAMES_MAX = 4096 };
+enum { NAMES_MAX = 4096, REASON_SIZE = MODEL_LABEL_SIZE + 128 };
 
 #define DEFAULT_NAMESPACE STR("namespace\0\0default")
 
@@ -327,6 +329,33 @@ static struct model_resource *reset_default_namespace(struct change_writer *w)
     return r;
 }
 
+static enum change_exposure_fate fate_of(void *user, struct str key)
+{
+    const struct change_writer *w = user;
+    if (json_object_getn(w->listed, key.p, key.len) != NULL)
+        return CHANGE_EXPOSURE_LISTED;
+    json_t *record = read_record(w, key);
+    const bool is_owned = json_is_true(json_object_get(record, "owned"));
+    json_decref(record);
+    return is_owned ? CHANGE_EXPOSURE_PRUNED : CHANGE_EXPOSURE_FOREIGN;
+}
+
+/* Returns true for a domain with a client CA. Writes a reason if it must stay. */
+static bool check_mtls(struct change_writer *w, struct str key, char reason[REASON_SIZE])
+{
+    char route[MODEL_LABEL_SIZE];
+    struct model_resource *r = read_stored(w, MODEL_DOMAIN, key);
+    const bool has_ca = r != NULL && r->domain.client_ca[0] != '\0';
+    if (has_ca && change_exposure_find(w->read, &r->domain, fate_of, w, route)) {
+        (void)snprintf(reason, REASON_SIZE,
+                       "its clientCa guards %s; delete that route, or delete the domain through "
+                       "the admin API",
+                       route);
+    }
+    model_destroy(r);
+    return has_ca;
+}
+
 static void prune_one(const struct prune *p, struct str key, const struct model_ref *ref)
 {
     struct change_writer *w = p->writer;
@@ -336,6 +365,10 @@ static void prune_one(const struct prune *p, struct str key, const struct model_
     const char *why = json_string_value(json_object_get(w->kept, label));
     if (why == NULL && !is_default && has_module_storage(w->read, ref))
         why = "it has module storage";
+    char reason[REASON_SIZE] = "";
+    const bool is_mtls = ref->kind == MODEL_DOMAIN && check_mtls(w, key, reason);
+    if (why == NULL && reason[0] != '\0')
+        why = reason;
     if (why == NULL)
         why = p->fn(p->user, key, is_default ? reset_default_namespace(w) : NULL, label);
     if (why != NULL) {
@@ -343,10 +376,12 @@ static void prune_one(const struct prune *p, struct str key, const struct model_
         return;
     }
     (void)json_object_set_new(w->deleted, label, json_true());
-    if (is_default)
+    if (is_default) {
         clear_record(w, key);
-    else
-        model_problems_add(&w->notes, "", "deleted %s, which the file no longer has", label);
+        return;
+    }
+    model_problems_add(&w->notes, "", "deleted %s, which the file no longer has%s", label,
+                       is_mtls ? "; its clientCa no longer guards any route" : "");
 }
 
 static bool on_record(void *user, struct str name, struct str value)

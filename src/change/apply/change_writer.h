@@ -67,7 +67,8 @@ typedef const char *(*change_writer_prune_fn)(void *user, struct str key,
                                               struct model_resource *replacement, const char *path);
 
 /* Calls fn for each owned resource without an entry in this attempt. A namespace with module
- * storage stays, and the default namespace only loses the fields that the file wrote. */
+ * storage stays, as does a domain whose client CA guards a route of others. The default namespace
+ * only loses the fields that the file wrote. */
 void change_writer_prune(struct change_writer *w, change_writer_prune_fn fn, void *user);
 
 /* Adds the deletions that a failed change rejects to w->kept. Returns true if there was one, so

@@ -1,0 +1,22 @@
+/* Exposure by a deleted domain. Without its last domain, a namespace may serve every host by
+ * fallback, so routes that needed the domain's client certificate would serve anyone. */
+#ifndef CHANGE_APPLY_CHANGE_EXPOSURE_H
+#define CHANGE_APPLY_CHANGE_EXPOSURE_H
+
+#include "model/model.h"
+#include "store/store.h"
+
+/* What a file's write does to a stored resource. */
+enum change_exposure_fate {
+    CHANGE_EXPOSURE_LISTED,
+    CHANGE_EXPOSURE_PRUNED,
+    CHANGE_EXPOSURE_FOREIGN, /* it stays, and the file does not show it */
+};
+
+typedef enum change_exposure_fate (*change_exposure_fate_fn)(void *user, struct str key);
+
+/* Returns true if a foreign route would lose the client CA of the domain, and writes its label. */
+bool change_exposure_find(struct store_read *read, const struct model_domain *domain,
+                          change_exposure_fate_fn fate, void *user, char route[MODEL_LABEL_SIZE]);
+
+#endif
