@@ -320,6 +320,7 @@ interface DGateRoute {
     readonly stripPath: boolean;
     /** True if the upstream gets the path byte for byte instead of the normalized path. */
     readonly rawPath: boolean;
+    readonly redirectHttps: boolean;
     /** The service as NAME or NAMESPACE/NAME, or "" if the route has backends or none. */
     readonly service: string;
     /** The weighted backends, without their policies. Absent if there are none. */

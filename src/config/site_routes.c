@@ -2,7 +2,7 @@
  *
  * Route fields, policies and modules of the site apply to every path, so that a path cannot lose a
  * guard by naming an upstream. The site's target (upstream, folder, service or backends) applies
- * only to paths without one. Service fields describe the upstream beside them. */
+ * only to paths without one. Service fields and secret headers belong to the upstream beside them. */
 #include "config/site_routes.h"
 
 #include <stdlib.h>
@@ -24,6 +24,7 @@ struct site {
     char name[SITE_ADDRESS_NAME_SIZE];
     size_t services;
     bool has_all_paths; /* a path has taken the place of the site's own route */
+    bool has_exception; /* a route has redirectHttps: false */
 };
 
 struct route {
@@ -238,6 +239,32 @@ static json_t *policy_of(const struct site_block *b, const char *name)
     return given != NULL ? site_output_member(given->value, name, NULL) : NULL;
 }
 
+static bool reaches_upstream(const struct site_block *b)
+{
+    return has_upstream(b) || names_service(b) || json_is_object(policy_of(b, "llm"));
+}
+
+/* Replaces a member with a shallow copy, which it returns. Returns NULL unless it is a map. */
+static json_t *unshare(json_t *object, const char *name)
+{
+    json_t *member = site_output_member(object, name, &name);
+    if (!json_is_object(member))
+        return NULL;
+    (void)json_object_set_new(object, name, json_copy(member));
+    return json_object_get(object, name);
+}
+
+/* The site's secret headers are for its own upstream. policies has only those of the site. */
+static void withhold_secrets(const struct route *r, json_t *policies)
+{
+    const char *key = NULL;
+    if (!reaches_upstream(r->own) || !reaches_upstream(r->site->block))
+        return;
+    json_t *request = unshare(unshare(policies, "headers"), "request");
+    while (site_output_member(request, "secrets", &key) != NULL)
+        (void)json_object_del(request, key);
+}
+
 /* A folder is the root of the static policy, whose other fields the file may give. */
 static void set_folder(struct route *r, json_t *policies)
 {
@@ -298,6 +325,18 @@ static void set_match(struct route *r)
         site_output_set(e, "listeners", json_pack("[s]", s->given->listener), s->block->place);
 }
 
+static void set_redirect(struct route *r)
+{
+    struct site *s = r->site;
+    const struct site_block_setting *given =
+        site_block_find(has(r->own, "redirectHttps") ? r->own : s->block, "redirectHttps");
+    bool redirects = true;
+    if (given == NULL && s->given->redirects)
+        site_output_set(&r->entry, "redirectHttps", json_true(), s->block->place);
+    if (given != NULL && scalar_bool(given->value, true, &redirects) && !redirects)
+        s->has_exception = true;
+}
+
 static void add_route(struct site *s, const struct site_block *own, const char *pattern,
                       struct str variant)
 {
@@ -312,10 +351,12 @@ static void add_route(struct site *s, const struct site_block *own, const char *
     if (!has_either(&r, "preserveHost") &&
         (has_upstream(target_of(&r)) || names_service(target_of(&r))))
         site_output_set(&r.entry, "preserveHost", json_true(), own->place);
+    set_redirect(&r);
     set_modules(&r);
     copy_fields(&r.entry, SITE_BLOCK_ROUTE, s->block, own);
     copy_fields(&r.entry, SITE_BLOCK_ROUTE, own, NULL);
     merge_policies(&r, s->block, policies);
+    withhold_secrets(&r, policies);
     merge_policies(&r, own, policies);
     set_folder(&r, policies);
     if (is_mounted(&r, policies))
@@ -379,7 +420,7 @@ static bool responds(const struct site_block *b)
            site_output_member(policy_of(b, "static"), "root", NULL) != NULL;
 }
 
-void site_routes_expand(struct site_output *out, const struct site_routes_site *site)
+bool site_routes_expand(struct site_output *out, const struct site_routes_site *site)
 {
     const struct site_block *b = site->block;
     const struct site_block none = {.place = b->place};
@@ -408,4 +449,5 @@ void site_routes_expand(struct site_output *out, const struct site_routes_site *
         site_checks_note_catch_all(out, site->host, s.ns);
     if (s.services == 0)
         report_unused(&s, b);
+    return s.has_exception;
 }

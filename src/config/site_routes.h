@@ -11,8 +11,10 @@ struct site_routes_site {
     const char *host;
     const char *name;     /* of its resources, unless the block has one */
     const char *listener; /* NULL: the ports of "proxy" */
+    bool redirects;       /* the default of redirectHttps */
 };
 
-void site_routes_expand(struct site_output *out, const struct site_routes_site *site);
+/* Returns true if the file sets redirectHttps to false for one of the routes. */
+bool site_routes_expand(struct site_output *out, const struct site_routes_site *site);
 
 #endif

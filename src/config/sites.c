@@ -15,6 +15,7 @@
 #include "config/site_checks.h"
 #include "config/site_routes.h"
 #include "model/scalar.h"
+#include "route/host_pattern.h"
 
 enum { HTTPS_PORT = 443, LISTENER_NAME_SIZE = sizeof("https-65535") };
 
@@ -22,7 +23,9 @@ struct host {
     struct hmap_node node;
     char name[SITE_ADDRESS_HOST_SIZE];
     struct site_output_entry domain;
-    char *https_place; /* of its first HTTPS site; NULL: it has none */
+    char *https_place;  /* of its first HTTPS site; NULL: it has none */
+    bool is_redirected; /* it has an HTTPS site on the ports of "proxy" */
+    bool serves_http;   /* one of its routes is meant for plain HTTP */
 };
 
 struct expansion {
@@ -49,8 +52,8 @@ static struct host *add_host(struct expansion *x, const char *name, const struct
     return h;
 }
 
-static void add_domain(struct expansion *x, const struct site_address *a,
-                       const struct site_block *b)
+static struct host *add_domain(struct expansion *x, const struct site_address *a,
+                               const struct site_block *b)
 {
     struct hmap_node *known = hmap_get(&x->by_name, str_of(a->host));
     struct host *h =
@@ -73,6 +76,7 @@ static void add_domain(struct expansion *x, const struct site_address *a,
     }
     if (a->is_https && h->https_place == NULL)
         h->https_place = mem_strdup(b->place);
+    return h;
 }
 
 static bool domain_has(const struct host *h, const char *field)
@@ -148,6 +152,31 @@ static bool claim_address(struct expansion *x, const struct site_address *a, con
     return other.len == 0;
 }
 
+static bool pattern_matches(struct str text, const char *host)
+{
+    struct host_pattern *pattern = NULL;
+    struct err e = {0};
+    if (host_pattern_create(text, &pattern, &e) != ERR_OK)
+        return false;
+    const bool matches = host_pattern_match(pattern, str_of(host));
+    host_pattern_destroy(pattern);
+    return matches;
+}
+
+/* Returns true unless the file has its own proxy.redirect_https, without that host. */
+static bool wants_redirect(const struct site_output *out, const char *host)
+{
+    const json_t *given = site_output_proxy_key(out, "redirect_https");
+    struct str text = json_text_str(given);
+    struct str item = {0};
+    bool wants = given == NULL;
+    for (size_t i = 0; !wants && i < json_array_size(given); i++)
+        wants = pattern_matches(json_text_str(json_array_get(given, i)), host);
+    while (!wants && str_next_item(&text, &item))
+        wants = pattern_matches(item, host);
+    return wants;
+}
+
 static void add_site(struct expansion *x, const char *key, json_t *value, const char *place)
 {
     struct site_address a;
@@ -163,11 +192,9 @@ static void add_site(struct expansion *x, const char *key, json_t *value, const 
     if (!claim_address(x, &a, key, place))
         return;
     site_block_read(&block, value, place, true, x->out.r);
-    add_domain(x, &a, &block);
+    struct host *h = add_domain(x, &a, &block);
     if (a.is_https)
         site_output_need(&x->out, "tls", json_pack("{s:i}", "port", HTTPS_PORT));
-    if (a.is_https && a.port == 0)
-        site_output_need_element(&x->out, "redirect_https", json_string(a.host), place);
     site_address_name(a.host, a.port, name);
     const struct site_routes_site site = {
         .value = value,
@@ -175,34 +202,26 @@ static void add_site(struct expansion *x, const char *key, json_t *value, const 
         .host = a.host,
         .name = name,
         .listener = a.port != 0 ? add_listener(x, &a, place) : NULL,
+        .redirects = a.is_https && a.port == 0 && wants_redirect(&x->out, a.host),
     };
-    site_routes_expand(&x->out, &site);
+    const bool has_exception = site_routes_expand(&x->out, &site);
+    h->is_redirected = h->is_redirected || site.redirects;
+    h->serves_http = h->serves_http || !a.is_https || has_exception;
     site_block_finish(&block);
 }
 
-/* The redirect goes by host alone, so it can catch a plain site beside an HTTPS one. */
-static void check_redirects(struct expansion *x, json_t *sites)
+/* The routes of sites redirect by themselves. The setting adds the other routes and paths of a host.
+ * It knows no exceptions, so it must not cover a route that is meant for plain HTTP. */
+static void redirect_host(struct expansion *x, const struct host *h)
 {
-    const json_t *hosts =
-        json_object_get(json_object_get(x->out.document, "proxy"), "redirect_https");
-    for (void *it = json_object_iter(sites); it != NULL; it = json_object_iter_next(sites, it)) {
-        struct site_address a;
-        const char *key = json_object_iter_key(it);
-        if (site_address_parse(str_of(key), &a, NULL) != ERR_OK || a.is_https)
-            continue;
-        for (size_t i = 0; i < json_array_size(hosts); i++) {
-            const struct str host = json_text_str(json_array_get(hosts, i));
-            if (!str_eq(host, str_of(a.host)) &&
-                !(str_starts(host, STR("*")) && str_ends(str_of(a.host), str_skip(host, 1))))
-                continue;
-            json_t *place = json_sprintf("sites.%s", key);
-            report_warning(x->out.r, json_string_value(place),
-                           "is redirected to HTTPS because of the site %s: set "
-                           "proxy.redirect_https to the hosts that need it",
-                           host.p);
-            json_decref(place);
-        }
+    const struct str name = str_of(h->name);
+    if (!h->is_redirected || h->serves_http)
+        return;
+    for (size_t i = 0; str_starts(name, STR("*")) && i < x->hosts.n; i++) {
+        if (x->hosts.v[i]->serves_http && str_ends(str_of(x->hosts.v[i]->name), str_skip(name, 1)))
+            return;
     }
+    site_output_need_element(&x->out, "redirect_https", json_string(h->name), h->https_place);
 }
 
 static void add_sites(struct expansion *x, json_t *sites)
@@ -220,10 +239,10 @@ static void add_sites(struct expansion *x, json_t *sites)
         add_site(x, key, value, json_string_value(place));
         json_decref(place);
     }
-    for (size_t i = 0; i < x->hosts.n; i++)
+    for (size_t i = 0; i < x->hosts.n; i++) {
         complete_domain(x, x->hosts.v[i]);
-    if (x->out.r->problems.n == 0)
-        check_redirects(x, sites);
+        redirect_host(x, x->hosts.v[i]);
+    }
     site_checks_shadowed(&x->out);
 }
 

@@ -283,6 +283,7 @@ struct model_route {
     bool preserve_host;
     bool strip_path;
     bool raw_path;
+    bool redirect_https;
     char *service;            /* "" for none */
     int64_t max_request_body; /* bytes; 0: the service's limit */
     struct model_forwarding forwarding;

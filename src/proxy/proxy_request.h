@@ -50,6 +50,7 @@ struct module_subrequest;
     X(OPTIONS, proxy_hops_options, proxy_hops_is_asterisk_form(r))                                 \
     X(BEFORE_ROUTE, proxy_policy_before_route, r->ns->reserved.types != 0)                         \
     X(MATCH, proxy_match_route, true)                                                              \
+    X(REDIRECT_HTTPS, proxy_access_route, r->route->model->redirect_https)                         \
     X(INHERIT_CREDENTIAL, module_subrequest_inherit, r->subrequest != NULL)                        \
     X(GRPC, proxy_grpc_begin, !r->down->request->no_body)                                          \
     X(ACCESS, proxy_policy_step, policy_has(r->policy, POLICY_ACCESS))                             \

@@ -71,12 +71,12 @@ static void print_problems(const struct model_problems *problems)
                    problems->v[i].text);
 }
 
-/* Without the redirect, a site also serves plain HTTP. Other missing settings show by themselves. */
+/* Without proxy.tls, a site redirects to a closed port. Other missing settings show by themselves. */
 static void note_settings(const char *path, const json_t *proxy)
 {
-    if (json_object_get(proxy, "redirect_https") != NULL) {
-        diag_note("%s: only resources are applied; its HTTPS sites need proxy.tls and "
-                  "proxy.redirect_https in the server's file",
+    if (json_object_get(proxy, "tls") != NULL) {
+        diag_note("%s: only resources are applied; its HTTPS sites need proxy.tls in the "
+                  "server's file",
                   path);
     }
 }

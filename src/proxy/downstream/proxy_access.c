@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "catalog/catalog_listeners.h"
+#include "catalog/catalog_route.h"
 #include "codec/ip_address.h"
 #include "model/model.h"
 #include "proxy/client_ip.h"
@@ -92,23 +93,22 @@ static struct str authority_host(struct str authority)
 }
 
 /* A request on a listener goes to an HTTPS listener, if one serves its host. */
-static uint16_t https_port(const struct proxy_request *r)
+static uint16_t https_port(const struct proxy_request *r, const char *ns)
 {
     uint16_t port = 0;
     if (r->down->listener_port != 0) {
-        port = catalog_listeners_https_port(catalog_listeners_of(r->proxy->catalog),
-                                            str_of(catalog_namespace_name(r->ns)),
+        port = catalog_listeners_https_port(catalog_listeners_of(r->proxy->catalog), str_of(ns),
                                             r->down->request->host);
     }
     return port != 0 ? port : r->proxy->access.https_port;
 }
 
-static enum proxy_action redirect(struct proxy_request *r)
+static enum proxy_action redirect(struct proxy_request *r, const char *ns)
 {
     const struct http_head *head = r->down->request;
     const struct str host = authority_host(head->authority);
     const struct str target = proxy_hops_is_asterisk_form(r) ? STR("") : head->target;
-    const uint16_t number = https_port(r);
+    const uint16_t number = https_port(r, ns);
     char port[sizeof(":65535")] = "";
     if (number != 0 && number != HTTPS_PORT)
         (void)snprintf(port, sizeof(port), ":%u", number);
@@ -138,6 +138,17 @@ enum proxy_action proxy_access_host(struct proxy_request *r)
         return proxy_error_reject(r, PROXY_CODE_HOST_NOT_ALLOWED, "host is not allowed", no_detail);
     const bool plain = a->https_hosts.configured && !client_ip_secure(r);
     if (plain && host.len > 0 && match(&a->https_hosts, host))
-        return redirect(r);
+        return redirect(r, catalog_namespace_name(r->ns));
     return PROXY_NEXT;
+}
+
+enum proxy_action proxy_access_route(struct proxy_request *r)
+{
+    if (client_ip_secure(r))
+        return PROXY_NEXT;
+    if (r->down->request->host.len == 0) {
+        return proxy_error_reject(r, PROXY_CODE_HOST_REQUIRED, "the redirect needs a Host header",
+                                  no_detail);
+    }
+    return redirect(r, r->route->model->ns);
 }

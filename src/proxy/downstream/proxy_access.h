@@ -16,4 +16,7 @@ enum proxy_action proxy_access_client(struct proxy_request *r);
 /* Step HOST: rejects a host that is not allowed with 403, or redirects to HTTPS with 307. */
 enum proxy_action proxy_access_host(struct proxy_request *r);
 
+/* Step REDIRECT_HTTPS: the same redirect, for a route with redirectHttps. */
+enum proxy_action proxy_access_route(struct proxy_request *r);
+
 #endif

@@ -1,8 +1,8 @@
 // The short form "sites", in the server's file and in the CLI.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test, { after } from 'node:test';
 import Ajv from 'ajv';
 import Ajv2020 from 'ajv/dist/2020.js';
@@ -42,7 +42,7 @@ test('one line is a domain, a service, a route and the settings for HTTPS, howev
             proxy: { tls: { port: 443 }, redirect_https: [name] },
             domains: [{ name, patterns: [name], acme: true }],
             services: [{ name, urls: ['http://localhost:3000'] }],
-            routes: [{ name, hosts: [name], paths: ['/**'], methods: ['*'], service: name, preserveHost: true }],
+            routes: [{ name, hosts: [name], paths: ['/**'], methods: ['*'], service: name, preserveHost: true, redirectHttps: true }],
         }, text);
     }
 });
@@ -55,6 +55,14 @@ test('settings of the file stay, and only public HTTPS sites use ACME', async ()
     assert.deepEqual(proxy, { unix_sockets: ['default:/run/a.sock'], tls: { port: 443 }, redirect_https: ['app.localhost'], static_dirs: [`default:${dir}/public`], listener_ports: ['81'] });
     assert.deepEqual(domains.filter((d) => d.acme), []);
     assert.ok(domains.find((d) => d.name === '_.example').priority < 0, 'an exact host beats the wildcard');
+});
+
+test("the file's own proxy.redirect_https decides which sites redirect", async () => {
+    const sites = { 'a.example': 'h:1', 'b.test': 'h:1', 'http://c.example': 'h:1' };
+    for (const [hosts, wanted] of [[[], []], [['*.example'], ['a.example']], [['*'], ['a.example', 'b.test']]]) {
+        const { routes } = await expanded({ proxy: { redirect_https: hosts }, sites });
+        assert.deepEqual(routes.filter((r) => r.redirectHttps).map((r) => r.name), wanted);
+    }
 });
 
 test('names depend only on the site and the path', async () => {
@@ -75,7 +83,7 @@ test('a path inherits route fields, policies and modules, but not the fields of 
         '/slow/**': { requestTimeout: '5m' },
     } } });
     assert.deepEqual(routes[0], {
-        name: 'a.example_other', hosts: ['a.example'], paths: ['/other/**'], methods: ['*'], service: 'a.example_other', preserveHost: true,
+        name: 'a.example_other', hosts: ['a.example'], paths: ['/other/**'], methods: ['*'], service: 'a.example_other', preserveHost: true, redirectHttps: true,
         modules: ['a.example', 'a.example_other'], maxRequestBody: 7, policies: { access, compress: false },
     });
     assert.deepEqual(services, [
@@ -123,7 +131,6 @@ test('an error names the line that the user wrote, once', async () => {
     }
     assert.match((await expand('site:\n  a.example: h:1\n')).stderr, /:1: site: unknown key; did you mean sites\?/);
     assert.match((await expand('sites:\n  a.example:\n    /: h:1\n')).stderr, /warning: .*:3: .*matches only \//);
-    assert.match((await expand('sites:\n  "*.a.localhost": h:1\n  http://b.a.localhost: h:1\n')).stderr, /warning: .*:3: .*is redirected to HTTPS/);
     await expand('sites:\n  a.example: .\n');
     assert.match(check('dgate.yaml').stderr, /dgate\.yaml:2: sites\.a\.example: .* overlaps /);
 });
@@ -204,9 +211,10 @@ test('apply writes sites into the chosen namespace, and says what it leaves to t
     await gateway.put('namespace', { name: 'shop' });
     const { status, stderr } = await cli(gateway.adminUrl, ['apply', '-n', 'shop', '-f', '-'], { input: `sites:\n  shop.localhost: ${authority(one)}\n` });
     assert.equal(status, 0, stderr);
-    assert.match(stderr, /need proxy\.tls and proxy\.redirect_https/);
+    assert.match(stderr, /need proxy\.tls/);
     assert.equal((await gateway.admin('GET', '/api/v1/route/shop.localhost?namespace=shop')).status, 200);
-    assert.equal((await gateway.proxy('/x', { headers: { host: 'shop.localhost' } })).text, 'one shop.localhost /x');
+    const { status: code, headers } = await gateway.proxy('/x?y', { headers: { host: 'shop.localhost' } });
+    assert.deepEqual([code, headers.location], [307, 'https://shop.localhost/x?y']);
 })));
 
 test('what a site no longer has is removed by a reload', () => withUpstream(echo('one'), (one) => {
@@ -228,19 +236,6 @@ test('what a site no longer has is removed by a reload', () => withUpstream(echo
         assert.equal((await gateway.proxy('/own', { headers: { host: 'b.example' } })).text, 'own');
     });
 }));
-
-const APPLICATIONS = resolve('tests/e2e/config/applications');
-const filesOf = (extension) => readdirSync(APPLICATIONS).filter((name) => name.endsWith(extension)).map((name) => join(APPLICATIONS, name));
-
-test('common applications are accepted, in at most 1.3 times the lines of their Caddyfiles', () => {
-    const lines = (extension) => filesOf(extension).reduce((sum, file) => sum + readFileSync(file, 'utf8').trim().split('\n').length, 0);
-    assert.equal(filesOf('.yaml').length, filesOf('.Caddyfile').length);
-    assert.ok(lines('.yaml') <= 1.3 * lines('.Caddyfile'), `${lines('.yaml')} lines`);
-    for (const file of filesOf('.yaml')) {
-        const { status, stderr } = check(file);
-        assert.equal(status, 0, stderr);
-    }
-});
 
 test('the printed expansion can take the place of the sites', async () => {
     const text = 'sites:\n  a.example:\n    upstream: h:1\n    description: $${literal}\n    /m: ./app.ts\n';

@@ -32,7 +32,7 @@ static const struct property_case PROPERTIES[] = {
      "{\"name\":\"api\",\"paths\":[\"/things/"
      "{id}\"],\"methods\":[\"GET\"],\"hosts\":[],\"order\":\"\",\"listeners\":[],"
      "\"preserveHost\":false,\"stripPath\":false,"
-     "\"rawPath\":false,\"service\":"
+     "\"rawPath\":false,\"redirectHttps\":false,\"service\":"
      "\"backend\",\"totalTimeout\":0,\"attemptTimeout\":0,\"retries\":0,\"retryOn\":[],"
      "\"retryTimeout\":0,"
      "\"namespace\":\"default\",\"modules\":[],\"rateLimit\":0,\"ratePeriod\":0,"
