@@ -1,0 +1,101 @@
+// The files of common applications: their length, and requests through each to mock upstreams.
+import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import test from 'node:test';
+import { Gateway, freePort, request, until, withUpstream } from '../lib/gateway.mjs';
+
+const APPLICATIONS = resolve('tests/e2e/config/applications');
+const namesOf = (extension) => readdirSync(APPLICATIONS).filter((name) => name.endsWith(extension));
+const read = (name) => readFileSync(join(APPLICATIONS, name), 'utf8');
+
+const HOST = 't.localhost';
+const FILES = ['userContent/a.txt', 'a.css', 'js-sdk/sdk.js'];
+const HSTS = { has: { 'strict-transport-security': 'max-age=31536000' } };
+const upload = (bytes) => ({ method: 'POST', body: Buffer.alloc(bytes) });
+const TOO_LARGE = { method: 'POST', headers: { 'content-length': 21 << 20, expect: '100-continue', connection: 'close' } };
+
+// By application: the path, the response's status or text, and more about the request and the response.
+// The text names the upstream and its path, or the file.
+const REQUESTS = {
+    gitea: [['/gitea/user/repo?tab=1', 'main /user/repo?tab=1'], ['/gitea/a/b/src/x%2Fy', 'main /a/b/src/x%2Fy'], ['/gitea', 'main /'], ['/v2/', 'main /v2/'], ['/', 404]],
+    grafana: [['/grafana', 'main /grafana'], ['/grafana/api/ds/query', 'main /grafana/api/ds/query', upload(10)], ['/login', 404]],
+    homeassistant: [['/api/states', 'main /api/states', HSTS]],
+    immich: [['/api/assets', 'main /api/assets', upload(21 << 20)]],
+    jellyfin: [['/web/', 'main /web/', HSTS], ['/Items', 'main /Items', upload(1 << 20)], ['/Items', 413, TOO_LARGE]],
+    jenkins: [
+        ['/job/a%2Fb/', 'main /job/a%2Fb/'], ['/static/0123abCD/css/a.css?v', 'main /css/a.css?v'], ['/static/x/a.css', 'main /static/x/a.css'],
+        ['/userContent/a.txt', 'file userContent/a.txt'], ['/userContent/b.txt', 'main /userContent/b.txt'], ['/job', 413, TOO_LARGE],
+    ],
+    lemmy: [
+        ['/c/news', 'ui /c/news'], ['/c/news', 200, { method: 'HEAD', has: { 'x-upstream': 'ui' } }], ['/inbox', 'app /inbox', upload(10)],
+        ['/c/news', 'app /c/news', { headers: { accept: 'application/activity+json' } }],
+        ['/api/v3/site', 'app /api/v3/site'], ['/.well-known/nodeinfo', 'app /.well-known/nodeinfo'], ['/.well-known/security.txt', 'ui /.well-known/security.txt'],
+    ],
+    netbox: [['/dcim/', 'main /dcim/'], ['/static/a.css', 'file a.css'], ['/static/none.css', 404], ['/dcim/', 413, TOO_LARGE]],
+    sentry: [
+        ['/api/0/projects/', 'main /api/0/projects/'], ['/api/12/envelope/', 'relay /api/12/envelope/', upload(10)], ['/api/0/relays/live/', 'relay /api/0/relays/live/'],
+        ['/js-sdk/sdk.js', 'file js-sdk/sdk.js', { headers: { origin: 'https://a.example' }, has: { 'access-control-allow-origin': '*' } }],
+        ['/_assets/app.js', 'main /_static/dist/sentry/app.js', { has: { 'content-disposition': undefined } }],
+    ],
+    synapse: [
+        ['/_matrix/client/v3/rooms/%21a%3Ab/state/m.x/%7e', 'main /_matrix/client/v3/rooms/%21a%3Ab/state/m.x/%7e'], ['/_synapse/client/x', 'main /_synapse/client/x'], ['/_synapse/admin/v1', 404],
+        ['/_matrix/key/v2/server', 'main /_matrix/key/v2/server', { onListener: true }], ['/_synapse/client/x', 404, { onListener: true }],
+    ],
+    vaultwarden: [
+        ['/api/sync', 'main /api/sync'], ['/admin', 403], ['/admin/users', 403], ['/ADMIN', 400],
+        ['/large', 200, { headers: { 'accept-encoding': 'gzip' }, has: { 'content-encoding': 'gzip' } }],
+    ],
+};
+
+const upstream = (name) => (req, res) => req.resume().on('end', () => {
+    res.writeHead(200, { 'content-type': 'text/plain', 'content-disposition': 'inline', 'x-upstream': name, 'x-saw': `${req.headers.host} ${req.headers['x-forwarded-proto']}` });
+    res.end(req.url === '/large' ? 'x'.repeat(10000) : `${name} ${req.url}`);
+});
+
+// Only the addresses and the folder differ from the application's file. Its host needs no ACME order.
+async function start(gateway, name, urls) {
+    const ports = { tls: await freePort(), listener: await freePort() };
+    const folder = join(gateway.dir, 'srv');
+    for (const file of FILES) {
+        mkdirSync(dirname(join(folder, file)), { recursive: true });
+        writeFileSync(join(folder, file), `file ${file}`);
+    }
+    const text = read(`${name}.yaml`)
+        .replace(/\b(localhost|app|ui|relay):\d+/g, (all, host) => new URL(urls[host]).host)
+        .replaceAll('t.example', HOST).replace(':8448:', `:${ports.listener}:`).replaceAll(' /srv', ` ${folder}`);
+    gateway.file = join(gateway.dir, 'dgate.yaml');
+    writeFileSync(gateway.file, `${text}workers: 1\nproxy: { port: 0, tls: { port: ${ports.tls} } }\nadmin: { port: 0 }\nstorage: { dir: data }\n`);
+    await gateway.startFile();
+    return ports;
+}
+
+async function tryApplication(name, urls) {
+    const gateway = new Gateway({});
+    try {
+        const ports = await start(gateway, name, urls);
+        const ca = readFileSync(join(gateway.dir, 'data/local-ca.pem'), 'utf8');
+        for (const [path, wanted, { onListener, has = {}, ...options } = {}] of REQUESTS[name]) {
+            const url = `https://127.0.0.1:${onListener ? ports.listener : ports.tls}${path}`;
+            const send = () => request(url, { ...options, servername: HOST, headers: { ...options.headers, host: HOST }, ca });
+            const { status, headers, text } = await (onListener ? until('the port is open', send) : send());
+            assert.equal(typeof wanted === 'number' ? status : text, wanted, path);
+            for (const [header, value] of Object.entries(has)) assert.equal(headers[header], value, path);
+            if (headers['x-upstream']) assert.equal(headers['x-saw'], `${HOST} https`, path);
+        }
+        assert.equal((await gateway.proxy('/', { headers: { host: HOST } })).headers.location, `https://${HOST}:${ports.tls}/`);
+    } finally {
+        await gateway.remove();
+    }
+}
+
+test('the files have at most 1.3 times the lines of their Caddyfiles', () => {
+    const lines = (extension) => namesOf(extension).reduce((sum, name) => sum + read(name).trim().split('\n').length, 0);
+    for (const extension of ['.yaml', '.Caddyfile']) assert.deepEqual(namesOf(extension), Object.keys(REQUESTS).map((name) => name + extension));
+    assert.ok(lines('.yaml') <= 1.3 * lines('.Caddyfile'), `${lines('.yaml')} lines`);
+});
+
+for (const name of Object.keys(REQUESTS)) {
+    test(`${name} gets its requests`, () => withUpstream(upstream('main'), (localhost) => withUpstream(upstream('app'), (app) =>
+        withUpstream(upstream('ui'), (ui) => withUpstream(upstream('relay'), (relay) => tryApplication(name, { localhost, app, ui, relay }))))));
+}
