@@ -4,6 +4,7 @@
 // options. The members of a row:
 //
 //   add(resource, r, world)     writes the feature into the route or service
+//   convert(route)              returns the route to store in its place, once all features are added
 //   fits(slot, target)          whether it can go there; default: everywhere
 //   excludes                    the features that the manual says it cannot be combined with
 //   request(request, r, world)  adapts the requests to a route that has it
@@ -12,6 +13,7 @@
 //
 // A target says whether the route forwards to a service. A guard has credential(caller, world,
 // request), which returns the headers or the certificate of a caller, and invalid(r, world).
+import { cli } from '../e2e/lib/cli.mjs';
 import { fault } from './ledger.mjs';
 import { FILTERS, HANDLERS } from './modules.mjs';
 import { SERVICES } from './slots.mjs';
@@ -167,6 +169,22 @@ export const ROUTE_OPTIONS = {
     retryOn: { fits: forwards, add: fields({ retryOn: [503] }) },
     routeTimeouts: { rare: true, fits: forwards, add: fields((r) => ({ [r.pick(['attemptTimeout', 'totalTimeout'])]: r.pick(['100ms', '800ms']) })) },
     preserveHost: { rare: true, fits: forwards, add: fields({ preserveHost: true }) },
+    sites: {
+        rare: true,
+        fits: (slot) => !slot.permanent, // a route with hosts would shadow the guarded prefix inside it
+        add() {},
+        async convert(route) {
+            const settings = { ...route, paths: undefined, hosts: undefined, redirectHttps: undefined };
+            const input = JSON.stringify({ sites: { '127.0.0.1': { acme: false, [route.paths[0]]: settings } } });
+            const { status, stdout, stderr } = await cli('', ['expand', '-f', '-', '-o', 'json'], { input });
+            if (status !== 0) throw new Error(`a valid site is rejected: ${stderr}`);
+            return { ...settings, ...JSON.parse(stdout).routes[0], name: undefined };
+        },
+        check({ request, response }) {
+            if (request.scheme === 'http' && response.status !== 307) fault('an HTTPS site is served in plain text', request);
+        },
+        acted: ({ request, response }, world) => response.headers.location?.startsWith(`https://127.0.0.1:${world.portOf(request.slot, 'https')}/`),
+    },
     ...Object.fromEntries(Object.keys(FILTERS).map((name) => [`module ${name}`, {
         rare: true,
         // Without a service, the program's fetch() would go back to the gateway.

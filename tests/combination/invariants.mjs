@@ -53,6 +53,7 @@ export function checkExchange({ request, route, outcome, response }) {
     const broken = (invariant) => fault(invariant, { status, length: body.length, start: body.toString('latin1', 0, 60), headers, request, route });
     if (outcome === 'hung') broken('a request hangs');
     if (request.grpc || status === undefined) return; // gRPC errors have status 200
+    if (status === 307 && request.scheme === 'http') return; // a site redirects before its guards
     if (status < 400 && !request.caller && (request.slot.guarded || headers['x-guarded'])) broken('a request without a credential is served');
     if (status >= 400) return;
     // An open route does not check keys, so its cache may have the response from before the key was revoked.

@@ -14,7 +14,7 @@ import { SERVICES, SLOTS } from './slots.mjs';
 import { Upstreams } from './upstreams.mjs';
 
 // A PUT keeps these fields if it omits them.
-const CLEARED = { rateWindows: [], sharedLimits: [] };
+const CLEARED = { rateWindows: [], sharedLimits: [], hosts: [], redirectHttps: false };
 const WHO = '{caller}{clientCert.subject}';
 
 const fitting = (table, slot, target) => Object.keys(table).filter((name) => table[name].fits?.(slot, target) ?? true);
@@ -186,12 +186,13 @@ export class World {
 
     async putRoute(r, slot, features = this.chooseFeatures(r, slot), fields = {}) {
         const { name } = slot;
-        const resource = { paths: [`${slot.prefix}/**`], methods: ['*'], stripPath: true, listeners: slot.onListeners ? ['http', 'https'] : [], modules: [], policies: {}, ...CLEARED };
+        let resource = { paths: [`${slot.prefix}/**`], methods: ['*'], stripPath: true, listeners: slot.onListeners ? ['http', 'https'] : [], modules: [], policies: {}, ...CLEARED };
         // A header that names the caller is part of the cache key, and would hide a key without the caller.
         const who = features.includes('cache') && slot.target !== 'mcpServer' && r.odds(0.7) ? UNNAMED : WHO;
         if (slot.guarded) resource.policies.headers = { request: { set: { 'x-who': who } }, response: { set: { 'x-guarded': WHO } } };
         for (const feature of features) FEATURES[feature].add(resource, r, this);
         Object.assign(resource, fields);
+        for (const feature of features) resource = await FEATURES[feature].convert?.(resource) ?? resource;
         this.#writing.add(name);
         if (await this.put(`route/${name}`, resource)) this.routes.set(name, { name, resource, features });
         this.#writing.delete(name);
