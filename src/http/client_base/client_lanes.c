@@ -86,6 +86,11 @@ static void set_timer(struct client_lane *l)
         timeout_set(&l->timer, ms_until_long(s));
 }
 
+static bool has_pass(const struct client_lane *l)
+{
+    return l->backlog.passes > 0 && l->longs < options_of(l)->streams_max;
+}
+
 /* All long requests go at once. Otherwise the lane would stay full, and close the connection of
  * each one that ends. */
 bool client_lanes_make_room(struct client_lane *l)
@@ -94,21 +99,29 @@ bool client_lanes_make_room(struct client_lane *l)
     struct client_lane_slot *s = NULL;
     if (l->counted < max)
         return true;
-    while ((s = next_long(l)) != NULL && ms_until_long(s) == 0)
+    while ((s = next_long(l)) != NULL && ms_until_long(s) == 0) {
         client_lanes_make_long(s);
+        if (l->queued > 0)
+            client_backlog_note_long(&l->backlog, options_of(l), l->longs);
+    }
     set_timer(l);
-    return l->counted < max;
+    return l->counted < max || (l->queued > 0 && has_pass(l));
 }
 
 void client_lanes_take(struct client_lane *l, struct client_lane_slot *s)
 {
     assert(s->lane == NULL);
     s->lane = l;
-    l->counted++;
+    if (l->counted++ < options_of(l)->connections_max || !has_pass(l))
+        return;
+    l->backlog.passes--;
+    client_lanes_make_long(s);
 }
 
 void client_lanes_start(struct client_lane_slot *s)
 {
+    if (s->is_long)
+        return;
     s->since_ms = client_hosts_now(s->lane->host);
     ilist_push(&s->lane->running, &s->node);
     set_timer(s->lane);
@@ -136,6 +149,7 @@ struct client_lane *client_lanes_leave(struct client_lane_slot *s)
         l->host->uncounted--;
     } else {
         l->counted--;
+        client_backlog_note_short(&l->backlog, options_of(l), l->queued);
     }
     ilist_remove(&s->node);
     s->lane = NULL;
@@ -145,9 +159,10 @@ struct client_lane *client_lanes_leave(struct client_lane_slot *s)
 
 bool client_lanes_enqueue(struct client_lane *l, struct ilist_node *call)
 {
-    if (l->queued >= options_of(l)->queue_max)
+    if (!client_backlog_admits(&l->backlog, options_of(l), l->queued, l->longs))
         return false;
-    l->queued++;
+    if (l->queued++ == 0)
+        l->backlog = (struct client_backlog){0};
     l->host->all->shared->stats->waiting++;
     ilist_push(&l->queue, call);
     set_timer(l);

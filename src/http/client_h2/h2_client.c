@@ -276,16 +276,21 @@ void h2_client_detach(struct h2_client *c, struct ilist_node *call)
     h2_client_schedule(c);
 }
 
-bool h2_client_has_capacity(const struct h2_client *c)
+uint32_t h2_client_streams_max(const struct h2_client *c)
 {
-    if (c->closed || c->draining || c->probing || c->session == NULL)
-        return false;
     /* One stream is allowed before the upstream's SETTINGS arrive. */
     const uint32_t theirs = c->has_settings && !c->is_exclusive
                                 ? nghttp2_session_get_remote_settings(
                                       c->session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS)
                                 : 1;
-    return c->count < (theirs < STREAMS_MAX ? theirs : STREAMS_MAX) &&
+    return theirs < STREAMS_MAX ? theirs : STREAMS_MAX;
+}
+
+bool h2_client_has_capacity(const struct h2_client *c)
+{
+    if (c->closed || c->draining || c->probing || c->session == NULL)
+        return false;
+    return c->count < h2_client_streams_max(c) &&
            nghttp2_session_check_request_allowed(c->session) != 0;
 }
 

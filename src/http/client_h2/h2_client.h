@@ -87,6 +87,9 @@ struct h2_client *h2_client_adopt(struct h2_client_shared *shared, struct http_w
 /* Returns true if the connection can accept one more call. */
 bool h2_client_has_capacity(const struct h2_client *c);
 
+/* Returns how many calls it may carry at once. It must have a session. */
+uint32_t h2_client_streams_max(const struct h2_client *c);
+
 /* Stops accepting calls, and closes the connection after the last one. */
 void h2_client_drain(struct h2_client *c);
 

@@ -1,6 +1,6 @@
 /* Each address of a host lists the connections that can accept another call. Requests rotate over
- * the addresses, so each gets a connection; another is dialed when all are full. Waiting calls
- * share a pending dial, whichever call started it, and fail with it.
+ * the addresses, so each gets a connection; more are dialed when all are full. Waiting calls
+ * share the pending dials, whichever call started them, and fail with the last one.
  *
  * Calls that must not share a connection (h2_sharing.h) use a second host table. Its connections
  * carry one call at a time, and each waiting call gets its own. */
@@ -22,7 +22,7 @@ struct h2_pool {
     struct h2_call_shared calls;
     struct client_hosts hosts;
     struct client_hosts exclusive;
-    struct timeout long_check; /* set while calls wait for a full exclusive host */
+    struct timeout long_check; /* set while calls wait for a full host */
     bool closing;
 };
 
@@ -93,10 +93,17 @@ static void isolate(const struct client_host *shared, struct h2_call *call)
     assign_connection(client_hosts_get(&pool_of(shared)->exclusive, &r), call);
 }
 
+/* Returns the number of waiting calls that the pending dials are known to serve. */
+static uint32_t served_by_dials(const struct client_host *h)
+{
+    return h->dialing * (is_exclusive(h) ? 1 : h->streams);
+}
+
 /* Returns true if more calls wait than the pending dials can serve. */
 static bool lacks_connection(const struct client_host *h)
 {
-    return is_exclusive(h) ? h->queued > h->dialing : h->queued > 0 && h->dialing == 0;
+    const uint32_t served = served_by_dials(h);
+    return h->queued > served && (served > 0 || h->dialing == 0);
 }
 
 /* Marks the queued calls as delayed by other calls. Those at the front are already marked. */
@@ -117,18 +124,19 @@ static void schedule_long_check(struct h2_pool *p)
         timeout_set(&p->long_check, (long_ms / LONG_CHECKS) + 1);
 }
 
-/* A long call gives up its exclusive slot while others wait for one, as in an HTTP/1 pool. */
+/* A connection that is full of long calls stops counting while others wait, as in an HTTP/1 pool. */
 static void on_long_check(struct timeout *t)
 {
     struct h2_pool *p = container_of(t, struct h2_pool, long_check);
     const struct http_client_options *o = p->shared->options;
     ilist_for_each (n, &p->connections.all) {
         struct h2_client *c = container_of(n, struct h2_client, each);
-        const struct client_host *h = c->host;
-        if (!c->is_exclusive || c->count == 0 || c->retired || h->queued == 0)
+        struct client_host *h = c->host;
+        if (c->count == 0 || c->draining || h->queued == 0)
             continue;
         if (client_hosts_now(h) - c->attached_ms >= o->long_request_ms &&
             h->uncounted < o->streams_max) {
+            client_backlog_note_long(&h->backlog, o, client_hosts_beyond(h) + 1);
             h2_client_retire(c);
         } else {
             schedule_long_check(p);
@@ -136,7 +144,18 @@ static void on_long_check(struct timeout *t)
     }
 }
 
-/* Attaches waiting calls to available connections, and dials another if calls remain. */
+/* Returns true if h may dial for its waiting calls. Past the limit, that takes a pass. */
+static bool take_room(struct client_host *h)
+{
+    if (client_hosts_may_dial(h))
+        return true;
+    if (h->backlog.passes == 0)
+        return false;
+    h->backlog.passes--;
+    return true;
+}
+
+/* Attaches waiting calls to available connections, and dials more if calls remain. */
 /* NOLINTNEXTLINE(misc-no-recursion): one level; an exclusive host isolates no call */
 static void serve_queue(struct client_host *h)
 {
@@ -148,13 +167,12 @@ static void serve_queue(struct client_host *h)
         else
             isolate(h, call);
     }
-    if (lacks_connection(h) && client_hosts_may_dial(h))
+    while (lacks_connection(h) && take_room(h))
         dial(h, NULL, container_of(h->queue.head.next, struct h2_call, node)->connect_timeout_ms);
-    if (!lacks_connection(h) || client_hosts_may_dial(h))
+    if (!lacks_connection(h))
         return;
     mark_delayed(h);
-    if (is_exclusive(h))
-        schedule_long_check(pool_of(h));
+    schedule_long_check(pool_of(h));
 }
 
 /* Counts one connection less. */
@@ -190,6 +208,12 @@ static void release_address(struct h2_client *c)
 
 /* Connection events */
 
+/* Returns true if c has ended its calls, and the pool exceeds its limit with it. */
+static bool is_surplus(const struct client_host *h, const struct h2_client *c)
+{
+    return c->count == 0 && h->queued == 0 && client_hosts_beyond(h) > h->uncounted;
+}
+
 static void on_capacity(struct h2_client *c)
 {
     struct client_host *h = c->host;
@@ -199,6 +223,8 @@ static void on_capacity(struct h2_client *c)
     if (c->has_settings)
         h->list_max = h2_client_list_max(c);
     const bool was_new = c->is_new;
+    if (was_new && c->has_settings && !c->draining)
+        h->streams = h2_client_streams_max(c);
     if (c->has_settings || c->is_exclusive)
         end_dialing(h, c);
     if (c->retired && !c->is_uncounted) {
@@ -212,9 +238,12 @@ static void on_capacity(struct h2_client *c)
         ilist_remove(&c->node);
         if (was_new && !c->is_new) /* already full: the other calls need another connection */
             serve_queue(h);
-    } else if (client_hosts_is_outdated(h, e) || (client_hosts_is_orphan(h) && c->was_used)) {
+    } else if (client_hosts_is_outdated(h, e) || (client_hosts_is_orphan(h) && c->was_used) ||
+               is_surplus(h, c)) {
         h2_client_drain(c);
     } else {
+        if (!was_new)
+            client_backlog_note_short(&h->backlog, h->all->shared->options, h->queued);
         if (!ilist_linked(&c->node))
             ilist_push_front(&e->idle, &c->node);
         serve_queue(h);
@@ -250,6 +279,7 @@ static void on_failed(struct h2_client *c, const struct exchange_reset *why)
     struct client_host *h = c->host;
     end_dialing(h, c);
     ilist_remove(&c->node);
+    h->streams = 0; /* one dial at a time, so that the last failure ends the wait */
     client_hosts_dial_failed(h, c->address_entry, &c->address);
     c->address_entry = NULL;
     if (h->dialing == 0)
@@ -289,6 +319,8 @@ static void on_closed(struct h2_client *c)
     if (!c->is_exclusive && (c->was_broken || c->goaway_error != NGHTTP2_NO_ERROR))
         reset_accepted(h);
     const bool was_awaited = c->is_new;
+    if (was_awaited)
+        h->streams = 0;
     end_dialing(h, c);
     release_address(c);
     /* The kernel accepts connections for a frozen process. This is a connect timeout too. */
@@ -352,8 +384,7 @@ static void assign_connection(struct client_host *h, struct h2_call *call)
         attach(h, client_of(e->idle.head.next), call);
         return;
     }
-    const uint32_t served = is_exclusive(h) ? h->dialing : 0; /* calls with a pending dial */
-    if (!client_hosts_may_enqueue(h, served)) {
+    if (!client_hosts_may_enqueue(h, is_exclusive(h) ? h->dialing : 0)) {
         h2_call_fail_later(call, EXCHANGE_OVERLOADED, NULL);
         return;
     }

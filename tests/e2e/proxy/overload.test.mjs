@@ -85,7 +85,7 @@ for (const secure of [false, true]) {
         await new Promise((done) => server.listen(0, '127.0.0.1', done));
         t.after(() => void server.close());
         const url = `${secure ? 'https' : 'h2c'}://127.0.0.1:${server.address().port}`;
-        const limits = { upstream_connections: 2, upstream_queue: 2 };
+        const limits = { upstream_connections: 2, upstream_queue: 2, upstream_long_request_ms: 0 };
         await withGateway({ workers: 1, limits, proxy: { client_transport: { force_attempt_http2: true } } }, async (gateway) => {
             for (const name of ['slow', 'other']) await addService(gateway, { name, urls: [url], tlsSkipVerify: true });
             await open(t, gateway, '/slow/poll', 2);
@@ -118,6 +118,47 @@ test('long polls with large tokens leave the pool of exclusive HTTP/2 connection
         for (const poll of await polls) assert.equal(poll.status, 200);
     });
 });
+
+// A pool of 2 that admitted only its size per 500 ms would need 25 s for them.
+for (const kind of ['HTTP/1', 'HTTP/2', 'fetch()']) {
+    test(`a burst of long polls far above the pool and its queue fails no request: ${kind}`, async (t) => {
+        const held = [];
+        const server = kind === 'HTTP/2' ? http2.createServer({ settings: { maxConcurrentStreams: 2 } }, holding(held)) : http.createServer(holding(held));
+        await new Promise((done) => server.listen(0, '127.0.0.1', done));
+        t.after(() => void server.close());
+        const url = `${kind === 'HTTP/2' ? 'h2c' : 'http'}://127.0.0.1:${server.address().port}`;
+        const limits = { upstream_connections: 2, upstream_queue: 8, fetch_connections: 2, fetch_queue: 8 };
+        await withGateway({ workers: 1, limits }, async (gateway) => {
+            if (kind === 'fetch()') {
+                await gateway.module('m', `export default { fetch: (request) => fetch("${url}" + new URL(request.url).pathname) };`);
+                await gateway.put('route', { name: 'a', paths: ['/a/*'], methods: ['GET'], modules: ['m'] });
+            } else {
+                await addService(gateway, { name: 'a', urls: [url] });
+            }
+            const polls = times(100, () => gateway.proxy('/a/poll', { agent: false }));
+            assert.equal((await gateway.proxy('/a/page')).text, 'page');
+            await until('all polls have arrived', () => held.length === 100);
+            assert.equal((await gateway.proxy('/a/page')).text, 'page');
+            for (const response of held) response.end();
+            for (const poll of await polls) assert.equal(poll.status, 200);
+            await until('only the pool is left', () => new Promise((done) => server.getConnections((_, n) => done(n <= 2))));
+        });
+    });
+}
+
+test('a full queue behind short requests sheds', () =>
+    withUpstream((_, response) => setTimeout(() => response.end(), 10), (url) =>
+        withGateway({ workers: 1, limits: { upstream_connections: 2, upstream_queue: 2, upstream_long_request_ms: 60000 } }, async (gateway) => {
+            await addService(gateway, { name: 'a', urls: [url] });
+            let shed;
+            await times(20, async () => {
+                for (let i = 0; i < 20 && shed === undefined; i++) {
+                    const response = await gateway.proxy('/a/page', { agent: false });
+                    if (response.status !== 200) shed = response;
+                }
+            });
+            assertShed(shed, 'upstream_overloaded');
+        })));
 
 test('shed requests write at most ten log lines per second, and hide no other failure', (t) => {
     const held = [];
