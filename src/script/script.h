@@ -178,7 +178,7 @@ struct script_host {
     enum log_level log_level;
     /* Called before JavaScript runs, and with NULL afterwards. Used for the scoreboard. */
     void (*running)(void *user, const struct script_call_site *what);
-    /* A long run of JavaScript has ended, so the thread does not hang. May be NULL. */
+    /* A long run of JavaScript has advanced or ended, so the thread does not hang. May be NULL. */
     void (*progressed)(void *user);
     /* Records statistics. May be called while JavaScript runs. May be NULL. */
     void (*called)(void *user, const struct script_call *call);

@@ -40,7 +40,8 @@ void script_module_init(struct script_module *u, const struct model_module *m,
     struct script_limits l = *server;
     l.cpu_ms = clamp_limit(m, "cpu", (int64_t)model_ns_to_ms(overrides->cpu_ns), s->cpu_ms,
                            cpu_ceiling(s, factor));
-    if (json_is_true(json_object_get(m->compiled, "boundsWork")))
+    const bool bounds_work = json_is_true(json_object_get(m->compiled, "boundsWork"));
+    if (bounds_work)
         l.cpu_ms = cpu_ceiling(s, factor);
     l.wall_ms = clamp_limit(m, "wall", (int64_t)model_ns_to_ms(overrides->wall_ns), s->wall_ms,
                             s->wall_ms * factor);
@@ -55,6 +56,7 @@ void script_module_init(struct script_module *u, const struct model_module *m,
         .name_len = strlen(m->name),
         .limits = l,
         .has_own_cpu = overrides->cpu_ns > 0,
+        .bounds_work = bounds_work,
         .credit = (uint64_t)l.log_rate * BURST_SECONDS * LINE,
         .refilled_ms = now_ms,
     };

@@ -39,7 +39,8 @@ void script_queue_add(struct script_queue *q, struct script_share *s,
             s->used_ns = q->floor_ns;
     }
     item->share = s;
-    item->queued_at_ns = s->used_ns;
+    item->queued_at_ns = s->counted_ns;
+    item->queued_at_used_ns = s->used_ns;
     item->queued_at_run = s->runs;
     ilist_push(&s->items, &item->node);
     s->count++;
@@ -84,20 +85,27 @@ static struct script_queue_item *next_item(const struct script_queue *q,
 
 /* Leaves out the longest run. One stall, such as a garbage collection or a stopped process, is not
  * an overload. */
-static uint64_t waited_ns(const struct script_share *s, const struct script_queue_item *item)
+static uint64_t waited_ns(const struct script_share *s, const struct script_queue_item *item,
+                          bool yields)
 {
-    const uint64_t all = s->used_ns - item->queued_at_ns;
+    const uint64_t all =
+        yields ? s->used_ns - item->queued_at_used_ns : s->counted_ns - item->queued_at_ns;
     return s->longest_at_ns > item->queued_at_ns ? all - s->longest_ns : all;
 }
 
 static void count_run(const struct script_queue *q, struct script_share *s, uint64_t took_ns)
 {
     s->used_ns += took_ns;
+    if (q->has_overrun && s->excused_ns < q->excused_max_ns) {
+        s->excused_ns += took_ns;
+        return;
+    }
+    s->counted_ns += took_ns;
     s->runs++;
     if (took_ns < s->longest_ns && s->count > 0 && s->longest_at_ns > next_item(q, s)->queued_at_ns)
         return;
     s->longest_ns = took_ns;
-    s->longest_at_ns = s->used_ns;
+    s->longest_at_ns = s->counted_ns;
 }
 
 /* The runs that the oldest item has waited for give the mean, once they are a part of the limit. */
@@ -108,7 +116,7 @@ uint64_t script_queue_excess_ns(const struct script_queue *q, const struct scrip
     const struct script_queue_item *first = first_in_line(q, s, &skipped);
     if (first == NULL)
         return 0;
-    const uint64_t waited = waited_ns(s, first);
+    const uint64_t waited = waited_ns(s, first, false);
     const uint64_t runs = s->runs - first->queued_at_run;
     if (runs < 2 || waited < limit_ns / BACKLOG_DIVISOR)
         return 0;
@@ -193,9 +201,13 @@ static void on_task(struct loop_task *t)
         const uint64_t began = now;
         q->floor_ns = s->used_ns > q->floor_ns ? s->used_ns : q->floor_ns;
         script_queue_remove(item);
-        item->run(item, waited_ns(s, item));
+        const bool yields = q->yields != NULL && q->yields(item);
+        q->has_overrun = false;
+        item->run(item, waited_ns(s, item, yields));
         now = now_mono_ns();
         count_run(q, s, now - began);
+        if (yields || s->count == 0)
+            s->excused_ns = 0;
         if (now >= end_ns) {
             loop_schedule(q->loop, t);
             return;

@@ -24,18 +24,22 @@ struct script_share {
     uint64_t turn_ns;        /* time used in that turn */
     uint64_t slow_until_ms;  /* all its work is queued until then; 0: it never had a long run */
     uint64_t heavy_until_ms; /* until then, it also counts as slow during a pause */
-    uint64_t runs;           /* items that have run */
+    uint64_t runs;           /* items that have run, without excused ones */
+    uint64_t counted_ns;     /* their duration */
+    uint64_t excused_ns;     /* duration of the excused runs since nothing waited in line */
     uint64_t longest_ns;     /* the longest of those that a waiting item has waited for */
-    uint64_t longest_at_ns;  /* used_ns after it */
+    uint64_t longest_at_ns;  /* counted_ns after it */
 };
 
 /* Waiting work, embedded in its owner. */
 struct script_queue_item {
     struct ilist_node node;
     struct script_share *share; /* NULL: not queued */
-    uint64_t queued_at_ns;      /* the share's used_ns when it was queued */
+    uint64_t queued_at_ns;      /* the share's counted_ns when it was queued */
+    uint64_t queued_at_used_ns; /* its used_ns */
     uint64_t queued_at_run;     /* and its runs */
-    /* waited_ns: the time that its own namespace has run since then, without the longest run. */
+    /* waited_ns: the time that its own namespace has run since then, without the longest run.
+     * Excused runs count only for an item that yields. */
     void (*run)(struct script_queue_item *item, uint64_t waited_ns);
 };
 
@@ -45,6 +49,10 @@ struct script_queue {
     struct loop_task task;
     /* Returns true if the item lets the others of its share go first. May be NULL. */
     bool (*yields)(struct script_queue_item *item);
+    /* Runs that exceed their CPU limit are not a lasting load: their client soon yields. Up to this
+     * duration of them is excused while items wait in line. */
+    uint64_t excused_max_ns;
+    bool has_overrun;        /* the running item has exceeded its CPU limit; set by the owner */
     uint64_t floor_ns;       /* used_ns of the share that ran last; idle shares save no credit */
     uint64_t contended_ms;   /* when requests last alternated between namespaces; 0: never */
     uint64_t pause_until_ns; /* latest end of the pause after a long run; 0: no pause */

@@ -188,6 +188,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     script_clock_init(&vm->clock);
     script_queue_init(&vm->queue, loop);
     vm->queue.yields = script_job_yields;
+    vm->queue.excused_max_ns = 2 * limits->queue_ms * NS_PER_MS;
     cpu_burst_init(&vm->burst, limits->burst_ms);
     script_discard_init(vm);
     leak_guard_init(vm);

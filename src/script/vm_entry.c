@@ -24,6 +24,7 @@
  * running code. */
 enum { SLICE_MS = 100, LAST_SLICE_US = 500, RECOVER_TRIES = 4, GRACE_DIVISOR = 4 };
 enum { RUNTIME_CPU_MS = 1000 }; /* CPU limit of the runtime library without modules */
+enum { BYTES_PER_CPU_LIMIT = 2 * 1024 * 1024 }; /* see vm_entry_allow_for_body() */
 
 static struct script_vm *current;
 
@@ -127,6 +128,7 @@ static void settle_extension(struct vm_entry *e)
     if (used <= limit)
         return;
     e->started_ns = now - limit;
+    e->vm->queue.has_overrun = true;
     if (e->stopped == SCRIPT_OK && e->program != NULL)
         script_reload_note_burst(e->program, used - limit);
     if (e->may_burst)
@@ -154,6 +156,8 @@ static bool on_slice(JSContextRef ctx, void *user)
         set_slice(shard, LAST_SLICE_US); /* remaining microtasks get little time */
         return true;
     }
+    if (e->has_body_allowance && vm->host.progressed != NULL)
+        vm->host.progressed(vm->host.user);
     const uint64_t left_us = left / NS_PER_US + 1;
     const uint32_t usual = default_slice(e->cpu_ms);
     set_slice(shard, left_us < usual ? (uint32_t)left_us : usual);
@@ -192,6 +196,7 @@ static void set_module(struct vm_entry *e, const struct script_module *module)
     e->site.module = script_module_name(module);
     const bool is_starting = e->program != NULL && e->program->startup_ms > 0;
     e->cpu_ms = is_starting ? e->program->startup_ms : module->limits.cpu_ms;
+    e->has_body_allowance = false;
     e->may_burst = !is_starting && !module->has_own_cpu;
     outbox_set_body_max(e->vm->outbox, module->limits.body_max);
 }
@@ -307,6 +312,16 @@ void vm_entry_enter(struct vm_entry *e, const struct script_run *r)
     report_running(e);
 }
 
+void vm_entry_allow_for_body(struct vm_entry *e, size_t bytes)
+{
+    if (e->run == NULL || !e->run->module->bounds_work)
+        return;
+    e->cpu_ms += e->run->module->limits.cpu_ms * bytes / BYTES_PER_CPU_LIMIT;
+    e->has_body_allowance = true;
+    if (e->vm->host.progressed != NULL)
+        e->vm->host.progressed(e->vm->host.user);
+}
+
 void vm_entry_load(struct vm_entry *e, const struct script_module *module)
 {
     if (e->stopped != SCRIPT_OK)
@@ -379,6 +394,8 @@ static void end_budget(struct vm_entry *e)
 {
     struct script_vm *vm = e->vm;
     settle_extension(e);
+    if (e->stopped == SCRIPT_CPU)
+        vm->queue.has_overrun = true;
     if (e->stopped == SCRIPT_CPU && e->may_burst) {
         const struct cpu_burst_user user = burst_user(e);
         cpu_burst_exclude(&vm->burst, &user, now_mono_ns() / NS_PER_MS);

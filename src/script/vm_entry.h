@@ -22,6 +22,7 @@ struct vm_entry {
     uint64_t extra_ns;          /* extension of cpu_ms */
     enum script_status stopped; /* SCRIPT_OK: not terminated */
     bool may_burst;             /* the running code may use the burst allowance */
+    bool has_body_allowance;    /* see vm_entry_allow_for_body() */
     bool is_long;               /* a slice of the watchdog has ended */
     JSValueRef exception;       /* of the last vm_entry_call() */
     uint64_t denials;           /* mmap_denials() at the start */
@@ -53,6 +54,10 @@ void vm_entry_switch(struct vm_entry *e, struct script_run *r);
 
 /* Switches to a function of r's module, with its own CPU limit. r's meter has just been read. */
 void vm_entry_enter(struct vm_entry *e, const struct script_run *r);
+
+/* Raises the CPU limit in proportion to a body, if the running module bounds its own work. That
+ * may exceed limits.cpu_ceiling_ms, so the entry then reports progress while it runs. */
+void vm_entry_allow_for_body(struct vm_entry *e, size_t bytes);
 
 /* Switches to the top-level code of that module. */
 void vm_entry_load(struct vm_entry *e, const struct script_module *module);

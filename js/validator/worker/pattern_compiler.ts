@@ -146,9 +146,24 @@ class Compiler {
     }
 }
 
+const NOTHING: Term = { kind: "sequence", terms: [] };
+
+// A search tries every position, so a leading repetition needs only its minimum: ".*a" finds what "a" finds, which takes
+// linear time. Groups that a reference may read stay as they are.
+function trimStart(term: Term): Term {
+    if (term.kind === "choice") return { kind: "choice", terms: term.terms.map(trimStart) };
+    if (term.kind === "repeat" && term.groups[0] === term.groups[1]) return term.min === 0 ? NOTHING : { ...term, max: term.min };
+    if (term.kind !== "sequence") return term;
+    for (const [at, inner] of term.terms.entries()) {
+        const first = trimStart(inner);
+        if (first !== NOTHING) return { kind: "sequence", terms: [first, ...term.terms.slice(at + 1)] };
+    }
+    return NOTHING;
+}
+
 export function compilePattern(source: string): Program {
     const parser = new PatternParser(source);
-    const tree = parser.choice();
+    const tree = trimStart(parser.choice());
     const compiler = new Compiler(parser);
     const start = compiler.term(tree, MATCH, false);
     return { code: compiler.code, start, registerCount: compiler.registerCount, captureCount: 2 * parser.groupCount };

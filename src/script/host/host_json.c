@@ -193,6 +193,7 @@ static JSValueRef tape(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
     if (run == NULL || !jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 0), &text) ||
         text.len > run->module->limits.body_max)
         return jsvalue_throw(ctx, exception, "a request body is expected");
+    vm_entry_allow_for_body(vm_entry_vm()->entry, text.len);
     if (!json_tape_parse(text, (uint32_t)hash_make_seed(), &t, &offset)) {
         return jsvalue_throw(ctx, exception, "unexpected %s at byte %zu",
                              offset < text.len ? "character" : "end", offset);

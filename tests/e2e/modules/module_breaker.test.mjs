@@ -80,6 +80,26 @@ test('so is a client whose calls loop after an await, and only now and then', ()
         }));
     }));
 
+test("the first runs of a client's backtracking regular expression shed no other client", () =>
+    withGateway({ workers: 1, proxy: { x_forwarded_for_depth: 1 } }, async (gateway) => {
+        await addNamespace(gateway, 'a', `export default { async fetch(request) {
+            await new Promise((resolve) => setTimeout(resolve, 20));
+            if (request.url.endsWith("?loop")) /^(a+)+$/.test("a".repeat(40) + "!");
+            return new Response("ok");
+        } };`);
+        const ask = (path, address) => getIn(gateway, 'a', path, { ...from(address), agent: false, timeout: 60000 });
+        await ask('/', '192.0.2.2');
+        let isOver = false;
+        const loops = Promise.all(Array.from({ length: 5 }, () => ask('/?loop', '192.0.2.1'))).finally(() => (isOver = true));
+        const others = [];
+        await until('the expressions have ended', () => {
+            others.push(ask('/', '192.0.2.2'));
+            return isOver;
+        });
+        await loops;
+        for (const response of await Promise.all(others)) assert.equal(response.text, 'ok');
+    }));
+
 test('an authenticated client is its caller, not its address', () => withStops({ module_backoff_ms: '1h' }, async (gateway) => {
     await gateway.put('collection', { name: 'keys', visibility: 'private' });
     const keyOf = async (name) => ({ headers: { 'X-API-Key': (await gateway.admin('POST', '/api/v1/credential', { collection: 'keys', caller: name })).json.data.key } });

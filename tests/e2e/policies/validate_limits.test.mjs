@@ -101,7 +101,7 @@ test('a request that exceeds the work limit gets a 4xx, and the route keeps serv
     const nested = { items: { $ref: '#' } };
     const sections = {
         exponential: { body: { pattern: '^(a+)+$' } },
-        quadratic: { body: { not: { pattern: 'a+b' } } },
+        quadratic: { body: { not: { pattern: 'aa+b' } } },
         query: { status: 422, query: { properties: { q: { pattern: '^(a|a?)+$' } } } },
         alternatives: { body: { allOf: [nested, nested] } },
         deep: { body: nested },
@@ -110,7 +110,7 @@ test('a request that exceeds the work limit gets a 4xx, and the route keeps serv
     return withRoutes(sections, async (post) => {
         for (const [path, body, status, error] of [
             ['/exponential', `"${'a'.repeat(60)}!"`, 400, 'body exceeds the work limit of validation in pattern "^(a+)+$"'],
-            ['/quadratic', `"${'a'.repeat(30000)}"`, 400, 'body exceeds the work limit of validation in pattern "a+b"'],
+            ['/quadratic', `"${'a'.repeat(30000)}"`, 400, 'body exceeds the work limit of validation in pattern "aa+b"'],
             [`/query?q=${'a'.repeat(60)}!`, '1', 422, 'query exceeds the work limit of validation in pattern "^(a|a?)+$"'],
             ['/alternatives', lists(60), 400, "body exceeds the work limit of validation in the schema's alternatives"],
             ['/deep', lists(200000), 400, 'body is nested too deeply to validate'],
@@ -150,3 +150,25 @@ test('a body that is not checked is not buffered', () => withRoutes({ up: { body
     await gateway.put('route', { name: 'size', paths: ['/size'], methods: ['POST'], modules: ['size'], policies: { validate: { body: false, otherTypes: ['*/*'] } } });
     assert.equal((await post('/size', 'abc', 'text/plain')).text, '3');
 }));
+
+test('a pattern that starts with a repetition takes linear time', () => {
+    const patterns = ['.*<script.*', '(.*?)\\s*<script', '.*<iframe|(?:.|\\n)+<script'];
+    return withRoutes(Object.fromEntries(patterns.map((pattern, i) => [`p${i}`, { body: { not: { pattern } } }])), async (post) => {
+        const text = 'some text '.repeat(10000);
+        for (const i of patterns.keys()) {
+            assert.equal((await post(`/p${i}`, `"${text}"`)).status, 200);
+            assert.equal((await post(`/p${i}`, `"${text}<script>"`)).json.code, 'validation_failed');
+        }
+    });
+});
+
+// This takes about as long as the limit of a small body allows.
+test('a dense list of tagged values passes at the size limit', () => {
+    const tagged = Array.from({ length: 60 }, (_, k) => ({ allOf: [{ type: 'object' }, { required: ['t', 'v'], additionalProperties: false, properties: { t: { const: `k${k}` }, v: { type: 'integer' } } }] }));
+    const schema = { definitions: { ...tagged }, items: { oneOf: tagged.map((_, k) => ({ $ref: `#/definitions/${k}` })) } };
+    return withRoutes({ union: { body: schema } }, async (post, gateway) => {
+        const body = fill(8, (name) => `{"t":"k${parseInt(name, 36) % 60}","v":1}`);
+        const response = await gateway.proxy('/union', { method: 'POST', body, headers: { 'Content-Type': 'application/json' }, timeout: 60000 });
+        assert.equal(response.text, String(body.length));
+    });
+});

@@ -153,7 +153,7 @@ test('generated patterns', () => {
         }
     };
     for (let i = 0; i < 3000 * ROUNDS; i++) {
-        const source = `${pick(['', '^'])}(?<first>${pattern(2)})${pick(['', '$', '\\k<first>$'])}`;
+        const source = `${pick(['', '^', pattern(1)])}(?<first>${pattern(2)})${pick(['', '$', '\\k<first>$'])}`;
         const [theirs, ours] = [new RegExp(source, 'uy'), limited(matcher(source))];
         for (let k = 0; k < 10; k++) {
             const points = some(0, 5, () => pick(['a', 'a', 'b', '1', ' ', 'é', '😀']));

@@ -142,11 +142,11 @@ static void one_stall_sheds_nothing(void **state)
     /* They have waited for a stall and one short run. */
     f->a.longest_ns = 60 * NS_PER_S;
     f->a.longest_at_ns = f->a.longest_ns;
-    f->a.used_ns = f->a.longest_ns + NS_PER_MS;
+    f->a.counted_ns = f->a.longest_ns + NS_PER_MS;
     f->a.runs = 2;
     assert_int_equal(script_queue_excess_ns(&f->queue, &f->a, 2 * NS_PER_S), 0);
     /* And for another one, so that the two take 500 ms on average. */
-    f->a.used_ns += 999 * NS_PER_MS;
+    f->a.counted_ns += 999 * NS_PER_MS;
     f->a.runs++;
     assert_int_equal(script_queue_excess_ns(&f->queue, &f->a, 2 * NS_PER_S), 5 * NS_PER_S / 2);
     assert_int_equal(script_queue_excess_ns(&f->queue, &f->a, 3 * NS_PER_S), 0);
