@@ -276,7 +276,7 @@ export interface Host {
     streamCancel(handle: number, id: number): void;
     // The ID of a collector, or undefined if the body needs none. Without a side it is the response of a fetch().
     collectorOpen(handle: number, side: Side | undefined, length: number, max: number, copies: number): number | undefined;
-    collectorAdd(handle: number, id: number, chunk: Uint8Array | number, ticket: number): boolean | string; // false: wait; a string: failed
+    collectorAdd(handle: number, id: number, chunk: Uint8Array | number | null, ticket: number): boolean | string; // false: wait; a string: failed
     collectorTake(handle: number, id: number, asText: boolean): ArrayBuffer | string;
     collectorClose(handle: number, id: number): void;
     // The number of a stream, or undefined when the body is there as a whole.

@@ -11,7 +11,7 @@ import { origins, type BodyOrigin } from "./body_origin";
 import type { FormData } from "./form_data";
 import { isInstance } from "./load";
 import { NativeStream } from "./native_stream";
-import { readAll } from "./read_all";
+import { readAll, type Use } from "./read_all";
 import { ReceivedBody } from "./received_body";
 import { byteStream, isDisturbed, isStream, streams, type Stream } from "./streams";
 import type { Source } from "./pump";
@@ -224,17 +224,17 @@ export abstract class Body {
         };
     }
 
-    async #whole(prefersText = false): Promise<string | Uint8Array> {
+    async #whole(use: Use = "bytes"): Promise<string | Uint8Array> {
         const content = takeContent(this);
         const source = sourceOf(content);
-        return source !== undefined ? readAll(source, NativeStream.originOf(content), prefersText) : ((content as string | Uint8Array | null) ?? "");
+        return source !== undefined ? readAll(source, NativeStream.originOf(content), use) : ((content as string | Uint8Array | null) ?? "");
     }
 
     // Without waiting when the body is there: that is what most of a fetch's time in JavaScript would be.
-    #read<T>(convert: (whole: string | Uint8Array) => T): Promise<T> {
+    #read<T>(convert: (whole: string | Uint8Array) => T, use: Use = "text"): Promise<T> {
         const content = this.#content;
         const isThere = typeof content === "string" || content instanceof Uint8Array;
-        if (!isThere || this.#stream !== undefined) return this.#whole(true).then(convert);
+        if (!isThere || this.#stream !== undefined) return this.#whole(use).then(convert);
         return new Promise((resolve) => {
             resolve(convert(takeContent(this) as string | Uint8Array));
         });
@@ -245,7 +245,7 @@ export abstract class Body {
     }
 
     json(): Promise<unknown> {
-        return this.#read((whole) => JSON.parse(textOf(whole)) as unknown);
+        return this.#read((whole) => JSON.parse(textOf(whole)) as unknown, "json");
     }
 
     async bytes(): Promise<Uint8Array> {

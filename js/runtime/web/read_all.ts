@@ -11,6 +11,9 @@ import type { Whole } from "./whole_stream";
 
 const UNCOUNTED_MAX = 16384; // BODY_BUDGET_FREE
 
+// The form in which the caller uses a body.
+export type Use = "bytes" | "text" | "json";
+
 // Returns undefined at the end.
 export function chunkOf({ done, value }: { done: boolean; value?: unknown }): Uint8Array | undefined {
     if (done) return undefined;
@@ -18,8 +21,8 @@ export function chunkOf({ done, value }: { done: boolean; value?: unknown }): Ui
     return value;
 }
 
-// Resolves when there is memory to read on.
-function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number): Promise<void> {
+// Resolves when there is memory to read on; after null, to parse the body as JSON.
+function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number | null): Promise<void> {
     let isWaiting = false as boolean;
     const granted = new Promise<void>((resolve, reject) => {
         const ticket = nextTicket();
@@ -39,7 +42,7 @@ function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number): Promis
 }
 
 // Reads the rest of a body, whose start is first, into that collector.
-async function collect(source: Source, origin: BodyOrigin, id: number, first: Uint8Array, asText: boolean): Promise<Whole> {
+async function collect(source: Source, origin: BodyOrigin, id: number, first: Uint8Array, use: Use): Promise<Whole> {
     const saved = currentContext();
     const stop = (error: unknown): never => {
         Promise.resolve(source.cancel(error)).catch(() => {});
@@ -50,7 +53,8 @@ async function collect(source: Source, origin: BodyOrigin, id: number, first: Ui
             resume(await add(origin, id, chunk instanceof ArrayBuffer ? new Uint8Array(chunk) : chunk).catch(stop), saved);
             chunk = source.peek !== undefined ? resume(await source.peek(), saved) : chunkOf(resume(await source.read(), saved));
         }
-        const whole = host.collectorTake(origin.handle, id, asText);
+        if (use === "json") resume(await add(origin, id, null), saved);
+        const whole = host.collectorTake(origin.handle, id, use !== "bytes");
         return typeof whole === "string" ? whole : new Uint8Array(whole);
     } finally {
         origin.abort = undefined;
@@ -59,10 +63,10 @@ async function collect(source: Source, origin: BodyOrigin, id: number, first: Ui
 }
 
 // Reads it to its end, within what a module may collect. Without an origin, a module produces it.
-// With prefersText the result may be decoded already.
+// Unless it is used as bytes, the result may be decoded already.
 export function readAll(source: Source, origin?: BodyOrigin): Promise<Uint8Array>;
-export function readAll(source: Source, origin: BodyOrigin | undefined, prefersText: boolean): Promise<Whole>;
-export async function readAll(source: Source, origin?: BodyOrigin, prefersText = false): Promise<Whole> {
+export function readAll(source: Source, origin: BodyOrigin | undefined, use: Use): Promise<Whole>;
+export async function readAll(source: Source, origin?: BodyOrigin, use: Use = "bytes"): Promise<Whole> {
     const max = host.number(requireCurrent("a body"), Num.BodyMax);
     const pieces: Uint8Array[] = [];
     const saved = currentContext();
@@ -76,7 +80,7 @@ export async function readAll(source: Source, origin?: BodyOrigin, prefersText =
             const { handle, side, copies } = uncounted;
             const id = isCounted ? undefined : host.collectorOpen(handle, side, uncounted.length, max, copies);
             if (id !== undefined) {
-                const whole = collect(source, uncounted, id, joinBytes(pieces.splice(0)), prefersText);
+                const whole = collect(source, uncounted, id, joinBytes(pieces.splice(0)), use);
                 uncounted.counted = whole.then(() => true, () => false);
                 return resume(await whole, saved);
             }

@@ -12,6 +12,7 @@
 #include "base/body_growth.h"
 #include "base/container.h"
 #include "base/mem.h"
+#include "codec/json/json_heap.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_message.h"
@@ -24,6 +25,9 @@
 #include "script/vm_entry.h"
 
 enum { TEXT_MAX = 96 };
+
+/* The largest claim for parsed values, in percent of the budget. It fits beside a full share. */
+enum { VALUES_PERCENT_MAX = 35 };
 
 enum failure { NO_FAILURE, NO_MEMORY, TOO_SLOW, ENDED };
 
@@ -41,6 +45,7 @@ struct host_collector {
     struct body_growth body;
     size_t copies; /* with those that clones keep */
     bool is_upload;
+    bool has_values;          /* the claim is for the values that data parses to */
     struct body_claim *claim; /* may be NULL */
     size_t reserved;          /* for data */
     enum failure failure;
@@ -142,6 +147,13 @@ static bool may_wait(const struct script_run *r)
     return r->received.claim == NULL && (r->x == NULL || !r->x->is_subrequest);
 }
 
+static void begin_wait(struct host_collector *c)
+{
+    const struct script_vm *vm = c->run->vm;
+    timeout_set_from_now(
+        &c->wait, body_growth_begin_wait(&c->waited, loop_now_ms(vm->loop), vm->host.body_wait_ms));
+}
+
 static enum body_budget_state grow(struct host_collector *c)
 {
     const struct script_run *r = c->run;
@@ -166,9 +178,7 @@ static enum body_budget_state grow(struct host_collector *c)
     const enum body_budget_state state = body_budget_reserve(host->bodies, &c->claim, &q);
     if (state == BODY_BUDGET_WAITING) {
         c->reserved = later;
-        const uint64_t now_ms = loop_now_ms(r->vm->loop);
-        timeout_set_from_now(&c->wait,
-                             body_growth_begin_wait(&c->waited, now_ms, host->body_wait_ms));
+        begin_wait(c);
     }
     return state;
 }
@@ -183,6 +193,47 @@ static bool reserve(struct host_collector *c)
         return true;
     const enum body_budget_state state = grow(c);
     if (state == BODY_BUDGET_REJECTED)
+        fail(c, NO_MEMORY);
+    return state == BODY_BUDGET_GRANTED;
+}
+
+/* Returns the part of the budget that the parsed values of c would take of the heap. */
+static size_t values_claim_size(const struct host_collector *c)
+{
+    const struct script_vm *vm = c->run->vm;
+    const size_t values = json_heap_estimate(buf_str(&c->data));
+    const double part = (double)values / (double)vm->limits.heap_bytes;
+    const double max = VALUES_PERCENT_MAX / 100.0;
+    return (size_t)((double)body_budget_capacity(vm->host.bodies) * (part < max ? part : max));
+}
+
+/* Like reserve(), for a complete request body that is about to be parsed as JSON. */
+static bool reserve_values(struct host_collector *c)
+{
+    const struct script_run *r = c->run;
+    const struct script_host *host = &r->vm->host;
+    if (body_budget_state(c->claim) != BODY_BUDGET_GRANTED)
+        return false;
+    if (c->claim == NULL || !c->is_upload || !r->calling || !may_wait(r))
+        return true;
+    const size_t held = c->data.len * c->copies;
+    const size_t size = values_claim_size(c);
+    if (size <= held)
+        return true;
+    const struct body_budget_request q = {
+        .ns = r->program->site.ns,
+        .size = size,
+        .size_after_wait = host->body_wait_ms > 0 ? size : 0,
+        .keeps_share = true,
+        .wake = wake,
+        .user = c,
+    };
+    c->has_values = true;
+    body_budget_set(host->bodies, &c->claim, q.ns, held);
+    const enum body_budget_state state = body_budget_reserve(host->bodies, &c->claim, &q);
+    if (state == BODY_BUDGET_WAITING)
+        begin_wait(c);
+    else if (state == BODY_BUDGET_REJECTED)
         fail(c, NO_MEMORY);
     return state == BODY_BUDGET_GRANTED;
 }
@@ -272,7 +323,8 @@ static JSValueRef too_large_text(JSContextRef ctx, const struct host_collector *
 }
 
 /* collectorAdd(handle, id, chunk, ticket): true to read on, false to wait for the ticket, or the
- * text of an error. chunk is bytes, or the ID of a stream whose buffered data need not pass through the heap. */
+ * text of an error. chunk is bytes, or the ID of a stream whose buffered data need not pass through the heap.
+ * null ends a body that will be parsed as JSON. */
 static JSValueRef add(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                       const JSValueRef argv[], JSValueRef *exception)
 {
@@ -283,13 +335,15 @@ static JSValueRef add(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
         return jsvalue_throw(ctx, exception, "%s", failure_texts[ENDED]);
     const double ticket = host_number(ctx, argc, argv, 3);
     const size_t before = c->data.len;
+    const JSValueRef chunk = host_argument(ctx, argc, argv, 2);
+    const bool is_end = JSValueIsNull(ctx, chunk);
     if (c->failure != NO_FAILURE) {
         wake(c);
-    } else if (!append(ctx, c, host_argument(ctx, argc, argv, 2))) {
+    } else if (!is_end && !append(ctx, c, chunk)) {
         return too_large_text(ctx, c);
     }
     body_budget_progress(c->claim, c->data.len - before);
-    const bool may_read = c->failure == NO_FAILURE && reserve(c);
+    const bool may_read = c->failure == NO_FAILURE && (is_end ? reserve_values(c) : reserve(c));
     c->ticket = may_read ? 0 : ticket;
     return JSValueMakeBoolean(ctx, may_read);
 }
@@ -302,7 +356,10 @@ static bool pass_to_run(struct host_collector *c)
     struct script_received *received = &r->received;
     if (!c->is_upload || !r->calling || received->claim != NULL)
         return false;
-    body_budget_set(r->vm->host.bodies, &c->claim, r->program->site.ns, c->data.len * c->copies);
+    if (!c->has_values) {
+        body_budget_set(r->vm->host.bodies, &c->claim, r->program->site.ns,
+                        c->data.len * c->copies);
+    }
     received->claim = c->claim;
     c->claim = NULL;
     if (r->has_effects || received->len != c->data.len)
