@@ -54,7 +54,10 @@ static void check_scheduled(const struct change_compile *c, const struct change_
 static void on_tried(void *user, const json_t *problems, const struct err *error)
 {
     struct change_compile *c = user;
-    change_trial_record(&c->parts->v[c->at - 1], problems, error);
+    struct change_part *e = &c->parts->v[c->at - 1];
+    change_trial_record(e, problems, error);
+    if (e->load_problem == NULL) /* a problem may name its module */
+        change_twins_add(&c->twins, &e->resource->module);
     change_compile_run(c);
 }
 
@@ -89,11 +92,29 @@ static void on_compiled(void *user, json_t *json, struct model_problems *problem
         (void)err_set(&c->result->error, code, "%s: %s", e->label.p, why);
     }
     buf_finish(&c->source);
-    if (json != NULL && e->ref.kind == MODEL_MODULE && c->host->try_load != NULL &&
-        c->result->problems.n == 0)
+    const bool is_module = json != NULL && e->ref.kind == MODEL_MODULE;
+    if (is_module && c->host->try_load != NULL && c->result->problems.n == 0) {
         c->host->try_load(c->host->user, &e->resource->module, on_tried, c);
-    else
-        change_compile_run(c);
+        return;
+    }
+    if (is_module)
+        change_twins_add(&c->twins, &e->resource->module);
+    change_compile_run(c);
+}
+
+/* Gives a module the compiled form of its twin. Returns false if it has none. */
+static bool copy_twin(const struct change_compile *c, const struct change_part *e)
+{
+    if (!change_part_is(e, CHANGE_PUT, MODEL_MODULE))
+        return false;
+    struct model_module *m = &e->resource->module;
+    const struct model_module *twin = change_twins_find(&c->twins, m);
+    if (twin == NULL)
+        return false;
+    json_decref(m->compiled);
+    m->compiled = json_copy(twin->compiled);
+    check_scheduled(c, e);
+    return true;
 }
 
 /* Decodes a module's source. Returns true if there is one to compile. */
@@ -165,6 +186,8 @@ void change_compile_run(struct change_compile *c)
         check_sizes(c);
     for (; c->at < c->parts->n && c->result->error.code == ERR_OK; c->at++) {
         const struct change_part *e = &c->parts->v[c->at];
+        if (copy_twin(c, e))
+            continue;
         if (read_source(c, e)) {
             c->host->compile(c->host->user, &e->resource->module, buf_str(&c->source), on_compiled,
                              c);
@@ -178,10 +201,12 @@ void change_compile_run(struct change_compile *c)
             return;
         }
     }
+    change_twins_clear(&c->twins);
     c->done(c->user);
 }
 
 void change_compile_finish(struct change_compile *c)
 {
     buf_finish(&c->source);
+    change_twins_clear(&c->twins);
 }

@@ -5,8 +5,9 @@
 
 #include "base/buf.h"
 #include "change/validate/change_parts.h"
+#include "change/validate/change_twins.h"
 
-/* Compiles one part at a time. The caller sets all members except the last two. */
+/* Compiles one part at a time. The caller sets all members except the last three. */
 struct change_compile {
     const struct change_host *host;
     const struct change_options *options;
@@ -17,6 +18,7 @@ struct change_compile {
     void *user;
     size_t at; /* index of the current part */
     struct buf source;
+    struct change_twins twins;
 };
 
 void change_compile_run(struct change_compile *c);

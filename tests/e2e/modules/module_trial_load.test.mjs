@@ -121,3 +121,16 @@ test('dgate-runtime check finds the same, also in a package', () => {
     const places = [...stdout.matchAll(/^(\S+:\d+):\d+: error: top-level code throws/gm)].map((match) => match[1]);
     assert.deepEqual(places.sort(), ['node_modules/dependency/index.js:2', 'throws.ts:3'], stdout);
 });
+
+test('modules of one apply with equal sources each get the result, and their own state', async () => {
+    const apply = (modules, routes = []) => gateway.admin('POST', '/api/v1/apply', { modules, routes });
+    const names = ['twin-a', 'twin-b'];
+    const rejected = await apply(names.map((name) => ({ name, payloadRaw: THROWS })));
+    assert.equal(rejected.status, 400);
+    assert.match(rejected.text, /modules\[0\].*modules\[1\]/);
+    const payloadRaw = 'let n: number = 0; export const requestHandler = () => new Response(String(++n));';
+    const mixed = await apply([{ name: 'twin-a', payloadRaw }, { name: 'twin-b', payloadRaw, moduleType: 'javascript' }]);
+    assert.equal(mixed.status, 400);
+    assert.equal((await apply(names.map((name) => ({ name, payloadRaw })), names.map((name) => routeOf(name)))).status, 200);
+    for (const name of names) assert.equal((await gateway.proxy(`/${name}`)).text, '1');
+});

@@ -80,6 +80,16 @@ static void expect(struct fixture *f, struct change_apply_request request, const
     }
 #define SECRET(name, data) "{'secrets':[{'name':'" name "','data':'" data "'}]}"
 
+static void test_equal_sources_are_compiled_once(void **state)
+{
+    struct fixture *f = *state;
+    expect(f, SET("a"),
+           "{'modules':[{'name':'a','payloadRaw':'dgate'},{'name':'b','payloadRaw':'+x'},"
+           "{'name':'c','payloadRaw':'dgate'},{'name':'d','payloadRaw':'+x'}]}",
+           "4 0 0 0 0");
+    assert_int_equal(f->compiled, 2);
+}
+
 static void test_only_what_differs_is_written(void **state)
 {
     struct fixture *f = *state;
@@ -323,6 +333,7 @@ static void test_rollback(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_equal_sources_are_compiled_once, setup, teardown),
         cmocka_unit_test_setup_teardown(test_only_what_differs_is_written, setup, teardown),
         cmocka_unit_test_setup_teardown(test_omitted_secrets_keep_their_value, setup, teardown),
         cmocka_unit_test_setup_teardown(test_concurrent_write_replans, setup, teardown),
