@@ -243,7 +243,17 @@ static void put_text_pair(struct line *l, const char *key, struct str value)
         put_quoted(l, value);
 }
 
-static void start_line(struct line *l, enum log_level level, const char *module)
+/* Returns the JSON key of the component. It gives way to a field that names a JavaScript module. */
+static const char *component_key(const struct log_field *fields, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(fields[i].key, "module") == 0)
+            return "component";
+    return "module";
+}
+
+static void start_line(struct line *l, enum log_level level, const char *module,
+                       const struct log_field *fields, size_t count)
 {
     l->len = 0;
     l->end = sizeof(l->bytes) - SUFFIX_RESERVE;
@@ -257,7 +267,7 @@ static void start_line(struct line *l, enum log_level level, const char *module)
         put_json_pair(l, "level", str_of(LEVEL_NAMES[level]));
         if (current.process[0] != '\0')
             put_json_pair(l, "process", str_of(current.process));
-        put_json_pair(l, "module", str_of(module));
+        put_json_pair(l, component_key(fields, count), str_of(module));
         return;
     }
     put_time(l);
@@ -342,7 +352,7 @@ void log_write_fields(enum log_level level, const char *module, struct str messa
     if (!log_enabled(level))
         return;
     struct line l;
-    start_line(&l, level, module);
+    start_line(&l, level, module, fields, count);
     put_message(&l, message, fields_size(fields, count));
     for (size_t i = 0; i < count; i++) {
         if (current.json)

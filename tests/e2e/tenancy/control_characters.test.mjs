@@ -27,6 +27,10 @@ for (const format of ['text', 'json']) {
         assert.equal((await gateway.proxy('/', { headers: { 'User-Agent': Buffer.from(MARK).toString('latin1') } })).status, 500);
         await gateway.logged('forged.ts');
         await gateway.logged('request_bytes');
+        if (format === 'json') {
+            await gateway.logged('"component":"proxy"');
+            assert.doesNotMatch(gateway.log, /"module":.*"module":/);
+        }
         assert.ok(!hasControl(gateway.log), JSON.stringify(gateway.log));
 
         const run = (line) => cli(gateway.adminUrl, [...line.split(' '), '-n', namespace], { terminal: true });
