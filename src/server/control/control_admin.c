@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/version.h"
 #include "change/kv/apply_barrier.h"
+#include "codec/prometheus.h"
 #include "codec/url.h"
 #include "common/http_setup.h"
 #include "common/script_setup.h"
@@ -40,12 +41,21 @@ static bool is_ready(void *user)
            scoreboard_any_serving(c->scoreboard);
 }
 
+static bool write_memory_metric(const struct control *c, struct buf *out)
+{
+    static const char name[] = "dgate_memory_overcommitted";
+    return prometheus_family(out, name, PROMETHEUS_GAUGE,
+                             "1 if the node's limits allow more memory than it has.") &&
+           prometheus_sample(out, name, NULL, c->local.memory_problem != NULL ? 1 : 0);
+}
+
 static bool write_metrics(void *user, struct buf *out)
 {
     const struct control *c = user;
     return metrics_write(out, c->scoreboard, c->node, version_text()) &&
-           admin_write_metrics(c->admin, out) && job_runner_write_metrics(c->jobs, out) &&
-           job_metrics_write(out, c->node) && cluster_admin_write_metrics(c->cluster_admin, out);
+           write_memory_metric(c, out) && admin_write_metrics(c->admin, out) &&
+           job_runner_write_metrics(c->jobs, out) && job_metrics_write(out, c->node) &&
+           cluster_admin_write_metrics(c->cluster_admin, out);
 }
 
 static void add_stats(void *user, json_t *row)

@@ -3,15 +3,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { memoryCgroup } from '../lib/cgroup.mjs';
 import { until, withGateway } from '../lib/gateway.mjs';
+import { metrics } from '../lib/metrics.mjs';
 
 const MIB = 1024 * 1024;
 const AUTO = { workers: 'auto', limits: { module_heap_mb: 'auto' } };
 const overcommitted = async (g) => (await g.admin('GET', '/api/v1/doctor')).json.data.find((f) => f.check === 'memory_overcommitted');
 
-test("limits above the machine's memory give a warning and a finding", () =>
+test("limits above the machine's memory give a warning, a finding and a metric", () =>
     withGateway({ workers: 1, limits: { body_memory: 2 ** 40 } }, async (g) => {
         await g.logged(/WARN.*the limits allow \d+ MiB of memory/i);
         assert.equal((await overcommitted(g)).kind, 'server');
+        assert.equal((await metrics(g)).value('dgate_memory_overcommitted'), 1);
     }));
 
 test('a killed worker gives a finding that names the memory limit', () =>
@@ -33,6 +35,7 @@ test("auto follows the limit of a parent cgroup, also at a reload; the defaults 
             await g.logged('memory limit of 512 MiB: each worker gets 128 MiB of heap and 128 MiB for bodies');
             assert.equal(g.children('worker').length, 1);
             assert.equal(await overcommitted(g), undefined);
+            assert.equal((await metrics(g)).value('dgate_memory_overcommitted'), 0);
             cgroup.setLimit(800 * MIB);
             g.child.kill('SIGHUP');
             await g.logged('memory limit of 800 MiB: each worker gets 200 MiB of heap and 200 MiB for bodies');
