@@ -149,3 +149,17 @@ void plan_credentials_hide(json_t *plan, json_t *variables)
     hide_changes(json_object_get(plan, "changes"), variables);
     hide_changes(json_object_get(plan, "kept"), variables);
 }
+
+void plan_credentials_mask(char *message, json_t *variables)
+{
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(variables, name, value)
+    {
+        const struct str text = json_text_str(value);
+        if (text.len < VARIABLE_MIN || !names_credential(str_of(name)))
+            continue;
+        for (char *at = strstr(message, text.p); at != NULL; at = strstr(at + text.len, text.p))
+            memset(at, '*', text.len);
+    }
+}

@@ -12,4 +12,7 @@
 /* variables is {name: value} of what the files substituted, or NULL. */
 void plan_credentials_hide(json_t *plan, json_t *variables);
 
+/* Overwrites, in a message about a file, the variables whose name is that of a credential. */
+void plan_credentials_mask(char *message, json_t *variables);
+
 #endif

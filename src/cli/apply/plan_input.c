@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/container.h"
+#include "cli/apply/plan_credentials.h"
 #include "cli/client/command.h"
 #include "cli/resource/module_bundle.h"
 #include "cli/term/diag.h"
@@ -88,8 +89,12 @@ static enum exit_status read_file(struct plan_input *in, const char *path)
     struct model_problems problems = {0};
     struct err e = {0};
     const bool ok = resource_file_load(path, &f, &warnings, &problems, &e) == ERR_OK;
-    for (size_t i = 0; i < warnings.n; i++)
+    for (size_t i = 0; i < warnings.n; i++) {
+        plan_credentials_mask(warnings.v[i].text, f.variables);
         diag_note("warning: %s", warnings.v[i].text);
+    }
+    for (size_t i = 0; i < problems.n; i++)
+        plan_credentials_mask(problems.v[i].text, f.variables);
     print_problems(&problems);
     if (ok) {
         origins_append(in->origins, f.origins, in->body);

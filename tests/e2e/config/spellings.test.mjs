@@ -39,4 +39,6 @@ test('sources, files, data and the lists of proxy', () => withGateway({
     const plan = await apply(gateway, salted, 'diff', { NAME: 'the-second-value-of-it' });
     assert.match(plan.stdout, /hidden, changed/);
     assert.doesNotMatch(plan.stdout, /value-of-it/);
+    const wrong = { services: [{ name: 's', urls: ['http://127.0.0.1:1'], balance: '${API_TOKEN}' }] };
+    assert.match((await apply(gateway, wrong, 'diff', { API_TOKEN: 'unseen' })).stderr, /^(?![^]*unseen)[^]*balance: .*\*{6}/);
 }, { env: { NAME: 'variable' } }));
