@@ -14,6 +14,7 @@
 #include "config/resources.h"
 #include "model/fields.h"
 #include "model/scalar.h"
+#include "model/suggestion.h"
 
 #define ROOT "proxy.init_resources"
 
@@ -33,6 +34,19 @@ static bool is_resource(const char *path)
            (fields_is_spelling("proxy", name) && fields_is_spelling("init_resources", second));
 }
 
+/* Earlier releases applied such a file, so even a misspelt option is no error. */
+static void warn_of_unknown(const char *key, struct report *r)
+{
+    struct suggestion s;
+    suggestion_init(&s, str_of(key));
+    suggestion_offer(&s, "set");
+    suggestion_offer(&s, "exact");
+    if (s.best != NULL)
+        report_warning(r, key, "unknown key; did you mean %s?", s.best);
+    else
+        report_warning(r, key, "unknown key");
+}
+
 /* Warns about the keys of tree that are no settings of the server. */
 static void check_other_keys(json_t *tree, struct report *r)
 {
@@ -43,7 +57,7 @@ static void check_other_keys(json_t *tree, struct report *r)
     json_object_foreach(tree, key, value)
     {
         if (!key_names_is_setting(key) && !key_names_reject_stray(key, r))
-            report_warning(r, key, "unknown key");
+            warn_of_unknown(key, r);
     }
 }
 

@@ -66,15 +66,11 @@ static void read_options(struct top_level *t, struct report *r)
         report_problem(r, "exact", "expected true or false, got %s", scalar_type_name(exact));
 }
 
-static const char *similar_key(const char *key, bool is_for_apply)
+static const char *similar_key(const char *key)
 {
     struct suggestion s;
     suggestion_init(&s, str_of(key));
     suggestion_offer(&s, "sites");
-    if (is_for_apply) {
-        suggestion_offer(&s, "set");
-        suggestion_offer(&s, "exact");
-    }
     return s.best != NULL ? s.best : resources_similar_list(str_of(key));
 }
 
@@ -94,7 +90,7 @@ void top_level_read(struct top_level *t, json_t *tree, struct report *r)
     resources_normalize_names(t->lists, r);
     json_object_foreach_safe(tree, next, key, value)
     {
-        const char *similar = similar_key(key, r->strict);
+        const char *similar = similar_key(key);
         if (similar != NULL && (t->lists != NULL || r->strict) && !key_names_is_setting(key)) {
             report_problem(r, key, "unknown key; did you mean %s?", similar);
             (void)json_object_del(tree, key);
