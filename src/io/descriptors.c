@@ -109,6 +109,11 @@ bool descriptors_take(struct descriptors *d, enum descriptors_use use, struct st
     return true;
 }
 
+bool descriptors_are_scarce(const struct descriptors *d)
+{
+    return d != NULL && d->whole.used - d->idle_count >= d->whole.capacity * 6 / EIGHTHS;
+}
+
 void descriptors_return(struct descriptors_ticket *t)
 {
     if (t == NULL)

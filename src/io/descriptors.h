@@ -41,6 +41,9 @@ void descriptors_destroy(struct descriptors *d);
 bool descriptors_take(struct descriptors *d, enum descriptors_use use, struct str ns,
                       struct descriptors_ticket **ret) __attribute__((warn_unused_result));
 
+/* Returns true if three quarters of the budget are busy. d may be NULL. */
+bool descriptors_are_scarce(const struct descriptors *d);
+
 /* The functions below accept NULL. */
 void descriptors_return(struct descriptors_ticket *t);
 

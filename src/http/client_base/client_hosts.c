@@ -224,8 +224,7 @@ void client_hosts_release(struct client_host *h)
 
 void client_hosts_enqueue(struct client_host *h, struct ilist_node *call)
 {
-    if (h->queued++ == 0)
-        h->backlog = (struct client_backlog){0};
+    h->queued++;
     h->all->shared->stats->waiting++;
     ilist_push(&h->queue, call);
 }

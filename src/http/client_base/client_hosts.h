@@ -58,7 +58,6 @@ struct client_host {
     struct client_lanes lanes; /* HTTP/1; they replace the queue */
     struct ilist queue;
     uint32_t queued;
-    struct client_backlog backlog;
     struct ilist pinned; /* idle pinned connections, the oldest first; they count as tunnels */
     uint32_t pinned_count;
     uint32_t connections; /* total, including those being dialed */
@@ -111,14 +110,6 @@ static inline bool client_hosts_may_dial(const struct client_host *h)
     return h->connections - h->uncounted < h->all->shared->options->connections_max;
 }
 
-/* Returns the number of connections past that limit, whether they count or not. */
-static inline uint32_t client_hosts_beyond(const struct client_host *h)
-{
-    const uint32_t max = h->all->shared->options->connections_max;
-    const uint32_t counted = h->connections - h->uncounted;
-    return h->uncounted + (counted > max ? counted - max : 0);
-}
-
 /* Returns true if the pools together exceed the idle connection limit. */
 static inline bool client_hosts_over_idle_limit(const struct client_shared *shared)
 {
@@ -155,8 +146,7 @@ struct ilist_node *client_hosts_dequeue(struct client_host *h);
  * dialed. */
 static inline bool client_hosts_may_enqueue(const struct client_host *h, uint32_t served)
 {
-    return h->queued < served || client_backlog_admits(&h->backlog, h->all->shared->options,
-                                                       h->queued - served, client_hosts_beyond(h));
+    return h->queued < h->all->shared->options->queue_max + served;
 }
 
 /* Dequeues the waiting calls and passes each to fail. Calls that fail() adds stay queued. */

@@ -67,7 +67,8 @@ void client_lanes_finish(struct client_lanes *lanes)
 static struct client_lane_slot *next_long(const struct client_lane *l)
 {
     const struct http_client_options *o = options_of(l);
-    if (o->long_request_ms == 0 || l->longs >= o->streams_max || ilist_empty(&l->running))
+    if (o->long_request_ms == 0 || l->longs >= o->streams_max || ilist_empty(&l->running) ||
+        descriptors_are_scarce(o->descriptors))
         return NULL;
     return container_of(l->running.head.next, struct client_lane_slot, node);
 }
@@ -86,11 +87,6 @@ static void set_timer(struct client_lane *l)
         timeout_set(&l->timer, ms_until_long(s));
 }
 
-static bool has_pass(const struct client_lane *l)
-{
-    return l->backlog.passes > 0 && l->longs < options_of(l)->streams_max;
-}
-
 /* All long requests go at once. Otherwise the lane would stay full, and close the connection of
  * each one that ends. */
 bool client_lanes_make_room(struct client_lane *l)
@@ -99,29 +95,21 @@ bool client_lanes_make_room(struct client_lane *l)
     struct client_lane_slot *s = NULL;
     if (l->counted < max)
         return true;
-    while ((s = next_long(l)) != NULL && ms_until_long(s) == 0) {
+    while ((s = next_long(l)) != NULL && ms_until_long(s) == 0)
         client_lanes_make_long(s);
-        if (l->queued > 0)
-            client_backlog_note_long(&l->backlog, options_of(l), l->longs);
-    }
     set_timer(l);
-    return l->counted < max || (l->queued > 0 && has_pass(l));
+    return l->counted < max;
 }
 
 void client_lanes_take(struct client_lane *l, struct client_lane_slot *s)
 {
     assert(s->lane == NULL);
     s->lane = l;
-    if (l->counted++ < options_of(l)->connections_max || !has_pass(l))
-        return;
-    l->backlog.passes--;
-    client_lanes_make_long(s);
+    l->counted++;
 }
 
 void client_lanes_start(struct client_lane_slot *s)
 {
-    if (s->is_long)
-        return;
     s->since_ms = client_hosts_now(s->lane->host);
     ilist_push(&s->lane->running, &s->node);
     set_timer(s->lane);
@@ -149,7 +137,6 @@ struct client_lane *client_lanes_leave(struct client_lane_slot *s)
         l->host->uncounted--;
     } else {
         l->counted--;
-        client_backlog_note_short(&l->backlog, options_of(l), l->queued);
     }
     ilist_remove(&s->node);
     s->lane = NULL;
@@ -159,10 +146,9 @@ struct client_lane *client_lanes_leave(struct client_lane_slot *s)
 
 bool client_lanes_enqueue(struct client_lane *l, struct ilist_node *call)
 {
-    if (!client_backlog_admits(&l->backlog, options_of(l), l->queued, l->longs))
+    if (l->queued >= options_of(l)->queue_max)
         return false;
-    if (l->queued++ == 0)
-        l->backlog = (struct client_backlog){0};
+    l->queued++;
     l->host->all->shared->stats->waiting++;
     ilist_push(&l->queue, call);
     set_timer(l);

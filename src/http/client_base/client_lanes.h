@@ -8,7 +8,6 @@
 
 #include "base/hmap.h"
 #include "base/ilist.h"
-#include "http/client_base/client_backlog.h"
 #include "io/timeout.h"
 
 struct client_host;
@@ -27,7 +26,6 @@ struct client_lane {
     struct ilist queue;
     struct ilist running; /* counted slots that have a connection, the oldest first */
     struct timeout timer; /* expires when the oldest of them becomes long */
-    struct client_backlog backlog;
     uint32_t queued;
     uint32_t counted; /* slots, including those that are being dialed */
     uint32_t longs;   /* slots that do not count */
@@ -51,8 +49,7 @@ void client_lanes_release(struct client_lane *l);
 /* Returns true if another slot may be taken. A full lane first stops counting its long requests. */
 bool client_lanes_make_room(struct client_lane *l);
 
-/* Takes a slot, even past the limit: as a long one if the backlog has a pass. It starts when its
- * request has a connection. */
+/* Takes a slot, even past the limit. It starts when its request has a connection. */
 void client_lanes_take(struct client_lane *l, struct client_lane_slot *s);
 void client_lanes_start(struct client_lane_slot *s);
 

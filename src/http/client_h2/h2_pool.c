@@ -131,28 +131,16 @@ static void on_long_check(struct timeout *t)
     const struct http_client_options *o = p->shared->options;
     ilist_for_each (n, &p->connections.all) {
         struct h2_client *c = container_of(n, struct h2_client, each);
-        struct client_host *h = c->host;
+        const struct client_host *h = c->host;
         if (c->count == 0 || c->draining || h->queued == 0)
             continue;
         if (client_hosts_now(h) - c->attached_ms >= o->long_request_ms &&
-            h->uncounted < o->streams_max) {
-            client_backlog_note_long(&h->backlog, o, client_hosts_beyond(h) + 1);
+            h->uncounted < o->streams_max && !descriptors_are_scarce(o->descriptors)) {
             h2_client_retire(c);
         } else {
             schedule_long_check(p);
         }
     }
-}
-
-/* Returns true if h may dial for its waiting calls. Past the limit, that takes a pass. */
-static bool take_room(struct client_host *h)
-{
-    if (client_hosts_may_dial(h))
-        return true;
-    if (h->backlog.passes == 0)
-        return false;
-    h->backlog.passes--;
-    return true;
 }
 
 /* Attaches waiting calls to available connections, and dials more if calls remain. */
@@ -167,7 +155,7 @@ static void serve_queue(struct client_host *h)
         else
             isolate(h, call);
     }
-    while (lacks_connection(h) && take_room(h))
+    while (lacks_connection(h) && client_hosts_may_dial(h))
         dial(h, NULL, container_of(h->queue.head.next, struct h2_call, node)->connect_timeout_ms);
     if (!lacks_connection(h))
         return;
@@ -208,12 +196,6 @@ static void release_address(struct h2_client *c)
 
 /* Connection events */
 
-/* Returns true if c has ended its calls, and the pool exceeds its limit with it. */
-static bool is_surplus(const struct client_host *h, const struct h2_client *c)
-{
-    return c->count == 0 && h->queued == 0 && client_hosts_beyond(h) > h->uncounted;
-}
-
 static void on_capacity(struct h2_client *c)
 {
     struct client_host *h = c->host;
@@ -238,12 +220,9 @@ static void on_capacity(struct h2_client *c)
         ilist_remove(&c->node);
         if (was_new && !c->is_new) /* already full: the other calls need another connection */
             serve_queue(h);
-    } else if (client_hosts_is_outdated(h, e) || (client_hosts_is_orphan(h) && c->was_used) ||
-               is_surplus(h, c)) {
+    } else if (client_hosts_is_outdated(h, e) || (client_hosts_is_orphan(h) && c->was_used)) {
         h2_client_drain(c);
     } else {
-        if (!was_new)
-            client_backlog_note_short(&h->backlog, h->all->shared->options, h->queued);
         if (!ilist_linked(&c->node))
             ilist_push_front(&e->idle, &c->node);
         serve_queue(h);

@@ -56,6 +56,22 @@ test('long polls and slow downloads leave the pool, and do not enlarge it when t
     }));
 });
 
+test('long polls leave a pool of HTTP/2 connections with few streams', async (t) => {
+    const held = [];
+    const server = http2.createServer({ settings: { maxConcurrentStreams: 2 } }, holding(held));
+    await new Promise((done) => server.listen(0, '127.0.0.1', done));
+    t.after(() => void server.close());
+    await withGateway({ workers: 1, limits: { upstream_connections: 2 } }, async (gateway) => {
+        await addService(gateway, { name: 'a', urls: [`h2c://127.0.0.1:${server.address().port}`] });
+        const polls = times(12, () => gateway.proxy('/a/poll'));
+        await until('all polls have arrived', () => held.length === 12);
+        assert.equal((await gateway.proxy('/a/page')).text, 'page');
+        for (const response of held) response.end();
+        for (const poll of await polls) assert.equal(poll.status, 200);
+        await until('only the pool is left', () => new Promise((done) => server.getConnections((_, n) => done(n <= 2))));
+    });
+});
+
 test('a service with a full pool does not block another at its address', (t) => {
     const held = [];
     const limits = { upstream_connections: 2, upstream_queue: 0, upstream_long_request_ms: 0 };
@@ -85,7 +101,7 @@ for (const secure of [false, true]) {
         await new Promise((done) => server.listen(0, '127.0.0.1', done));
         t.after(() => void server.close());
         const url = `${secure ? 'https' : 'h2c'}://127.0.0.1:${server.address().port}`;
-        const limits = { upstream_connections: 2, upstream_queue: 2, upstream_long_request_ms: 0 };
+        const limits = { upstream_connections: 2, upstream_queue: 2 };
         await withGateway({ workers: 1, limits, proxy: { client_transport: { force_attempt_http2: true } } }, async (gateway) => {
             for (const name of ['slow', 'other']) await addService(gateway, { name, urls: [url], tlsSkipVerify: true });
             await open(t, gateway, '/slow/poll', 2);
@@ -118,47 +134,6 @@ test('long polls with large tokens leave the pool of exclusive HTTP/2 connection
         for (const poll of await polls) assert.equal(poll.status, 200);
     });
 });
-
-// A pool of 2 that admitted only its size per 500 ms would need 25 s for them.
-for (const kind of ['HTTP/1', 'HTTP/2', 'fetch()']) {
-    test(`a burst of long polls far above the pool and its queue fails no request: ${kind}`, async (t) => {
-        const held = [];
-        const server = kind === 'HTTP/2' ? http2.createServer({ settings: { maxConcurrentStreams: 2 } }, holding(held)) : http.createServer(holding(held));
-        await new Promise((done) => server.listen(0, '127.0.0.1', done));
-        t.after(() => void server.close());
-        const url = `${kind === 'HTTP/2' ? 'h2c' : 'http'}://127.0.0.1:${server.address().port}`;
-        const limits = { upstream_connections: 2, upstream_queue: 8, fetch_connections: 2, fetch_queue: 8 };
-        await withGateway({ workers: 1, limits }, async (gateway) => {
-            if (kind === 'fetch()') {
-                await gateway.module('m', `export default { fetch: (request) => fetch("${url}" + new URL(request.url).pathname) };`);
-                await gateway.put('route', { name: 'a', paths: ['/a/*'], methods: ['GET'], modules: ['m'] });
-            } else {
-                await addService(gateway, { name: 'a', urls: [url] });
-            }
-            const polls = times(100, () => gateway.proxy('/a/poll', { agent: false }));
-            assert.equal((await gateway.proxy('/a/page')).text, 'page');
-            await until('all polls have arrived', () => held.length === 100);
-            assert.equal((await gateway.proxy('/a/page')).text, 'page');
-            for (const response of held) response.end();
-            for (const poll of await polls) assert.equal(poll.status, 200);
-            await until('only the pool is left', () => new Promise((done) => server.getConnections((_, n) => done(n <= 2))));
-        });
-    });
-}
-
-test('a full queue behind short requests sheds', () =>
-    withUpstream((_, response) => setTimeout(() => response.end(), 10), (url) =>
-        withGateway({ workers: 1, limits: { upstream_connections: 2, upstream_queue: 2, upstream_long_request_ms: 60000 } }, async (gateway) => {
-            await addService(gateway, { name: 'a', urls: [url] });
-            let shed;
-            await times(20, async () => {
-                for (let i = 0; i < 20 && shed === undefined; i++) {
-                    const response = await gateway.proxy('/a/page', { agent: false });
-                    if (response.status !== 200) shed = response;
-                }
-            });
-            assertShed(shed, 'upstream_overloaded');
-        })));
 
 test('shed requests write at most ten log lines per second, and hide no other failure', (t) => {
     const held = [];
@@ -234,6 +209,21 @@ test('a namespace whose upstream hangs leaves descriptors to the others', (t) =>
     for (const client of clients) client.socket.resetAndDestroy();
     await until('it serves again', async () => (await gateway.proxy('/api/', on('a'))).status === 200);
 }));
+
+test('a silent upstream leaves descriptors to the other services of its namespace', async (t) => {
+    const silent = await silentServer();
+    t.after(silent.close);
+    const limits = { upstream_connections: 4, upstream_long_request_ms: 10 };
+    await withUpstream(holding([]), (url) => withGateway({ workers: 1, limits }, async (gateway) => {
+        await addService(gateway, { name: 'api', urls: [url] });
+        await addService(gateway, { name: 'silent', urls: [silent.url], connectTimeout: '1s' });
+        await open(t, gateway, '/silent/', 70);
+        await counts(gateway, 'dgate_upstream_shed_total', 'limit="pool"');
+        assert.ok(silent.sockets.size > 4, 'long requests have left the pool');
+        assert.equal((await gateway.proxy('/api/')).text, 'page');
+        assert.equal(await counter(gateway, 'dgate_descriptors_denied_total', 'use="client"'), 0);
+    }, withFiles(300)));
+});
 
 test('idle connections make room for new ones', (t) => withNeighbour(t, async (gateway) => {
     const held = [];
