@@ -286,8 +286,7 @@ enum body_budget_state body_budget_reserve(struct body_budget *b, struct body_cl
     c->user = q->user;
     if (q->is_upload && !ilist_linked(&c->node))
         ilist_push(&b->uploads, &c->node);
-    const size_t ranked = q->keeps_share ? 0 : q->size;
-    struct share *s = open_share(b, q->is_large ? LARGE : class_of(c, ranked), q->ns);
+    struct share *s = open_share(b, q->is_large ? LARGE : class_of(c, q->size), q->ns);
     const enum body_budget_state state = reserve_in(s, c, q);
     conclude(s, claim);
     return state == BODY_BUDGET_REJECTED ? state : body_budget_state(*claim);

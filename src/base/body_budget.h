@@ -37,9 +37,8 @@ enum body_budget_state {
 struct body_budget_request {
     struct str ns;
     size_t size;
-    bool is_large;    /* treat it as large, whatever its size: it may grow much further */
-    bool keeps_share; /* a small claim stays small, whatever its size: its body is complete */
-    bool is_upload;   /* a client fills it, until body_budget_set(): see body_budget_progress() */
+    bool is_large;  /* treat it as large, whatever its size: it may grow much further */
+    bool is_upload; /* a client fills it, until body_budget_set(): see body_budget_progress() */
     size_t size_after_wait; /* what it gets if it has to wait; at least size. 0: it cannot wait */
     /* Called when a wait ends or the claim is evicted. It must not call the budget. */
     void (*wake)(void *user);

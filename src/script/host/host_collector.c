@@ -29,6 +29,10 @@ enum { TEXT_MAX = 96 };
 /* The largest claim for parsed values, in percent of the budget. It fits beside a full share. */
 enum { VALUES_PERCENT_MAX = 35 };
 
+/* Values below this fraction of the heap claim nothing. The claim lasts until the call ends, though
+ * the module may drop them at once, so claims for ordinary bodies would fail healthy traffic. */
+enum { VALUES_HEAP_DIVISOR = 16 };
+
 enum failure { NO_FAILURE, NO_MEMORY, TOO_SLOW, ENDED };
 
 static const char *const failure_texts[] = {
@@ -202,6 +206,8 @@ static size_t values_claim_size(const struct host_collector *c)
 {
     const struct script_vm *vm = c->run->vm;
     const size_t values = json_heap_estimate(buf_str(&c->data));
+    if (values < vm->limits.heap_bytes / VALUES_HEAP_DIVISOR)
+        return 0;
     const double part = (double)values / (double)vm->limits.heap_bytes;
     const double max = VALUES_PERCENT_MAX / 100.0;
     return (size_t)((double)body_budget_capacity(vm->host.bodies) * (part < max ? part : max));
@@ -224,7 +230,6 @@ static bool reserve_values(struct host_collector *c)
         .ns = r->program->site.ns,
         .size = size,
         .size_after_wait = host->body_wait_ms > 0 ? size : 0,
-        .keeps_share = true,
         .wake = wake,
         .user = c,
     };

@@ -395,3 +395,17 @@ test('json() waits until the heap has room for the values', () =>
             }
         }
     }));
+
+test('json() of ordinary bodies takes no more of the budget than their text', () => {
+    const held = [];
+    return withUpstream((_, response) => held.push(response), (url) => withGateway({ workers: 1 }, async (g) => {
+        await g.module('m', `export default { async fetch(request) { await request.json(); return fetch("${url}"); } };`);
+        await g.put('route', { name: 'm', paths: ['/m'], methods: ['POST'], modules: ['m'] });
+        const body = JSON.stringify(Array.from({ length: 50000 }, () => ({ v: [0] })));
+        const pending = g.proxy('/m', { method: 'POST', body });
+        await until('it is parsed', () => held.length === 1);
+        await usedIs(g, body.length);
+        held[0].end();
+        assert.equal((await pending).status, 200);
+    }));
+});
