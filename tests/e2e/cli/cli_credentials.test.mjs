@@ -25,7 +25,7 @@ test('credentials are listed without secrets, and revoked by ID or key', () => w
     assert.equal(await status(acme), 200);
     assert.equal((await run(`--revoke ${acme.id}`)).stderr, `${acme.id} revoked\n`);
     assert.deepEqual([await status(acme), await status(globex)], [401, 200]);
-    const byKey = await run('--revoke - --verbose', { input: `${acme.key}\r\n\n${globex.key}\n` }); // the first is gone
+    const byKey = await run('--revoke - --verbose', { input: `${acme.key}\r\n\n\uFEFF${globex.key}\n` }); // the first is gone
     assert.equal(byKey.status, 1);
     assert.ok(!byKey.stderr.includes(globex.key), byKey.stderr);
     assert.equal(await status(globex), 401);
