@@ -111,3 +111,22 @@ void site_checks_shadowed(const struct site_output *out)
                        host);
     }
 }
+
+void site_checks_plain_routes(const struct site_output *out, const char *host)
+{
+    json_t *routes = site_output_member(out->file, "routes", NULL);
+    for (size_t i = 0; i < json_array_size(routes); i++) {
+        char place[TEXT_SIZE];
+        json_t *route = json_array_get(routes, i);
+        json_t *hosts = site_output_member(route, "hosts", NULL);
+        if ((hosts != NULL && !json_text_has_name(hosts, str_of(host))) ||
+            site_output_member(route, "redirectHttps", NULL) != NULL ||
+            site_output_member(route, "listeners", NULL) != NULL)
+            continue;
+        (void)snprintf(place, sizeof(place), "routes[%zu]", i);
+        report_warning(out->r, place,
+                       "serves %s over plain HTTP too, because a site does: set redirectHttps to "
+                       "true or false",
+                       host);
+    }
+}

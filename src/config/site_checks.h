@@ -16,4 +16,7 @@ void site_checks_note_catch_all(struct site_output *out, const char *host,
 /* Warns about the file's own guarded routes without hosts, whose requests such a site takes. */
 void site_checks_shadowed(const struct site_output *out);
 
+/* Warns about the file's own routes for a host that proxy.redirect_https has to leave out. */
+void site_checks_plain_routes(const struct site_output *out, const char *host);
+
 #endif

@@ -215,13 +215,17 @@ static void add_site(struct expansion *x, const char *key, json_t *value, const 
 static void redirect_host(struct expansion *x, const struct host *h)
 {
     const struct str name = str_of(h->name);
-    if (!h->is_redirected || h->serves_http)
+    bool serves_http = h->serves_http;
+    if (!h->is_redirected)
         return;
-    for (size_t i = 0; str_starts(name, STR("*")) && i < x->hosts.n; i++) {
-        if (x->hosts.v[i]->serves_http && str_ends(str_of(x->hosts.v[i]->name), str_skip(name, 1)))
-            return;
+    for (size_t i = 0; str_starts(name, STR("*")) && !serves_http && i < x->hosts.n; i++) {
+        const struct host *other = x->hosts.v[i];
+        serves_http = other->serves_http && str_ends(str_of(other->name), str_skip(name, 1));
     }
-    site_output_need_element(&x->out, "redirect_https", json_string(h->name), h->https_place);
+    if (!serves_http)
+        site_output_need_element(&x->out, "redirect_https", json_string(h->name), h->https_place);
+    else if (site_output_proxy_key(&x->out, "redirect_https") == NULL)
+        site_checks_plain_routes(&x->out, h->name);
 }
 
 static void add_sites(struct expansion *x, json_t *sites)

@@ -43,6 +43,7 @@
 #include "change/validate/change_directories.h"
 #include "change/validate/change_discovery.h"
 #include "change/validate/change_effects.h"
+#include "change/validate/change_exposure.h"
 #include "change/validate/change_gaps.h"
 #include "change/validate/change_hosts.h"
 #include "change/validate/change_limits.h"
@@ -348,6 +349,8 @@ static void check_hosts(struct change *c)
         change_hosts_check(&request);
     if (c->result.error.code == ERR_OK)
         change_certificates_check(&request);
+    if (c->result.error.code == ERR_OK)
+        change_exposure_check(&request);
     if (c->result.error.code == ERR_OK)
         change_effects_check(&request);
     if (c->result.error.code == ERR_OK)

@@ -71,6 +71,22 @@ test('a deleted mTLS site keeps its domain while that guards a route of others',
     });
 });
 
+test('pruning an mTLS site warns about the routes that stay', () => withGateway({ proxy: { tls: { port: 0 } } }, async (gateway) => {
+    const apply = (sites, ...more) => {
+        writeFileSync(join(gateway.dir, 'f.json'), JSON.stringify({ set: 's', sites }));
+        return dgate(gateway.dir, ['--admin', gateway.adminUrl, 'apply', '-f', 'f.json', '--prune', '-y', ...more]);
+    };
+    assert.equal((await apply({ 'm.localhost': { ...respond('site'), clientCaFile: join(new TestCa().dir, 'ca.pem') } })).status, 0);
+    await gateway.put('route', { name: 'any', paths: ['/any'], ...respond('any') });
+    assert.match((await apply({}, '--allow-empty', '--dry-run')).stderr, /warning: without the clientCa of domain default\/m\.localhost, route default\/any may serve any client/);
+}));
+
+test("the file's own route gets a warning if its host is not redirected as a whole", () => withGateway({
+    proxy: { tls: { port: 0 } },
+    sites: { 'a.localhost': { ...respond('a'), '/open': { redirectHttps: false } } },
+    routes: [{}, { redirectHttps: true }, { hosts: ['other'] }].map((more, i) => ({ name: `r${i}`, hosts: ['a.localhost'], paths: [`/${i}`], ...respond('r'), ...more })),
+}, (gateway) => assert.deepEqual(gateway.log.match(/routes\[\d\](?=: serves a\.localhost over plain HTTP)/g), ['routes[0]'])));
+
 const echo = (req, res) => res.end(`${req.headers['x-key']} ${req.headers['x-site']}`);
 
 test("a site's secret header reaches only its own upstream", () => withUpstream(echo, (one) => withUpstream(echo, (two) => {

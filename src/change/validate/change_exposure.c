@@ -1,6 +1,9 @@
-#include "change/apply/change_exposure.h"
+#include "change/validate/change_exposure.h"
 
+#include "change/validate/change_check.h"
 #include "route/host_pattern.h"
+
+enum { CHECKED_MAX = 16 }; /* domains per request; each scans its namespace */
 
 struct search {
     const struct model_domain *domain;
@@ -78,4 +81,31 @@ bool change_exposure_find(struct store_read *read, const struct model_domain *do
     if (s.found)
         model_ref_label(&s.route, route);
     return s.found;
+}
+
+static enum change_exposure_fate fate_in_request(void *user, struct str key)
+{
+    struct model_ref ref;
+    const struct change_part *part =
+        model_key_parse(key, &ref) ? change_view_entry(user, &ref) : NULL;
+    return part != NULL && part->command == CHANGE_DELETE ? CHANGE_EXPOSURE_PRUNED
+                                                          : CHANGE_EXPOSURE_FOREIGN;
+}
+
+void change_exposure_check(const struct change_hosts_request *r)
+{
+    for (size_t i = 0, checked = 0; i < r->n && checked < CHECKED_MAX; i++) {
+        char route[MODEL_LABEL_SIZE];
+        const struct change_part *part = &r->parts[i];
+        if (!change_part_is(part, CHANGE_DELETE, MODEL_DOMAIN) || part->before == NULL ||
+            part->before->domain.client_ca[0] == '\0')
+            continue;
+        checked++;
+        if (change_exposure_find(change_view_read(r->view), &part->before->domain, fate_in_request,
+                                 r->view, route)) {
+            change_check_problem(&r->result->warnings, part->path, "",
+                                 "without the clientCa of %s, %s may serve any client",
+                                 part->label.p, route);
+        }
+    }
 }
