@@ -120,6 +120,7 @@ foreach(program IN LISTS DGATE_PROGRAMS)
     target_link_libraries(${program} PRIVATE dgate_commit)
 endforeach()
 
+include(cmake/relocatable.cmake)
 if(NOT DGATE_SANITIZE)
     include(cmake/install.cmake)
 endif()

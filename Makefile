@@ -12,6 +12,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .NOTPARALLEL:
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-collector test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
+.PHONY: dist test-dist deps-acceptance
 .PHONY: sanitized test-sanitized test-sanitized-short test-mixed-older release-check
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
@@ -35,7 +36,7 @@ sanitized:
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)" --target dgate-server dgate-cli dgate-runtime
 
-deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs:
+deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs deps-acceptance:
 	@tools/bootstrap $(@:deps-%=%)
 
 run: deps-run release ## install missing dependencies, build, and start the server with the example config
@@ -100,7 +101,7 @@ test-mixed-older: deps-test release ## the same for the release before it
 	@tools/released f6f50a2 >/dev/null
 	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
 
-release-check: test-mixed-older test-sanitized soak soak-cluster interop-collector test-arm64 ## run the slow suites that CI leaves out (hours; needs root and Go)
+release-check: test-dist test-mixed-older test-sanitized soak soak-cluster interop-collector test-arm64 ## run the slow suites that CI leaves out (hours; needs root and Go)
 
 test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
 	tests/kubernetes/run
@@ -158,6 +159,12 @@ image: release ## build the container image's root file system in build/image/ro
 
 test-packages: deps-package release ## test the image, the Debian package and "make install" on fresh systems (needs root)
 	tools/test-packages
+
+dist: deb ## build the release artifacts, with checksums and an SBOM, into build/dist (needs root)
+	tools/dist
+
+test-dist: deps-acceptance dist ## run the acceptance suite on these artifacts: FORM=tarball (default: all forms)
+	tests/dist/run $(FORM)
 
 test-arm64: ## cross-build for arm64 into build/arm64 and run a smoke test under qemu-user (needs root)
 	@tools/bootstrap arm64
