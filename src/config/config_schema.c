@@ -4,6 +4,7 @@
  * ("doNotSuggest" of yaml-language-server). */
 #include "config/config_schema.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -156,6 +157,19 @@ static json_t *default_of(const struct keys_key *k)
     return k->default_text != NULL ? json_string(k->default_text) : NULL;
 }
 
+/* Converts allow_list to allowList. Returns false if the name does not change. */
+static bool to_camel_case(const char *name, char out[NAME_SIZE])
+{
+    size_t n = 0;
+    for (const char *p = name; *p != '\0' && n + 1 < NAME_SIZE; p++) {
+        const bool next = *p == '_' && p[1] != '\0';
+        p += next;
+        out[n++] = (char)(next ? toupper((unsigned char)*p) : *p);
+    }
+    out[n] = '\0';
+    return strcmp(name, out) != 0;
+}
+
 static json_t *description_of(const struct keys_key *k)
 {
     if (k->note != NULL)
@@ -165,6 +179,7 @@ static json_t *description_of(const struct keys_key *k)
 
 static void add_key(json_t *root, const struct keys_key *k, const char *path)
 {
+    char other[NAME_SIZE];
     const char *name = keys_last_name(path);
     const char *key_name = NULL;
     json_t *properties = parent_properties(json_object_get(root, "properties"), k->path, &key_name);
@@ -175,7 +190,14 @@ static void add_key(json_t *root, const struct keys_key *k, const char *path)
         (void)json_object_set_new(schema, "default", default_value);
     if (keys_is_legacy(k))
         (void)json_object_set_new(schema, "doNotSuggest", json_true());
-    (void)json_object_set_new(properties, name, schema);
+    (void)json_object_set(properties, name, schema);
+    /* A pattern accepts it too, but programs may read it from the properties. */
+    if (!keys_is_legacy(k) && to_camel_case(name, other)) {
+        json_t *alias = json_copy(schema);
+        (void)json_object_set_new(alias, "doNotSuggest", json_true());
+        (void)json_object_set_new(properties, other, alias);
+    }
+    json_decref(schema);
 }
 
 /* Returns an object schema whose properties refer to those of the kind's definition. */
