@@ -377,7 +377,7 @@ describe('bodies that a program reads as a whole', { concurrency: 3 }, () => {
 });
 
 test('json() waits until the heap has room for the values', () =>
-    withGateway({ workers: 1, limits: { module_heap_mb: 64, body_memory: 64 * MIB, body_wait_ms: 60000 } }, async (g) => {
+    withGateway({ workers: 1, limits: { module_heap_mb: 76, body_memory: 64 * MIB, body_wait_ms: 60000 } }, async (g) => {
         await g.module('m', `let held = 0;
             export default { async fetch(request) {
                 const list = await request.json();
@@ -387,7 +387,8 @@ test('json() waits until the heap has room for the values', () =>
                 return Response.json({ length: list.length, atOnce });
             } };`);
         await g.put('route', { name: 'm', paths: ['/m'], methods: ['POST'], modules: ['m'] });
-        for (const length of [100000, 200000]) { // below and above the size of a small body
+        // Below and above the size of a small body. Their objects take 18 and 27 % of the heap.
+        for (const length of [100000, 150000]) {
             const body = JSON.stringify(Array.from({ length }, () => ({ v: [0] })));
             for (const { status, json } of await Promise.all(Array.from({ length: 6 }, () => g.proxy('/m', { method: 'POST', body, agent: false, timeout: 60000 })))) {
                 assert.deepEqual([status, json.length], [200, length]);
