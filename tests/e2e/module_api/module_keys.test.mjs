@@ -99,7 +99,7 @@ const RUN = `
         const again = await subtle.importKey("jwk", jwk, algorithm, true, ["sign"]);
         const same = hex(await subtle.exportKey("pkcs8", again)) === hex(await subtle.exportKey("pkcs8", key));
         out.signed[id] = { type: key.type, same, jwk, signature: hex(await subtle.sign(how(algorithm), again, bytes)) };
-        const pair = await subtle.generateKey({ ...algorithm, modulusLength: 2048, publicExponent: new Uint8Array([1, 0, 1]) }, false, ["sign", "verify"]);
+        const pair = await subtle.generateKey({ ...algorithm, modulusLength: 1024, publicExponent: new Uint8Array([1, 0, 1]) }, false, ["sign", "verify"]);
         const signature = await subtle.sign(how(algorithm), pair.privateKey, bytes);
         out.made[id] = { types: [pair.privateKey.type, pair.publicKey.type], usages: [pair.privateKey.usages, pair.publicKey.usages], extractable: [pair.privateKey.extractable, pair.publicKey.extractable],
             verified: await subtle.verify(how(algorithm), pair.publicKey, signature, bytes), spki: hex(await subtle.exportKey("spki", pair.publicKey)), signature: hex(signature) };

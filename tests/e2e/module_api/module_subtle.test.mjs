@@ -150,7 +150,7 @@ test('keys are wrapped and unwrapped', async () => {
         [`(async () => { ${kw} return subtle.unwrapKey("jwk", await subtle.wrapKey("raw", k, w, "AES-KW"), w, "AES-KW", hmac, true, ["sign"]); })()`, '! DataError'],
         [`(async () => { ${kw} return subtle.wrapKey("raw", await load(data, hmac, ["sign"]), w, "AES-KW"); })()`, '! InvalidAccessError', OURS],
         [`(async () => { ${kw} return subtle.wrapKey("spki", k, w, "AES-KW"); })()`, '! NotSupportedError', OURS], [`(async () => { ${kw} return subtle.wrapKey("raw", w, k, "AES-KW"); })()`, '! InvalidAccessError', OURS],
-        [`(async () => { const a = { name: "RSA-OAEP", hash: "SHA-256" }; const w = await subtle.generateKey({ ...a, modulusLength: 2048, publicExponent: b("010001") }, true, ["wrapKey", "unwrapKey"]), k = await load(new Uint8Array(32), "AES-GCM", ["encrypt"], true);
+        [`(async () => { const a = { name: "RSA-OAEP", hash: "SHA-256" }; const w = await subtle.generateKey({ ...a, modulusLength: 1024, publicExponent: b("010001") }, true, ["wrapKey", "unwrapKey"]), k = await load(new Uint8Array(32), "AES-GCM", ["encrypt"], true);
             return hex(await subtle.exportKey("raw", await subtle.unwrapKey("raw", await subtle.wrapKey("raw", k, w.publicKey, a), w.privateKey, a, "AES-GCM", true, ["encrypt"]))).length; })()`, '64'],
     );
     await checkExpressions(gateway, 'wrapped', rows, { head: HEAD });
