@@ -101,6 +101,11 @@ static void on_timer(struct timeout *t)
     if (!is_pending(k) || k->is_busy)
         return;
     engine_status_get(k->engine, &status);
+    if (!status.is_coordinator) { /* the coordinator may lack the key, and then reports nothing */
+        job_failures_set(&SUBJECT, FAST_MS,
+                         "cannot change the encryption key yet: another node coordinates that, "
+                         "once all nodes have the key");
+    }
     if (!status.is_coordinator || !k->local->are_keys_settled(k->local->user)) {
         timeout_set(t, FAST_MS);
         return;

@@ -67,7 +67,7 @@ test('turning encryption on waits for every node, and a node that missed it stop
     await reloadKeys(a, [key]);
     await until('w is named', async () => (await encryption(a)).waitingFor.some((why) => why.startsWith('node w:')), TIMEOUT_MS, 100);
     assert.equal((await encryption(a)).keyId, null);
-    await jobFails(a, 'key_rotation', /cannot change the encryption key yet: node w:/);
+    await jobFails(a, 'key_rotation', /cannot change the encryption key yet: (node w:|another node coordinates)/); // either may coordinate
 
     await w.stop();
     await usesKey(a, key);
