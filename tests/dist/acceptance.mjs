@@ -1,4 +1,4 @@
-// What a user does with a release, whatever its form. tests/dist/run starts this; the tests build on each other.
+// Acceptance suite for every release artifact. tests/dist/run starts this; the tests build on each other.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -54,7 +54,7 @@ function npm() {
     return { command: [join(HOME, 'node_modules/.bin/dgate')], bundles: [DEBIAN], home: join(HOME, 'node_modules/@dgate/linux-x64') };
 }
 
-// What umoci unpacks from a copy that skopeo has verified, with a read-only root and a volume.
+// An OCI image, verified by skopeo and unpacked by umoci. It runs with a read-only root and a volume.
 function image(name, tag) {
     const [layout, bundle, root] = ['layout', 'bundle', 'root'].map((folder) => resolve(`${name}.${folder}`));
     const archive = `oci-archive:${artifact(`${name}-${VERSION}-linux-amd64.oci.tar`)}:${tag}`;

@@ -7,7 +7,7 @@
 #include "model/model.h"
 #include "store/store.h"
 
-/* What a file's write does to a stored resource. */
+/* The effect of a change on a stored resource. */
 enum change_exposure_fate {
     CHANGE_EXPOSURE_LISTED,
     CHANGE_EXPOSURE_PRUNED,
