@@ -615,7 +615,7 @@ static const struct fields_field route_fields[] = {
     BOOL_FIELD("rawPath", "raw_path", route.raw_path, .output = FIELDS_OMIT_EMPTY, .since = 6,
                .doc = "forward the path byte for byte instead of the normalized path"),
     BOOL_FIELD("redirectHttps", "redirect_https", route.redirect_https, .output = FIELDS_OMIT_EMPTY,
-               .flags = FIELDS_KEEP_IF_OMITTED, .since = 9,
+               .flags = FIELDS_KEEP_IF_OMITTED, .since = 10,
                .doc = "redirect plain HTTP requests to HTTPS (307); omitted: unchanged"),
     {.name = "service",
      .type = FIELDS_STRING,

@@ -91,6 +91,7 @@ const FORMATS = {
     7: ['route/default/beta', { listeners: ['partners'], rateWindows: ['10/1s'] }],
     8: ['route/default/metered', { summary: 'List the objects', policies: { quota: { name: 'plan', limit: 1000, per: 'month' } } }],
     9: ['route/default/cached', { policies: { cache: { credentialHeaders: ['X-Tenant'] } } }],
+    10: ['route/default/secure', { redirectHttps: true }],
 };
 for (const format of Object.keys(FORMATS)) {
     test(`a store of format ${format} opens whole`, () => withHome(async (home) => {
