@@ -98,7 +98,7 @@ for (const format of Object.keys(FORMATS)) {
         assert.equal(spawnSync('tar', ['xzf', `tests/formats/${format}.tar.gz`, '-C', home]).status, 0);
         await withGateway({ workers: 1 }, async (gateway) => {
             for (const [since, [path, want]] of Object.entries(FORMATS))
-                if (since <= format) assertHas((await gateway.admin('GET', `/api/v1/${path}`)).json.data, want, path);
+                if (Number(since) <= Number(format)) assertHas((await gateway.admin('GET', `/api/v1/${path}`)).json.data, want, path);
             if (format >= 5) assertHas((await gateway.admin('GET', '/api/v1/namespace/confined')).json.data, { allowedHosts: ['*.confined.example'] }, 'namespace');
             assert.deepEqual((await gateway.proxy('/count')).json, { visits: Number(format) });
         }, { dir: home });
