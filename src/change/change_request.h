@@ -126,6 +126,8 @@ struct change_host {
     /* Calls done when all live workers serve that revision (or were skipped). */
     void (*when_served)(void *user, uint64_t revision, void (*done)(void *done_user),
                         void *done_user);
+    /* Returns the newest store format that this node's workers read; 0 or NULL: STORE_FORMAT. */
+    uint64_t (*worker_format)(void *user);
 };
 
 /* The ports of this node, for listeners. */

@@ -9,7 +9,7 @@ enum { MESSAGES_FRAME_MAX = 8 * 1024 * 1024, MESSAGES_BACKLOG_MAX = 64 * 1024 * 
 
 enum message_type {
     /* worker -> control: version, bytes token, slot, applied revision; then, except in 0.1.0, the
-     * highest message type that it knows */
+     * highest message type that it knows; then, since 0.2.0, its STORE_FORMAT */
     MESSAGE_HELLO = 1,
     /* control -> worker: version, revision; then the missed changes, as in MESSAGE_STATE */
     MESSAGE_WELCOME,

@@ -10,7 +10,7 @@
 #include "node/node_breakers.h"
 
 /* layout includes the page size, so it differs between builds with different counters. */
-enum { LAYOUT_VERSION = 3 };
+enum { LAYOUT_VERSION = 4 };
 static const uint32_t layout = ((uint32_t)LAYOUT_VERSION << 24) + sizeof(struct scoreboard_worker);
 
 static size_t size_of(uint32_t slots)

@@ -70,6 +70,11 @@ struct scoreboard {
     _Atomic uint64_t control_restarts; /* (supervisor) */
     uint32_t layout;                   /* identifies this version's layout */
     uint32_t slots;
+    /* The newest store format that the workers of the previous version read, until the last of them
+     * has exited; 0: all workers read STORE_FORMAT (supervisor). */
+    _Atomic uint32_t worker_format;
+    /* 1: a reload is running, so rejected resources roll the configuration back (supervisor). */
+    _Atomic uint32_t is_reloading;
     struct scoreboard_worker worker[];
 };
 

@@ -15,6 +15,7 @@
 #include "io/poller.h"
 #include "io/timeout.h"
 #include "process/messages.h"
+#include "store/store.h"
 
 enum { LATE_MS = 500, CALLS_MAX = 4096, RECHECK_MS = 20, QUIET_MS = 10000 };
 enum { RUNNER_LATE_MS = 5000 }; /* a worker that is silent for longer gets no MESSAGE_RUN */
@@ -31,6 +32,7 @@ struct link {
     bool authenticated;
     bool paused;
     uint64_t last_type; /* the highest message type that the worker knows */
+    uint64_t format;    /* the newest store format that it reads; 0: this version's */
     uint64_t applied;
 };
 
@@ -121,13 +123,27 @@ static void send(struct link *k, enum message_type type, const struct buf *paylo
     ipc_send(k->ipc, (uint8_t)type, buf_str(payload));
 }
 
+/* A cluster may store a newer format while this node is away, as it is between two control
+ * processes. An old worker then keeps its state: it would drop the routes that it cannot decode. */
+static bool can_load(const struct link *k)
+{
+    struct store_read *read = NULL;
+    if (k->format == 0 || k->format >= STORE_FORMAT)
+        return true;
+    const bool can = store_read_begin(k->links->options.store, &read, NULL) == ERR_OK &&
+                     store_format(read) <= k->format;
+    store_read_end(read);
+    return can;
+}
+
 static void send_welcome(struct link *k)
 {
     struct worker_links *l = k->links;
     struct buf b;
     buf_init(&b, 256);
+    const bool must_load = (k->applied != l->revision || l->was_reset) && can_load(k);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_u64(&b, l->revision) &&
-              ipc_write_u64(&b, k->applied != l->revision || l->was_reset) && ipc_write_u64(&b, 0);
+              ipc_write_u64(&b, must_load) && ipc_write_u64(&b, 0);
     if (ok)
         send(k, MESSAGE_WELCOME, &b);
     buf_finish(&b);
@@ -160,6 +176,8 @@ static void on_hello(struct link *k, struct ipc_reader *r)
     k->applied = applied;
     l->by_slot[slot] = k;
     k->last_type = r->rest.len > 0 ? ipc_read_u64(r) : MESSAGE_PAUSED;
+    k->format =
+        r->rest.len > 0 ? ipc_read_u64(r) : atomic_load(&l->options.scoreboard->worker_format);
     notify_worker_change(l);
     send_certificate(k); /* first, because the worker serves after the welcome */
     send_welcome(k);
@@ -381,7 +399,7 @@ void worker_links_publish(struct worker_links *l, const struct engine_applied *a
         (void)write_state(&b, &all);
     }
     for (uint32_t i = 0; i < launch_slots(l->options.launch); i++) {
-        if (l->by_slot[i] != NULL)
+        if (l->by_slot[i] != NULL && can_load(l->by_slot[i]))
             send(l->by_slot[i], MESSAGE_STATE, &b);
     }
     buf_finish(&b);

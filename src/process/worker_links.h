@@ -20,6 +20,7 @@ typedef void (*worker_links_call_fn)(void *user, struct worker_links_call *call,
 struct worker_links_options {
     const struct launch *launch;   /* token and number of slots; borrowed */
     struct scoreboard *scoreboard; /* borrowed */
+    struct store *store;           /* borrowed */
     int listen_fd;                 /* borrowed */
     uint64_t confirm_ms;           /* a worker that takes longer to confirm is skipped */
     worker_links_call_fn on_call;

@@ -23,13 +23,19 @@ export async function startReleased(commit, start) {
     return node;
 }
 
-// Upgrades such a server by SIGUSR2, and waits until all its workers and control run this build.
-export async function upgrade(node) {
+// Upgrades such a server by SIGUSR2, and waits until the new workers serve. Old ones may still drain.
+export async function beginUpgrade(node) {
     const program = join(node.dir, 'dgate-server');
     copyFileSync(SERVER, `${program}.new`);
     renameSync(`${program}.new`, program);
     node.child.kill('SIGUSR2');
     await until('the upgrade is done', () => /upgraded from/.test(node.log), TIMEOUT_MS);
+}
+
+// The same, and waits until all its workers and control run this build.
+export async function upgrade(node) {
+    await beginUpgrade(node);
+    const program = join(node.dir, 'dgate-server');
     const isNew = ({ pid }) => statSync(`/proc/${pid}/exe`).ino === statSync(program).ino;
     await until('the new version serves', () => node.children().every(isNew), TIMEOUT_MS);
 }

@@ -255,19 +255,36 @@ static enum err_code make_idempotency_record(struct change *c)
     return code;
 }
 
-/* Rejects a resource that an older node cannot serve, because that node would stop replicating. */
-static enum err_code check_format(struct change *c)
+static uint64_t worker_format(const struct change_sink *s)
+{
+    const uint64_t format = s->host.worker_format != NULL ? s->host.worker_format(s->host.user) : 0;
+    return format != 0 ? format : STORE_FORMAT;
+}
+
+uint64_t change_readable_format(const struct change_sink *s)
 {
     struct engine_status status = {0};
-    engine_status_get(c->sink->engine, &status);
-    for (size_t i = 0; status.oldest_format != 0 && i < c->parts.n; i++) {
+    engine_status_get(s->engine, &status);
+    const uint64_t local = worker_format(s);
+    return status.oldest_format != 0 && status.oldest_format < local ? status.oldest_format : local;
+}
+
+/* Rejects a resource that an older version cannot read. Its node would stop replicating, and its
+ * worker would serve without the resource, which may be a guard. */
+static enum err_code check_format(struct change *c)
+{
+    const uint64_t readable = change_readable_format(c->sink);
+    for (size_t i = 0; readable < STORE_FORMAT && i < c->parts.n; i++) {
         const struct change_part *p = &c->parts.v[i];
-        if (p->command == CHANGE_PUT && model_encode_format(p->resource) > status.oldest_format) {
-            return err_set_reason(
-                &c->result.error, ERR_REASON_UPGRADE_REQUIRED,
-                "%s %.*s uses a field that some cluster nodes do not support: upgrade them first",
-                model_kind_name(p->ref.kind), STR_ARG(p->ref.name));
-        }
+        const uint64_t format = p->command == CHANGE_PUT ? model_encode_format(p->resource) : 0;
+        if (format <= readable)
+            continue;
+        return err_set_reason(
+            &c->result.error, ERR_REASON_UPGRADE_REQUIRED, "%s %.*s uses a field that %s",
+            model_kind_name(p->ref.kind), STR_ARG(p->ref.name),
+            format > worker_format(c->sink)
+                ? "the workers of the previous version do not support: wait until they have exited"
+                : "some cluster nodes do not support: upgrade them first");
     }
     return ERR_OK;
 }

@@ -30,6 +30,10 @@ struct change_reader *change_get_reader(const struct change_sink *s);
 /* Returns options.compiler. */
 const char *change_compiler(const struct change_sink *s);
 
+/* Returns the newest store format that all nodes and this node's workers read. A resource that needs
+ * a newer one is rejected with ERR_REASON_UPGRADE_REQUIRED. */
+uint64_t change_readable_format(const struct change_sink *s);
+
 /* Call from the commit engine's on_applied. Forwards the change to host.publish. */
 void change_on_applied(struct change_sink *s, const struct engine_applied *applied);
 

@@ -18,6 +18,7 @@
 #include "server/cluster_ops/stall_watch.h"
 #include "server/join/join_keys.h"
 #include "server/join/join_survey.h"
+#include "store/store.h"
 
 enum { ANNOUNCE_INTERVAL_MS = 1000 };
 
@@ -186,7 +187,8 @@ static void publish_readiness(const struct cluster_admin *a)
 static void on_announce(struct timeout *t)
 {
     struct cluster_admin *a = container_of(t, struct cluster_admin, announce_timer);
-    cluster_status_announce(a->cluster, a->engine);
+    const uint32_t older = atomic_load(&a->scoreboard->worker_format);
+    cluster_status_announce(a->cluster, a->engine, older != 0 ? (int)older : STORE_FORMAT);
     stall_watch_tick(&a->stall, a->move.peer_position);
     publish_readiness(a);
     cluster_move_tick(&a->move);

@@ -117,12 +117,12 @@ json_t *cluster_status_members(const struct cluster *c, const struct engine *g)
     return all;
 }
 
-void cluster_status_announce(const struct cluster *c, struct engine *g)
+void cluster_status_announce(const struct cluster *c, struct engine *g, int format)
 {
     struct buf text;
     struct replicated_engine_status r = {0};
     replicated_engine_status_get(g, &r);
-    json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", STORE_FORMAT,
+    json_t *self = json_pack("{s:s, s:i, s:s*}", "version", version_text(), "format", format,
                              "problem", problem_of(c, &r));
     set(self, "commit", json_string(version_commit()));
     set(self, "peer_url", json_string(cluster_peer_url(c)));

@@ -16,8 +16,9 @@ json_t *cluster_status_get(const struct cluster *c, const struct engine *g);
 /* Returns a new array of the etcd members and the live nodes. */
 json_t *cluster_status_members(const struct cluster *c, const struct engine *g);
 
-/* Publishes this node's version, store format and problem to the other nodes. */
-void cluster_status_announce(const struct cluster *c, struct engine *g);
+/* Publishes this node's version and problem to the other nodes, and the newest store format that
+ * all its processes read. */
+void cluster_status_announce(const struct cluster *c, struct engine *g, int format);
 
 /* Returns the number of live nodes, at least 1. */
 uint32_t cluster_status_nodes(const struct engine *g);

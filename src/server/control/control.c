@@ -108,6 +108,12 @@ static void when_served(void *user, uint64_t revision, void (*done)(void *done_u
     worker_links_when_served(c->links, revision, done, done_user);
 }
 
+static uint64_t worker_format(void *user)
+{
+    const struct control *c = user;
+    return atomic_load(&c->scoreboard->worker_format);
+}
+
 /* Key-value entries, such as module storage, are not in the change log. */
 static bool is_in_change_log(const struct engine_applied *applied)
 {
@@ -325,15 +331,16 @@ static struct init_node init_node_of(struct control *c)
                               .store = c->store,
                               .engine = c->engine,
                               .config = c->launch->config,
-                              .node_id = cluster_node_id(c->cluster),
-                              .bootstraps = cluster_is_bootstrap_node(c->cluster),
+                              .node_id = c->local.name,
+                              .bootstraps =
+                                  c->cluster != NULL && cluster_is_bootstrap_node(c->cluster),
                               .is_stopping = &c->stopping};
 }
 
-static void defer_init(struct control *c)
+static void defer_init(struct control *c, const struct err *cause)
 {
     const struct init_node node = init_node_of(c);
-    c->init_retry = init_retry_start(c->loop, &node);
+    c->init_retry = init_retry_start(c->loop, &node, cause);
 }
 
 /* During a reload the next control process continues the admin API, so retire gracefully: accepted
@@ -365,10 +372,15 @@ static void on_initialized(void *user, const struct err *e)
     struct control *c = user;
     if (c->stopping)
         return;
-    if (e != NULL && can_defer_init(c, e)) {
+    if (e != NULL && e->reason == ERR_REASON_UPGRADE_REQUIRED &&
+        atomic_load(&c->scoreboard->is_reloading) == 0) {
+        log_warn("state", "%s is deferred until the upgrade is complete: %s",
+                 init_resources_name(c->launch->config), e->msg);
+        defer_init(c, e);
+    } else if (e != NULL && can_defer_init(c, e)) {
         log_error("state", "proxy.init_resources is deferred until the cluster accepts changes: %s",
                   e->msg);
-        defer_init(c);
+        defer_init(c, e);
     } else if (e != NULL) {
         log_error("state", "%s was rejected: %s", init_resources_name(c->launch->config), e->msg);
         reject_config(c);
@@ -468,7 +480,8 @@ static void open_changes(struct control *c)
                                .compile_policy = compile_policy,
                                .try_load = try_load,
                                .publish = publish,
-                               .when_served = when_served};
+                               .when_served = when_served,
+                               .worker_format = worker_format};
     struct change_options options = change_setup_options(config);
     c->changes = change_create(c->loop, c->store, c->engine, &host, &options);
     struct kv_store_options entries = change_setup_kv_store(config);
@@ -476,6 +489,7 @@ static void open_changes(struct control *c)
     struct worker_links_options links = {
         .launch = c->launch,
         .scoreboard = c->scoreboard,
+        .store = c->store,
         .listen_fd = LAUNCH_FD_CONTROL,
         .confirm_ms = (uint64_t)config->limits.confirm_timeout_ms,
         .on_call = on_call,
@@ -570,10 +584,6 @@ static void start_jobs(struct control *c)
 static void initialize(struct control *c)
 {
     top_level_write_marker(c->launch->config, c->launch->config->storage_dir);
-    if (c->cluster == NULL) {
-        init_resources_apply(c->changes, c->store, c->launch->config, on_initialized, c);
-        return;
-    }
     const struct init_node node = init_node_of(c);
     init_node_apply(&node, on_initialized, c);
 }
@@ -601,7 +611,7 @@ static void on_caught_up(void *user, bool is_current)
                             "proxy.init_resources are deferred until it returns");
     }
     if (!is_current)
-        defer_init(c);
+        defer_init(c, NULL);
     if (is_current && !c->stopping)
         initialize(c);
     else

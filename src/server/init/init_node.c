@@ -102,6 +102,10 @@ void init_node_apply(const struct init_node *node, init_resources_done done, voi
 {
     struct store_read *read = NULL;
     struct err e = {0};
+    if (node->node_id == NULL) {
+        init_resources_apply(node->sink, node->store, node->config, done, user);
+        return;
+    }
     if (store_read_begin(node->store, &read, &e) != ERR_OK) {
         done(user, &e);
         return;

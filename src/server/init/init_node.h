@@ -13,12 +13,12 @@ struct init_node {
     struct store *store;
     struct engine *engine;
     const struct config *config;
-    const char *node_id;
+    const char *node_id;     /* NULL: the server is standalone */
     bool bootstraps;         /* this node may be bootstrapping the cluster */
     const bool *is_stopping; /* when true, the engine may be gone */
 };
 
-/* Like init_resources_apply(), for a cluster node. */
+/* Like init_resources_apply(), for a cluster node too. */
 void init_node_apply(const struct init_node *node, init_resources_done done, void *user);
 
 #endif

@@ -506,6 +506,10 @@ static void fail(struct apply_run *a, const struct change_result *result)
 static void on_changed(void *user, const struct change_result *result)
 {
     struct apply_run *a = user;
+    if (result->error.reason == ERR_REASON_UPGRADE_REQUIRED && !a->only_records) {
+        finish(a, &result->error);
+        return;
+    }
     if (result->error.code == ERR_CHANGED ||
         (result->error.code == ERR_NOT_FOUND && a->deletes + a->pruned > 0) ||
         init_drift_reject(&a->drift, &result->problems, NULL) ||

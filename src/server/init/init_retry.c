@@ -16,11 +16,21 @@ static const struct job_failures_subject SUBJECT = {.job = JOB_FAILURES_INIT_RES
 struct init_retry {
     struct init_node node;
     struct timeout timer;
+    uint64_t rejected_format; /* the resources need a newer store format than this one */
 };
 
 bool init_retry_is_transient(const struct err *e)
 {
     return e->code == ERR_UNAVAILABLE || e->code == ERR_UNKNOWN_OUTCOME || e->code == ERR_NO_SPACE;
+}
+
+static void wait_for_upgrade(struct init_retry *r, const struct err *e)
+{
+    r->rejected_format = change_readable_format(r->node.sink);
+    job_failures_set(&SUBJECT, POLL_MS,
+                     "the resources of the configuration file wait for the upgrade to finish: %s",
+                     e->msg);
+    timeout_set(&r->timer, POLL_MS);
 }
 
 /* The node is serving by now, so a rejection does not stop it. */
@@ -29,6 +39,10 @@ static void on_applied(void *user, const struct err *e)
     struct init_retry *r = user;
     if (*r->node.is_stopping)
         return;
+    if (e != NULL && e->reason == ERR_REASON_UPGRADE_REQUIRED) {
+        wait_for_upgrade(r, e);
+        return;
+    }
     if (e == NULL) {
         job_failures_clear(&SUBJECT);
     } else {
@@ -36,7 +50,7 @@ static void on_applied(void *user, const struct err *e)
                          "the resources of the configuration file are not applied: %s", e->msg);
     }
     if (e == NULL)
-        log_info("state", "the quorum is back: proxy.init_resources is in effect");
+        log_info("state", "the deferred resources of the configuration file are in effect");
     else if (init_retry_is_transient(e))
         timeout_set(&r->timer, RETRY_MS);
     else
@@ -62,15 +76,25 @@ static void on_timer(struct timeout *t)
     if (*r->node.is_stopping)
         return;
     engine_status_get(r->node.engine, &status);
-    if (!status.writable || !engine_barrier(r->node.engine, on_current, r))
+    const uint64_t format = change_readable_format(r->node.sink);
+    const bool can_write =
+        status.writable && (format > r->rejected_format || format == STORE_FORMAT);
+    if (can_write && r->node.node_id == NULL)
+        init_node_apply(&r->node, on_applied, r);
+    else if (!can_write || !engine_barrier(r->node.engine, on_current, r))
         timeout_set(t, POLL_MS);
 }
 
-struct init_retry *init_retry_start(struct loop *loop, const struct init_node *node)
+struct init_retry *init_retry_start(struct loop *loop, const struct init_node *node,
+                                    const struct err *cause)
 {
     struct init_retry *r = mem_alloc(sizeof(*r));
-    r->node = *node;
+    *r = (struct init_retry){.node = *node};
     timeout_init(&r->timer, loop, on_timer);
+    if (cause != NULL && cause->reason == ERR_REASON_UPGRADE_REQUIRED) {
+        wait_for_upgrade(r, cause);
+        return r;
+    }
     job_failures_set(
         &SUBJECT, POLL_MS,
         "the resources of the configuration file wait until the cluster accepts changes");

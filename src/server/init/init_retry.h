@@ -1,4 +1,5 @@
-/* Deferred init_resources: applies them once a node that started without a quorum has one. */
+/* Deferred init_resources: applies them once a node that started without a quorum has one, or once
+ * no older node or worker is left that cannot read them. */
 #ifndef SERVER_INIT_INIT_RETRY_H
 #define SERVER_INIT_INIT_RETRY_H
 
@@ -7,8 +8,10 @@
 struct init_retry;
 struct loop;
 
-/* Copies node. */
-struct init_retry *init_retry_start(struct loop *loop, const struct init_node *node);
+/* Copies node. cause is the error of the first attempt; NULL: there was none, for lack of a
+ * quorum. */
+struct init_retry *init_retry_start(struct loop *loop, const struct init_node *node,
+                                    const struct err *cause);
 
 /* Call after the commit engine and the change sink are gone. r may be NULL. */
 void init_retry_destroy(struct init_retry *r);

@@ -37,6 +37,7 @@ enum err_code handover_write(const struct handover *h, int *fd, struct err *e)
                              "from", h->from, "pid", (int)getpid(), "fds", fds, "storage",
                              h->storage.path, "temporary", (int)h->storage.temporary, "lock",
                              h->storage.lock_fd, "processes", processes);
+    (void)json_object_set_new(json, "store_format", json_integer((json_int_t)h->store_format));
     struct buf text;
     buf_init(&text, TEXT_MAX);
     enum err_code rc = ERR_OK;
@@ -58,6 +59,7 @@ static int int_at(const json_t *json, const char *name)
 static void read_members(const json_t *json, struct handover *h)
 {
     h->from = mem_strdup(json_string_value(json_object_get(json, "from")));
+    h->store_format = (uint64_t)json_integer_value(json_object_get(json, "store_format"));
     const json_t *fds = json_object_get(json, "fds");
     sockets_init(&h->sockets);
     for (size_t i = STDERR_FILENO + 1; i < json_array_size(fds) && i < SOCKETS_MAX; i++)

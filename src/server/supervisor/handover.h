@@ -19,7 +19,8 @@ struct handover_process {
 };
 
 struct handover {
-    char *from; /* version of the old program */
+    char *from;            /* version of the old program */
+    uint64_t store_format; /* the newest that all its processes read; 0: it did not say */
     struct sockets sockets;
     struct storage_dir storage;
     VEC_OF(struct handover_process);

@@ -212,6 +212,8 @@ static void on_child_exit(void *user, int64_t status, int signum)
         crash_log_write(node_segment_logs(k->shared->node), p->slot, page_of(p), signum, p->hung);
     clear_page(p, p == k->now && !stopping);
     reset_counts(p);
+    if (p->is_adopted && k->role == LAUNCH_WORKER && --k->shared->adopted_workers == 0)
+        atomic_store(&k->shared->scoreboard->worker_format, 0);
     if (p == k->old) {
         k->old = NULL;
         if (!stopping)
@@ -304,11 +306,13 @@ enum err_code process_slot_adopt(struct process_slot *k, const struct process_sl
     struct process_slot_process *copy = mem_alloc(sizeof(*copy));
     *copy = *p;
     copy->owner = k;
+    copy->is_adopted = true;
     enum err_code rc = child_adopt(k->shared->loop, pid, on_child_exit, copy, &copy->child, e);
     if (rc != ERR_OK) {
         free(copy);
         return rc;
     }
+    k->shared->adopted_workers += k->role == LAUNCH_WORKER;
     if (drains)
         start_draining(k, copy);
     else

@@ -29,6 +29,7 @@ struct process_slot_process {
     uint32_t slot;        /* workers only: scoreboard page and counter column */
     uint32_t generation;  /* of the launch settings that it received */
     bool foreign_page;    /* its page is in an older version's scoreboard */
+    bool is_adopted;      /* the program before an upgrade started it */
     uint64_t late_cpu_ns; /* CPU time when its heartbeat became late; 0: not late */
     uint64_t late_ns;     /* when that was */
     bool hung;            /* killed because it hung */
@@ -40,7 +41,8 @@ struct process_slot_shared {
     struct sockets *sockets; /* includes the current launch settings */
     struct scoreboard *scoreboard;
     uint32_t workers;
-    uint32_t generation; /* of the current launch settings */
+    uint32_t generation;      /* of the current launch settings */
+    uint32_t adopted_workers; /* those that still run */
     uint64_t hang_cpu_ms;
     struct node_breakers *breakers; /* trip for routes whose modules hang workers */
     struct node_segment *node;      /* holds in-flight counts; may be NULL */

@@ -20,8 +20,10 @@
 #include "server/supervisor/config_reload.h"
 #include "server/supervisor/dev_mode.h"
 #include "server/supervisor/handover.h"
+#include "server/supervisor/store_compat.h"
 #include "server/supervisor/systemd_notify.h"
 #include "server/supervisor/upgrade_check.h"
+#include "store/store.h"
 
 enum { DIRS_CHECK_MS = 1000 };
 
@@ -50,6 +52,12 @@ void reconfigure_apply(struct process_slot_shared *shared, const struct config *
     shared->drain_ms = (uint64_t)c->limits.replace_grace_ms;
     log_configure(
         &(struct log_setup){.level = c->log_level, .json = c->log_json, .process = "supervisor"});
+}
+
+static void set_running(struct reconfigure *r, enum reconfigure_kind kind)
+{
+    r->running = kind;
+    atomic_store(&r->shared->scoreboard->is_reloading, kind == RECONFIGURE_RELOAD);
 }
 
 static void discard_previous(struct reconfigure *r)
@@ -103,7 +111,7 @@ static void on_failed(void *user, const struct process_slot *k)
                   k->name);
         config_reload_report(k->name, "it does not start with the new configuration; see the log");
         roll_back(r);
-        r->running = RECONFIGURE_NONE;
+        set_running(r, RECONFIGURE_NONE);
         return;
     }
     r->stuck = true;
@@ -134,7 +142,7 @@ static void on_done(void *user)
     }
     free(r->upgraded_from);
     r->upgraded_from = NULL;
-    r->running = RECONFIGURE_NONE;
+    set_running(r, RECONFIGURE_NONE);
 }
 
 void reconfigure_init(struct reconfigure *r, struct process_slot *process_slots, size_t count)
@@ -183,7 +191,7 @@ static void restore_resources(struct reconfigure *r)
         r->outcome = RELOAD_SOCKET_UNCHANGED;
         log_info("server", NOTHING_TO_RELOAD);
     } else if (replace_role(r, copy_config(r->launch->config, &e), LAUNCH_CONTROL, &e)) {
-        r->running = RECONFIGURE_RELOAD;
+        set_running(r, RECONFIGURE_RELOAD);
         r->is_unchanged = true;
     } else {
         log_error("server", "the configuration is not reloaded: %s", e.msg);
@@ -239,7 +247,7 @@ void reconfigure_reload(struct reconfigure *r, const char *cause)
         config_destroy(c);
         return;
     }
-    r->running = RECONFIGURE_RELOAD;
+    set_running(r, RECONFIGURE_RELOAD);
     rolling_restart_begin(&r->rolling);
 }
 
@@ -258,6 +266,8 @@ static void build_handover(const struct reconfigure *r, struct handover *h)
     *h = (struct handover){
         .from = mem_strdup(version_text()), .sockets = *r->shared->sockets, .storage = *r->storage};
     h->storage.path = mem_strdup(r->storage->path);
+    const uint32_t older = atomic_load(&r->shared->scoreboard->worker_format);
+    h->store_format = older != 0 ? older : STORE_FORMAT;
     for (size_t i = 0; i < r->rolling.count; i++) {
         const struct process_slot *k = &r->rolling.process_slots[i];
         add_process(h, k, k->now, false);
@@ -397,17 +407,20 @@ bool reconfigure_control_failed(struct reconfigure *r)
     log_error("server", "reload failed: control rejected the new configuration; rolling back");
     config_reload_report("", "the control process rejected it; see the log");
     roll_back(r);
-    r->running = RECONFIGURE_NONE;
+    set_running(r, RECONFIGURE_NONE);
     return true;
 }
 
-void reconfigure_continue_upgrade(struct reconfigure *r, const char *from)
+void reconfigure_continue_upgrade(struct reconfigure *r, const struct handover *h)
 {
     struct config *c = NULL;
     struct err e = {0};
-    r->upgraded_from = mem_strdup(from);
+    const uint64_t format = h->store_format != 0 ? h->store_format : store_compat_served(r->launch);
+    const bool has_older = r->shared->adopted_workers > 0 && format < STORE_FORMAT;
+    atomic_store(&r->shared->scoreboard->worker_format, has_older ? (uint32_t)format : 0);
+    r->upgraded_from = mem_strdup(h->from);
     job_failures_clear(&UPGRADE);
-    r->running = RECONFIGURE_UPGRADE;
+    set_running(r, RECONFIGURE_UPGRADE);
     if (config_reload_load(r->flag, r->launch, &c) != CONFIG_RELOAD_CHANGED ||
         !set_launch_config(r, c, &e)) {
         config_destroy(c);

@@ -7,6 +7,7 @@
 #include "process/storage_dir.h"
 #include "server/supervisor/rolling_restart.h"
 
+struct handover;
 struct upgrade_check;
 
 /* In ascending priority: an upgrade includes a reload. */
@@ -61,7 +62,7 @@ void reconfigure_step(struct reconfigure *r);
 bool reconfigure_control_failed(struct reconfigure *r);
 
 /* Call first in the new program: starts replacing all adopted processes. */
-void reconfigure_continue_upgrade(struct reconfigure *r, const char *from);
+void reconfigure_continue_upgrade(struct reconfigure *r, const struct handover *h);
 
 /* Cancels running and queued requests at shutdown. */
 void reconfigure_stop(struct reconfigure *r);

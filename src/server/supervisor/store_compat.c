@@ -5,7 +5,7 @@
 #include "store/store.h"
 #include "store/store_encryption.h"
 
-enum { NAMED_MAX = 5 };
+enum { NAMED_MAX = 5, UNSTATED_FORMAT = 8 };
 
 struct unsupported {
     uint64_t readable;
@@ -52,4 +52,18 @@ enum err_code store_compat_check(const struct launch *l, uint64_t readable, stru
     store_read_end(r);
     store_close(s);
     return rc;
+}
+
+uint64_t store_compat_served(const struct launch *l)
+{
+    struct store *s = NULL;
+    struct store_read *r = NULL;
+    struct err e = {0};
+    uint64_t format = 0;
+    if (launch_store_open(l, STORE_READ_ONLY, &s, &e) == ERR_OK &&
+        store_read_begin(s, &r, &e) == ERR_OK)
+        format = store_format(r);
+    store_read_end(r);
+    store_close(s);
+    return format > UNSTATED_FORMAT ? format : UNSTATED_FORMAT;
 }

@@ -1,5 +1,4 @@
-/* Store compatibility: checks before an upgrade that the new version can read the stored
- * resources. */
+/* Store compatibility: what the two versions of an upgrade can read. */
 #ifndef SERVER_SUPERVISOR_STORE_COMPAT_H
 #define SERVER_SUPERVISOR_STORE_COMPAT_H
 
@@ -11,5 +10,9 @@
  * newer one, returns CONFLICT and names the affected resources. */
 enum err_code store_compat_check(const struct launch *l, uint64_t readable, struct err *e)
     __attribute__((warn_unused_result));
+
+/* Returns the store format to assume for a previous version that does not state its own: that of
+ * release c44c59c, or that of the store, which it served. */
+uint64_t store_compat_served(const struct launch *l);
 
 #endif

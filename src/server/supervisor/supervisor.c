@@ -490,7 +490,7 @@ static bool take_over_from(struct supervisor *sv, struct handover *h, struct err
         sv->announced = true;
         sv->reconfiguring = true;
         log_info("server", "DGate %s takes over from %s", version_text(), h->from);
-        reconfigure_continue_upgrade(&sv->reconfigure, h->from);
+        reconfigure_continue_upgrade(&sv->reconfigure, h);
     }
     return ok;
 }

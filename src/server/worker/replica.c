@@ -158,15 +158,20 @@ static bool open_store(struct replica *r, struct err *e)
     return r->has_keys;
 }
 
-/* Opens the store, or advances the snapshot to the latest state. */
+/* Opens the store, or advances the snapshot to the latest state. Fails for a newer format, which a
+ * worker meets only while an upgrade replaces it. */
 static bool refresh(struct replica *r)
 {
     struct err e = {0};
     bool ok = open_store(r, &e) && (r->read == NULL ? store_read_begin(r->store, &r->read, &e)
                                                     : store_read_renew(r->read, &e)) == ERR_OK;
-    if (!ok)
+    if (!ok) {
         log_warn("state", "%s", e.msg);
-    return ok;
+    } else if (store_format(r->read) > STORE_FORMAT) {
+        store_read_end(r->read);
+        r->read = NULL;
+    }
+    return ok && r->read != NULL;
 }
 
 static void confirm(struct replica *r, uint64_t revision)
@@ -492,7 +497,7 @@ static void connect_control(struct replica *r)
     buf_init(&b, 256);
     bool ok = ipc_write_u64(&b, MESSAGES_VERSION) && ipc_write_bytes(&b, str_of(l->token)) &&
               ipc_write_u64(&b, r->options.slot) && ipc_write_u64(&b, r->loaded ? r->applied : 0) &&
-              ipc_write_u64(&b, MESSAGE_ENDPOINTS);
+              ipc_write_u64(&b, MESSAGE_ENDPOINTS) && ipc_write_u64(&b, STORE_FORMAT);
     if (ok)
         ipc_send(r->link, MESSAGE_HELLO, buf_str(&b));
     buf_finish(&b);
