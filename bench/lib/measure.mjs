@@ -1,9 +1,10 @@
 // Numbers: CPU time and memory of processes from /proc, rates and latencies from wrk, medians.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
-import { compile, ENVIRONMENT as env } from './sides.mjs';
+import { compile, CONFIGS, ENVIRONMENT as env } from './sides.mjs';
 
 export const RUNS = Number(process.env.RUNS ?? 7);
 export const RUN_SECONDS = Number(process.env.RUN_SECONDS ?? 5);
@@ -59,6 +60,12 @@ export async function wrk(url, { connections = 64, args = [] }, seconds) {
     child.stderr.on('data', (chunk) => (text += chunk));
     await once(child, 'close');
     return { result: parseWrk(text), text };
+}
+
+// The same with the requests that a file lists (listed.lua). target is "URL#FILE".
+export function wrkListed(target, load, seconds) {
+    const [url, file] = target.split('#');
+    return wrk(url, { ...load, args: ['-s', join(CONFIGS, 'listed.lua'), '-H', `X-Requests: ${file}`] }, seconds);
 }
 
 // The same over HTTP/2. h2load tells the mean in the place of quantiles.

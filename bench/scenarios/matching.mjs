@@ -1,12 +1,13 @@
-// Route and domain lookup: a choice among header conditions, and a host among wildcard domains.
+// Route and domain lookup: a choice among header conditions, a path among expressions, and a host among wildcard domains.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import tls from 'node:tls';
-import { compare, cpuOf, median, RUNS, wrk } from '../lib/measure.mjs';
+import { compare, cpuOf, median, RUNS, wrk, wrkListed } from '../lib/measure.mjs';
 import { addDifference, addRatio, addValue } from '../lib/report.mjs';
 import { startGateway } from '../lib/sides.mjs';
 import { TestCa } from '../../tests/e2e/lib/certificates.mjs';
 
-export const names = ['conditions', 'wildcard-domains'];
+export const names = ['conditions', 'regex-routes', 'wildcard-domains'];
 
 const CONDITIONS = 100;
 const DOMAINS = 10000;
@@ -34,6 +35,17 @@ async function conditions(side, upstream) {
     const by = (name, load, seconds) => wrk(`${side.url}/small`, { ...load, args: [`Host: ${name}.bench.test`, ...HEADERS].flatMap((header) => ['-H', header]) }, seconds);
     const rows = await compare(namespaces.map((name) => ({ name, url: name, pids: side.pids })), { by }, 'plain');
     for (const row of rows.slice(1)) addDifference('conditions', `a route among ${CONDITIONS} header conditions (${row.side}): CPU more than a plain route`, row, 'plain', 2);
+}
+
+// The paths are those that the Ingress controller writes for use-regex.
+async function regexRoutes(sides, dir) {
+    for (const side of sides) {
+        const count = Number(side.name);
+        await apply(side, { routes: list(count, (i) => ({ name: `r${i}`, paths: [`~(?i)(?:/api/v[0-9]+/r${i}(/|$)(.*)).*`], methods: ['GET'], service: 'up', policies: { rewrite: { path: '/small' } } })) });
+        writeFileSync(join(dir, `regex-${count}`), list(count, (i) => `/api/v1/r${i}/77`).join('\n'));
+    }
+    const rows = await compare(sides.map((side) => ({ ...side, url: `${side.url}#${join(dir, `regex-${side.name}`)}` })), { by: wrkListed, warmSeconds: 3 }, '10');
+    for (const row of rows.slice(1)) addRatio('regex-routes', `CPU of a request among ${row.side} expressions, relative to ten`, row, '10', 1.5);
 }
 
 // Returns the CPU time of a full handshake, in microseconds. Each has another server name.
@@ -67,6 +79,10 @@ export async function run({ dir, upstream, wanted }) {
     if (wanted('conditions')) {
         const side = await start('conditions');
         await conditions(side, upstream).finally(side.stop);
+    }
+    if (wanted('regex-routes')) {
+        const sides = [await start('10'), await start('1000'), await start('10000')];
+        await regexRoutes(sides, dir).finally(() => Promise.all(sides.map((side) => side.stop())));
     }
     if (wanted('wildcard-domains')) {
         const sides = [await start('ten-domains'), await start('many-domains')];

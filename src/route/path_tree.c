@@ -7,9 +7,10 @@
 #include "base/vec.h"
 #include "route/path_pattern.h"
 #include "route/regexp.h"
+#include "route/regexp_index.h"
 #include "route/route_choices.h"
 
-enum { BYTES = 256 };
+enum { BYTES = 256, INDEXED_MIN = 8 };
 
 static struct path_tree_node *node_create(bool literal, struct str text)
 {
@@ -50,6 +51,7 @@ static void node_free(struct path_tree_node *n)
     leaf_destroy(n->subtree);
     leaf_destroy(n->rest);
     regexp_unref(n->regexp);
+    regexp_index_destroy(n->literals);
     free(n);
 }
 
@@ -225,8 +227,20 @@ static struct path_tree_node *find_regex(const struct path_tree_node *n, struct 
     return n->regexes[at];
 }
 
+static void index_regex(const struct path_tree_node *n, const struct path_tree_node *child)
+{
+    regexp_index_add(n->literals, (struct regexp_index_entry){node_text(child), child});
+}
+
+static void index_regexes(struct path_tree_node *n)
+{
+    n->literals = regexp_index_create();
+    for (uint32_t i = 0; i < n->regex_count; i++)
+        index_regex(n, n->regexes[i]);
+}
+
 static struct path_tree_node *ensure_regex(struct path_tree_node *n,
-                                           const struct path_pattern_part *part)
+                                           const struct path_pattern_part *part, bool is_whole)
 {
     struct path_tree_node *child = find_regex(n, part->text);
     if (child == NULL) {
@@ -234,6 +248,10 @@ static struct path_tree_node *ensure_regex(struct path_tree_node *n,
         child->regexp = regexp_ref(part->regexp);
         insert_at(&n->regexes, n->regex_count, regex_position(n, part->text), child);
         n->regex_count++;
+        if (n->literals != NULL)
+            index_regex(n, child);
+        else if (is_whole && n->regex_count >= INDEXED_MIN)
+            index_regexes(n);
     }
     return child;
 }
@@ -285,7 +303,7 @@ static struct path_tree_target *ensure_target(struct path_tree_node *root,
         if (parts[i].kind == PATH_PATTERN_LITERAL)
             n = ensure_literal(n, parts[i].text);
         else if (parts[i].kind == PATH_PATTERN_REGEX)
-            n = ensure_regex(n, &parts[i]);
+            n = ensure_regex(n, &parts[i], path_pattern_is_regex(p));
         else if (parts[i].kind == PATH_PATTERN_PARAM)
             n = ensure_param(n);
     }
@@ -393,6 +411,8 @@ static void detach(struct path_tree_node *parent, struct path_tree_node *n)
         assert(parent->regexes[at] == n);
         erase_at(parent->regexes, parent->regex_count, at);
         parent->regex_count--;
+        if (parent->literals != NULL)
+            regexp_index_remove(parent->literals, node_text(n));
     }
     node_free(n);
 }

@@ -24,6 +24,7 @@
 
 struct path_pattern;
 struct regexp;
+struct regexp_index;
 struct route_choices;
 struct route_choices_entry;
 
@@ -82,6 +83,7 @@ struct path_tree_node {
     struct path_tree_leaf *rest;     /* patterns that continue with a REST */
     struct path_tree_node **regexes; /* patterns that continue with a REGEX, sorted by source */
     struct regexp *regexp;           /* regex nodes only: holds a reference; text is the source */
+    struct regexp_index *literals;   /* of regexes, once they are many whole-path ones; else NULL */
     char text[];
 };
 

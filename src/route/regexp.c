@@ -321,3 +321,126 @@ size_t regexp_literal_prefix(struct str source, char *out, size_t size)
                                  (rest.p[0] == '[' && !str_starts(rest, STR("[[:")));
     return is_last_certain || len == 0 ? len : len - 1;
 }
+
+/* --- required literals --- */
+
+/* The texts found so far, each followed by a NUL. */
+struct literals {
+    size_t len;
+    size_t item; /* where the last item's texts begin */
+    size_t depth;
+    struct {
+        size_t start;
+        bool is_optional; /* it has alternatives, or is an assertion */
+    } groups[NESTING_LIMIT + 2];
+    char text[REGEXP_SOURCE_MAX + 1];
+};
+
+static void end_literal(struct literals *l)
+{
+    if (l->len > 0 && l->text[l->len - 1] != '\0')
+        l->text[l->len++] = '\0';
+    l->item = l->len;
+}
+
+static void add_literal(struct literals *l, char c)
+{
+    l->item = l->len;
+    l->text[l->len++] = str_lower(c);
+}
+
+static bool is_one_of(char c, const char *set)
+{
+    return c != '\0' && strchr(set, c) != NULL;
+}
+
+/* Returns the offset of the first byte from at that is not in set. */
+static size_t span(struct str s, size_t at, const char *set)
+{
+    while (at < s.len && is_one_of(s.p[at], set))
+        at++;
+    return at;
+}
+
+/* The three functions below read the item at the start of s. They return its length, or 0 if they do
+ * not know it. */
+
+static size_t read_group_start(struct literals *l, struct str s)
+{
+    const bool is_plain = !str_starts(s, STR("(?"));
+    const size_t flags = span(s, 2, "imsnJU^-");
+    const size_t sign = str_starts(s, STR("(?<")) ? 3 : 2;
+    const bool is_assertion = !is_plain && sign < s.len && is_one_of(s.p[sign], "=!");
+    size_t len = 0;
+    if (!is_plain && flags + 1 < s.len && s.p[flags] == ')') /* only options */
+        return is_one_of(s.p[flags + 1], "?*+{") ? 0 : flags + 1;
+    if (is_plain)
+        len = 1;
+    else if (is_assertion)
+        len = sign + 1;
+    else if (flags < s.len && s.p[flags] == ':')
+        len = flags + 1;
+    else if (str_starts(s, STR("(?>")) || sign == 3 || str_starts(s, STR("(?P<")))
+        len = str_index(s, '>', 0) + 1;
+    if (len > s.len || l->depth > NESTING_LIMIT || str_starts(s, STR("(?<*")))
+        return 0;
+    l->groups[++l->depth].start = l->len;
+    l->groups[l->depth].is_optional = is_assertion;
+    return len;
+}
+
+static size_t read_escape(struct literals *l, struct str s)
+{
+    if (s.len < 2 || (is_alnum(s.p[1]) && !is_one_of(s.p[1], "dDwWsSbBAzZ")))
+        return 0;
+    if (is_alnum(s.p[1]))
+        end_literal(l);
+    else
+        add_literal(l, s.p[1]);
+    return 2;
+}
+
+static size_t read_item(struct literals *l, struct str s)
+{
+    const char c = s.p[0];
+    if (c == '\\')
+        return read_escape(l, s);
+    if (!is_one_of(c, "?*+{}()|[].^$")) {
+        add_literal(l, c);
+        return 1;
+    }
+    if (is_one_of(c, "?*+{")) /* any quantifier counts as one that allows zero */
+        l->len = l->item;
+    end_literal(l);
+    if (c == '(')
+        return read_group_start(l, s);
+    if (c == '|')
+        l->groups[l->depth].is_optional = true;
+    if (c == ')') {
+        if (l->depth == 0)
+            return 0;
+        l->item = l->groups[l->depth].start;
+        l->len = l->groups[l->depth--].is_optional ? l->item : l->len;
+    }
+    return c == '[' ? end_of_class(s, 0) + 1 : c == '{' ? span(s, 1, "0123456789,") : 1;
+}
+
+void regexp_each_literal(struct str source, regexp_literal_fn fn, void *user)
+{
+    struct literals l = {0};
+    if (source.len > REGEXP_SOURCE_MAX || has_irregular_syntax(source))
+        return;
+    for (size_t i = 0; i < source.len; i++) {
+        if ((unsigned char)source.p[i] < ' ')
+            return;
+    }
+    while (source.len > 0) {
+        const size_t len = read_item(&l, source);
+        if (len == 0 || len > source.len)
+            return;
+        source = str_skip(source, len);
+    }
+    end_literal(&l);
+    for (size_t at = 0; at < l.len && !l.groups[0].is_optional; at += strlen(l.text + at) + 1)
+        fn(user, str_of(l.text + at));
+}

@@ -5,6 +5,7 @@
 #include "route/path_search.h"
 #include "route/path_tree.h"
 #include "route/regexp.h"
+#include "route/regexp_index.h"
 #include "route/route_choices.h"
 #include "route/route_input.h"
 
@@ -120,6 +121,44 @@ static const struct path_tree_node *descend(const struct path_tree_node *n, stru
     return child;
 }
 
+/* The expressions that may match a path, by the length of their literal start, then by source. */
+struct candidates {
+    struct route_input *input;
+    const struct path_tree_node *node;
+    struct str rest; /* of the path, after node */
+    size_t next;
+    struct regexp_index_entries found; /* if node has an index */
+};
+
+static void enter(struct candidates *c, const struct path_tree_node *n)
+{
+    c->node = n;
+    c->next = 0;
+    if (n != NULL && n->literals != NULL) {
+        (void)route_input_charge(
+            c->input, regexp_index_find(n->literals, c->input->request->path, &c->found));
+    }
+}
+
+static void candidates_init(struct candidates *c, const struct route_table *t,
+                            struct route_input *in)
+{
+    *c = (struct candidates){.input = in, .rest = in->request->path};
+    enter(c, t->expressions);
+}
+
+/* Returns NULL after the last one, or at the work limit. */
+static const struct path_tree_node *candidates_next(struct candidates *c)
+{
+    for (; c->node != NULL && c->input->work > 0; enter(c, descend(c->node, &c->rest))) {
+        if (c->node->literals != NULL && c->next < c->found.n)
+            return c->found.v[c->next++].item;
+        if (c->node->literals == NULL && c->next < c->node->regex_count)
+            return c->node->regexes[c->next++];
+    }
+    return NULL;
+}
+
 /* Returns a negative value if the expression of a precedes that of b. */
 static int compare_expressions(const struct route_choices_entry *a,
                                const struct route_choices_entry *b)
@@ -177,16 +216,18 @@ static void set_groups(const struct best *best, struct str path, struct router_m
 }
 
 /* Changes ret only if it finds a route. */
-static enum router_result select_expression(const struct search *s, const struct path_tree_node *n,
+static enum router_result select_expression(const struct search *s, const struct route_table *t,
                                             struct router_match *ret)
 {
     struct best best = {0};
-    for (struct str rest = s->input->request->path; n != NULL; n = descend(n, &rest)) {
-        for (uint32_t i = 0; i < n->regex_count; i++) {
-            if (!try_expression(s, n->regexes[i], &best))
-                return ROUTER_TOO_COMPLEX;
-        }
-    }
+    struct candidates c;
+    candidates_init(&c, t, s->input);
+    const struct path_tree_node *n = candidates_next(&c);
+    while (n != NULL && try_expression(s, n, &best))
+        n = candidates_next(&c);
+    vec_finish(&c.found);
+    if (c.node != NULL) /* it stopped early */
+        return ROUTER_TOO_COMPLEX;
     if (best.regexp == NULL)
         return best.has_other_method ? ROUTER_NO_METHOD : ROUTER_NO_PATH;
     set_groups(&best, s->input->request->path, ret);
@@ -202,7 +243,7 @@ enum router_result route_table_select(const struct route_table *t, struct route_
     if (t->expressions == NULL || found == ROUTER_TOO_COMPLEX ||
         (found == ROUTER_FOUND && !path_pattern_is_prefix(ret->pattern)))
         return found;
-    const enum router_result other = select_expression(&s, t->expressions, ret);
+    const enum router_result other = select_expression(&s, t, ret);
     if (other == ROUTER_FOUND || other == ROUTER_TOO_COMPLEX)
         return other;
     return found != ROUTER_NO_PATH ? found : other;
@@ -229,12 +270,12 @@ void route_table_each_method(const struct route_table *t, struct route_input *in
     struct search s = {.visitor = {list_methods}, .input = in, .on_method = fn, .user = user};
     struct router_match unused __attribute__((uninitialized));
     const struct str path = in->request->path;
-    struct str rest = path;
+    struct candidates c;
     (void)path_search_run(t->patterns, STR(""), path, &s.visitor, &unused);
-    for (const struct path_tree_node *n = t->expressions; n != NULL; n = descend(n, &rest)) {
-        for (uint32_t i = 0; i < n->regex_count; i++) {
-            if (regexp_match_charged(n->regexes[i]->regexp, path, &in->work) == REGEXP_MATCH)
-                (void)list_methods(&s.visitor, n->regexes[i]->end, &unused);
-        }
+    candidates_init(&c, t, in);
+    for (const struct path_tree_node *n = candidates_next(&c); n != NULL; n = candidates_next(&c)) {
+        if (regexp_match_charged(n->regexp, path, &in->work) == REGEXP_MATCH)
+            (void)list_methods(&s.visitor, n->end, &unused);
     }
+    vec_finish(&c.found);
 }

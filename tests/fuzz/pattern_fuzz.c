@@ -7,6 +7,7 @@
 #include "codec/url.h"
 #include "route/host_pattern.h"
 #include "route/path_pattern.h"
+#include "route/regexp.h"
 #include "route/router.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -59,6 +60,25 @@ static void check_prefix(const struct path_pattern *p, struct str path)
         assert(str_starts(path, parts[0].text));
 }
 
+static void check_literal(void *user, struct str text)
+{
+    struct str rest = *(const struct str *)user;
+    for (; !str_starts_nocase(rest, text); rest = str_skip(rest, 1))
+        assert(rest.len > 0);
+}
+
+/* Likewise, every match must contain its required literals. */
+static void check_literals(const struct path_pattern *p, struct str path)
+{
+    size_t n = 0;
+    const struct path_pattern_part *parts = path_pattern_parts(p, &n);
+    for (size_t i = 0; i < n && path_pattern_is_regex(p); i++) {
+        if (parts[i].kind == PATH_PATTERN_REGEX &&
+            regexp_match(parts[i].regexp, path) == REGEXP_MATCH)
+            regexp_each_literal(parts[i].text, check_literal, &path);
+    }
+}
+
 static void look_up(const struct routes *rs, struct str raw)
 {
     struct arena a;
@@ -69,8 +89,10 @@ static void look_up(const struct routes *rs, struct str raw)
         if (router_find(rs->router, STR("GET"), path, &m) == ROUTER_FOUND)
             check_match(&m, path);
         assert(router_find(rs->router, STR("PUT"), path, &m) != ROUTER_FOUND);
-        for (size_t i = 0; i < rs->count; i++)
+        for (size_t i = 0; i < rs->count; i++) {
             check_prefix(rs->patterns[i], path);
+            check_literals(rs->patterns[i], path);
+        }
         char allow[64];
         router_allow(rs->router, path, allow, sizeof(allow));
     }
