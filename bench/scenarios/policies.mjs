@@ -1,19 +1,21 @@
 // Policies: authentication overhead per request, and cached and compressed responses compared with nginx.
-import { createHmac, createSign, generateKeyPairSync } from 'node:crypto';
+import { createHash, createHmac, createSign, generateKeyPairSync, randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
 import { request } from '../../tests/e2e/lib/gateway.mjs';
-import { compare } from '../lib/measure.mjs';
-import { addDifference, addLoad, addValue } from '../lib/report.mjs';
+import { compare, wrkListed } from '../lib/measure.mjs';
+import { addDifference, addLoad, addRatio, addValue } from '../lib/report.mjs';
 import { startGateway, startProxyNginx } from '../lib/sides.mjs';
 
 const SECRET = 'a secret of the benchmark, long enough for HS256';
 const ISSUER = 'https://issuer.bench.test';
 const CLAIMS = { iss: ISSUER, aud: 'bench', sub: 'ada', exp: 4102444800 };
 const keys = generateKeyPairSync('rsa', { modulusLength: 2048 });
+const ecKeys = generateKeyPairSync('ec', { namedCurve: 'P-256' }); // signs many tokens quickly
 
-function token(header, sign) {
-    const text = [header, CLAIMS].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+function token(header, sign, claims = {}) {
+    const text = [header, { ...CLAIMS, ...claims }].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
     return `Bearer ${text}.${sign(text).toString('base64url')}`;
 }
 
@@ -42,11 +44,15 @@ const RESPONSES = [
 
 const QUOTA_TARGET = 1;
 
-export const names = [...[...AUTH_METHODS, ...RESPONSES].map((s) => s.name), 'policy-quota'];
+const CROWDS = [{ name: 'few', users: 500, routes: 1 }, { name: 'many', users: 100000, routes: 100 }];
+const CROWD_TARGET = 1.2;
+const DOCUMENTS_PER_APPLY = 5000;
+
+export const names = [...[...AUTH_METHODS, ...RESPONSES].map((s) => s.name), 'policy-quota', 'many-tokens', 'many-keys'];
 
 async function startIssuer() {
     const jwk = { ...keys.publicKey.export({ format: 'jwk' }), kid: 'one', alg: 'RS256', use: 'sig' };
-    const server = http.createServer((req, res) => res.end(JSON.stringify({ keys: [jwk] })));
+    const server = http.createServer((req, res) => res.end(JSON.stringify({ keys: [jwk, { ...ecKeys.publicKey.export({ format: 'jwk' }), kid: 'ec' }] })));
     await new Promise((done) => server.listen(0, '127.0.0.1', done));
     return server;
 }
@@ -78,6 +84,45 @@ async function measureAuth({ gateway, ...side }, wanted) {
     issuer.close();
 }
 
+const list = (n, make) => Array.from({ length: n }, (_, i) => make(i));
+
+async function apply(gateway, body) {
+    const { status, text } = await gateway.admin('POST', '/api/v1/apply', body, { timeout: 300000 });
+    if (status !== 200) throw new Error(`apply: ${status} ${text}`);
+}
+
+// Both return a policy, and a request header for each user.
+function issueTokens(gateway, users, issuer) {
+    const sign = (text) => createSign('sha256').update(text).sign({ key: ecKeys.privateKey, dsaEncoding: 'ieee-p1363' });
+    const claims = (i) => ({ sub: randomUUID(), jti: randomUUID(), scope: 'openid profile email', realm_access: { roles: ['customer'] }, email: `user${i}@bench.test` });
+    return [{ jwt: { issuer: ISSUER, audience: 'bench', jwks: `http://127.0.0.1:${issuer.address().port}/` } }, list(users, (i) => `Authorization: ${token({ alg: 'ES256', kid: 'ec' }, sign, claims(i))}`)];
+}
+
+async function issueKeys(gateway, users) {
+    const all = list(users, () => randomUUID());
+    const documents = all.map((key, i) => ({ collection: 'crowd', id: `key:${createHash('sha256').update(key).digest('base64url')}`, data: { caller: `user${i}`, groups: ['customer'] } }));
+    await gateway.put('collection', { name: 'crowd', visibility: 'private' });
+    while (documents.length > 0) await apply(gateway, { documents: documents.splice(0, DOCUMENTS_PER_APPLY) });
+    return [{ credentials: 'crowd', key: {} }, all.map((key) => `X-Api-Key: ${key}`)];
+}
+
+async function measureCrowds(name, what, issue, dir, upstream) {
+    const issuer = await startIssuer();
+    const sides = [];
+    for (const crowd of CROWDS) {
+        const file = join(dir, `${name}-${crowd.name}.requests`);
+        const side = await startGateway(join(dir, `${name}-${crowd.name}`), upstream, crowd.name);
+        const [auth, headers] = await issue(side.gateway, crowd.users, issuer);
+        await apply(side.gateway, { routes: list(crowd.routes, (i) => ({ name: `r${i}`, paths: [`/r${i}/**`], methods: ['*'], service: 'up', stripPath: true, policies: { auth } })) });
+        writeFileSync(file, headers.map((header) => `/r${Math.floor(Math.random() * crowd.routes)}/small\t${header}`).join('\n'));
+        sides.push({ ...side, url: `${side.url}#${file}` });
+    }
+    const rows = await compare(sides, { by: wrkListed, warmSeconds: 20 }, 'few');
+    addRatio(name, `CPU of a request with 100,000 ${what} on 100 routes, relative to 500 on one`, rows[1], 'few', CROWD_TARGET);
+    await Promise.all(sides.map((side) => side.stop()));
+    issuer.close();
+}
+
 async function measureResponses(dgate, nginx, wanted) {
     const route = (name, policies) => dgate.gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, policies });
     await route('kept', { cache: {} });
@@ -100,4 +145,6 @@ export async function run({ dir, upstream, wanted }) {
         await nginx.stop();
     }
     await dgate.stop();
+    if (wanted('many-tokens')) await measureCrowds('many-tokens', 'tokens', issueTokens, dir, upstream);
+    if (wanted('many-keys')) await measureCrowds('many-keys', 'API keys', issueKeys, dir, upstream);
 }

@@ -10,7 +10,6 @@
 
 enum {
     SECRET_BYTES = 32,
-    DIGEST_SIZE = 32,
     UNMASKED_MAX = 24, /* longer "dg_" tokens are masked */
 };
 
@@ -39,15 +38,25 @@ void credential_generate(char out[CREDENTIAL_KEY_SIZE])
     (void)encode(PREFIX, (struct str){bytes, sizeof(bytes)}, out, CREDENTIAL_KEY_SIZE);
 }
 
-struct str credential_id(struct str key, char out[CREDENTIAL_ID_SIZE])
+void credential_digest(const struct str *parts, size_t count,
+                       unsigned char out[CREDENTIAL_DIGEST_SIZE])
 {
     static EVP_MD *sha256; /* cached: fetching it takes longer than hashing a key */
-    unsigned char digest[DIGEST_SIZE];
     if (sha256 == NULL)
         sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
-    if (sha256 == NULL ||
-        EVP_Digest(key.len > 0 ? key.p : "", key.len, digest, NULL, sha256, NULL) != 1)
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    bool ok = sha256 != NULL && context != NULL && EVP_DigestInit_ex2(context, sha256, NULL) == 1;
+    for (size_t i = 0; i < count; i++)
+        ok = ok && EVP_DigestUpdate(context, parts[i].p, parts[i].len) == 1;
+    if (!ok || EVP_DigestFinal_ex(context, out, NULL) != 1)
         abort();
+    EVP_MD_CTX_free(context);
+}
+
+struct str credential_id(struct str key, char out[CREDENTIAL_ID_SIZE])
+{
+    unsigned char digest[CREDENTIAL_DIGEST_SIZE];
+    credential_digest(&key, 1, digest);
     return encode(CREDENTIAL_KEY, (struct str){(const char *)digest, sizeof(digest)}, out,
                   CREDENTIAL_ID_SIZE);
 }

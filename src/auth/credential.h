@@ -10,10 +10,14 @@
 #define CREDENTIAL_USER "user:"
 #define CREDENTIAL_JWT  "jwt:"
 
-enum { CREDENTIAL_KEY_SIZE = 64, CREDENTIAL_ID_SIZE = 64 };
+enum { CREDENTIAL_KEY_SIZE = 64, CREDENTIAL_ID_SIZE = 64, CREDENTIAL_DIGEST_SIZE = 32 };
 
 /* Generates a NUL-terminated key, "dg_...". */
 void credential_generate(char out[CREDENTIAL_KEY_SIZE]);
+
+/* Writes the SHA-256 of the parts, one after the other. */
+void credential_digest(const struct str *parts, size_t count,
+                       unsigned char out[CREDENTIAL_DIGEST_SIZE]);
 
 /* Writes the key's document ID to out, NUL-terminated, and returns it. */
 struct str credential_id(struct str key, char out[CREDENTIAL_ID_SIZE]);

@@ -294,8 +294,9 @@ static bool is_ready(struct password_queue_item *item)
     const enum password_verifier_turn turn =
         is_cached || j->gate == NULL ? PASSWORD_VERIFIER_START : j->gate(j->user);
     j->is_denied = turn == PASSWORD_VERIFIER_DENY;
-    j->result = is_cached || (!has_hash && j->checked != NULL) ? PASSWORD_VERIFIER_MATCH
-                                                               : PASSWORD_VERIFIER_MISMATCH;
+    const bool is_known = is_cached || turn == PASSWORD_VERIFIER_KNOWN;
+    j->result = is_known || (!has_hash && j->checked != NULL) ? PASSWORD_VERIFIER_MATCH
+                                                              : PASSWORD_VERIFIER_MISMATCH;
     return turn != PASSWORD_VERIFIER_WAIT;
 }
 

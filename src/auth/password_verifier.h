@@ -49,6 +49,7 @@ enum password_verifier_turn {
     PASSWORD_VERIFIER_START,
     PASSWORD_VERIFIER_WAIT, /* the gate is asked again soon; the client's later checks wait too */
     PASSWORD_VERIFIER_DENY,
+    PASSWORD_VERIFIER_KNOWN, /* another process found the password correct */
 };
 
 /* A check of a client whose wrong passwords are limited. */

@@ -158,12 +158,25 @@ bool base64_decode_wrapped(struct buf *b, struct str s, size_t *bad_at)
     return ok;
 }
 
+/* By byte. A table, because each request may have a token. */
+static const unsigned char url_values[256] = {
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 62, 64, 64,
+    52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 64, 64, 64, 64, 64, 64, 64, 0,  1,  2,  3,  4,  5,  6,
+    7,  8,  9,  10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 64, 64, 64, 64, 63,
+    64, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48,
+    49, 50, 51, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+    64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64, 64,
+};
+
 /* Like digit_value(), for the base64url alphabet. */
 static unsigned url_digit_value(char c)
 {
-    if (c == '+' || c == '/')
-        return NO_DIGIT;
-    return c == '-' ? 62 : c == '_' ? 63 : digit_value(c);
+    return url_values[(unsigned char)c];
 }
 
 bool base64_decode_url(struct buf *b, struct str s)
@@ -172,20 +185,29 @@ bool base64_decode_url(struct buf *b, struct str s)
     if (start == NULL)
         return false;
     char *to = start;
+    unsigned seen = 0; /* has the bit NO_DIGIT after any other byte */
+    size_t i = 0;
+    for (; i + 4 <= s.len; i += 4) {
+        const unsigned v[] = {url_digit_value(s.p[i]), url_digit_value(s.p[i + 1]),
+                              url_digit_value(s.p[i + 2]), url_digit_value(s.p[i + 3])};
+        const unsigned group = v[0] << 18 | v[1] << 12 | v[2] << 6 | v[3];
+        seen |= v[0] | v[1] | v[2] | v[3];
+        *to++ = (char)(unsigned char)(group >> 16);
+        *to++ = (char)(unsigned char)(group >> 8);
+        *to++ = (char)(unsigned char)group;
+    }
     unsigned bits = 0;
     unsigned count = 0;
-    for (size_t i = 0; i < s.len; i++) {
-        const unsigned value = url_digit_value(s.p[i]);
-        if (value == NO_DIGIT)
-            return false;
-        bits = (bits << 6 | value) & 0xffff;
+    for (; i < s.len; i++) {
+        seen |= url_digit_value(s.p[i]);
+        bits = bits << 6 | url_digit_value(s.p[i]);
         count += 6;
         if (count >= 8) {
             count -= 8;
             *to++ = (char)(unsigned char)(bits >> count);
         }
     }
-    if ((bits & ((1U << count) - 1)) != 0)
+    if ((seen & NO_DIGIT) != 0 || (bits & ((1U << count) - 1)) != 0)
         return false;
     buf_added(b, (size_t)(to - start));
     return true;

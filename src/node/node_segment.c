@@ -27,6 +27,7 @@
 #include "node/node_series.h"
 #include "node/node_slots.h"
 #include "node/node_traces.h"
+#include "node/node_verified.h"
 
 enum { LAYOUT_VERSION = 12, CACHE_LINE = 64, SLOTS_MAX = 1 << 24 };
 
@@ -68,6 +69,7 @@ struct node_segment {
     struct node_metrics metrics;
     struct node_quotas quotas;
     struct node_endpoints endpoints;
+    struct node_verified verified;
 };
 
 static size_t align_to_cache_line(size_t size)
@@ -100,6 +102,7 @@ struct layout {
     size_t quotas;
     size_t endpoints;
     size_t adaptive;
+    size_t verified;
     size_t size;
 };
 
@@ -120,7 +123,8 @@ static struct layout layout_of(const struct header *h)
     l.quotas = l.metrics + align_to_cache_line(node_metrics_size(h->custom_series));
     l.endpoints = l.quotas + align_to_cache_line(node_quotas_size(h->quotas));
     l.adaptive = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
-    l.size = l.adaptive + align_to_cache_line(node_adaptive_size());
+    l.verified = l.adaptive + align_to_cache_line(node_adaptive_size());
+    l.size = l.verified + align_to_cache_line(node_verified_size());
     return l;
 }
 
@@ -147,6 +151,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_quotas_attach(&s->quotas, p + l.quotas, h->quotas, make);
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
     node_adaptive_attach(&s->adaptive, p + l.adaptive);
+    node_verified_attach(&s->verified, p + l.verified, &h->key);
     if (make)
         node_series_begin(&s->series);
     return s;
@@ -194,13 +199,13 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
     return ERR_OK;
 }
 
-/* The segment of the last release ends before the adaptive limits. It is extended, so that an
+/* The segment of an earlier build ends before one of the last tables. It is extended, so that an
  * upgrade keeps its counts and caches. */
 static bool has_all_tables(int fd, const struct header *h, off_t size)
 {
     const struct layout l = layout_of(h);
-    return (size_t)size == l.size ||
-           ((size_t)size == l.adaptive && ftruncate(fd, (off_t)l.size) == 0);
+    const bool is_earlier = (size_t)size == l.adaptive || (size_t)size == l.verified;
+    return (size_t)size == l.size || (is_earlier && ftruncate(fd, (off_t)l.size) == 0);
 }
 
 enum err_code node_segment_map(int fd, struct node_segment **ret, struct err *e)
@@ -322,6 +327,11 @@ struct node_failures *node_segment_failures(struct node_segment *s)
 struct node_traces *node_segment_traces(struct node_segment *s)
 {
     return &s->traces;
+}
+
+struct node_verified *node_segment_verified(struct node_segment *s)
+{
+    return &s->verified;
 }
 
 struct node_metrics *node_segment_metrics(struct node_segment *s)

@@ -4,86 +4,143 @@
 
 #include "base/mem.h"
 #include "codec/json/json.h"
+#include "codec/json/json_scan.h"
+#include "codec/json/json_view.h"
 #include "model/expiry.h"
 #include "model/rate.h"
 
-enum { TEXT_MAX = 64 * 1024 };
+enum { TEXT_MAX = 64 * 1024, CLAIMS_MAX = 64 * 1024 * 1024, EXPIRY_MAX = 256 };
 
-/* Takes ownership of name, groups and claims. */
-static struct policy_caller *create(struct str by, struct str id, json_t *name, json_t *groups,
-                                    json_t *claims)
+#define TOKEN_MEMBER "\"token\":"
+
+/* Allocates size bytes for strings besides by, and sets *at to them. */
+static struct policy_caller *create(struct str by, size_t size, char **at)
 {
-    struct policy_caller *c = mem_alloc(sizeof(*c));
+    struct policy_caller *c = mem_alloc(sizeof(*c) + by.len + size);
+    *at = c->bytes;
     c->refs = 1;
     c->expires_ms = INT64_MAX;
-    if (!json_is_array(groups)) {
-        json_decref(groups);
-        groups = json_array();
-    }
-    c->json = json_pack("{s:o, s:o, s:o, s:o, s:o}", "id", json_text_string(id), "by",
-                        json_text_string(by), "name", name, "groups", groups, "claims", claims);
-    c->id = json_text_str(json_object_get(c->json, "id"));
-    c->name = json_text_str(json_object_get(c->json, "name"));
-    c->groups = groups;
-    c->claims = claims;
+    c->by = str_copy_to(at, by);
     return c;
+}
+
+/* Like str_copy_to(), for the string of a JSON value. */
+static struct str copy_string(char **at, struct str value)
+{
+    const struct str s = json_view_string(value, *at);
+    if (s.p != *at)
+        return str_copy_to(at, s);
+    *at += s.len;
+    return s;
+}
+
+/* Like str_copy_to(), for an object without the member withheld. A token replaces that member. */
+static struct str copy_claims(char **at, struct str rest, struct str withheld, struct str token)
+{
+    const char *start = *at;
+    struct str name;
+    (void)json_scan_enter(&rest, '{');
+    *(*at)++ = '{';
+    while (json_scan_key(&rest, &name)) {
+        const struct str value = json_scan_value(&rest);
+        if (json_view_name_is(name, withheld) ||
+            (token.len > 0 && json_view_name_is(name, STR("token"))))
+            continue;
+        const char *from = name.p - 1;
+        (void)str_copy_to(at, (struct str){from, (size_t)(value.p + value.len - from)});
+        *(*at)++ = ',';
+    }
+    if (token.len > 0) {
+        (void)str_copy_to(at, STR(TOKEN_MEMBER));
+        (void)str_copy_to(at, token);
+    }
+    *at -= (*at)[-1] == ',' ? 1 : 0;
+    *(*at)++ = '}';
+    return (struct str){start, (size_t)(*at - start)};
+}
+
+/* Returns NULL if the value is absent. */
+static json_t *parse(struct str value)
+{
+    if (json_view_is_string(value) && str_index(value, '\\', 0) == value.len)
+        return json_stringn(value.p + 1, value.len - 2);
+    return value.len > 0 ? json_text_parse(value, NULL) : NULL;
+}
+
+/* Any value but an array gives an empty one. */
+static json_t *parse_list(struct str value)
+{
+    json_t *list = json_array();
+    const bool is_array = json_scan_enter(&value, '[');
+    while (is_array && json_scan_element(&value))
+        (void)json_array_append_new(list, parse(json_scan_value(&value)));
+    return list;
+}
+
+static bool is_absent_or_null(struct str value)
+{
+    return value.len == 0 || str_eq(value, STR("null"));
 }
 
 /* Returns the expiry time. Modules can write unvalidated documents, so anything but an absolute
  * time counts as expired: "90d" would be relative to each read and never arrive. */
-static int64_t expiry_of(const json_t *data)
+static int64_t expiry_of(const struct json_view *data)
 {
-    const json_t *expires = json_object_get(data, "expires");
+    const struct str expires = json_view_get(data, STR("expires"));
+    char space[EXPIRY_MAX];
     int64_t ms = 0;
-    if (expires == NULL || json_is_null(expires))
+    if (is_absent_or_null(expires))
         return INT64_MAX;
-    return expiry_read_time(json_text_str(expires), &ms) ? ms : 0;
+    const bool is_time =
+        expires.len <= sizeof(space) && expiry_read_time(json_view_string(expires, space), &ms);
+    return is_time ? ms : 0;
 }
 
 /* Returns 0 if the credential sets no rate limit. */
-static int64_t rate_limit_of(const json_t *data)
+static int64_t rate_limit_of(const struct json_view *data)
 {
-    const json_int_t n = json_integer_value(json_object_get(data, "rateLimit"));
-    if (n <= 0)
+    uint64_t n = 0;
+    if (!str_to_u64(json_view_get(data, STR("rateLimit")), INT64_MAX, &n))
         return 0;
-    return n < RATE_REQUESTS_MAX ? n : RATE_REQUESTS_MAX;
+    return n < RATE_REQUESTS_MAX ? (int64_t)n : RATE_REQUESTS_MAX;
 }
 
-struct policy_caller *policy_caller_from_document(struct str by, struct str id, struct str text,
-                                                  int64_t now_ms)
+struct policy_caller *policy_caller_from_credential(struct str by, struct str id, struct str data,
+                                                    struct str token, int64_t now_ms)
 {
-    struct err e;
-    json_t *document = json_text_parse(text, &e);
-    const json_t *data = json_object_get(document, "data");
-    if (!json_is_object(data) || expiry_of(data) <= now_ms) {
-        json_decref(document);
+    struct json_view v __attribute__((uninitialized));
+    const int64_t expires_ms = json_view_open_value(&v, data) ? expiry_of(&v) : INT64_MIN;
+    if (expires_ms <= now_ms)
         return NULL;
-    }
-    json_t *name = json_object_get(data, "caller");
-    json_t *claims = json_deep_copy(data);
-    (void)json_object_del(claims, "password");
+    const struct str name = json_view_get(&v, STR("caller"));
+    const struct str limit_key = json_view_get(&v, STR("limitKey"));
+    const size_t claims_size = data.len + sizeof("{," TOKEN_MEMBER "}") + token.len;
     const size_t colon = str_index(id, ':', 0);
-    const struct str default_name = colon < id.len ? str_skip(id, colon + 1) : id;
-    struct policy_caller *c =
-        create(by, id, json_is_string(name) ? json_incref(name) : json_text_string(default_name),
-               json_incref(json_object_get(data, "groups")), claims);
-    c->expires_ms = expiry_of(data);
-    c->rate_limit = rate_limit_of(data);
-    c->limit_key = json_text_str(json_object_get(claims, "limitKey"));
-    c->quota = json_object_get(claims, "quota");
-    json_decref(document);
+    char *at = NULL;
+    struct policy_caller *c = create(by, id.len + name.len + limit_key.len + claims_size, &at);
+    c->id = str_copy_to(&at, id);
+    c->name = json_view_is_string(name) ? copy_string(&at, name)
+                                        : str_skip(c->id, colon < id.len ? colon + 1 : 0);
+    c->limit_key = copy_string(&at, limit_key);
+    c->claims = token.len > 0 || json_view_get(&v, STR("password")).len > 0
+                    ? copy_claims(&at, data, STR("password"), token)
+                    : str_copy_to(&at, data);
+    c->groups = parse_list(json_view_get(&v, STR("groups")));
+    c->expires_ms = expires_ms;
+    c->rate_limit = rate_limit_of(&v);
+    c->quota = parse(json_view_get(&v, STR("quota")));
     return c;
 }
 
 /* Looks up a claim by its exact name, or else as a dotted path: "realm_access.roles". */
-static json_t *claim_at(const json_t *claims, struct str name)
+static struct str claim_at(struct str claims, struct str name)
 {
-    json_t *value = json_object_getn(claims, name.p, name.len);
+    struct str value = json_view_find(claims, name);
     size_t dot = str_index(name, '.', 0);
-    while (value == NULL && claims != NULL && dot < name.len) {
-        claims = json_object_getn(claims, name.p, dot);
+    while (value.len == 0 && claims.len > 0 && dot < name.len) {
+        claims = json_view_find(claims, str_slice(name, 0, dot));
         name = str_skip(name, dot + 1);
-        value = json_object_getn(claims, name.p, name.len);
+        value = json_view_find(claims, name);
         dot = str_index(name, '.', 0);
     }
     return value;
@@ -105,24 +162,39 @@ static json_t *split(struct str rest, char separator)
 
 /* A string claim is a single group: AD FS and WSO2 send a one-item list that way. Only scopes are
  * split at spaces. */
-static json_t *groups_of(const json_t *claims, const char *name)
+static json_t *groups_of(struct str value, struct str name)
 {
-    json_t *value = name != NULL ? claim_at(claims, str_of(name)) : NULL;
-    if (json_string_length(value) == 0)
-        return json_incref(value);
-    const bool is_scope = str_eq(str_of(name), STR("scope")) || str_eq(str_of(name), STR("scp"));
-    return is_scope ? split(json_text_str(value), ' ') : json_pack("[O]", value);
+    if (!json_view_is_string(value) || json_view_equals(value, STR("")))
+        return parse_list(value);
+    json_t *text = parse(value);
+    const bool is_scope = str_eq(name, STR("scope")) || str_eq(name, STR("scp"));
+    json_t *list = is_scope ? split(json_text_str(text), ' ') : json_pack("[O]", text);
+    json_decref(text);
+    return list;
 }
 
-struct policy_caller *policy_caller_from_claims(struct str by, json_t *claims,
-                                                const char *group_claim)
+struct policy_caller *policy_caller_from_claims(struct str by, const struct json_view *claims,
+                                                const char *group_claim, bool withholds_email)
 {
-    const struct str subject = json_text_str(json_object_get(claims, "sub"));
-    const struct str issuer = json_text_str(json_object_get(claims, "iss"));
-    json_t *id = json_sprintf("%.*s:%.*s#%.*s", STR_ARG(by), STR_ARG(issuer), STR_ARG(subject));
-    struct policy_caller *c = create(by, json_text_str(id), json_text_string(subject),
-                                     groups_of(claims, group_claim), claims);
-    json_decref(id);
+    const struct str subject = json_view_get(claims, STR("sub"));
+    const struct str issuer = json_view_get(claims, STR("iss"));
+    const struct str groups = str_of(group_claim);
+    char *at = NULL;
+    struct policy_caller *c =
+        create(by, sizeof(":#{,}") + issuer.len + subject.len + claims->text.len, &at);
+    *at++ = ':'; /* the id is "BY:ISSUER#SUBJECT" */
+    (void)copy_string(&at, issuer);
+    *at++ = '#';
+    c->name = copy_string(&at, subject);
+    c->id = (struct str){c->bytes, (size_t)(at - c->bytes)};
+    c->claims = withholds_email ? copy_claims(&at, claims->text, STR("email"), STR(""))
+                                : str_copy_to(&at, claims->text);
+    struct str value = STR("");
+    if (group_claim != NULL) {
+        value = withholds_email || str_contains(groups, STR(".")) ? claim_at(c->claims, groups)
+                                                                  : json_view_get(claims, groups);
+    }
+    c->groups = groups_of(value, groups);
     return c;
 }
 
@@ -131,10 +203,19 @@ struct policy_caller *policy_caller_from_forward_auth(json_t *claims, struct str
                                                       struct str client)
 {
     const json_t *groups = group_header != NULL ? json_object_get(claims, group_header) : NULL;
-    json_t *id = json_sprintf("forward:%.*s", STR_ARG(name.len > 0 ? name : client));
-    struct policy_caller *c = create(STR("forward"), json_text_str(id), json_text_string(name),
-                                     split(json_text_str(groups), separator), claims);
-    json_decref(id);
+    const struct str who = name.len > 0 ? name : client;
+    struct buf text;
+    char *at = NULL;
+    buf_init(&text, CLAIMS_MAX);
+    const struct str object = json_text_write(&text, claims) ? buf_str(&text) : STR("{}");
+    struct policy_caller *c = create(STR("forward"), 1 + who.len + object.len, &at);
+    *at++ = ':';
+    c->name = str_slice(str_copy_to(&at, who), 0, name.len);
+    c->id = (struct str){c->bytes, (size_t)(at - c->bytes)};
+    c->claims = str_copy_to(&at, object);
+    c->groups = split(json_text_str(groups), separator);
+    buf_finish(&text);
+    json_decref(claims);
     return c;
 }
 
@@ -149,7 +230,9 @@ void policy_caller_unref(struct policy_caller *c)
 {
     if (c == NULL || --c->refs > 0)
         return;
-    json_decref(c->json);
+    json_decref(c->groups);
+    json_decref(c->quota);
+    json_decref(c->session_claims);
     json_decref(c->access_token);
     free(c);
 }
@@ -164,27 +247,32 @@ bool policy_caller_in_groups(const struct policy_caller *c, const json_t *groups
     return found;
 }
 
-static struct str write_json(const json_t *value, struct arena *a)
+/* Returns the string of a value, or else its compact form. */
+static struct str text_of(struct str value, struct arena *a)
 {
+    if (json_view_is_string(value) && str_index(value, '\\', 0) == value.len)
+        return str_slice(value, 1, value.len - 1);
     struct buf b;
     struct str text = {0};
+    json_t *json = parse(value);
     buf_init(&b, TEXT_MAX);
-    if (!json_text_write(&b, value) || !arena_copy(a, buf_str(&b), &text))
+    const bool is_string = json_is_string(json);
+    if (json == NULL || (!is_string && !json_text_write(&b, json)) ||
+        !arena_copy(a, is_string ? json_text_str(json) : buf_str(&b), &text))
         text = (struct str){0};
     buf_finish(&b);
+    json_decref(json);
     return text;
 }
 
 struct str policy_caller_claim(const struct policy_caller *c, struct str name, struct arena *a)
 {
-    const json_t *value = claim_at(c->claims, name);
-    if (value == NULL && (str_eq(name, STR("name")) || str_eq(name, STR("sub"))))
+    const struct str value = claim_at(c->claims, name);
+    if (value.len == 0 && (str_eq(name, STR("name")) || str_eq(name, STR("sub"))))
         return c->name;
-    if (value == NULL && str_eq(name, STR("id")))
+    if (value.len == 0 && str_eq(name, STR("id")))
         return c->id;
-    if (value == NULL || json_is_null(value))
-        return (struct str){0};
-    return json_is_string(value) ? json_text_str(value) : write_json(value, a);
+    return is_absent_or_null(value) ? (struct str){0} : text_of(value, a);
 }
 
 static bool add_group(struct buf *b, struct str group)
@@ -219,14 +307,21 @@ struct str policy_caller_groups(const struct policy_caller *c, struct arena *a)
 
 struct str policy_caller_to_json(const struct policy_caller *c, struct arena *a)
 {
-    return write_json(c->json, a);
-}
-
-struct str policy_caller_read_password_hash(struct str text, json_t **json)
-{
-    struct err e;
-    *json = json_text_parse(text, &e);
-    return json_text_str(json_object_get(json_object_get(*json, "data"), "password"));
+    struct buf b;
+    struct str text = {0};
+    json_t *head =
+        json_pack("{s:o, s:o, s:o, s:O}", "id", json_text_string(c->id), "by",
+                  json_text_string(c->by), "name", json_text_string(c->name), "groups", c->groups);
+    buf_init(&b, TEXT_MAX);
+    bool fits = json_text_write(&b, head);
+    b.len -= fits ? 1 : 0; /* the closing brace */
+    fits =
+        fits && buf_add(&b, STR(",\"claims\":")) && buf_add(&b, c->claims) && buf_add(&b, STR("}"));
+    if (!fits || !arena_copy(a, buf_str(&b), &text))
+        text = (struct str){0};
+    buf_finish(&b);
+    json_decref(head);
+    return text;
 }
 
 struct str policy_caller_read_secret(struct str text, json_t **json)

@@ -8,32 +8,35 @@
 #include "base/arena.h"
 #include "codec/http/http_head.h"
 
+struct json_view;
+
 struct policy_caller {
     uint32_t refs;
-    /* {"id", "by", "name", "groups", "claims"}, as modules see it. Other members point into it. */
-    json_t *json;
+    struct str by;   /* the method */
     struct str id;   /* unique among the callers of a route */
     struct str name; /* for logs and upstreams */
-    const json_t *groups;
-    const json_t *claims;
+    json_t *groups;
+    struct str claims;  /* a JSON object; most requests read few of its members, or none */
     int64_t expires_ms; /* wall clock; INT64_MAX: never */
     /* Requests per ratePeriod; overrides the route's rateLimit. 0: no override. */
     int64_t rate_limit;
     /* Callers with the same one share the counters of limitBy: caller. Empty: only id counts. */
     struct str limit_key;
-    const json_t *quota;  /* of a credential: its limits in quotas, unchecked; NULL: none */
-    json_t *access_token; /* of an OIDC session, for the upstream; owned; NULL: none */
+    json_t *quota;          /* of a credential: its limits in quotas, unchecked; NULL: none */
+    json_t *access_token;   /* of an OIDC session, for the upstream; owned; NULL: none */
+    json_t *session_claims; /* likewise; they include a withheld email */
+    char bytes[];           /* of the strings */
 };
 
-/* Creates the caller of a credential. id is the document's id, and text is the stored document.
- * Returns NULL if the credential has expired at now_ms or cannot be parsed. */
-struct policy_caller *policy_caller_from_document(struct str by, struct str id, struct str text,
-                                                  int64_t now_ms);
+/* Creates the caller of a credential. id is the document's id, and data its data as JSON. token is
+ * empty, or a JSON object that becomes the claim "token". Returns NULL if the credential has expired
+ * at now_ms or is not an object. */
+struct policy_caller *policy_caller_from_credential(struct str by, struct str id, struct str data,
+                                                    struct str token, int64_t now_ms);
 
-/* Creates the caller of a token. by is "jwt" or "login". Takes ownership of claims. group_claim may
- * be NULL. */
-struct policy_caller *policy_caller_from_claims(struct str by, json_t *claims,
-                                                const char *group_claim);
+/* Creates the caller of a token. by is "jwt" or "login". group_claim may be NULL. */
+struct policy_caller *policy_caller_from_claims(struct str by, const struct json_view *claims,
+                                                const char *group_claim, bool withholds_email);
 
 /* Creates the caller of a forward authentication response. claims holds the response headers; the
  * function takes ownership of it. group_header may be NULL; separator splits its value. If name is
@@ -57,14 +60,10 @@ struct str policy_caller_claim(const struct policy_caller *c, struct str name, s
  * misread: commas, "%", control characters, and spaces at either end of a name. */
 struct str policy_caller_groups(const struct policy_caller *c, struct arena *a);
 
-/* Returns the caller as JSON, allocated in a. */
+/* Returns {"id", "by", "name", "groups", "claims"}, as modules see it, allocated in a. */
 struct str policy_caller_to_json(const struct policy_caller *c, struct arena *a);
 
-/* Returns the password hash of a stored credential document, or empty if it has none. The result
- * points into *json, which must be released. */
-struct str policy_caller_read_password_hash(struct str text, json_t **json);
-
-/* Returns the value of a stored secret, with the same ownership. */
+/* Returns the value of a stored secret. It points into *json, which must be released. */
 struct str policy_caller_read_secret(struct str text, json_t **json);
 
 #endif

@@ -1,10 +1,10 @@
-/* Auth cache: recently authenticated callers of a worker, by credential. An entry is dropped when
- * it expires, and all entries are dropped when the store revision changes, so a deleted credential
- * stops working at once. Namespaces share the cache through base/fair_pool.h. */
+/* Auth cache: what a worker recently read from the store to authenticate requests. It holds the
+ * data of credentials and secrets, and the callers of sessions. An entry is valid until its source
+ * may have changed (proxy_options.revision), so a deleted credential stops working at once.
+ * Namespaces share the cache through base/fair_pool.h. */
 #ifndef POLICIES_AUTH_AUTH_CACHE_H
 #define POLICIES_AUTH_AUTH_CACHE_H
 
-#include "policies/auth/auth_config.h"
 #include "proxy/proxy_request.h"
 
 struct policy_caller;
@@ -13,13 +13,17 @@ struct auth_cache;
 /* c may be NULL. */
 void auth_cache_destroy(struct auth_cache *c);
 
-/* Returns a new reference to the caller that presented this credential to the same policy, or NULL
- * on a miss. The kind of a session cookie is AUTH_CONFIG_NONE. */
-struct policy_caller *auth_cache_get(const struct proxy_request *r, enum auth_config_kind kind,
-                                     struct str credential);
+/* Return the member "data" (codec/json/json_view.h) of a document in the policy's collection, or of
+ * a secret of the route's namespace. It is empty if there is none, and valid until the next call to
+ * the cache. */
+struct str auth_cache_credential(const struct proxy_request *r, struct str id);
+struct str auth_cache_secret(const struct proxy_request *r, struct str name);
+
+/* Returns a new reference to the caller that presented this session to the same policy, or NULL. */
+struct policy_caller *auth_cache_get_session(const struct proxy_request *r, struct str secret);
 
 /* Caches the caller until until_ms (wall clock). */
-void auth_cache_put(struct proxy_request *r, enum auth_config_kind kind, struct str credential,
-                    struct policy_caller *caller, int64_t until_ms);
+void auth_cache_put_session(const struct proxy_request *r, struct str secret,
+                            struct policy_caller *caller, int64_t until_ms);
 
 #endif

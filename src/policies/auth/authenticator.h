@@ -6,7 +6,6 @@
 #ifndef POLICIES_AUTH_AUTHENTICATOR_H
 #define POLICIES_AUTH_AUTHENTICATOR_H
 
-#include "model/model.h"
 #include "policies/auth/auth_config.h"
 #include "proxy/proxy_request.h"
 
@@ -41,13 +40,7 @@ enum proxy_action authenticator_reject(struct proxy_request *r, enum proxy_code 
 enum proxy_action authenticator_reject_token(struct proxy_request *r, enum proxy_code code,
                                              const char *text, const char *error);
 
-/* Read a stored resource of the route's namespace, or a document of the credentials collection.
- * Both initialize out, and return false if it does not exist. */
-bool authenticator_read_stored(const struct proxy_request *r, enum model_kind kind,
-                               struct str collection, struct str name, struct buf *out);
-bool authenticator_read_document(const struct proxy_request *r, struct str id, struct buf *out);
-
-/* The worker's password verifier, which also caches verified signatures. */
+/* The worker's password verifier. */
 struct password_verifier *authenticator_verifier(const struct proxy_request *r);
 
 #endif

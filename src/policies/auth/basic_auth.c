@@ -1,5 +1,5 @@
 /* HTTP basic authentication (RFC 7617). A thread verifies the password, unless it was verified
- * recently. Wrong passwords are rate-limited per client: past the limit, none is verified.
+ * recently on this node. Wrong passwords are rate-limited per client: past the limit, none is verified.
  */
 #include <stdlib.h>
 
@@ -11,11 +11,14 @@
 #include "base/time_units.h"
 #include "catalog/catalog_route.h"
 #include "codec/ip_address.h"
+#include "codec/json/json_view.h"
 #include "model/model.h"
 #include "node/node_failures.h"
 #include "node/node_segment.h"
+#include "policies/auth/auth_cache.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
+#include "policies/auth/verified_cache.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
 #include "proxy/proxy_error.h"
@@ -41,6 +44,9 @@ struct verification {
     struct proxy_request *request; /* NULL: the request has ended */
     struct attempts attempts;
     enum password_verifier_result result;
+    struct verified_cache_entry correct;
+    struct verified_cache_entry running;
+    bool has_started;
     bool has_token;
     bool done;
 };
@@ -99,10 +105,18 @@ static enum password_verifier_turn gate(void *user)
     const struct attempts *a = &c->attempts;
     if (c->request == NULL || lockout_ns(a) > 0)
         return PASSWORD_VERIFIER_DENY;
-    if (a->rate == NULL)
-        return PASSWORD_VERIFIER_START;
-    c->has_token = node_rate_take(a->rate, a->key, &a->limit, now_mono_ns()) == 0;
-    return c->has_token ? PASSWORD_VERIFIER_START : PASSWORD_VERIFIER_WAIT;
+    /* In this order, because a worker adds its result before it stops running. */
+    const bool runs_elsewhere = verified_cache_has(&c->running);
+    if (verified_cache_has(&c->correct))
+        return PASSWORD_VERIFIER_KNOWN;
+    if (runs_elsewhere)
+        return PASSWORD_VERIFIER_WAIT;
+    c->has_token =
+        a->rate != NULL && node_rate_take(a->rate, a->key, &a->limit, now_mono_ns()) == 0;
+    c->has_started = c->has_token || a->rate == NULL;
+    if (c->has_started)
+        verified_cache_add(&c->running);
+    return c->has_started ? PASSWORD_VERIFIER_START : PASSWORD_VERIFIER_WAIT;
 }
 
 /* This also runs if the client has disconnected. */
@@ -110,6 +124,10 @@ static void on_verified(void *user, enum password_verifier_result result)
 {
     struct verification *c = user;
     const struct attempts *a = &c->attempts;
+    if (c->has_started && result == PASSWORD_VERIFIER_MATCH)
+        verified_cache_add(&c->correct);
+    if (c->has_started)
+        verified_cache_remove(&c->running);
     if (c->has_token && result == PASSWORD_VERIFIER_MISMATCH) {
         node_rate_charge(a->rate, a->failures_key, a->limit.period_ns, NS_PER_MINUTE,
                          now_mono_ns());
@@ -139,10 +157,13 @@ static enum proxy_action handle_result(struct proxy_request *r, struct basic_aut
 }
 
 static enum proxy_action verify(struct proxy_request *r, struct basic_auth *s, struct str hash,
-                                struct str password)
+                                const struct auth_config_credential *credential)
 {
+    const struct str password = credential->password;
     struct password_verifier *passwords = authenticator_verifier(r);
-    if (password_verifier_is_cached(passwords, hash, password))
+    const struct verified_cache_entry correct =
+        verified_cache_entry_of(r, VERIFIED_CACHE_PASSWORD, hash, password);
+    if (verified_cache_has(&correct) || password_verifier_is_cached(passwords, hash, password))
         return handle_result(r, s, PASSWORD_VERIFIER_MATCH);
     const struct ip_address address = ip_address_client_key(client_ip_address(r));
     const struct str client = {(const char *)address.bytes, sizeof(address.bytes)};
@@ -152,6 +173,10 @@ static enum proxy_action verify(struct proxy_request *r, struct basic_auth *s, s
     s->verification = mem_alloc(sizeof(*s->verification));
     s->verification->request = r;
     s->verification->attempts = attempts;
+    s->verification->correct = correct;
+    /* By name, not by hash: unknown users have the same hash, and waiting would reveal them. */
+    s->verification->running =
+        verified_cache_entry_of(r, VERIFIED_CACHE_PASSWORD_RUNNING, credential->text, password);
     const struct password_verifier_attempt attempt = {
         .owner = str_of(auth_state_config(r)->ns),
         .client = client,
@@ -168,23 +193,20 @@ static enum proxy_action verify(struct proxy_request *r, struct basic_auth *s, s
 static enum proxy_action check_password(struct proxy_request *r, struct basic_auth *s,
                                         const struct auth_config_credential *credential)
 {
-    struct buf document = {0};
-    json_t *json = NULL;
     struct str id = {0};
     struct str hash = str_of(dummy_hash);
     if (!arena_printf(&r->down->arena, &id, CREDENTIAL_USER "%.*s", STR_ARG(credential->text)))
         return proxy_error_out_of_memory(r);
-    if (credential->text.len > 0 && authenticator_read_document(r, id, &document)) {
-        const struct str stored_hash = policy_caller_read_password_hash(buf_str(&document), &json);
-        if (password_hash_is_verifiable(stored_hash)) { /* API clients can write any document */
-            hash = stored_hash;
-            s->claimed =
-                policy_caller_from_document(STR("basic"), id, buf_str(&document), now_wall_ms());
-        }
+    const struct str data = credential->text.len > 0 ? auth_cache_credential(r, id) : STR("");
+    const struct str value = json_view_find(data, STR("password"));
+    char *space = mem_alloc(value.len + 1);
+    const struct str stored_hash = json_view_string(value, space);
+    if (password_hash_is_verifiable(stored_hash)) { /* API clients can write any document */
+        hash = stored_hash;
+        s->claimed = policy_caller_from_credential(STR("basic"), id, data, STR(""), now_wall_ms());
     }
-    const enum proxy_action action = verify(r, s, hash, credential->password);
-    json_decref(json);
-    buf_finish(&document);
+    const enum proxy_action action = verify(r, s, hash, credential);
+    free(space);
     return action;
 }
 

@@ -6,11 +6,16 @@
 #include "codec/json/json.h"
 #include "proxy/proxy_request.h"
 
+struct json_view;
 struct policy_caller;
 
-/* As policy_caller_from_claims(), but claims is borrowed. An unverified email is withheld unless
- * the policy allows it. */
-struct policy_caller *claims_identity_of_claims(const struct proxy_request *r, struct str by,
-                                                json_t *claims, const char *group_claim);
+/* As policy_caller_from_claims(). An unverified email is withheld unless the policy allows it. */
+struct policy_caller *claims_identity_of_token(const struct proxy_request *r,
+                                               const struct json_view *claims,
+                                               const char *group_claim);
+
+/* The same for a session. claims is borrowed. */
+struct policy_caller *claims_identity_of_session(const struct proxy_request *r, json_t *claims,
+                                                 const char *group_claim);
 
 #endif

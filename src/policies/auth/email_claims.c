@@ -12,17 +12,17 @@ static json_t *claim(const json_t *claims, const char *name)
 }
 
 /* Cognito and Apple send the flag as a string. A value that is not a form of true fails closed. */
-static bool is_marked_unverified(const json_t *claims)
+bool email_claims_means_unverified(const json_t *flag)
 {
-    const json_t *flag = claim(claims, VERIFIED);
     const struct str text = json_text_str(flag);
-    return flag != NULL && !json_is_true(flag) && json_integer_value(flag) != 1 &&
-           !str_eq_nocase(text, STR("true")) && !str_eq(text, STR("1"));
+    return flag != NULL && !json_is_null(flag) && !json_is_true(flag) &&
+           json_integer_value(flag) != 1 && !str_eq_nocase(text, STR("true")) &&
+           !str_eq(text, STR("1"));
 }
 
-bool email_claims_has_unverified_email(const json_t *claims)
+static bool is_marked_unverified(const json_t *claims)
 {
-    return claim(claims, EMAIL) != NULL && is_marked_unverified(claims);
+    return email_claims_means_unverified(claim(claims, VERIFIED));
 }
 
 bool email_claims_is_verified(const json_t *claims)

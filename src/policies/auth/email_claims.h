@@ -7,9 +7,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* Returns true if the issuer marks the email claim as unverified. A missing email_verified does not
- * count: Entra ID and most access tokens never have one. */
-bool email_claims_has_unverified_email(const json_t *claims);
+/* Returns true if this value of email_verified marks the email claim as unverified. A missing one
+ * (NULL) does not: Entra ID and most access tokens never have one. */
+bool email_claims_means_unverified(const json_t *flag);
 
 /* Returns true if the issuer marks the email claim as verified. */
 bool email_claims_is_verified(const json_t *claims);

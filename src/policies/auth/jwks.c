@@ -1,5 +1,6 @@
 #include "policies/auth/jwks.h"
 
+#include "auth/credential.h"
 #include "auth/signature.h"
 #include "base/container.h"
 #include "base/mem.h"
@@ -16,6 +17,7 @@ enum {
     ID_SHOWN_MAX = 100,
     PARSED_KEY_BYTES = 4096, /* estimated size in OpenSSL */
     CALL_MAX = 256 * 1024,
+    SET_MAX = 64 * 1024 * 1024,
 };
 
 struct key {
@@ -26,6 +28,7 @@ struct key {
 
 struct jwks {
     json_t *set;
+    char fingerprint[CREDENTIAL_ID_SIZE];
     VEC_OF(struct key);
 };
 
@@ -141,9 +144,15 @@ json_t *jwks_trim(const json_t *set, json_t *ignored)
 struct jwks *jwks_create(const json_t *set)
 {
     const json_t *list = json_object_get(set, "keys");
-    if (!json_is_array(list))
+    struct buf text;
+    buf_init(&text, SET_MAX);
+    if (!json_is_array(list) || !json_text_write(&text, list)) {
+        buf_finish(&text);
         return NULL;
+    }
     struct jwks *k = mem_alloc(sizeof(*k));
+    (void)credential_id(buf_str(&text), k->fingerprint);
+    buf_finish(&text);
     k->set = json_deep_copy(set);
     list = json_object_get(k->set, "keys");
     for (size_t i = 0; i < json_array_size(list) && i < KEYS_MAX; i++) {
@@ -175,6 +184,11 @@ size_t jwks_size(const struct jwks *k)
     return json_size_estimate(k->set) + k->n * PARSED_KEY_BYTES;
 }
 
+struct str jwks_fingerprint(const struct jwks *k)
+{
+    return str_of(k->fingerprint);
+}
+
 enum jwks_result jwks_verify(const struct jwks *k, const struct jwt *t)
 {
     bool has_kid = false;
@@ -188,7 +202,7 @@ enum jwks_result jwks_verify(const struct jwks *k, const struct jwt *t)
             !signature_key_supports(key->key, t->algorithm))
             continue;
         tries++;
-        if (signature_verify(key->key, t->algorithm, t->signed_part, buf_str(&t->signature)))
+        if (signature_verify(key->key, t->algorithm, t->signed_part, t->signature))
             return JWKS_VALID;
     }
     /* A token without kid may be signed with a new key. */

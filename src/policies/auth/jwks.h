@@ -15,6 +15,9 @@ void jwks_destroy(struct jwks *k);
 /* Memory estimate, in bytes. */
 size_t jwks_size(const struct jwks *k);
 
+/* Returns a hash of the keys, the same in all workers. */
+struct str jwks_fingerprint(const struct jwks *k);
+
 /* The usable signature keys of a JWKS as a new array, without unneeded members. NULL if set is not
  * a JWKS. ignored, an array or NULL, gets a message for each signature key that is left out. */
 json_t *jwks_trim(const json_t *set, json_t *ignored);

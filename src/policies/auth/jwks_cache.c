@@ -12,6 +12,7 @@
 #include "policies/auth/auth_state.h"
 #include "policies/auth/jwks.h"
 #include "policies/auth/jwks_source.h"
+#include "policies/auth/verified_cache.h"
 #include "process/messages.h"
 
 enum {
@@ -212,13 +213,26 @@ static bool has_keys(const struct source *s)
     return s->keys != NULL && now_wall_ms() - s->fetched_ms < AUTH_CONFIG_JWKS_MAX_AGE_MS;
 }
 
+static enum jwks_result verify(const struct proxy_request *r, const struct jwks *keys,
+                               const struct jwt *t)
+{
+    const struct verified_cache_entry entry =
+        verified_cache_entry_of(r, VERIFIED_CACHE_JWKS, jwks_fingerprint(keys), t->text);
+    if (verified_cache_has(&entry))
+        return JWKS_VALID;
+    const enum jwks_result result = jwks_verify(keys, t);
+    if (result == JWKS_VALID)
+        verified_cache_add(&entry);
+    return result;
+}
+
 enum jwks_cache_result jwks_cache_verify(struct proxy_request *r, const char *source,
                                          const struct jwt *t, bool has_waited,
                                          struct jwks_cache_waiter *waiter)
 {
     struct source *s = source_of(r, str_of(source));
     const bool is_cached = has_keys(s);
-    const enum jwks_result result = is_cached ? jwks_verify(s->keys, t) : JWKS_UNKNOWN_KEY;
+    const enum jwks_result result = is_cached ? verify(r, s->keys, t) : JWKS_UNKNOWN_KEY;
     if (result != JWKS_UNKNOWN_KEY) {
         refresh(r->proxy, s);
         return result == JWKS_VALID ? JWKS_CACHE_OK : JWKS_CACHE_INVALID;

@@ -1,69 +1,74 @@
 #include "policies/auth/jwt.h"
 
+#include <stdlib.h>
+
+#include "base/mem.h"
 #include "codec/base64.h"
 #include "codec/json/json.h"
+#include "codec/json/json_scan.h"
 
 enum { PART_MAX = 64 * 1024 };
 
-#define EXPIRY_MAX INT64_C(1000000000000) /* seconds: about 30,000 years */
-
-static json_t *read_part(struct str text)
+/* Appends to the buffer, which has room for it and so does not move. */
+static bool decode_part(struct jwt *t, struct str text, struct str *ret)
 {
-    struct buf b;
-    struct err e;
-    buf_init(&b, PART_MAX);
-    json_t *json = base64_decode_url(&b, text) ? json_text_parse(buf_str(&b), &e) : NULL;
-    buf_finish(&b);
-    return json;
+    const size_t from = t->decoded.len;
+    const bool ok = base64_decode_url(&t->decoded, text);
+    *ret = str_skip(buf_str(&t->decoded), from);
+    return ok && ret->len <= PART_MAX;
 }
 
 /* No "crit" extension is supported, so a header with one is rejected (RFC 7515 section 4.1.11). */
-static bool is_supported_header(const json_t *header)
+static bool read_header(struct jwt *t, char *space)
 {
-    return json_is_object(header) && json_object_get(header, "crit") == NULL;
+    struct json_view header __attribute__((uninitialized));
+    if (!json_view_open(&header, t->header) || json_view_get(&header, STR("crit")).len > 0)
+        return false;
+    const struct str algorithm = json_view_get(&header, STR("alg"));
+    t->header = header.text;
+    t->algorithm = json_view_string(algorithm, space);
+    t->key_id = json_view_string(json_view_get(&header, STR("kid")), space + algorithm.len);
+    return true;
 }
 
 bool jwt_parse(struct jwt *t, struct str text)
 {
     const size_t first = str_index(text, '.', 0);
     const size_t second = first < text.len ? str_index(text, '.', first + 1) : text.len;
+    struct str claims;
     *t = (struct jwt){.text = text, .signed_part = str_slice(text, 0, second)};
-    buf_init(&t->signature, PART_MAX);
-    if (second == text.len || str_index(text, '.', second + 1) < text.len ||
-        !base64_decode_url(&t->signature, str_skip(text, second + 1)))
-        return false;
-    t->header = read_part(str_slice(text, 0, first));
-    t->claims =
-        is_supported_header(t->header) ? read_part(str_slice(text, first + 1, second)) : NULL;
-    t->algorithm = json_text_str(json_object_get(t->header, "alg"));
-    t->key_id = json_text_str(json_object_get(t->header, "kid"));
-    return json_is_object(t->claims);
+    /* The parts, then the strings of the header. */
+    buf_init(&t->decoded, text.len + first);
+    char *const start = second < text.len ? buf_reserve(&t->decoded, text.len + first) : NULL;
+    return start != NULL && decode_part(t, str_slice(text, 0, first), &t->header) &&
+           decode_part(t, str_slice(text, first + 1, second), &claims) &&
+           decode_part(t, str_skip(text, second + 1), &t->signature) &&
+           read_header(t, start + text.len) && json_view_open(&t->claims, claims);
 }
 
 void jwt_finish(struct jwt *t)
 {
-    buf_finish(&t->signature);
-    json_decref(t->header);
-    json_decref(t->claims);
-    t->header = NULL;
-    t->claims = NULL;
+    buf_finish(&t->decoded);
 }
 
 /* value is a string or an array of strings. */
-static bool contains(const json_t *value, struct str wanted)
+static bool contains(struct str value, struct str wanted)
 {
-    bool found = str_eq(json_text_str(value), wanted) && json_is_string(value);
-    for (size_t i = 0; !found && i < json_array_size(value); i++)
-        found = str_eq(json_text_str(json_array_get(value, i)), wanted);
-    return found;
+    if (!json_scan_enter(&value, '['))
+        return json_view_equals(value, wanted);
+    while (json_scan_element(&value)) {
+        if (json_view_equals(json_scan_value(&value), wanted))
+            return true;
+    }
+    return false;
 }
 
 static bool has_audience(const struct jwt *t, const struct jwt_rules *rules)
 {
     const json_t *names = rules->audience_claims;
-    const json_t *value = names == NULL ? json_object_get(t->claims, "aud") : NULL;
-    for (size_t i = 0; value == NULL && i < json_array_size(names); i++)
-        value = json_object_get(t->claims, json_string_value(json_array_get(names, i)));
+    struct str value = names == NULL ? json_view_get(&t->claims, STR("aud")) : STR("");
+    for (size_t i = 0; value.len == 0 && i < json_array_size(names); i++)
+        value = json_view_get(&t->claims, json_text_str(json_array_get(names, i)));
     bool found = rules->audience.len > 0 && contains(value, rules->audience);
     for (size_t i = 0; !found && i < json_array_size(rules->audiences); i++)
         found = contains(value, json_text_str(json_array_get(rules->audiences, i)));
@@ -84,45 +89,43 @@ static const struct jwt_error not_yet_valid = {PROXY_CODE_TOKEN_NOT_YET_VALID,
 const struct jwt_error *jwt_check_claims(const struct jwt *t, const struct jwt_rules *rules,
                                          int64_t now_s)
 {
-    const json_t *expires = json_object_get(t->claims, "exp");
-    const json_t *not_before = json_object_get(t->claims, "nbf");
+    const struct str expires = json_view_get(&t->claims, STR("exp"));
+    const struct str not_before = json_view_get(&t->claims, STR("nbf"));
+    double end = 0;
+    double start = 0;
     if (rules->issuer.len > 0 &&
-        !str_eq(json_text_str(json_object_get(t->claims, "iss")), rules->issuer))
+        !json_view_equals(json_view_get(&t->claims, STR("iss")), rules->issuer))
         return &wrong_issuer;
     if (!rules->allows_any_audience && !has_audience(t, rules))
         return &wrong_audience;
-    if (expires != NULL ? !json_is_number(expires) : !rules->allows_no_expiry)
+    if (expires.len > 0 ? !json_view_number(expires, &end) : !rules->allows_no_expiry)
         return &no_expiry;
-    if (expires != NULL && json_number_value(expires) + (double)rules->tolerance_s <= (double)now_s)
+    if (expires.len > 0 && end + (double)rules->tolerance_s <= (double)now_s)
         return &expired;
     if (rules->expires_in_max_s > 0 &&
-        json_number_value(expires) > (double)(now_s + rules->expires_in_max_s + rules->tolerance_s))
+        end > (double)(now_s + rules->expires_in_max_s + rules->tolerance_s))
         return &expires_too_late;
-    if (not_before != NULL &&
-        (!json_is_number(not_before) ||
-         json_number_value(not_before) - (double)rules->tolerance_s > (double)now_s))
+    if (not_before.len > 0 && (!json_view_number(not_before, &start) ||
+                               start - (double)rules->tolerance_s > (double)now_s))
         return &not_yet_valid;
     return NULL;
 }
 
-int64_t jwt_expiry(const struct jwt *t, const struct jwt_rules *rules)
-{
-    const json_t *expires = json_object_get(t->claims, "exp");
-    const double end = json_number_value(expires) + (double)rules->tolerance_s;
-    return expires != NULL && end < EXPIRY_MAX ? (int64_t)end : EXPIRY_MAX;
-}
-
 /* value is a space-separated string or an array. */
-static bool has_scope(const json_t *value, struct str wanted)
+static bool has_scope(struct str value, struct str wanted)
 {
-    struct str rest = json_text_str(value);
-    while (rest.len > 0) {
+    if (!json_view_is_string(value))
+        return contains(value, wanted);
+    char *space = mem_alloc(value.len);
+    struct str rest = json_view_string(value, space);
+    bool found = false;
+    while (!found && rest.len > 0) {
         const size_t end = str_index(rest, ' ', 0);
-        if (str_eq(str_slice(rest, 0, end), wanted))
-            return true;
+        found = str_eq(str_slice(rest, 0, end), wanted);
         rest = str_skip(rest, end < rest.len ? end + 1 : end);
     }
-    return json_is_array(value) && contains(value, wanted);
+    free(space);
+    return found;
 }
 
 bool jwt_has_scopes(const struct jwt *t, const json_t *scopes)
@@ -130,8 +133,8 @@ bool jwt_has_scopes(const struct jwt *t, const json_t *scopes)
     bool all = true;
     for (size_t i = 0; all && i < json_array_size(scopes); i++) {
         const struct str wanted = json_text_str(json_array_get(scopes, i));
-        all = has_scope(json_object_get(t->claims, "scope"), wanted) ||
-              has_scope(json_object_get(t->claims, "scp"), wanted);
+        all = has_scope(json_view_get(&t->claims, STR("scope")), wanted) ||
+              has_scope(json_view_get(&t->claims, STR("scp")), wanted);
     }
     return all;
 }

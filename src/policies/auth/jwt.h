@@ -6,16 +6,18 @@
 #include <jansson.h>
 
 #include "base/buf.h"
+#include "codec/json/json_view.h"
 #include "proxy/proxy_code.h"
 
 /* All members are public for reading. */
 struct jwt {
     struct str text;        /* the whole token; borrowed */
     struct str signed_part; /* JWS signing input; points into text */
-    struct buf signature;   /* decoded */
-    json_t *header;
-    json_t *claims;
-    struct str algorithm; /* alg; points into header, like key_id */
+    struct buf decoded;     /* the members below point into it */
+    struct str signature;
+    struct str header; /* a JSON object */
+    struct json_view claims;
+    struct str algorithm; /* alg */
     struct str key_id;    /* kid; may be empty */
 };
 
@@ -44,9 +46,6 @@ struct jwt_error {
 /* Validates iss, aud, exp and nbf at now_s. Returns NULL if the token is accepted. */
 const struct jwt_error *jwt_check_claims(const struct jwt *t, const struct jwt_rules *rules,
                                          int64_t now_s);
-
-/* Returns the second from which the token is rejected as expired. The token must be valid now. */
-int64_t jwt_expiry(const struct jwt *t, const struct jwt_rules *rules);
 
 /* Returns true if the token has all scopes of the array (RFC 8693 section 4.2). scopes may be
  * NULL. */

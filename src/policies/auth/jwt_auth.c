@@ -1,9 +1,8 @@
-/* JWT bearer authentication: checks the claims (jwt.c), the signature and the scopes of a token. */
-#include "auth/password_verifier.h"
+/* JWT bearer authentication: checks the claims (jwt.c), the signature and the scopes of a token. All
+ * but the signature (verified_cache.h) are checked for each request. */
 #include "base/now.h"
 #include "base/time_units.h"
 #include "model/model.h"
-#include "policies/auth/auth_cache.h"
 #include "policies/auth/auth_state.h"
 #include "policies/auth/authenticator.h"
 #include "policies/auth/browser_request.h"
@@ -23,16 +22,15 @@ struct jwt_auth {
  * claim check then rejects. */
 static struct auth_config_issuer issuer_of(const struct auth_config_jwt *j, const struct jwt *t)
 {
-    const struct str name = json_text_str(json_object_get(t->claims, "iss"));
+    const struct str name = json_view_get(&t->claims, STR("iss"));
     for (size_t i = 1; i < j->issuer_count; i++) {
-        if (str_eq(j->issuers[i].name, name))
+        if (json_view_equals(name, j->issuers[i].name))
             return j->issuers[i];
     }
     return j->issuer_count > 0 ? j->issuers[0] : (struct auth_config_issuer){0};
 }
 
-/* Signature verification is the most expensive step, so valid signatures are cached for a while.
- * Sets *caller if the key is that of a stored credential. */
+/* Sets *caller if the key is that of a stored credential. */
 static enum jwks_cache_result check_signature(struct proxy_request *r, struct jwt_auth *s,
                                               const struct jwt *t, struct policy_caller **caller)
 {
@@ -42,23 +40,7 @@ static enum jwks_cache_result check_signature(struct proxy_request *r, struct jw
         return jwt_key_verify_credential(r, t, caller);
     if (source == NULL)
         return jwt_key_verify_secret(r, j->secret, t);
-    if (password_verifier_is_cached(authenticator_verifier(r), str_of(source), t->text))
-        return JWKS_CACHE_OK;
-    const enum jwks_cache_result result =
-        jwks_cache_verify(r, source, t, s->has_waited, &s->waiter);
-    if (result == JWKS_CACHE_OK) {
-        password_verifier_cache_for(authenticator_verifier(r), str_of(auth_state_config(r)->ns),
-                                    str_of(source), t->text);
-    }
-    return result;
-}
-
-/* Returns the token's expiry, capped because the issuer may revoke a key. */
-static int64_t cache_until(const struct jwt *t, const struct jwt_rules *rules)
-{
-    const int64_t end_ms = jwt_expiry(t, rules) * MS_PER_S;
-    const int64_t limit_ms = now_wall_ms() + PASSWORD_VERIFIER_CACHE_TTL_MS;
-    return end_ms < limit_ms ? end_ms : limit_ms;
+    return jwks_cache_verify(r, source, t, s->has_waited, &s->waiter);
 }
 
 static enum proxy_action verify_token(struct proxy_request *r, struct jwt_auth *s,
@@ -95,16 +77,13 @@ static enum proxy_action verify_token(struct proxy_request *r, struct jwt_auth *
                                           "token lacks a required scope", "insufficient_scope");
     }
     if (caller == NULL)
-        caller = claims_identity_of_claims(r, STR("jwt"), t->claims, j->groups);
-    const int64_t until_ms = cache_until(t, &rules);
-    auth_cache_put(r, AUTH_CONFIG_TOKEN, t->text, caller,
-                   until_ms < caller->expires_ms ? until_ms : caller->expires_ms);
+        caller = claims_identity_of_token(r, &t->claims, j->groups);
     return authenticator_admit(r, caller);
 }
 
 static enum proxy_action check_token(struct proxy_request *r, struct jwt_auth *s, struct str text)
 {
-    struct jwt t;
+    struct jwt t __attribute__((uninitialized));
     const enum proxy_action action =
         jwt_parse(&t, text) ? verify_token(r, s, &t)
                             : authenticator_reject_token(r, PROXY_CODE_TOKEN_MALFORMED,
@@ -126,9 +105,6 @@ static enum proxy_action authenticate(struct proxy_request *r,
                                   "the token cookie is not accepted from another origin",
                                   (struct str){0});
     }
-    struct policy_caller *cached = auth_cache_get(r, AUTH_CONFIG_TOKEN, credential->text);
-    if (cached != NULL)
-        return authenticator_admit(r, cached);
     const enum proxy_action action = check_token(r, s, credential->text);
     s->has_waited = true; /* on the second call, do not wait for the keys again */
     return action;

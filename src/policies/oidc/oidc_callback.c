@@ -104,7 +104,7 @@ static enum proxy_action verify_id_token(struct proxy_request *r, struct oidc_ca
     case JWKS_CACHE_OK:
         break;
     }
-    c->claims = json_incref(t->claims);
+    c->claims = json_text_parse(t->claims.text, NULL);
     return PROXY_NEXT;
 }
 

@@ -224,21 +224,22 @@ const char *oidc_config_check_id_token(const struct oidc_config *l, const struct
                                        struct str nonce, int64_t now_s)
 {
     struct jwt_rules rules = l->rules;
-    const struct str issuer = json_text_str(json_object_get(t->claims, "iss"));
+    const struct str subject = json_view_get(&t->claims, STR("sub"));
     /* Google documents both spellings. */
-    if (str_eq(rules.issuer, STR("https://" GOOGLE_ISSUER)) && str_eq(issuer, STR(GOOGLE_ISSUER)))
-        rules.issuer = issuer;
+    if (str_eq(rules.issuer, STR("https://" GOOGLE_ISSUER)) &&
+        json_view_equals(json_view_get(&t->claims, STR("iss")), STR(GOOGLE_ISSUER)))
+        rules.issuer = STR(GOOGLE_ISSUER);
     const struct jwt_error *error = jwt_check_claims(t, &rules, now_s);
     const char *why = error != NULL ? error->text : NULL;
-    const json_t *party = json_object_get(t->claims, "azp");
+    const struct str party = json_view_get(&t->claims, STR("azp"));
     if (why != NULL)
         return why;
     /* OpenID Connect Core section 3.1.3.7 */
-    if (party != NULL && !str_eq(json_text_str(party), l->rules.audience))
+    if (party.len > 0 && !json_view_equals(party, l->rules.audience))
         return "token has the wrong azp claim";
-    if (!str_eq(json_text_str(json_object_get(t->claims, "nonce")), nonce))
+    if (!json_view_equals(json_view_get(&t->claims, STR("nonce")), nonce))
         return "token has the wrong nonce";
-    if (json_text_str(json_object_get(t->claims, "sub")).len == 0)
+    if (!json_view_is_string(subject) || json_view_equals(subject, STR("")))
         return "token has no sub claim";
     return NULL;
 }

@@ -130,7 +130,7 @@ struct policy_caller *oidc_cookie_caller(struct proxy_request *r, bool *is_due)
     struct str secret;
     if (!find_secret(r, l, &secret))
         return NULL;
-    struct policy_caller *caller = auth_cache_get(r, AUTH_CONFIG_NONE, secret);
+    struct policy_caller *caller = auth_cache_get_session(r, secret);
     if (caller != NULL || !read(r, l, secret, &s))
         return caller;
     const bool needs_refresh = s.refresh_due_ms <= now_ms;
@@ -139,10 +139,10 @@ struct policy_caller *oidc_cookie_caller(struct proxy_request *r, bool *is_due)
         *is_due = true;
     } else if (is_usable) {
         /* After a failed refresh, cache the caller only until the next retry. */
-        caller = claims_identity_of_claims(r, STR("login"), s.claims, l->groups);
+        caller = claims_identity_of_session(r, s.claims, l->groups);
         caller->access_token = json_incref(s.access_token);
-        auth_cache_put(
-            r, AUTH_CONFIG_NONE, secret, caller,
+        auth_cache_put_session(
+            r, secret, caller,
             earlier(s.usable_until_ms, needs_refresh ? retry_time(&s, now_ms) : s.refresh_due_ms));
     }
     oidc_session_finish(&s);

@@ -65,7 +65,7 @@ static bool refresh_session(struct proxy_request *r, struct session_check *s)
 /* Policies share sessions, so each checks the email domain for itself. */
 static enum proxy_action admit(struct proxy_request *r, struct policy_caller *caller)
 {
-    if (oidc_config_allows_email(oidc_state_config(r), caller->claims,
+    if (oidc_config_allows_email(oidc_state_config(r), caller->session_claims,
                                  auth_state_config(r)->allows_unverified_email))
         return authenticator_admit(r, caller);
     r->caller = caller; /* for the access log */

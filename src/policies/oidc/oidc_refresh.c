@@ -265,9 +265,10 @@ static void read_id_token(struct token_refresh *n, struct str text)
 {
     const json_t *old = json_object_get(n->session, "claims");
     struct jwt t;
-    if (jwt_parse(&t, text) && has_same_claim(t.claims, old, "iss") &&
-        has_same_claim(t.claims, old, "sub"))
-        n->claims = json_incref(t.claims);
+    json_t *claims = jwt_parse(&t, text) ? json_text_parse(t.claims.text, NULL) : NULL;
+    if (claims != NULL && has_same_claim(claims, old, "iss") && has_same_claim(claims, old, "sub"))
+        n->claims = json_incref(claims);
+    json_decref(claims);
     jwt_finish(&t);
 }
 

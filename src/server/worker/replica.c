@@ -25,6 +25,7 @@
 #include "process/launch_store.h"
 #include "process/messages.h"
 #include "server/server_keys.h"
+#include "server/worker/key_revisions.h"
 #include "server/worker/state_reads.h"
 #include "server/worker/stored_module.h"
 #include "store/store.h"
@@ -54,8 +55,8 @@ struct replica {
     struct store *store; /* NULL until opened */
     bool has_keys;       /* the store is open and can decrypt */
     struct store_read *read;
-    uint64_t usage_changes; /* applied changes that only store quota counts */
-    struct ipc *link;       /* NULL while disconnected */
+    struct key_revisions revisions;
+    struct ipc *link; /* NULL while disconnected */
     struct timeout reconnect;
     struct timeout control_wait;
     struct timeout retry; /* retries a failed load */
@@ -190,6 +191,7 @@ static void confirm(struct replica *r, uint64_t revision)
 /* Loads the whole store. If it is unreadable, schedules retries until it succeeds. */
 static bool reload(struct replica *r)
 {
+    key_revisions_note_all(&r->revisions);
     if (!refresh(r)) {
         timeout_set(&r->retry, STORE_RETRY_MS);
         return false;
@@ -254,16 +256,12 @@ static bool any_affects_catalog(struct ipc_reader in, uint64_t count)
     return false;
 }
 
-static bool is_only_usage(struct ipc_reader in, uint64_t count)
+static void note_keys(struct replica *r, struct ipc_reader in, uint64_t count)
 {
-    for (uint64_t i = 0; i < count; i++) {
+    for (uint64_t i = 0; i < count && !in.bad; i++) {
         const uint64_t table = ipc_read_u64(&in);
-        struct str key = ipc_read_bytes(&in);
-        if (in.bad || table != STORE_ENTRIES ||
-            !system_entries_key_is(key, SYSTEM_ENTRIES_USAGE, &key))
-            return false;
+        key_revisions_note(&r->revisions, table, ipc_read_bytes(&in));
     }
-    return count > 0;
 }
 
 /* Applies a MESSAGE_STATE. Returns false if it is malformed. */
@@ -279,8 +277,8 @@ static bool apply_state(struct replica *r, struct ipc_reader *in)
         (void)reload(r);
         return true;
     }
+    note_keys(r, *in, count);
     if (!any_affects_catalog(*in, count)) {
-        r->usage_changes += is_only_usage(*in, count) ? 1 : 0;
         confirm(r, revision);
         return true;
     }
@@ -662,9 +660,9 @@ void replica_state(struct replica *r, const struct script_state_request *request
         call_control(r, &q, done, done_user);
 }
 
-uint64_t replica_revision(const struct replica *r)
+uint64_t replica_revision(const struct replica *r, struct str key)
 {
-    return r->applied - r->usage_changes;
+    return key_revisions_get(&r->revisions, key);
 }
 
 void replica_call(struct replica *r, uint64_t op, struct str args, script_state_done done,

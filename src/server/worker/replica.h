@@ -55,9 +55,8 @@ json_t *replica_system_entry(struct replica *r, enum system_entries_kind kind, s
 struct store_read *replica_snapshot(struct replica *r, struct err *e)
     __attribute__((warn_unused_result));
 
-/* Returns a number that rises with each applied change, except those that only store quota counts.
- * These come every second, and must not empty the caches of callers. */
-uint64_t replica_revision(const struct replica *r);
+/* See key_revisions_get(). */
+uint64_t replica_revision(const struct replica *r, struct str key);
 
 /* Sends one of MESSAGES_CALL_* to the control process. done is as for replica_state(). */
 void replica_call(struct replica *r, uint64_t op, struct str args, script_state_done done,

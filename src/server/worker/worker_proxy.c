@@ -28,10 +28,10 @@ static bool read_stored(void *user, const struct model_ref *ref, struct buf *out
     return replica_stored(w->replica, ref, out);
 }
 
-static uint64_t state_revision(void *user)
+static uint64_t state_revision(void *user, struct str key)
 {
     const struct worker *w = user;
-    return replica_revision(w->replica);
+    return replica_revision(w->replica, key);
 }
 
 static void call_control(void *user, uint64_t op, struct str args, script_state_done done,

@@ -2,6 +2,7 @@
 #include "node/node_health.h"
 #include "node/node_rate.h"
 #include "node/node_segment.h"
+#include "node/node_verified.h"
 #include "testing.h"
 
 static const struct node_segment_options OPTIONS = {
@@ -71,10 +72,27 @@ static void test_rejects_invalid_segment(void **state)
     (void)close(fd);
 }
 
+/* A hot upgrade inherits a segment without the newer tables. */
+static void test_extends_earlier_segment(void **state)
+{
+    (void)state;
+    struct node_segment *s = NULL;
+    int fd = -1;
+    assert_int_equal(node_segment_create(&OPTIONS, &fd, &s, NULL), ERR_OK);
+    node_segment_unmap(s);
+    const off_t size = lseek(fd, 0, SEEK_END);
+    assert_int_equal(ftruncate(fd, size - (off_t)node_verified_size()), 0);
+    assert_int_equal(node_segment_map(fd, &s, NULL), ERR_OK);
+    assert_int_equal(lseek(fd, 0, SEEK_END), size);
+    node_segment_unmap(s);
+    (void)close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_two_mappings),
+        cmocka_unit_test(test_extends_earlier_segment),
         cmocka_unit_test(test_rejects_invalid_segment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,10 +1,17 @@
 #include "base/container.h"
 #include "codec/json/json.h"
+#include "codec/json/json_view.h"
 #include "model/rate.h"
 #include "policy/policy_caller.h"
 #include "testing.h"
 
 enum { NOW_MS = 1000 };
+
+static struct policy_caller *from_document(struct str by, struct str id, const char *document)
+{
+    return policy_caller_from_credential(by, id, json_view_find(str_of(document), STR("data")),
+                                         STR(""), NOW_MS);
+}
 
 static void test_caller_from_document(void **state)
 {
@@ -35,8 +42,7 @@ static void test_caller_from_document(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct arena memory;
         arena_init(&memory, 4096);
-        struct policy_caller *c = policy_caller_from_document(STR("basic"), STR("user:ada"),
-                                                              str_of(rows[i].document), NOW_MS);
+        struct policy_caller *c = from_document(STR("basic"), STR("user:ada"), rows[i].document);
         assert_int_equal(c == NULL, rows[i].json == NULL);
         if (c != NULL)
             assert_str(policy_caller_to_json(c, &memory), rows[i].json);
@@ -56,8 +62,7 @@ static void test_rate_limits(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         char text[64];
         (void)snprintf(text, sizeof(text), "{\"data\":{\"rateLimit\":%s}}", rows[i].text);
-        struct policy_caller *c =
-            policy_caller_from_document(STR("key"), STR("key:a"), str_of(text), NOW_MS);
+        struct policy_caller *c = from_document(STR("key"), STR("key:a"), text);
         assert_int_equal(c->rate_limit, rows[i].limit);
         policy_caller_unref(c);
     }
@@ -69,10 +74,11 @@ static void test_groups_and_claims(void **state)
     (void)state;
     struct arena memory;
     arena_init(&memory, 4096);
-    json_t *claims = json_text_parse(STR("{\"iss\":\"https://i\",\"sub\":\"s\",\"scope\":\"read "
-                                         "write\",\"roles\":[\"a\",\"b,admin\",7,\"c\"],\"n\":7}"),
-                                     NULL);
-    struct policy_caller *c = policy_caller_from_claims(STR("jwt"), json_incref(claims), "roles");
+    struct json_view claims;
+    assert_true(
+        json_view_open(&claims, STR("{\"iss\":\"https://i\",\"sub\":\"s\",\"scope\":\"read "
+                                    "write\",\"roles\":[\"a\",\"b,admin\",7,\"c\"],\"n\":7}")));
+    struct policy_caller *c = policy_caller_from_claims(STR("jwt"), &claims, "roles", false);
     json_t *wanted = json_pack("[s, s]", "x", "c");
     json_t *others = json_pack("[s]", "admin");
     assert_str(c->id, "jwt:https://i#s"); /* distinct from another issuer's "s" */
@@ -84,11 +90,36 @@ static void test_groups_and_claims(void **state)
     assert_str(policy_caller_claim(c, STR("name"), &memory), "s");
     assert_str(policy_caller_claim(c, STR("none"), &memory), "");
     policy_caller_unref(c);
-    c = policy_caller_from_claims(STR("jwt"), claims, "scope");
+    c = policy_caller_from_claims(STR("jwt"), &claims, "scope", false);
     assert_str(policy_caller_groups(c, &memory), "read,write");
     policy_caller_unref(c);
     json_decref(wanted);
     json_decref(others);
+    arena_finish(&memory);
+}
+
+/* Escapes in a name do not get a claim past the rules for it. */
+static void test_withheld_claims(void **state)
+{
+    (void)state;
+    struct arena memory;
+    struct json_view claims;
+    arena_init(&memory, 4096);
+    assert_true(json_view_open(
+        &claims,
+        STR(" { \"em\\u0061il\" : \"a@b\", \"sub\":\"\\u00e9\", \"a\\/b\":{\"c\":[1, 2]} }")));
+    struct policy_caller *c = policy_caller_from_claims(STR("jwt"), &claims, "email", true);
+    assert_str(c->id, "jwt:#\xc3\xa9");
+    assert_str(c->claims, "{\"sub\":\"\\u00e9\",\"a\\/b\":{\"c\":[1, 2]}}");
+    assert_str(policy_caller_groups(c, &memory), "");
+    assert_str(policy_caller_claim(c, STR("email"), &memory), "");
+    assert_str(policy_caller_claim(c, STR("a/b.c"), &memory), "[1,2]");
+    policy_caller_unref(c);
+    c = policy_caller_from_credential(STR("jwt"), STR("jwt:a"),
+                                      STR("{\"token\":1,\"x\":2,\"password\":\"p\"}"),
+                                      STR("{\"x\":3}"), NOW_MS);
+    assert_str(c->claims, "{\"x\":2,\"token\":{\"x\":3}}");
+    policy_caller_unref(c);
     arena_finish(&memory);
 }
 
@@ -98,6 +129,7 @@ int main(void)
         cmocka_unit_test(test_caller_from_document),
         cmocka_unit_test(test_rate_limits),
         cmocka_unit_test(test_groups_and_claims),
+        cmocka_unit_test(test_withheld_claims),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,7 +35,10 @@ static void test_inherit(void **state)
         json_t *newer = json_text_parse(str_of(rows[i].newer), NULL);
         json_t *older = json_text_parse(str_of(rows[i].older), NULL);
         email_claims_inherit(newer, older);
-        if (email_claims_has_unverified_email(newer) != rows[i].is_unverified)
+        const bool is_unverified =
+            json_is_string(json_object_get(newer, "email")) &&
+            email_claims_means_unverified(json_object_get(newer, "email_verified"));
+        if (is_unverified != rows[i].is_unverified)
             fail_msg("%s over %s", rows[i].newer, rows[i].older);
         json_decref(older);
         json_decref(newer);

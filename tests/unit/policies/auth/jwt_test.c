@@ -34,7 +34,7 @@ static void test_parsing(void **state)
     assert_true(jwt_parse(&t, buf_str(&text)));
     assert_str(t.algorithm, "RS256");
     assert_str(t.key_id, "k");
-    assert_str(buf_str(&t.signature), "sig");
+    assert_str(t.signature, "sig");
     assert_true(str_ends(t.text, STR(".c2ln")) && t.signed_part.len + 5 == t.text.len);
     jwt_finish(&t);
     buf_finish(&text);

@@ -95,6 +95,17 @@ static void test_navigation_detection(void **state)
     }
 }
 
+static const char *check_claims(const struct oidc_config *l, const json_t *claims)
+{
+    struct jwt t = {0};
+    struct buf text;
+    buf_init(&text, 1024);
+    assert_true(json_text_write(&text, claims) && json_view_open(&t.claims, buf_str(&text)));
+    const char *why = oidc_config_check_id_token(l, &t, STR("n"), 1000);
+    buf_finish(&text);
+    return why;
+}
+
 static void test_id_tokens(void **state)
 {
     (void)state;
@@ -119,8 +130,7 @@ static void test_id_tokens(void **state)
         json_t *defaults =
             json_pack("{s:s, s:s, s:i}", "iss", "https://id.example", "aud", "a", "exp", 2000);
         (void)json_object_update_missing(claims, defaults);
-        const struct jwt t = {.claims = claims};
-        const char *why = oidc_config_check_id_token(l, &t, STR("n"), 1000);
+        const char *why = check_claims(l, claims);
         if (why == NULL || rows[i].why == NULL)
             assert_ptr_equal(why, rows[i].why);
         else
@@ -139,11 +149,10 @@ static void test_issuer_without_scheme(void **state)
     for (size_t i = 0; i < ARRAY_LEN(hosts); i++) {
         json_t *section = json_pack("{s:s+, s:s}", "issuer", "https://", hosts[i], "clientId", "a");
         struct oidc_config *l = oidc_config_create(section, STR("n"));
-        const struct jwt t = {.claims =
-                                  json_pack("{s:s, s:s, s:s, s:s, s:i}", "iss", hosts[i], "aud",
-                                            "a", "sub", "u", "nonce", "n", "exp", 2000)};
-        assert_int_equal(oidc_config_check_id_token(l, &t, STR("n"), 1000) == NULL, i == 0);
-        json_decref(t.claims);
+        json_t *claims = json_pack("{s:s, s:s, s:s, s:s, s:i}", "iss", hosts[i], "aud", "a", "sub",
+                                   "u", "nonce", "n", "exp", 2000);
+        assert_int_equal(check_claims(l, claims) == NULL, i == 0);
+        json_decref(claims);
         oidc_config_destroy(l);
         json_decref(section);
     }

@@ -1,0 +1,26 @@
+/* Key revisions: tell a worker's caches whether what they read from the store may have changed. Each
+ * document has a counter, which it shares with a few others. A zeroed struct is ready for use. */
+#ifndef SERVER_WORKER_KEY_REVISIONS_H
+#define SERVER_WORKER_KEY_REVISIONS_H
+
+#include "base/str.h"
+
+enum { KEY_REVISIONS_COUNTERS = 4096 };
+
+struct key_revisions {
+    uint64_t all;
+    uint64_t sessions;
+    uint64_t documents[KEY_REVISIONS_COUNTERS];
+};
+
+/* Records that a key of an enum store_table was written or deleted. */
+void key_revisions_note(struct key_revisions *k, uint64_t table, struct str key);
+
+/* Records that anything may have changed. */
+void key_revisions_note_all(struct key_revisions *k);
+
+/* Returns a number that rises when the resource or document with that key may have changed. An empty
+ * key stands for all sessions. */
+uint64_t key_revisions_get(const struct key_revisions *k, struct str key);
+
+#endif
