@@ -31,7 +31,7 @@ function fill(name, values) {
 }
 
 let issued;
-const certificate = () => (issued ??= new TestCa().issue(['localhost', '127.0.0.1']));
+export const certificate = () => (issued ??= new TestCa().issue(['localhost', '127.0.0.1']));
 
 const LIBRARIES = { handshakes: '-lssl -lcrypto -lpthread' };
 
@@ -95,6 +95,8 @@ export async function startUpstream(dir) {
     writeFileSync(join(dir, '10k'), 'y'.repeat(10 * 1024));
     writeFileSync(join(dir, '1m'), 'z'.repeat(1024 * 1024));
     writeFileSync(join(dir, 'list'), LIST);
+    writeFileSync(join(dir, 'lists'), `[${Array(12).fill(LIST)}]`);
+    writeFileSync(join(dir, 'large'), 'z'.repeat(1e6));
     const [grpcPort, echoPort] = [await freePort(), await freePort()];
     const nginx = await startNginx('upstream', 'upstream.conf', dir, { GRPC_PORT: grpcPort }, '/small');
     const echo = await start('echo', compile('websocket'), ['echo', String(echoPort)], { port: echoPort, dir });

@@ -39,6 +39,9 @@ const OVERHEAD_TARGET = 3;
 
 const RESPONSES = [
     { name: 'policy-cache', title: 'kept answer of 1 KB', path: '/kept/1k', target: 0.9 },
+    { name: 'policy-cache-large', title: 'cached response of 1 MB', path: '/kept/large', load: { connections: 16 }, target: 1.5 },
+    { name: 'policy-cache-304', title: '304 for a cached response of 1 MB', path: '/kept/large', load: { args: ['-H', 'If-None-Match: *'] }, target: 1.5 },
+    { name: 'policy-cache-range', title: '1,000 bytes of a cached response of 1 MB', path: '/kept/large', load: { args: ['-H', 'Range: bytes=500000-500999'] }, target: 1.5 },
     { name: 'policy-gzip', title: '10 KB of JSON compressed by gzip, level 1', path: '/gzip/list', load: { args: ['-H', 'Accept-Encoding: gzip'] }, target: 1 },
 ];
 
@@ -48,7 +51,7 @@ const CROWDS = [{ name: 'few', users: 500, routes: 1 }, { name: 'many', users: 1
 const CROWD_TARGET = 1.2;
 const DOCUMENTS_PER_APPLY = 5000;
 
-export const names = [...[...AUTH_METHODS, ...RESPONSES].map((s) => s.name), 'policy-quota', 'many-tokens', 'many-keys'];
+export const names = [...[...AUTH_METHODS, ...RESPONSES].map((s) => s.name), 'policy-quota', 'policy-cache-gzip', 'many-tokens', 'many-keys'];
 
 async function startIssuer() {
     const jwk = { ...keys.publicKey.export({ format: 'jwk' }), kid: 'one', alg: 'RS256', use: 'sig' };
@@ -129,11 +132,19 @@ async function measureResponses(dgate, nginx, wanted) {
     await route('gzip', { compress: { encodings: ['gzip'] } });
     for (const s of RESPONSES.filter((s) => wanted(s.name))) {
         const sides = [dgate, nginx].map((side) => ({ ...side, url: side.url + s.path }));
+        for (const { url } of sides) await request(url); // a range request does not fill the cache
         addLoad(s.name, s.title, await compare(sides, s.load ?? {}, 'nginx'), s.target);
         if (s.name !== 'policy-gzip') continue;
         const sizes = await Promise.all(sides.map(async ({ url }) => (await request(url, { headers: { 'Accept-Encoding': 'gzip' } })).bytes.length));
         addValue(s.name, `${s.title}: size, dgate / nginx`, sizes[0] / sizes[1], '', { target: 1, note: `${sizes.join(' and ')} bytes` });
     }
+}
+
+async function measureCompressedHits({ gateway, ...side }) {
+    const policies = { compressed: { cache: {}, compress: {} }, uncompressed: { cache: {} } };
+    for (const name of Object.keys(policies)) await gateway.put('route', { name, paths: [`/${name}/**`], methods: ['*'], service: 'up', stripPath: true, policies: policies[name] });
+    const sides = Object.keys(policies).map((name) => ({ ...side, name, url: `${side.url}/${name}/lists` }));
+    addLoad('policy-cache-gzip', 'cached JSON of 100 KB with gzip', await compare(sides, { args: ['-H', 'Accept-Encoding: gzip'] }, 'uncompressed'), 1);
 }
 
 export async function run({ dir, upstream, wanted }) {
@@ -144,6 +155,7 @@ export async function run({ dir, upstream, wanted }) {
         await measureResponses(dgate, nginx, wanted);
         await nginx.stop();
     }
+    if (wanted('policy-cache-gzip')) await measureCompressedHits(dgate);
     await dgate.stop();
     if (wanted('many-tokens')) await measureCrowds('many-tokens', 'tokens', issueTokens, dir, upstream);
     if (wanted('many-keys')) await measureCrowds('many-keys', 'API keys', issueKeys, dir, upstream);

@@ -46,6 +46,16 @@ void exchange_send_data(struct exchange *x, struct str data)
     x->impl->send_data(x, data);
 }
 
+size_t exchange_send_file(struct exchange *x, int fd, uint64_t offset, size_t n)
+{
+    assert(!x->done && x->head_sent && !x->end_sent);
+    if (x->reset_done || n == 0 || !exchange_takes_files(x))
+        return 0;
+    const size_t sent = x->impl->send_file(x, fd, offset, n);
+    x->body_sent += sent;
+    return sent;
+}
+
 void exchange_send_end(struct exchange *x, const struct http_headers *trailers)
 {
     assert(!x->done && x->head_sent && !x->end_sent);

@@ -107,6 +107,8 @@ struct exchange_impl {
     void (*send_info)(struct exchange *x, const struct http_head *head);
     void (*send_head)(struct exchange *x, const struct http_head *head);
     void (*send_data)(struct exchange *x, struct str data);
+    /* May be NULL. Only for plaintext. */
+    size_t (*send_file)(struct exchange *x, int fd, uint64_t offset, size_t n);
     void (*send_end)(struct exchange *x, const struct http_headers *trailers);
     size_t (*send_space)(const struct exchange *x);
     void (*reset)(struct exchange *x, enum exchange_reset_code code);
@@ -171,6 +173,18 @@ void exchange_send_head(struct exchange *x, const struct http_head *head);
 /* Sends body bytes, after the head (the client side sent its head when it was opened). Copies what
  * cannot be written at once. Drops data for a message without a body (HEAD, 204, 304). */
 void exchange_send_data(struct exchange *x, struct str data);
+
+/* Returns true if exchange_send_file() can send anything on this connection. */
+static inline bool exchange_takes_files(const struct exchange *x)
+{
+    return x->impl->send_file != NULL && !x->secure;
+}
+
+/* Sends up to n body bytes from a file without copying them, and returns their number. It may be 0,
+ * and no event follows: continue with exchange_send_data(). fd must be a memfd that never changes,
+ * because the call must not wait for a disk, and the kernel reads the pages later. */
+size_t exchange_send_file(struct exchange *x, int fd, uint64_t offset, size_t n)
+    __attribute__((warn_unused_result));
 
 /* Ends the sending direction. trailers may be NULL, and is dropped if the peer's HTTP version has
  * none. */

@@ -169,6 +169,18 @@ static void flush_plain(struct http_wire *w)
     }
 }
 
+size_t http_wire_send_file(struct http_wire *w, int fd, uint64_t offset, size_t n)
+{
+    if (w->tls != NULL)
+        return 0;
+    const bool was_corked = w->sock.corked;
+    w->sock.corked = true; /* the head shares a packet with the body */
+    http_wire_flush(w);
+    w->sock.corked = was_corked;
+    return w->out.len == 0 && sock_can_write(&w->sock) ? sock_send_file(&w->sock, fd, offset, n)
+                                                       : 0;
+}
+
 void http_wire_flush(struct http_wire *w)
 {
     if (w->tls != NULL)

@@ -69,6 +69,10 @@ void http_wire_drop_tls(struct http_wire *w);
 /* Appends data and tail. If data is large, writes the pending bytes, data and tail at once. */
 void http_wire_send(struct http_wire *w, struct str data, struct str tail);
 
+/* Writes the pending bytes, and then what the socket accepts of n bytes of a file. Returns how many
+ * of the latter it wrote: none with TLS. */
+size_t http_wire_send_file(struct http_wire *w, int fd, uint64_t offset, size_t n);
+
 /* Writes as many pending bytes as the socket accepts. */
 void http_wire_flush(struct http_wire *w);
 

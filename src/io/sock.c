@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
+#include <sys/sendfile.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -203,6 +204,17 @@ enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *pu
         sent = transmit(s->fd, iov, n, sock_write_flags(s));
     while (sent < 0 && errno == EINTR);
     return sock_wrote(s, requested, sent >= 0 ? sent : -errno, put);
+}
+
+size_t sock_send_file(struct sock *s, int fd, uint64_t offset, size_t n)
+{
+    assert(s->fd >= 0);
+    off_t from = (off_t)offset;
+    const ssize_t sent = sendfile(s->fd, fd, &from, n);
+    if (sent <= 0)
+        return 0;
+    s->sent += (size_t)sent;
+    return (size_t)sent;
 }
 
 void sock_shutdown(struct sock *s)

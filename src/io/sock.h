@@ -71,6 +71,11 @@ enum sock_result sock_read(struct sock *s, void *to, size_t size, size_t *got)
 enum sock_result sock_write(struct sock *s, struct iovec *iov, int n, size_t *put)
     __attribute__((warn_unused_result));
 
+/* Calls sendfile() once, and returns the number of bytes written. It leaves the socket's state as
+ * it is: after a short count, sock_write() finds out whether the socket is full or broken. The
+ * process must ignore SIGPIPE. */
+size_t sock_send_file(struct sock *s, int fd, uint64_t offset, size_t n);
+
 /* Returns true if a write may succeed. */
 static inline bool sock_can_write(const struct sock *s)
 {

@@ -25,6 +25,7 @@ enum {
     SHARE_PARTS = 16,    /* an owner's share is this fraction of a ring */
     /* Bytes of protected records that one write may move. This bounds the time under the lock. */
     MOVED_MAX = 1024 * 1024,
+    READ_ATTEMPTS = 3,
 };
 
 /* Shard header, followed by the index and the ring. Record offsets are relative to the ring, plus
@@ -41,7 +42,12 @@ struct node_cache_shard {
     _Atomic uint64_t entries;
     _Atomic uint64_t bytes;
     uint32_t usage[OWNERS]; /* bytes of the live records of each owner */
+    /* How often the head went back to the start. It is in what earlier releases left as padding. */
+    uint32_t laps;
 };
+
+static_assert(offsetof(struct node_cache_shard, laps) % CACHE_LINE != 0,
+              "the header has the size that it had in earlier releases");
 
 struct record {
     uint32_t size; /* total size, aligned */
@@ -269,6 +275,7 @@ static struct record *append(const struct locked_shard *h, uint32_t size, uint32
         s->used += h->capacity - s->head;
         s->head = 0;
     }
+    s->laps += s->head == 0;
     *ret_offset = s->head + 1;
     struct record *r = record_at(h, *ret_offset);
     s->used += size;
@@ -363,28 +370,88 @@ static void evict_for(const struct locked_shard *h, const struct record *incomin
 
 /* --- operations --- */
 
-enum node_cache_result node_cache_get(struct node_cache *c, uint64_t hash, struct str key,
-                                      uint64_t now_ns, struct buf *out)
+/* Returns the key's record unless it has expired, and marks it as read. */
+static const struct record *use(const struct locked_shard *h, uint64_t hash, struct str key,
+                                uint64_t now_ns)
+{
+    uint32_t *link = find_link(h, hash, key);
+    if (link == NULL)
+        return NULL;
+    struct record *r = record_at(h, *link);
+    if (r->expires_ns != 0 && r->expires_ns <= now_ns) {
+        drop(h, link);
+        return NULL;
+    }
+    r->was_read = true;
+    return r;
+}
+
+enum node_cache_result node_cache_peek(struct node_cache *c, struct node_cache_item *item,
+                                       uint64_t now_ns, size_t max, struct buf *out)
 {
     struct locked_shard h;
-    if (!lock_shard(c, hash, &h))
+    if (!lock_shard(c, item->hash, &h))
         return NODE_CACHE_BUSY;
     enum node_cache_result result = NODE_CACHE_ABSENT;
-    uint32_t *link = find_link(&h, hash, key);
-    if (link != NULL) {
-        struct record *r = record_at(&h, *link);
-        if (r->expires_ns != 0 && r->expires_ns <= now_ns) {
-            drop(&h, link);
-        } else {
-            r->was_read = true;
-            result = buf_add(out, (struct str){r->bytes + r->key_len, r->value_len})
-                         ? NODE_CACHE_OK
-                         : NODE_CACHE_TOO_LARGE;
-        }
+    const struct record *r = use(&h, item->hash, item->key, now_ns);
+    if (r != NULL) {
+        const struct str start = {r->bytes + r->key_len, r->value_len < max ? r->value_len : max};
+        item->len = r->value_len;
+        item->expires_ns = r->expires_ns;
+        result = max == 0 || buf_add(out, start) ? NODE_CACHE_OK : NODE_CACHE_TOO_LARGE;
     }
     (void)atomic_fetch_add(result == NODE_CACHE_OK ? &h.shard->hits : &h.shard->misses, 1);
     unlock_shard(&h);
     return result;
+}
+
+enum node_cache_result node_cache_get(struct node_cache *c, uint64_t hash, struct str key,
+                                      uint64_t now_ns, struct buf *out)
+{
+    struct node_cache_item item = {.hash = hash, .key = key};
+    return node_cache_peek(c, &item, now_ns, SIZE_MAX, out);
+}
+
+/* Where a value is. Its bytes cannot have been reused while both members stay the same. */
+struct place {
+    const char *value;
+    uint32_t laps;
+};
+
+static bool locate(const struct node_cache *c, const struct node_cache_item *item,
+                   struct place *ret)
+{
+    struct locked_shard h;
+    if (!lock_shard(c, item->hash, &h))
+        return false;
+    const uint32_t *link = find_link(&h, item->hash, item->key);
+    const struct record *r = link != NULL ? record_at(&h, *link) : NULL;
+    const bool is_same =
+        r != NULL && r->value_len == item->len && r->expires_ns == item->expires_ns;
+    if (is_same)
+        *ret = (struct place){r->bytes + r->key_len, h.shard->laps};
+    unlock_shard(&h);
+    return is_same;
+}
+
+bool node_cache_read(struct node_cache *c, const struct node_cache_item *item, size_t offset,
+                     char *out, size_t n)
+{
+    struct place before;
+    struct place after;
+    assert(offset <= item->len && n <= item->len - offset);
+    if (!locate(c, item, &before))
+        return false;
+    for (int i = 0; i < READ_ATTEMPTS; i++) {
+        memcpy(out, before.value + offset, n);
+        atomic_thread_fence(memory_order_acquire);
+        if (!locate(c, item, &after))
+            return false;
+        if (after.value == before.value && after.laps == before.laps)
+            return true;
+        before = after;
+    }
+    return false;
 }
 
 /* Removes the key's record if it has expired or `replaces` is set. Returns false if a record

@@ -58,6 +58,25 @@ enum node_cache_result {
 enum node_cache_result node_cache_get(struct node_cache *c, uint64_t hash, struct str key,
                                       uint64_t now_ns, struct buf *out);
 
+/* One version of a value. A later one differs in its length or its expiry. */
+struct node_cache_item {
+    uint64_t hash;
+    struct str key;
+    size_t len;
+    uint64_t expires_ns;
+};
+
+/* Like node_cache_get() for item's hash and key, but appends only the first max bytes. Sets the
+ * other members of item. out may be NULL if max is 0. */
+enum node_cache_result node_cache_peek(struct node_cache *c, struct node_cache_item *item,
+                                       uint64_t now_ns, size_t max, struct buf *out);
+
+/* Copies n bytes of a value that node_cache_peek() found. It holds no lock meanwhile and pins
+ * nothing, but checks afterwards that the bytes were not reused. Returns false if that version is
+ * gone; out then has arbitrary bytes of the cache. */
+bool node_cache_read(struct node_cache *c, const struct node_cache_item *item, size_t offset,
+                     char *out, size_t n) __attribute__((warn_unused_result));
+
 /* Stores a value until expires_ns (0: until evicted). hash is the hash of key, and must be the same
  * in all processes. */
 enum node_cache_result node_cache_set(struct node_cache *c, uint64_t hash, struct str key,

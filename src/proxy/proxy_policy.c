@@ -5,6 +5,7 @@
 #include "catalog/catalog.h"
 #include "catalog/catalog_route.h"
 #include "codec/url.h"
+#include "io/memory_file.h"
 #include "policy/policy_caller.h"
 #include "proxy/client_ip.h"
 #include "proxy/proxy_client_cert.h"
@@ -311,6 +312,17 @@ void proxy_policy_add_filter(struct proxy_request *r, struct proxy_filter *f)
         end = &(*end)->next;
     f->next = NULL;
     *end = f;
+}
+
+size_t proxy_policy_send_file(struct proxy_request *r, const struct memory_file *file,
+                              struct str data)
+{
+    enum { WORTHWHILE = 32 * 1024 };
+    if (file == NULL || file->fd < 0 || data.len < WORTHWHILE || r->filters != NULL ||
+        r->grpc.kind != GRPC_NONE)
+        return 0;
+    assert(data.p >= file->data && data.p + data.len <= file->data + file->len);
+    return exchange_send_file(r->down, file->fd, (uint64_t)(data.p - file->data), data.len);
 }
 
 bool proxy_policy_owns(const struct proxy_request *r, enum policy_hook hook, struct str name)

@@ -52,6 +52,15 @@ struct proxy_filter {
     struct proxy_filter *next; /* towards the client */
 };
 
+/* Storage for the encoded forms of response.body, offered by the policy that supplied it. */
+struct proxy_variants {
+    /* Replaces response.body with its variant in coding. If there is none, returns false; the
+     * caller then passes the encoded body to add, and calls store at its end. */
+    bool (*use)(struct proxy_request *r, struct str coding);
+    void (*add)(struct proxy_request *r, struct str data);
+    void (*store)(struct proxy_request *r);
+};
+
 /* Appends f to the request's filters. f must live as long as the request. */
 void proxy_policy_add_filter(struct proxy_request *r, struct proxy_filter *f);
 
@@ -64,6 +73,11 @@ static inline void proxy_policy_write(struct proxy_request *r, struct proxy_filt
     else
         f->write(r, f, data);
 }
+
+/* Sends the start of data, which is a part of file, without a copy. Returns the number of bytes,
+ * which may be 0: continue with proxy_policy_write(). file may be NULL. */
+size_t proxy_policy_send_file(struct proxy_request *r, const struct memory_file *file,
+                              struct str data) __attribute__((warn_unused_result));
 
 /* --- for the proxy --- */
 

@@ -26,12 +26,14 @@ struct body_claim;
 struct catalog_route;
 struct catalog_service;
 struct catalog_namespace;
+struct memory_file;
 struct model_service;
 struct policy_caller;
 struct proxy_concurrency;
 struct proxy_filter;
 struct proxy_modules;
 struct proxy_trace;
+struct proxy_variants;
 struct module_canary;
 struct module_subrequest;
 
@@ -202,6 +204,8 @@ struct proxy_response {
     bool tunnel;           /* 101 was sent */
     struct buf buffer;
     struct str body;
+    const struct memory_file *file;        /* that body is a part of; may be NULL */
+    const struct proxy_variants *variants; /* of body, in step SEND_HEAD; may be NULL */
     size_t sent;
     uint16_t status; /* the status sent, for statistics; 0: none, or aborted */
 };

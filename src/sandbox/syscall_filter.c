@@ -71,6 +71,8 @@ static const int NETWORK_CALLS[] = {
     SCMP_SYS(getsockname), SCMP_SYS(getpeername),
     /* shared memory and LMDB's reader table */
     SCMP_SYS(memfd_create), SCMP_SYS(ftruncate),
+    /* static files and cached bodies */
+    SCMP_SYS(preadv2), SCMP_SYS(sendfile),
 };
 
 /* Not F_SETOWN, which sends signals to any process. */

@@ -162,6 +162,17 @@ static void impl_send_data(struct exchange *x, struct str data)
     after_send(s);
 }
 
+static size_t impl_send_file(struct exchange *x, int fd, uint64_t offset, size_t n)
+{
+    struct h1_exchange *s = of(x);
+    if (s->has_fault || s->out.framing != HTTP1_LENGTH || n > s->out.left)
+        return 0;
+    const size_t sent = http_wire_send_file(s->wire, fd, offset, n);
+    s->out.left -= sent;
+    after_send(s);
+    return sent;
+}
+
 static void impl_send_end(struct exchange *x, const struct http_headers *trailers)
 {
     struct h1_exchange *s = of(x);
@@ -196,6 +207,7 @@ static const struct exchange_impl impl = {
     .send_info = impl_send_info,
     .send_head = impl_send_head,
     .send_data = impl_send_data,
+    .send_file = impl_send_file,
     .send_end = impl_send_end,
     .send_space = impl_send_space,
     .reset = impl_reset,

@@ -2,16 +2,27 @@
 
 #include <assert.h>
 
+#include "base/hash.h"
 #include "base/time_units.h"
 
 /* Fixed-size prefix. Length-prefixed strings follow: upstream, target, then each header's name and
- * value. */
+ * value. Workers of two releases share the entries during an upgrade. */
 struct prefix {
     int64_t born_ns;
-    struct cache_rules_freshness freshness;
+    uint64_t body_id; /* without has_id: from an earlier release, and born_ns stands in for it */
+    int64_t fresh;
+    int64_t revalidate;
+    int64_t error;
     uint32_t fields;
     uint32_t status;
 };
+
+static const uint64_t has_id = UINT64_C(1) << 63;
+
+uint64_t cache_entry_make_body_id(void)
+{
+    return hash_make_seed() | has_id;
+}
 
 static bool write_string(struct buf *out, struct str s)
 {
@@ -22,7 +33,10 @@ static bool write_string(struct buf *out, struct str s)
 bool cache_entry_write(const struct cache_entry *k, struct buf *out)
 {
     const struct prefix prefix = {.born_ns = k->born_ns,
-                                  .freshness = k->freshness,
+                                  .body_id = k->body_id,
+                                  .fresh = k->freshness.fresh,
+                                  .revalidate = k->freshness.revalidate,
+                                  .error = k->freshness.error,
                                   .fields = k->fields.n,
                                   .status = k->status};
     bool fits = buf_add(out, (struct str){(const char *)&prefix, sizeof(prefix)}) &&
@@ -32,27 +46,36 @@ bool cache_entry_write(const struct cache_entry *k, struct buf *out)
     return fits;
 }
 
-static struct str read_string(struct str *rest)
+static bool read_string(struct str *rest, struct str *ret)
 {
     uint32_t len = 0;
-    assert(rest->len >= sizeof(len));
+    if (rest->len < sizeof(len))
+        return false;
     memcpy(&len, rest->p, sizeof(len));
-    const struct str s = str_slice(*rest, sizeof(len), sizeof(len) + len);
+    if (rest->len - sizeof(len) < len)
+        return false;
+    *ret = str_slice(*rest, sizeof(len), sizeof(len) + len);
     *rest = str_skip(*rest, sizeof(len) + len);
-    return s;
+    return true;
 }
 
-bool cache_entry_read(struct str bytes, struct arena *a, struct cache_entry *ret)
+bool cache_entry_read(struct str bytes, size_t len, struct arena *a, struct cache_entry *ret)
 {
     struct prefix prefix;
-    assert(bytes.len >= sizeof(prefix));
+    assert(bytes.len >= sizeof(prefix) && bytes.len <= len);
+    const size_t missing = len - bytes.len;
     memcpy(&prefix, bytes.p, sizeof(prefix));
     bytes = str_skip(bytes, sizeof(prefix));
-    *ret = (struct cache_entry){.born_ns = prefix.born_ns,
-                                .freshness = prefix.freshness,
-                                .status = (uint16_t)prefix.status};
-    ret->upstream = read_string(&bytes);
-    ret->target = read_string(&bytes);
+    *ret = (struct cache_entry){
+        .born_ns = prefix.born_ns,
+        .freshness = {.fresh = prefix.fresh,
+                      .revalidate = prefix.revalidate,
+                      .error = prefix.error},
+        .status = (uint16_t)prefix.status,
+        .body_id = prefix.body_id >= has_id ? prefix.body_id : (uint64_t)prefix.born_ns | has_id,
+    };
+    if (!read_string(&bytes, &ret->upstream) || !read_string(&bytes, &ret->target))
+        return false;
     /* Reserve space for two headers that are added when the response is sent. */
     const uint32_t cap = prefix.fields + 2;
     ret->fields =
@@ -60,12 +83,15 @@ bool cache_entry_read(struct str bytes, struct arena *a, struct cache_entry *ret
     if (ret->fields.v == NULL)
         return false;
     for (uint32_t i = 0; i < prefix.fields; i++) {
-        const struct str name = read_string(&bytes);
-        const struct str value = read_string(&bytes);
+        struct str name;
+        struct str value;
+        if (!read_string(&bytes, &name) || !read_string(&bytes, &value))
+            return false;
         ret->fields.v[ret->fields.n++] =
             (struct http_header){name, value, http_head_header_id(name)};
     }
     ret->body = bytes;
+    ret->body_len = bytes.len + missing;
     return true;
 }
 

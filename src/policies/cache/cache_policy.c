@@ -12,6 +12,7 @@
 #include "node/node_http_cache.h"
 #include "node/node_segment.h"
 #include "node/node_series.h"
+#include "policies/cache/cache_body.h"
 #include "policies/cache/cache_response.h"
 #include "policies/cache/cache_revalidate.h"
 #include "policies/cache/cache_state.h"
@@ -109,6 +110,8 @@ static enum proxy_action fetch(struct proxy_request *r)
         {"If-None-Match", 13}, {"If-Modified-Since", 17}, {"If-Range", 8}};
     struct cache_request *c = cache_state_of(r);
     struct arena *a = &r->down->arena;
+    /* The entry may be evicted before the upstream confirms it, or fails. */
+    c->is_found = c->is_found && cache_body_load(r, 0, c->entry.body_len);
     if (!c->may_store)
         return forward(r, CACHE_RESULT_MISS);
     for (size_t i = 0; i < ARRAY_LEN(conditions); i++)
@@ -161,13 +164,16 @@ static enum proxy_action fetch_once(struct proxy_request *r)
 
 static enum proxy_action use_cached(struct proxy_request *r)
 {
-    const struct cache_request *c = cache_state_of(r);
+    struct cache_request *c = cache_state_of(r);
     const struct cache_rules_freshness *t = &c->entry.freshness;
     const int64_t age = cache_entry_age(&c->entry, now_mono_ns());
-    if (age < t->fresh)
-        return serve(r, CACHE_RESULT_HIT);
     if (age >= t->fresh + t->revalidate)
         return fetch_once(r);
+    c->is_found = cache_response_load(r);
+    if (!c->is_found)
+        return fetch_once(r);
+    if (age < t->fresh)
+        return serve(r, CACHE_RESULT_HIT);
     if (cache_storage_lock(r, (uint64_t)WAIT_MAX_MS * NS_PER_MS) == CACHE_STORAGE_LOCK_ACQUIRED)
         cache_revalidate_start(r);
     return serve(r, CACHE_RESULT_STALE);
@@ -326,6 +332,7 @@ static void finish(struct proxy_request *r, void *state)
 {
     (void)state;
     count(r);
+    cache_body_release(r);
     cache_storage_finish(r);
 }
 
@@ -353,6 +360,7 @@ static void *worker_create(void)
     struct cache_worker *w = mem_alloc(sizeof(*w));
     ilist_init(&w->revalidations);
     fair_pool_init(&w->revalidation_shares, REVALIDATIONS_MAX);
+    cache_copy_init_all(&w->copies);
     return w;
 }
 
@@ -361,6 +369,7 @@ static void worker_destroy(void *state)
     struct cache_worker *w = state;
     cache_revalidate_stop_all(w);
     fair_pool_finish(&w->revalidation_shares);
+    cache_copy_finish_all(&w->copies);
     free(w);
 }
 

@@ -5,6 +5,7 @@
 #include "base/container.h"
 #include "base/now.h"
 #include "codec/http/http_date.h"
+#include "policies/cache/cache_body.h"
 #include "policies/cache/cache_state.h"
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/proxy_error.h"
@@ -120,36 +121,60 @@ static bool if_range_matches(const struct cache_request *c, const struct http_he
     return str_eq(c->if_range, value_of(fields, STR("Last-Modified")));
 }
 
-/* Applies the Range header to head and body. Returns false at the arena's limit. */
-static bool apply_range(struct proxy_request *r, struct http_head *head, struct str *body)
+/* Sets *ret to the bytes of the body that the request asks for. */
+static enum range_kind select_range(const struct proxy_request *r, struct range *ret)
 {
     const struct cache_request *c = cache_state_of(r);
+    const struct cache_entry *k = &c->entry;
+    enum range_kind kind = RANGE_NONE;
+    if (c->range.len > 0 && k->status == 200 && str_eq(r->method, STR("GET")) &&
+        if_range_matches(c, &k->fields))
+        kind = read_range(c->range, k->body_len, ret);
+    if (kind != RANGE_SATISFIABLE)
+        *ret = (struct range){0, kind == RANGE_NONE ? k->body_len : 0};
+    return kind;
+}
+
+/* Turns the response into a 206 or 416. Returns false at the arena's limit. */
+static bool apply_range(struct proxy_request *r, enum range_kind kind, struct range range)
+{
+    const size_t size = cache_state_of(r)->entry.body_len;
+    struct http_head *head = &r->response.head;
     struct arena *a = &r->down->arena;
-    struct range range = {0};
     struct str text = {0};
-    if (c->range.len == 0 || head->status != 200 || !str_eq(r->method, STR("GET")) ||
-        !if_range_matches(c, &head->headers))
-        return true;
-    switch (read_range(c->range, body->len, &range)) {
-    case RANGE_NONE:
-        return true;
-    case RANGE_UNSATISFIABLE:
-        head->status = 416;
-        if (!arena_printf(a, &text, "bytes */%zu", body->len))
-            return false;
-        *body = str_slice(*body, 0, 0);
-        break;
-    case RANGE_SATISFIABLE:
-        head->status = 206;
-        if (!arena_printf(a, &text, "bytes %" PRIu64 "-%" PRIu64 "/%zu", range.from, range.to - 1,
-                          body->len))
-            return false;
-        *body = str_slice(*body, range.from, range.to);
-        break;
-    }
+    const bool is_written = kind == RANGE_UNSATISFIABLE
+                                ? arena_printf(a, &text, "bytes */%zu", size)
+                                : arena_printf(a, &text, "bytes %" PRIu64 "-%" PRIu64 "/%zu",
+                                               range.from, range.to - 1, size);
+    head->status = kind == RANGE_UNSATISFIABLE ? 416 : 206;
     head->reason = http_head_reason(head->status);
-    head->content_length = (int64_t)body->len;
-    return http_head_add(&head->headers, a, STR("Content-Range"), text);
+    head->content_length = (int64_t)(range.to - range.from);
+    return is_written && http_head_add(&head->headers, a, STR("Content-Range"), text);
+}
+
+/* What a request gets of the entry. */
+struct selection {
+    bool is_not_modified;
+    enum range_kind kind;
+    struct range range; /* the bytes to send */
+};
+
+static struct selection select_response(const struct proxy_request *r)
+{
+    const struct cache_entry *k = &cache_state_of(r)->entry;
+    struct selection s = {
+        .is_not_modified = k->status == 200 && cache_response_is_not_modified(r, &k->fields),
+        .kind = RANGE_NONE,
+    };
+    if (!s.is_not_modified && !http_head_is_bodiless(r->method, k->status))
+        s.kind = select_range(r, &s.range);
+    return s;
+}
+
+bool cache_response_load(struct proxy_request *r)
+{
+    const struct range range = select_response(r).range;
+    return cache_body_load(r, range.from, range.to);
 }
 
 /* --- the response --- */
@@ -205,28 +230,35 @@ enum proxy_action cache_response_send(struct proxy_request *r)
 {
     struct cache_request *c = cache_state_of(r);
     struct proxy_response *y = &r->response;
-    struct str body = c->entry.body;
+    const struct selection s = select_response(r);
+    const size_t offset = c->entry.body_offset;
+    const struct str body =
+        s.range.from < s.range.to
+            ? str_slice(c->entry.body, s.range.from - offset, s.range.to - offset)
+            : STR("");
     const uint16_t status = c->entry.status;
     y->head = (struct http_head){
         .status = status,
         .reason = http_head_reason(status),
         .version = HTTP_1_1,
         .headers = c->entry.fields,
-        .content_length = (int64_t)body.len,
+        .content_length = (int64_t)c->entry.body_len,
         .no_body = http_head_is_bodiless(r->method, status),
     };
     if (!add_cache_headers(r, cache_entry_age(&c->entry, now_mono_ns())))
         return proxy_error_out_of_memory(r);
-    if (status == 200 && cache_response_is_not_modified(r, &y->head.headers))
+    if (s.is_not_modified)
         cache_response_make_304(&y->head);
-    else if (!apply_range(r, &y->head, &body))
+    else if (s.kind != RANGE_NONE && !apply_range(r, s.kind, s.range))
         return proxy_error_out_of_memory(r);
     proxy_attempt_cancel(r);
     r->attempt.failed = false;
     r->attempt.trailers = NULL;
     if (proxy_request_has_function(r, SCRIPT_RESPONSE_MODIFIER))
-        return pass_to_modules(r, y->head.no_body ? str_slice(body, 0, 0) : body);
+        return pass_to_modules(r, body);
     y->from_memory = true;
     y->body = body;
+    y->file = c->copy != NULL ? c->copy->file : NULL;
+    y->variants = s.kind == RANGE_NONE && body.len > 0 ? &cache_body_variants : NULL;
     return proxy_request_jump(r, PROXY_SEND_HEAD);
 }

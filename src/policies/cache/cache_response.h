@@ -5,6 +5,9 @@
 
 #include "proxy/proxy_request.h"
 
+/* Calls cache_body_load() for the bytes that cache_response_send() needs. */
+bool cache_response_load(struct proxy_request *r) __attribute__((warn_unused_result));
+
 /* Continues the request with the response in cache_request.entry. */
 enum proxy_action cache_response_send(struct proxy_request *r);
 

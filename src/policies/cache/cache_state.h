@@ -3,6 +3,8 @@
 #define POLICIES_CACHE_CACHE_STATE_H
 
 #include "base/fair_pool.h"
+#include "node/node_cache.h"
+#include "policies/cache/cache_copy.h"
 #include "policies/cache/cache_entry.h"
 #include "policies/cache/cache_key.h"
 #include "policies/policy_table.h"
@@ -36,9 +38,12 @@ struct cache_request {
     uint64_t waits_since_ms;
     uint32_t wait_ms;
     struct cache_key key;
-    struct str lock_key;      /* key of the cache lock */
-    struct body_claim *claim; /* for bytes and record; may be NULL */
-    struct buf bytes;         /* backing memory of entry */
+    struct str lock_key;         /* key of the cache lock */
+    struct body_claim *claim;    /* for bytes and record; may be NULL */
+    struct node_cache_item item; /* entry in shared memory */
+    struct buf bytes;            /* the start of item: backing memory of entry */
+    struct cache_copy *copy;     /* backing memory of a body that bytes lacks; may be NULL */
+    struct str variant_key;      /* of the encoded body that record collects */
     struct cache_entry entry;
     struct buf record;        /* the entry being stored; empty: none */
     struct str if_none_match; /* the client's preconditions and range; empty if absent */
@@ -50,6 +55,7 @@ struct cache_request {
 struct cache_worker {
     struct ilist revalidations; /* in the background: cache_revalidate.c */
     struct fair_pool revalidation_shares;
+    struct cache_copies copies;
 };
 
 /* NULL if the request has not reached the cache. */

@@ -23,6 +23,7 @@ enum {
     LOCKED = 'b',
     PASS = 'i', /* hit-for-pass: requests do not wait for each other */
     PASS_S = 60,
+    PEEK_MAX = BODY_BUDGET_FREE,      /* bytes of an entry that a lookup copies under the lock */
     STALE_RETENTION_S = 24 * 60 * 60, /* retention of a stale response that has a validator */
 };
 
@@ -40,9 +41,7 @@ static uint64_t hash_of(const struct proxy_request *r, char kind, struct str key
 
 /* --- copies --- */
 
-/* Counts the request's copies in the body budget. Returns false if they do not fit; the request
- * then bypasses the cache. */
-static bool hold(struct proxy_request *r)
+bool cache_storage_hold(struct proxy_request *r)
 {
     struct cache_request *c = cache_state_of(r);
     const size_t size = c->bytes.len + c->record.len;
@@ -62,6 +61,24 @@ static void release(struct proxy_request *r, struct buf *copy)
 
 /* --- reading --- */
 
+/* For an entry whose headers exceed PEEK_MAX. */
+static bool read_rest(struct proxy_request *r)
+{
+    struct cache_request *c = cache_state_of(r);
+    const size_t n = c->item.len - c->bytes.len;
+    char *to = n > 0 ? buf_reserve(&c->bytes, n) : NULL;
+    if (to == NULL || !node_cache_read(memory_of(r), &c->item, c->bytes.len, to, n))
+        return false;
+    buf_added(&c->bytes, n);
+    return cache_storage_hold(r);
+}
+
+static bool parse(struct proxy_request *r)
+{
+    struct cache_request *c = cache_state_of(r);
+    return cache_entry_read(buf_str(&c->bytes), c->item.len, &r->down->arena, &c->entry);
+}
+
 static bool read(struct proxy_request *r)
 {
     struct cache_request *c = cache_state_of(r);
@@ -69,14 +86,12 @@ static bool read(struct proxy_request *r)
     struct node_cache *memory = memory_of(r);
     release(r, &c->bytes);
     buf_init(&c->bytes, node_cache_item_max(memory));
-    if (node_cache_get(memory, hash_of(r, 'k', key), key, now_mono_ns(), &c->bytes) !=
-        NODE_CACHE_OK)
-        return false;
-    if (!hold(r)) {
-        release(r, &c->bytes);
-        return false;
-    }
-    return cache_entry_read(buf_str(&c->bytes), &r->down->arena, &c->entry);
+    c->item = (struct node_cache_item){.hash = hash_of(r, 'k', key), .key = key};
+    if (node_cache_peek(memory, &c->item, now_mono_ns(), PEEK_MAX, &c->bytes) == NODE_CACHE_OK &&
+        (parse(r) || (read_rest(r) && parse(r))))
+        return true;
+    release(r, &c->bytes);
+    return false;
 }
 
 bool cache_storage_find(struct proxy_request *r)
@@ -237,7 +252,7 @@ static void commit(struct proxy_request *r)
     struct cache_entry k;
     struct str names;
     const struct str record = buf_str(&c->record);
-    if (record.len > 0 && cache_entry_read(record, &r->down->arena, &k) &&
+    if (record.len > 0 && cache_entry_read(record, record.len, &r->down->arena, &k) &&
         join_vary(r, &k.fields, &names) && store_vary(r, &k, names))
         store_record(r, cache_key_text(&c->key), record, expiry_of(&k));
     /* Also delete another request's lock, or a hit-for-pass record. */
@@ -264,6 +279,7 @@ static bool make_entry(const struct proxy_request *r, const struct http_headers 
         .upstream = r->attempt.url->text,
         .target = r->attempt.target,
         .fields = *fields,
+        .body_id = cache_entry_make_body_id(),
     };
     return true;
 }
@@ -274,7 +290,7 @@ static void on_data(struct exchange *up, struct str data)
 {
     struct proxy_request *r = up->user;
     struct cache_request *c = cache_state_of(r);
-    if (c->record.len > 0 && !(buf_add(&c->record, data) && hold(r))) {
+    if (c->record.len > 0 && !(buf_add(&c->record, data) && cache_storage_hold(r))) {
         release(r, &c->record);
         mark_pass(r);
     }
@@ -326,7 +342,8 @@ bool cache_storage_begin(struct proxy_request *r)
     if (r->attempt.up == NULL || r->attempt.ended ||
         !accept_encoding_allows(&r->headers, &head->headers) ||
         !make_entry(r, &head->headers, head->status, &k) ||
-        (length > 0 && (uint64_t)length > max) || !cache_entry_write(&k, &c->record) || !hold(r)) {
+        (length > 0 && (uint64_t)length > max) || !cache_entry_write(&k, &c->record) ||
+        !cache_storage_hold(r)) {
         buf_finish(&c->record);
         mark_pass(r);
         return false;
@@ -383,6 +400,8 @@ bool cache_storage_freshen(struct proxy_request *r)
     }
     release(r, &c->record);
     buf_init(&c->record, node_cache_item_max(memory_of(r)) - c->key.len);
+    assert(c->entry.body.len == c->entry.body_len);
+    k.body_id = c->entry.body_id;
     c->entry.born_ns = k.born_ns;
     c->entry.freshness = k.freshness;
     const bool is_complete =

@@ -4,8 +4,12 @@
 
 #include "proxy/proxy_request.h"
 
-/* Looks up the request's key and loads the response into cache_request.entry. */
+/* Looks up the request's key and loads the response into cache_request.entry. Of a large body, it
+ * loads only the start: see cache_body.h. */
 bool cache_storage_find(struct proxy_request *r) __attribute__((warn_unused_result));
+
+/* Counts cache_request.bytes and record in the body budget. Returns false if they do not fit. */
+bool cache_storage_hold(struct proxy_request *r) __attribute__((warn_unused_result));
 
 enum cache_storage_lock_result {
     CACHE_STORAGE_LOCK_ACQUIRED, /* other requests wait for this one, at most for_ns */
@@ -18,8 +22,8 @@ enum cache_storage_lock_result cache_storage_lock(struct proxy_request *r, uint6
  * it is not storable. */
 bool cache_storage_begin(struct proxy_request *r) __attribute__((warn_unused_result));
 
-/* Updates the entry with the upstream's 304 and stores it again. Returns false at the arena's
- * limit. */
+/* Updates the entry with the upstream's 304 and stores it again. Its whole body must be loaded.
+ * Returns false at the arena's limit. */
 bool cache_storage_freshen(struct proxy_request *r) __attribute__((warn_unused_result));
 
 /* Stops storing and releases the lock, so that the next request can take it. */

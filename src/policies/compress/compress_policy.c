@@ -14,6 +14,7 @@ struct compress_filter {
     struct proxy_filter filter;
     struct compressor *compressor;
     struct buf out;
+    const struct proxy_variants *variants; /* gets the output too; may be NULL */
     bool has_length; /* the body is not a stream, so chunks need not be flushed one by one */
 };
 
@@ -33,6 +34,8 @@ static void compress_chunk(struct proxy_request *r, struct compress_filter *c, s
 {
     const bool fits = compressor_run(c->compressor, data, until, &c->out);
     assert(fits); /* no encoding expands a chunk that much */
+    if (c->out.len > 0 && c->variants != NULL)
+        c->variants->add(r, buf_str(&c->out));
     if (c->out.len > 0)
         proxy_policy_write(r, c->filter.next, buf_str(&c->out));
     buf_clear(&c->out);
@@ -50,7 +53,10 @@ static void on_write(struct proxy_request *r, struct proxy_filter *f, struct str
 
 static void on_flush(struct proxy_request *r, struct proxy_filter *f)
 {
-    compress_chunk(r, container_of(f, struct compress_filter, filter), STR(""), COMPRESSOR_END);
+    struct compress_filter *c = container_of(f, struct compress_filter, filter);
+    compress_chunk(r, c, STR(""), COMPRESSOR_END);
+    if (c->variants != NULL && r->response.sent == r->response.body.len)
+        c->variants->store(r);
 }
 
 /* The compressed body has different bytes, so its ETag must be weak (RFC 9110 section 8.8.1). */
@@ -100,11 +106,18 @@ static bool begin(struct proxy_request *r, struct http_head *head, struct str co
         return false;
     if (head->no_body) /* response to HEAD */
         return true;
+    const struct proxy_variants *variants =
+        r->step == PROXY_SEND_HEAD && r->filters == NULL ? r->response.variants : NULL;
+    if (variants != NULL && variants->use(r, coding)) {
+        head->content_length = (int64_t)r->response.body.len;
+        return true;
+    }
     struct compress_filter *c = proxy_policy_state_create(r, POLICY_ID_COMPRESS, sizeof(*c));
     if (c == NULL)
         return false;
     c->filter =
         (struct proxy_filter){.write = on_write, .flush = on_flush, .trailers = on_trailers};
+    c->variants = variants;
     c->compressor = compressor_create(coding, length);
     c->has_length = length != HTTP_LENGTH_UNKNOWN;
     buf_init(&c->out, OUTPUT_MAX);

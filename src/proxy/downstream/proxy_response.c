@@ -145,6 +145,7 @@ enum proxy_action proxy_response_from_module(struct proxy_request *r)
     proxy_request_timer_clear(r);
     proxy_attempt_cancel(r);
     struct http_headers headers;
+    response->file = NULL;
     if (!proxy_modules_build_response(r)) {
         const struct proxy_failure f = {.code = PROXY_CODE_MODULE_INVALID_RESPONSE,
                                         .message = "module produced an invalid response",
@@ -169,6 +170,10 @@ enum proxy_action proxy_response_send_body(struct proxy_request *r)
 {
     struct proxy_response *response = &r->response;
     while (response->sent < response->body.len && !response->head.no_body) {
+        response->sent +=
+            proxy_policy_send_file(r, response->file, str_skip(response->body, response->sent));
+        if (response->sent == response->body.len)
+            break;
         size_t space = exchange_send_space(r->down);
         size_t left = response->body.len - response->sent;
         size_t n = left < space ? left : space;

@@ -278,6 +278,63 @@ static void test_many_shards(void **state)
     assert_int_equal(stats().evictions, 0);
 }
 
+static struct node_cache_item item_of(const char *key)
+{
+    return (struct node_cache_item){.hash = hash_bytes(1, str_of(key)), .key = str_of(key)};
+}
+
+static void test_peek_and_read(void **state)
+{
+    (void)state;
+    struct node_cache_item item = item_of("a");
+    struct buf start;
+    char out[4] = "";
+    buf_init(&start, 2);
+    assert_int_equal(set("a", STR("0123456789"), 10), NODE_CACHE_OK);
+    assert_int_equal(node_cache_peek(&cache, &item, 1, 2, &start), NODE_CACHE_OK);
+    assert_string_equal(buf_cstr(&start), "01");
+    assert_int_equal(item.len, 10);
+    assert_true(node_cache_read(&cache, &item, 7, out, 3));
+    assert_string_equal(out, "789");
+    assert_int_equal(set("a", STR("abcdefghij"), 11), NODE_CACHE_OK);
+    assert_false(node_cache_read(&cache, &item, 7, out, 3));
+    buf_finish(&start);
+}
+
+/* Fills each version with the low byte of its expiry, and laps the ring every few writes. */
+static void write_versions(void)
+{
+    static char value[VALUE_MAX];
+    for (uint64_t version = UINT64_MAX / 2;; version++) {
+        memset(value, (char)version, sizeof(value));
+        (void)set(version % 4 == 0 ? "a" : "b", (struct str){value, sizeof(value)}, version);
+    }
+}
+
+static void test_read_is_never_torn(void **state)
+{
+    (void)state;
+    enum { READS = 5000 };
+    static char value[VALUE_MAX];
+    const pid_t writer = fork();
+    assert_true(writer >= 0);
+    if (writer == 0)
+        write_versions();
+    bool is_whole = true;
+    for (int reads = 0; reads < READS && is_whole;) {
+        struct node_cache_item item = item_of("a");
+        if (node_cache_peek(&cache, &item, 1, 0, NULL) != NODE_CACHE_OK ||
+            !node_cache_read(&cache, &item, 0, value, sizeof(value)))
+            continue;
+        reads++;
+        is_whole =
+            value[0] == (char)item.expires_ns && memcmp(value, value + 1, sizeof(value) - 1) == 0;
+    }
+    (void)kill(writer, SIGKILL);
+    (void)waitpid(writer, NULL, 0);
+    assert_true(is_whole);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +345,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_eviction, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lock_holder_killed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lock_holder_stopped, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_peek_and_read, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_read_is_never_torn, setup, teardown),
         cmocka_unit_test_setup_teardown(test_many_shards, setup_shards, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
