@@ -756,7 +756,7 @@ const struct keys_key keys_all[] = {
          "size of the HTTP cache (`policies.cache`), shared by all workers; one "
          "response may use 1/64 of it"),
     SIZE(static_cache_bytes, BYTES, 16 * MIB, 0, 1024 * MIB,
-         "memory per worker for recently served static files of up to 128 KiB"),
+         "memory per worker for recently served static files"),
     SIZE(cache_value_max, BYTES, 64 * KIB, 1, 16 * MIB,
          "maximum size of a module cache value, as JSON"),
     SIZE(storage_value_max, BYTES, 128 * KIB, 1, 512 * KIB,

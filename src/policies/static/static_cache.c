@@ -95,3 +95,19 @@ void static_cache_put(struct static_cache *c, struct str key, struct static_file
     hmap_add(&c->entries, &e->node, (struct str){e->key, key.len});
     ilist_push(&c->by_use, &e->use);
 }
+
+bool static_cache_lend(struct static_cache *c, uint64_t bytes)
+{
+    if (c->lent_bytes + bytes > (c->max_bytes + c->lent_bytes) / 2)
+        return false;
+    c->lent_bytes += (size_t)bytes;
+    c->max_bytes -= (size_t)bytes;
+    shrink_to(c, c->max_bytes);
+    return true;
+}
+
+void static_cache_take_back(struct static_cache *c, size_t bytes)
+{
+    c->lent_bytes -= bytes;
+    c->max_bytes += bytes;
+}

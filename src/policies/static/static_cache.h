@@ -12,7 +12,8 @@ struct static_cache {
     struct hmap entries;
     struct ilist by_use; /* least recent first */
     size_t bytes;
-    size_t max_bytes;
+    size_t max_bytes; /* without lent_bytes */
+    size_t lent_bytes;
 };
 
 void static_cache_init(struct static_cache *c, size_t max_bytes);
@@ -27,5 +28,10 @@ struct static_file *static_cache_get(struct static_cache *c, struct str key, uin
  * reference to f if it is in memory. Otherwise, or if f is NULL, only removes the old entry. */
 void static_cache_put(struct static_cache *c, struct str key, struct static_file *f,
                       uint64_t read_ms, uint64_t life_ms);
+
+/* Sets aside memory for the snapshot of a large file. Returns false if those would get more than
+ * half of the cache. */
+bool static_cache_lend(struct static_cache *c, uint64_t bytes) __attribute__((warn_unused_result));
+void static_cache_take_back(struct static_cache *c, size_t bytes);
 
 #endif

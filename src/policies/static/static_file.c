@@ -6,9 +6,11 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/container.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "model/directories.h"
@@ -274,6 +276,24 @@ int static_file_read(int fd, uint64_t offset, char *out, size_t n)
     return (size_t)got < n ? ENODATA : 0;
 }
 
+size_t static_file_read_cached(int fd, uint64_t offset, char *out, size_t n)
+{
+    struct iovec iov = {.iov_len = n};
+    iov.iov_base = out;
+    const ssize_t got = preadv2(fd, &iov, 1, (off_t)offset, RWF_NOWAIT);
+    return got > 0 ? (size_t)got : 0;
+}
+
+/* Unlike fstat(), this does not ask the server of a network file system. */
+bool static_file_is_unchanged(const struct static_file *f)
+{
+    struct statx st;
+    return statx(f->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC,
+                 STATX_SIZE | STATX_CTIME | STATX_NLINK, &st) == 0 &&
+           st.stx_nlink > 0 && st.stx_size == f->size && st.stx_ctime.tv_sec == f->changed.tv_sec &&
+           st.stx_ctime.tv_nsec == f->changed.tv_nsec;
+}
+
 /* Takes the descriptor of s->found. */
 static int load(const struct search *s, struct static_file **ret)
 {
@@ -283,6 +303,7 @@ static int load(const struct search *s, struct static_file **ret)
     f->refs = 1;
     f->fd = s->found.fd;
     f->size = (uint64_t)st->st_size;
+    f->changed = st->st_ctim;
     f->index = s->index;
     f->encoding = s->encoding;
     f->link_target = link_target(s, &s->found, s->name);
@@ -330,13 +351,31 @@ struct static_file_result static_file_open(const struct static_file_site *site, 
     return result;
 }
 
+static void close_file(struct thread_queue_job *job)
+{
+    const struct static_file *f = container_of(job, struct static_file, closing);
+    if (f->fd >= 0)
+        (void)close(f->fd);
+}
+
+static void free_file(struct thread_queue_job *job)
+{
+    struct static_file *f = container_of(job, struct static_file, closing);
+    free(f->link_target);
+    free(f->variant_link_target);
+    free(f);
+}
+
+/* The last close() of a deleted file frees its blocks, which takes time. */
 void static_file_unref(struct static_file *f)
 {
     if (f == NULL || --f->refs > 0)
         return;
-    if (f->fd >= 0)
-        (void)close(f->fd);
-    free(f->link_target);
-    free(f->variant_link_target);
-    free(f);
+    f->closing = (struct thread_queue_job){.work = close_file, .done = free_file};
+    if (f->fd >= 0 && f->queue != NULL) {
+        thread_queue_submit(f->queue, &f->closing);
+        return;
+    }
+    close_file(&f->closing);
+    free_file(&f->closing);
 }

@@ -1,11 +1,14 @@
-/* Static file lookup: opens a file beneath a root. These functions block, so they run on threads.
+/* Static file lookup: opens a file beneath a root. The functions that block run on threads.
  *
  * No open() follows a symlink below the allowed directory. A path with symlinks is resolved,
  * checked, and then opened segment by segment, so a concurrent change cannot lead outside. */
 #ifndef POLICIES_STATIC_STATIC_FILE_H
 #define POLICIES_STATIC_STATIC_FILE_H
 
+#include "io/thread_queue.h"
 #include "policies/static/static_private.h"
+
+struct memory_file;
 
 enum {
     STATIC_FILE_MEMORY_MAX = 128 * 1024, /* larger files are streamed */
@@ -46,6 +49,12 @@ struct static_file {
     struct str type; /* left for the caller to set */
     char etag[80];
     char last_modified[32]; /* "": the file system has no meaningful time */
+    /* For a file with a descriptor. Only the event loop uses the members after changed. */
+    struct timespec changed;    /* its ctime at the opening */
+    struct thread_queue *queue; /* closes fd; set by the caller. NULL: static_file_unref() does */
+    struct thread_queue_job closing;
+    uint64_t bytes_read;                /* for responses */
+    const struct memory_file *snapshot; /* the content, for as long as static_large.c has it */
     char data[];
 };
 
@@ -72,7 +81,14 @@ struct static_file_result static_file_open(const struct static_file_site *site, 
 /* Reads exactly n bytes. Returns 0 or an errno value; ENODATA if the file became shorter. */
 int static_file_read(int fd, uint64_t offset, char *out, size_t n);
 
-/* The last reference closes the file, which may block. f may be NULL. */
+/* Reads up to n bytes if the page cache has them. Returns their number, or 0. Does not block. */
+size_t static_file_read_cached(int fd, uint64_t offset, char *out, size_t n);
+
+/* Returns true if the kernel knows of no write, rename or removal since f was opened. f must have a
+ * descriptor. Does not block. */
+bool static_file_is_unchanged(const struct static_file *f);
+
+/* The last reference closes the file. f may be NULL. */
 void static_file_unref(struct static_file *f);
 
 #endif

@@ -15,6 +15,7 @@ struct static_job {
     char *name;
     struct static_file_encodings encodings;
     struct static_file_result result;
+    struct static_file *source; /* a reference to the file to read */
     char *chunk;
     uint64_t offset;
     size_t length;
@@ -30,20 +31,14 @@ static void open_on_thread(struct thread_queue_job *base)
 {
     struct static_job *j = job_of(base);
     j->result = static_file_open(j->site, j->name, &j->encodings);
+    if (j->result.file != NULL)
+        j->result.file->queue = j->queue;
 }
 
 static void read_on_thread(struct thread_queue_job *base)
 {
     struct static_job *j = job_of(base);
-    j->read_error = static_file_read(j->result.file->fd, j->offset, j->chunk, j->length);
-}
-
-/* The last close() of a deleted file frees its blocks, which takes time. */
-static void close_on_thread(struct thread_queue_job *base)
-{
-    struct static_job *j = job_of(base);
-    static_file_unref(j->result.file);
-    j->result.file = NULL;
+    j->read_error = static_file_read(j->source->fd, j->offset, j->chunk, j->length);
 }
 
 static void submit(struct static_job *j, void (*work)(struct thread_queue_job *base))
@@ -56,11 +51,7 @@ static void submit(struct static_job *j, void (*work)(struct thread_queue_job *b
 
 static void dispose(struct static_job *j)
 {
-    if (j->result.file != NULL && j->result.file->fd >= 0) {
-        assert(j->result.file->refs == 1);
-        submit(j, close_on_thread);
-        return;
-    }
+    static_file_unref(j->source);
     static_file_unref(j->result.file);
     policy_unref(j->policy);
     free(j->name);
@@ -122,11 +113,14 @@ const struct static_file_result *static_job_result(const struct static_job *j)
     return &j->result;
 }
 
-void static_job_read(struct static_job *j, uint64_t offset, size_t n)
+void static_job_read(struct static_job *j, struct static_file *f, uint64_t offset, size_t n)
 {
     assert(!j->is_busy && n > 0 && n <= STATIC_JOB_CHUNK);
     if (j->chunk == NULL)
         j->chunk = mem_resize(NULL, STATIC_JOB_CHUNK, 1);
+    f->refs++;
+    static_file_unref(j->source);
+    j->source = f;
     j->offset = offset;
     j->length = n;
     submit(j, read_on_thread);

@@ -28,8 +28,8 @@ void static_job_open(struct static_job *j, struct str name,
 /* Returns the result of the opening. Its file is borrowed from the job. */
 const struct static_file_result *static_job_result(const struct static_job *j);
 
-/* Starts to read 1 to STATIC_JOB_CHUNK bytes of the file. */
-void static_job_read(struct static_job *j, uint64_t offset, size_t n);
+/* Starts to read 1 to STATIC_JOB_CHUNK bytes of f, which has a descriptor. */
+void static_job_read(struct static_job *j, struct static_file *f, uint64_t offset, size_t n);
 
 /* Returns 0 and the bytes that were read, valid until the next read; or an errno value. */
 int static_job_chunk(const struct static_job *j, struct str *ret);

@@ -171,11 +171,31 @@ static enum proxy_action send_unless_guarded(struct proxy_request *r, struct sta
 }
 
 static enum proxy_action serve(struct proxy_request *r, struct static_request *s,
-                               const struct static_file *f)
+                               struct static_file *f)
 {
     s->response.file = f;
     const enum proxy_action action = check_url(r, s);
     return action == PROXY_NEXT ? send_unless_guarded(r, s) : action;
+}
+
+/* Serves a file that is not from the memory cache. */
+static enum proxy_action serve_opened(struct proxy_request *r, struct static_request *s,
+                                      struct static_file *f)
+{
+    const struct static_config *c = s->response.config;
+    struct static_worker *w = static_worker_of(r->proxy);
+    f->type = static_types_find(c->types, f->index != NULL ? str_of(f->index) : s->name);
+    if (f->type.len == 0)
+        f->type = STR("application/octet-stream");
+    if (f->fd >= 0 && w->downloads == w->downloads_max)
+        return fail(r, c, "too many downloads of large files; raise limits.client_connections");
+    if (f->fd >= 0 && !descriptors_take(r->proxy->options.descriptors, DESCRIPTORS_CLIENT,
+                                        str_of(r->route->model->ns), &s->ticket))
+        return fail(r, c, DESCRIPTORS_DENIED);
+    s->is_download = f->fd >= 0;
+    w->downloads += s->is_download;
+    proxy_request_count(r, PROXY_COUNTER_STATIC_DISK);
+    return serve(r, s, f);
 }
 
 /* --- the search --- */
@@ -196,7 +216,7 @@ static bool make_key(struct static_request *s, struct arena *a)
 }
 
 /* Serves the file from the cache, or waits for a lookup. A request follows only one other: a
- * missing or large file is not in the cache afterwards. */
+ * missing file is not in the cache afterwards. */
 static enum proxy_action fetch(struct proxy_request *r, struct static_request *s)
 {
     const struct static_config *c = s->response.config;
@@ -206,6 +226,9 @@ static enum proxy_action fetch(struct proxy_request *r, struct static_request *s
         proxy_request_count(r, PROXY_COUNTER_STATIC_MEMORY);
         return serve(r, s, s->cached);
     }
+    s->cached = static_large_get(&w->large, s->key, s->asked_ms);
+    if (s->cached != NULL)
+        return serve_opened(r, s, s->cached);
     s->is_follower =
         !s->is_follower && static_flight_follow(&w->flights, &s->flight, r, s->key, s->asked_ms);
     if (s->is_follower) {
@@ -263,25 +286,6 @@ static enum proxy_action on_missing(struct proxy_request *r, struct static_reque
     return look_up(r, s);
 }
 
-static enum proxy_action on_found(struct proxy_request *r, struct static_request *s,
-                                  struct static_file *f)
-{
-    const struct static_config *c = s->response.config;
-    struct static_worker *w = static_worker_of(r->proxy);
-    if (f->fd >= 0 && w->downloads == w->downloads_max)
-        return fail(r, c, "too many downloads of large files; raise limits.client_connections");
-    if (f->fd >= 0 && !descriptors_take(r->proxy->options.descriptors, DESCRIPTORS_CLIENT,
-                                        str_of(r->route->model->ns), &s->ticket))
-        return fail(r, c, DESCRIPTORS_DENIED);
-    s->is_download = f->fd >= 0;
-    w->downloads += s->is_download;
-    f->type = static_types_find(c->types, f->index != NULL ? str_of(f->index) : s->name);
-    if (f->type.len == 0)
-        f->type = STR("application/octet-stream");
-    proxy_request_count(r, PROXY_COUNTER_STATIC_DISK);
-    return serve(r, s, f);
-}
-
 static enum proxy_action await_lookup(struct proxy_request *r, struct static_request *s)
 {
     const struct static_config *c = s->response.config;
@@ -299,9 +303,13 @@ static enum proxy_action await_lookup(struct proxy_request *r, struct static_req
     const struct static_file_result *result = static_job_result(s->response.job);
     /* An entry borrows from c, but no request finds it after c is gone. */
     static_cache_put(&w->cache, s->key, result->file, s->asked_ms, c->revalidate_ms);
+    static_large_put(&w->large, s->key,
+                     &(struct static_large_result){.file = result->file,
+                                                   .ns = str_of(r->route->model->ns),
+                                                   .expires_ms = s->asked_ms + c->revalidate_ms});
     switch (result->status) {
     case STATIC_FILE_FOUND:
-        return on_found(r, s, result->file);
+        return serve_opened(r, s, result->file);
     case STATIC_FILE_MISSING:
         return on_missing(r, s);
     case STATIC_FILE_FORBIDDEN:

@@ -6,14 +6,20 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "codec/http/byte_ranges.h"
+#include "io/memory_file.h"
 #include "policies/static/static_conditions.h"
 #include "policies/static/static_types.h"
+#include "policies/static/static_worker.h"
 #include "proxy/downstream/proxy_response.h"
 #include "proxy/forward/proxy_headers.h"
 #include "proxy/proxy_error.h"
 #include "proxy/proxy_policy.h"
 
-enum { OWN_HEADERS_MAX = 12 };
+enum {
+    OWN_HEADERS_MAX = 12,
+    /* A response lets others run after it has copied this much, or compressed one chunk. */
+    TURN_BYTES = 512 * 1024,
+};
 
 /* --- the head --- */
 
@@ -228,32 +234,73 @@ static enum proxy_action finish_read(struct proxy_request *r, struct static_resp
                  error == ENODATA ? "it became shorter" : strerrordesc_np(error));
         return proxy_request_abort(r, EXCHANGE_CANCELED);
     }
+    s->file->bytes_read += chunk.len;
     write_bytes(r, s->parts, chunk);
     return PROXY_NEXT;
 }
 
-/* Returns false if the rest of the part must wait for the client or the disk. */
-static bool send_part(struct proxy_request *r, struct static_response *s)
+static size_t at_most(uint64_t n, size_t max)
+{
+    return n < max ? (size_t)n : max;
+}
+
+/* Returns the next bytes of the part. If they are not in memory, starts to read them and returns
+ * none. */
+static struct str next_bytes(struct proxy_request *r, struct static_response *s, size_t space)
+{
+    const struct static_response_part *part = s->parts;
+    struct static_file *f = s->file;
+    const size_t n = at_most(part->length, STATIC_JOB_CHUNK);
+    if (f->fd < 0)
+        return (struct str){f->data + part->offset, at_most(part->length, space)};
+    if (f->snapshot != NULL)
+        return (struct str){f->snapshot->data + part->offset, at_most(n, space)};
+    char *chunk = static_worker_of(r->proxy)->chunk;
+    const size_t got = static_file_read_cached(f->fd, part->offset, chunk, n);
+    f->bytes_read += got;
+    if (got == 0) {
+        if (s->job == NULL)
+            s->job = static_job_create(r, f->queue, &s->config->site);
+        s->is_reading = true;
+        static_job_read(s->job, f, part->offset, n);
+        static_response_await_disk(r);
+    }
+    return (struct str){chunk, got};
+}
+
+static void send_snapshot(struct proxy_request *r, const struct memory_file *snapshot,
+                          struct static_response_part *part)
+{
+    const struct str rest = {snapshot->data + part->offset, (size_t)part->length};
+    const size_t sent = proxy_policy_send_file(r, snapshot, rest);
+    part->offset += sent;
+    part->length -= sent;
+}
+
+/* Returns false if the rest of the part must wait for the client, the disk or the next turn. */
+static bool send_part(struct proxy_request *r, struct static_response *s, size_t *copied)
 {
     struct static_response_part *part = s->parts;
     if (part->text.len > 0)
         proxy_policy_write(r, r->filters, part->text);
     part->text.len = 0;
     while (part->length > 0) {
+        if (s->file->snapshot != NULL)
+            send_snapshot(r, s->file->snapshot, part);
         const size_t space = exchange_send_space(r->down);
-        const size_t max = s->file->fd < 0 ? space : STATIC_JOB_CHUNK;
-        const size_t n = part->length < max ? (size_t)part->length : max;
-        if (space == 0)
-            return false;
-        if (s->file->fd >= 0) {
-            s->is_reading = true;
-            static_job_read(s->job, part->offset, n);
-            static_response_await_disk(r);
-            return false;
+        if (part->length == 0 || space == 0)
+            break;
+        if (*copied >= (r->filters != NULL ? STATIC_JOB_CHUNK : TURN_BYTES)) {
+            loop_schedule(r->proxy->loop, &r->wake);
+            break;
         }
-        write_bytes(r, part, (struct str){s->file->data + part->offset, n});
+        const struct str data = next_bytes(r, s, space);
+        if (data.len == 0)
+            break;
+        *copied += data.len;
+        write_bytes(r, part, data);
     }
-    return true;
+    return part->length == 0;
 }
 
 enum proxy_action static_response_send(struct proxy_request *r, struct static_response *s)
@@ -261,8 +308,9 @@ enum proxy_action static_response_send(struct proxy_request *r, struct static_re
     const enum proxy_action action = s->is_reading ? finish_read(r, s) : PROXY_NEXT;
     if (action != PROXY_NEXT)
         return action;
+    size_t copied = 0;
     for (; s->part_count > 0; s->part_count--, s->parts++) {
-        if (!send_part(r, s))
+        if (!send_part(r, s, &copied))
             return PROXY_SUSPEND;
     }
     proxy_policy_send_end(r, NULL);

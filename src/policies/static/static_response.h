@@ -15,8 +15,8 @@ struct static_response_part {
 /* The caller sets the first group of members, and keeps them alive. */
 struct static_response {
     const struct static_config *config;
-    const struct static_file *file;
-    struct static_job *job; /* the one that opened the file, if that is not in memory */
+    struct static_file *file;
+    struct static_job *job; /* may be NULL; a read from the disk then sets it */
     bool is_fallback;
     bool varies_by_accept;
 

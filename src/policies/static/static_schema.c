@@ -113,8 +113,8 @@ static const struct policies_field fields[] = {
      .type = POLICIES_DURATION,
      .max = NS_PER_HOUR,
      .default_value = "250ms",
-     .doc = "the longest time that a worker serves a small file from memory; 0s: "
-            "read it for each request"},
+     .doc = "the longest time that a worker serves a file without looking it up again; 0s: "
+            "look it up for each request"},
 };
 
 static void check_static(struct policies_rules *r, const json_t *section)

@@ -8,6 +8,7 @@
 #include "config/static_dirs.h"
 #include "io/thread_queue.h"
 #include "policies/policy_table.h"
+#include "policies/static/static_job.h"
 #include "proxy/proxy_policy.h"
 
 void *static_worker_create(void)
@@ -18,17 +19,20 @@ void *static_worker_create(void)
 void static_worker_destroy(void *state)
 {
     struct static_worker *w = state;
+    static_large_finish(&w->large);
     for (size_t i = 0; i < w->queue_count; i++)
         thread_queue_destroy(w->queues[i]);
     free(w->queues);
+    free(w->chunk);
     static_private_destroy(w->private);
     static_cache_finish(&w->cache);
     hmap_finish(&w->flights);
     free(w);
 }
 
-static void start(struct static_worker *w, const struct proxy_options *o)
+static void start(struct static_worker *w, const struct proxy *p)
 {
+    const struct proxy_options *o = &p->options;
     struct model_strings paths = {0};
     char data_file[PATH_MAX];
     static_dirs_private_paths(o->config, &paths);
@@ -37,6 +41,9 @@ static void start(struct static_worker *w, const struct proxy_options *o)
     vec_push(&paths, mem_strdup(data_file));
     w->private = static_private_create(&paths);
     static_cache_init(&w->cache, (size_t)o->config->limits.static_cache_bytes);
+    w->large =
+        (struct static_large){.loop = p->loop, .descriptors = o->descriptors, .memory = &w->cache};
+    w->chunk = mem_resize(NULL, STATIC_JOB_CHUNK, 1);
     w->queue_count = o->config->proxy.static_dirs.n;
     w->queues = mem_calloc(w->queue_count + 1, sizeof(struct thread_queue *));
     /* One HTTP/2 connection can open many files, and clients and upstreams need descriptors too. */
@@ -48,7 +55,7 @@ struct static_worker *static_worker_of(const struct proxy *p)
 {
     struct static_worker *w = proxy_policy_worker(p, POLICY_ID_STATIC);
     if (!w->is_started && p->options.config != NULL)
-        start(w, &p->options);
+        start(w, p);
     return w;
 }
 

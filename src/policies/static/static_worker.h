@@ -4,11 +4,14 @@
 #define POLICIES_STATIC_STATIC_WORKER_H
 
 #include "policies/static/static_cache.h"
+#include "policies/static/static_large.h"
 #include "proxy/proxy_context.h"
 
 struct static_worker {
     bool is_started;
     struct static_cache cache;
+    struct static_large large;
+    char *chunk;         /* STATIC_JOB_CHUNK bytes for reads on the event loop */
     struct hmap flights; /* the lookups that requests can wait for (static_flight.h) */
     struct static_private *private;
     struct thread_queue **queues; /* by index in proxy.static_dirs; NULL until used */

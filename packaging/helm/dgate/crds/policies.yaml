@@ -866,7 +866,7 @@ spec:
                     type: string
                     maxLength: 255
                   revalidate:
-                    description: 'the longest time that a worker serves a small file from memory; 0s: read it for each request (default: 250ms)'
+                    description: 'the longest time that a worker serves a file without looking it up again; 0s: look it up for each request (default: 250ms)'
                     type: string
               cache:
                 description: HTTP caching of upstream responses

@@ -59,11 +59,28 @@ static void test_later_read_wins_and_expires(void **state)
     static_cache_finish(&c);
 }
 
+static void test_lends_at_most_half(void **state)
+{
+    (void)state;
+    struct static_cache c;
+    static_cache_init(&c, (size_t)4 * SIZE);
+    put(&c, "a", SIZE, 10);
+    put(&c, "b", SIZE, 10);
+    assert_true(static_cache_lend(&c, (size_t)2 * SIZE));
+    assert_false(static_cache_lend(&c, 1));
+    assert_int_equal(size_of(&c, "a", 0), 0);
+    assert_int_equal(size_of(&c, "b", 0), SIZE);
+    static_cache_take_back(&c, (size_t)2 * SIZE);
+    assert_true(static_cache_lend(&c, 1));
+    static_cache_finish(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_evicts_least_recently_used),
         cmocka_unit_test(test_later_read_wins_and_expires),
+        cmocka_unit_test(test_lends_at_most_half),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,87 @@
+// Static files above 128 KiB: open files, snapshots, and changes during a download.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import http from 'node:http';
+import http2 from 'node:http2';
+import test, { after, before } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { Gateway, until } from '../lib/gateway.mjs';
+import { Site } from '../lib/static_site.mjs';
+
+const site = new Site();
+const gateway = new Gateway({ workers: 1, proxy: { static_dirs: [`default:${site.dir}`], enable_h2c: true } });
+const get = (name, headers) => gateway.proxy(`/${name}`, { headers });
+const stall = async (name) => (await once(http.get(`${gateway.proxyUrl}/${name}`, { agent: false }).on('error', () => {}), 'response'))[0];
+const snapshots = () => readFileSync(`/proc/${gateway.children('worker')[0].pid}/maps`, 'utf8').match(/dgate-body/g)?.length ?? 0;
+
+async function makePopular(name, content) {
+    site.write({ [name]: content });
+    await until('the file has a snapshot', async () => {
+        for (let i = 0; i < 3; i++) assert.ok((await get(name)).bytes.equals(content));
+        return snapshots() === 1;
+    });
+}
+
+async function remove(name) {
+    rmSync(site.path(name));
+    assert.equal((await get(name)).status, 404);
+    assert.equal(snapshots(), 0);
+}
+
+before(async () => {
+    await gateway.start();
+    await gateway.put('route', { name: 'all', paths: ['/**'], methods: ['GET'], policies: { static: { root: site.dir, revalidate: '1h' }, compress: {} } });
+});
+after(async () => {
+    await gateway.remove();
+    site.remove();
+});
+
+test('a snapshot serves ranges, HTTP/2 and compression', async (t) => {
+    const content = randomBytes(700001);
+    await makePopular('a.txt', content);
+    assert.ok((await get('a.txt')).bytes.equals(content));
+    assert.ok((await get('a.txt', { Range: 'bytes=70001-600000' })).bytes.equals(content.subarray(70001, 600001)));
+    const several = (await get('a.txt', { Range: 'bytes=-100000,10-200000' })).bytes;
+    assert.ok(several.includes(content.subarray(-100000)) && several.includes(content.subarray(10, 200001)));
+    assert.ok(gunzipSync((await get('a.txt', { 'Accept-Encoding': 'gzip' })).bytes).equals(content));
+    const session = http2.connect(gateway.proxyUrl);
+    t.after(() => session.destroy());
+    assert.ok(Buffer.concat(await session.request({ ':path': '/a.txt' }).toArray()).equals(content));
+    session.close();
+    await remove('a.txt');
+});
+
+test('a download keeps the file that was replaced, and the next request gets the new one', async () => {
+    const [old, fresh] = [randomBytes(8e6), randomBytes(8e6)];
+    await makePopular('b.bin', old);
+    const [download, abandoned] = [await stall('b.bin'), await stall('b.bin')];
+    abandoned.destroy();
+    site.write({ 'b.new': fresh });
+    renameSync(site.path('b.new'), site.path('b.bin'));
+    assert.ok((await get('b.bin')).bytes.equals(fresh));
+    assert.equal(snapshots(), 0);
+    assert.ok(Buffer.concat(await download.toArray()).equals(old));
+    await remove('b.bin');
+});
+
+test('truncation does not change what a snapshot sends', async () => {
+    const content = randomBytes(8e6);
+    await makePopular('c.bin', content);
+    const download = await stall('c.bin');
+    truncateSync(site.path('c.bin'), 200001);
+    assert.ok(Buffer.concat(await download.toArray()).equals(content));
+    assert.ok((await get('c.bin')).bytes.equals(content.subarray(0, 200001)));
+    await remove('c.bin');
+});
+
+test('an open file that left the page cache is read again', async () => {
+    const content = randomBytes(3e6);
+    site.write({ 'd.bin': content });
+    assert.ok((await get('d.bin')).bytes.equals(content));
+    execFileSync('dd', [`of=${site.path('d.bin')}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0', 'status=none']);
+    assert.ok((await get('d.bin')).bytes.equals(content));
+});
