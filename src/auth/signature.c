@@ -33,6 +33,10 @@ struct signature_key {
     EVP_PKEY *key;
     enum jws_algorithm_key kind;
     const struct curve *curve; /* EC */
+    /* Kept from the last verification, because the setup is a fifth of one with RSA. */
+    const struct jws_algorithm *algorithm; /* NULL: none */
+    EVP_MD *digest;
+    EVP_PKEY_CTX *context;
 };
 
 static const char *hmac_digest(struct str name)
@@ -49,7 +53,7 @@ static struct signature_key *create(EVP_PKEY *key, enum jws_algorithm_key kind,
     if (key == NULL)
         return NULL;
     struct signature_key *k = mem_alloc(sizeof(*k));
-    *k = (struct signature_key){key, kind, curve};
+    *k = (struct signature_key){.key = key, .kind = kind, .curve = curve};
     return k;
 }
 
@@ -205,6 +209,8 @@ void signature_key_destroy(struct signature_key *k)
 {
     if (k == NULL)
         return;
+    EVP_PKEY_CTX_free(k->context);
+    EVP_MD_free(k->digest);
     EVP_PKEY_free(k->key);
     free(k);
 }
@@ -245,7 +251,45 @@ bool signature_key_supports(const struct signature_key *k, struct str algorithm)
            (a->curve == NULL || str_eq(str_of(a->curve), str_of(k->curve->name)));
 }
 
-bool signature_verify(const struct signature_key *k, struct str algorithm, struct str text,
+static bool prepare(struct signature_key *k, const struct jws_algorithm *a)
+{
+    if (k->algorithm == a)
+        return true;
+    EVP_PKEY_CTX_free(k->context);
+    EVP_MD_free(k->digest);
+    k->digest = EVP_MD_fetch(NULL, a->digest, NULL);
+    k->context = EVP_PKEY_CTX_new_from_pkey(NULL, k->key, NULL);
+    const bool ok = k->digest != NULL && k->context != NULL &&
+                    EVP_PKEY_verify_init(k->context) == 1 &&
+                    EVP_PKEY_CTX_set_signature_md(k->context, k->digest) == 1 &&
+                    (!a->is_pss || set_pss(k->context));
+    k->algorithm = ok ? a : NULL;
+    return ok;
+}
+
+static bool verify_digest(struct signature_key *k, const struct jws_algorithm *a, struct str text,
+                          const unsigned char *signature, size_t len)
+{
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned digest_len = 0;
+    return prepare(k, a) &&
+           EVP_Digest(text.p, text.len, digest, &digest_len, k->digest, NULL) == 1 &&
+           EVP_PKEY_verify(k->context, signature, len, digest, digest_len) == 1;
+}
+
+/* EdDSA signs the text itself. */
+static bool verify_text(const struct signature_key *k, struct str text,
+                        const unsigned char *signature, size_t len)
+{
+    EVP_MD_CTX *md = EVP_MD_CTX_new();
+    const bool valid =
+        md != NULL && EVP_DigestVerifyInit_ex(md, NULL, NULL, NULL, NULL, k->key, NULL) == 1 &&
+        EVP_DigestVerify(md, signature, len, (const unsigned char *)text.p, text.len) == 1;
+    EVP_MD_CTX_free(md);
+    return valid;
+}
+
+bool signature_verify(struct signature_key *k, struct str algorithm, struct str text,
                       struct str signature)
 {
     const struct jws_algorithm *a = jws_algorithm_find(algorithm);
@@ -258,14 +302,8 @@ bool signature_verify(const struct signature_key *k, struct str algorithm, struc
         len = (size_t)write_der(signature, k->curve->bytes, der);
         bytes = der;
     }
-    EVP_MD_CTX *md = EVP_MD_CTX_new();
-    EVP_PKEY_CTX *c = NULL;
-    const bool valid =
-        len > 0 && md != NULL &&
-        EVP_DigestVerifyInit_ex(md, &c, a->digest, NULL, NULL, k->key, NULL) == 1 &&
-        (!a->is_pss || set_pss(c)) &&
-        EVP_DigestVerify(md, bytes, len, (const unsigned char *)text.p, text.len) == 1;
-    EVP_MD_CTX_free(md);
+    const bool valid = len > 0 && (a->digest != NULL ? verify_digest(k, a, text, bytes, len)
+                                                     : verify_text(k, text, bytes, len));
     ERR_clear_error();
     return valid;
 }

@@ -23,7 +23,7 @@ void signature_key_destroy(struct signature_key *k);
 bool signature_key_supports(const struct signature_key *k, struct str algorithm);
 
 /* Verifies the signature of text. Also returns false if the key does not support the algorithm. */
-bool signature_verify(const struct signature_key *k, struct str algorithm, struct str text,
+bool signature_verify(struct signature_key *k, struct str algorithm, struct str text,
                       struct str signature);
 bool signature_verify_hmac(struct str secret, struct str algorithm, struct str text,
                            struct str signature);

@@ -1,6 +1,6 @@
 // A cached credential passes only where, and while, a new one would.
 import assert from 'node:assert/strict';
-import { createHmac } from 'node:crypto';
+import { constants, createHmac, sign } from 'node:crypto';
 import test from 'node:test';
 import { until, withGateway } from '../lib/gateway.mjs';
 import { keyPair } from '../lib/key_pair.mjs';
@@ -47,6 +47,23 @@ test('a token that one route verified is rejected by routes with other rules or 
     const [, otherClaims, otherSignature] = provider.token({ sub: 'eve' }).split('.');
     for (const mixed of [[header, otherClaims, signature], [header, claims, otherSignature]]) {
         assert.equal(await outcomes(gateway, '/r0', bearer(mixed.join('.'))), 'token_invalid');
+    }
+}));
+
+test('one RSA key verifies several algorithms in turn, each by its own rules', (t) => withGateway({ workers: 1 }, async (gateway) => {
+    const provider = await mockProvider(t);
+    const { publicKey, privateKey } = keyPair('rsa', { modulusLength: 2048 });
+    const algorithms = ['RS256', 'PS256', 'RS512', 'PS384'];
+    provider.keys = () => [200, { keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'one' }] }];
+    await addGuardedRoute(gateway, 'r', { jwt: { issuer: provider.url, audience: 'app', algorithms } }, await echoUpstream(t));
+    let serial = 0;
+    for (const alg of algorithms) {
+        for (const used of [...algorithms, alg]) {
+            const text = [{ alg, kid: 'one' }, { iss: provider.url, aud: 'app', exp: 4102444800, jti: serial++ }].map((part) => encode(JSON.stringify(part))).join('.');
+            const pss = used.startsWith('PS') && { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
+            const signature = sign(`sha${used.slice(2)}`, Buffer.from(text), { key: privateKey, ...pss }).toString('base64url');
+            assert.equal((await gateway.proxy('/r', bearer(`${text}.${signature}`))).status, used === alg ? 200 : 401, `${used} as ${alg}`);
+        }
     }
 }));
 
