@@ -780,7 +780,7 @@ const struct keys_key keys_all[] = {
     NUMBER(usage_records, 100 * 1000, 1, 100 * 1000 * 1000,
            "maximum usage records per namespace and month; one per quota, caller and node"),
     NUMBER(node_switches, 256, 64, MIB, "maximum routes that the module circuit breaker tracks"),
-    NUMBER(health_checks, 64, 1, 4096, "maximum concurrent active health checks"),
+    NUMBER(health_checks, 1024, 1, 4096, "maximum concurrent active health checks"),
 };
 
 const size_t keys_count = ARRAY_LEN(keys_all);

@@ -531,6 +531,8 @@ static void open_job_client(struct control *c)
     const struct config_limits *limits = &c->launch->config->limits;
     struct http_client_options client = http_setup_client(limits, c->resolver);
     client.keepalive_ms = 0;
+    /* A health check that waited for a connection would time out through no fault of its own. */
+    client.connections_max += (uint32_t)limits->health_checks;
     client.deny_private = c->launch->config->proxy.disable_private_ips;
     client.unix_sockets = config_unix_sockets(c->launch->config);
     c->client = http_client_create(c->loop, &client);

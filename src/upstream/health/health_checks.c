@@ -29,7 +29,8 @@
 #include "upstream/upstream_url.h"
 
 enum {
-    /* First checks are spread over this time, or over the interval if that is shorter. */
+    /* First checks are spread over this time, or over a millisecond for each that is pending if that
+     * is longer, but at most over the interval. */
     FIRST_CHECK_SPREAD_MS = 1000,
     JITTER_DIVISOR = 10,  /* intervals vary by up to 1/10 either way */
     DELAY_WARN_MS = 1000, /* a check that is queued this long is logged */
@@ -48,6 +49,7 @@ struct target {
     struct upstream_url parts; /* parsed from url */
     struct arena arena;        /* for parts */
     bool is_draining;
+    bool is_unchecked; /* counted in health_checks.unchecked */
     uint64_t key;
     enum state state;
     enum node_health_probe probe;    /* the current health status */
@@ -79,6 +81,7 @@ struct health_checks {
     struct hmap services;
     struct health_slots slots;
     uint64_t random;
+    uint64_t unchecked; /* targets that wait for their first check */
     bool full_logged;
 };
 
@@ -209,6 +212,7 @@ static void send_check(struct target *t)
     struct http_client_request request = {
         .head = &head,
         .connect_timeout_ms = model_ns_to_ms(s->health_timeout_ns),
+        .fresh = true, /* the upstream may be closing the connection of another check */
     };
     const struct buffered_request_options options = {
         .client = t->service->checks->options.client,
@@ -308,10 +312,17 @@ static void on_start(struct health_slots_check *slot)
         send_check(t);
 }
 
+static void end_first_wait(struct target *t)
+{
+    t->service->checks->unchecked -= t->is_unchecked;
+    t->is_unchecked = false;
+}
+
 static void on_timer(struct timeout *timer)
 {
     struct target *t = container_of(timer, struct target, timer);
     if (t->state == WAITING) {
+        end_first_wait(t);
         wait_for_slot(t);
         health_slots_request(&t->service->checks->slots, &t->service->slots, &t->slot);
         return;
@@ -331,6 +342,7 @@ static void on_timer(struct timeout *timer)
 static void stop(struct target *t)
 {
     t->state = IDLE;
+    end_first_wait(t);
     timeout_clear(&t->timer);
     cancel_check(t);
     health_slots_release(&t->service->checks->slots, &t->slot);
@@ -375,10 +387,15 @@ static void target_start(struct target *t)
     if (t->parts.text.len == 0 &&
         upstream_url_parse_endpoint(&t->arena, str_of(t->url), &t->parts, &e) != ERR_OK)
         return;
-    uint64_t ms = model_ns_to_ms(s->health_interval_ns);
+    struct health_checks *h = t->service->checks;
+    const uint64_t interval_ms = model_ns_to_ms(s->health_interval_ns);
+    const uint64_t ms = h->unchecked < FIRST_CHECK_SPREAD_MS
+                            ? random_below(h, FIRST_CHECK_SPREAD_MS)
+                            : h->unchecked;
+    h->unchecked++;
+    t->is_unchecked = true;
     t->state = WAITING;
-    timeout_set(&t->timer, random_below(t->service->checks,
-                                        ms < FIRST_CHECK_SPREAD_MS ? ms : FIRST_CHECK_SPREAD_MS));
+    timeout_set(&t->timer, ms < interval_ms ? ms : random_below(h, interval_ms));
 }
 
 static struct target *target_of(struct hmap_node *n)
