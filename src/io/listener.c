@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,8 +31,11 @@ enum { WARN_INTERVAL_MS = 1000, RETRY_MS = 10 };
 struct listener {
     struct loop *loop;
     struct loop_watch watch;
-    struct loop_task task; /* continues after a full burst */
-    struct timeout retry;  /* retries after a resource shortage */
+    struct loop_task task;      /* continues after a full burst */
+    struct timeout retry;       /* retries after a resource shortage */
+    struct listener_gate *gate; /* may be NULL */
+    struct ilist_node gate_node;
+    struct timeout overdue; /* set after connections were passed on */
     int fd;
     int reserve;
     uint32_t burst;
@@ -259,29 +263,48 @@ static bool accept_one(struct listener *l)
     }
 }
 
-static void accept_burst(struct listener *l)
+/* Returns false if the gate leaves the backlog to another process. */
+static bool passes_gate(struct listener *l)
+{
+    if (l->gate == NULL || l->gate->may_accept(l->gate))
+        return true;
+    struct pollfd backlog = {.fd = l->fd, .events = POLLIN};
+    if (poll(&backlog, 1, 0) == 0)
+        return false;
+    l->gate->pass_on(l->gate);
+    if (l->started)
+        timeout_set(&l->overdue, l->gate->wait_ms);
+    return false;
+}
+
+static void accept_burst(struct listener *l, bool is_overdue)
 {
     for (uint32_t i = 0; i < l->burst && l->started; i++)
-        if (!accept_one(l))
+        if (!(is_overdue || passes_gate(l)) || !accept_one(l))
             return;
     if (l->started)
         loop_schedule(l->loop, &l->task);
 }
 
+static void on_overdue(struct timeout *t)
+{
+    accept_burst(container_of(t, struct listener, overdue), true);
+}
+
 static void on_watch(struct loop_watch *w, uint32_t events)
 {
     (void)events;
-    accept_burst(container_of(w, struct listener, watch));
+    accept_burst(container_of(w, struct listener, watch), false);
 }
 
 static void on_task(struct loop_task *t)
 {
-    accept_burst(container_of(t, struct listener, task));
+    accept_burst(container_of(t, struct listener, task), false);
 }
 
 static void on_retry(struct timeout *t)
 {
-    accept_burst(container_of(t, struct listener, retry));
+    accept_burst(container_of(t, struct listener, retry), false);
 }
 
 struct listener *listener_create(struct loop *loop, int fd, uint32_t burst, listener_fn on_accept,
@@ -297,8 +320,38 @@ struct listener *listener_create(struct loop *loop, int fd, uint32_t burst, list
     l->watch.fire = on_watch;
     l->task.run = on_task;
     timeout_init(&l->retry, loop, on_retry);
+    timeout_init(&l->overdue, loop, on_overdue);
     l->reserve = open_reserve();
     return l;
+}
+
+void listener_set_gate(struct listener *l, struct listener_gate *g)
+{
+    assert(l->gate == NULL);
+    l->gate = g;
+    ilist_push(&g->listeners, &l->gate_node);
+}
+
+/* What this leaves in a backlog, the process that passed it on accepts when it is overdue. */
+void listener_gate_accept_pending(struct listener_gate *g)
+{
+    size_t count = 0;
+    ilist_for_each (n, &g->listeners)
+        count++;
+    struct pollfd *backlogs = mem_calloc(count + 1, sizeof(*backlogs));
+    struct pollfd *next = backlogs;
+    ilist_for_each (n, &g->listeners)
+        *next++ = (struct pollfd){container_of(n, struct listener, gate_node)->fd, POLLIN, 0};
+    (void)poll(backlogs, count, 0);
+    next = backlogs;
+    ilist_for_each (n, &g->listeners) {
+        struct listener *l = container_of(n, struct listener, gate_node);
+        const bool is_pending = (next++->revents & POLLIN) != 0;
+        for (uint32_t i = 0; is_pending && i < l->burst; i++)
+            if (!passes_gate(l) || !accept_one(l))
+                break;
+    }
+    free(backlogs);
 }
 
 void listener_start(struct listener *l)
@@ -320,6 +373,7 @@ void listener_stop(struct listener *l)
     loop_watch_remove(l->loop, &l->watch, l->fd, true);
     loop_unschedule(&l->task);
     timeout_clear(&l->retry);
+    timeout_clear(&l->overdue);
 }
 
 bool listener_is_started(const struct listener *l)
@@ -341,6 +395,8 @@ void listener_destroy(struct listener *l)
         return;
     listener_stop(l);
     timeout_finish(&l->retry);
+    timeout_finish(&l->overdue);
+    ilist_remove(&l->gate_node);
     if (l->reserve >= 0)
         (void)close(l->reserve);
     free(l);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/ilist.h"
 #include "base/str.h"
 
 struct listener;
@@ -37,6 +38,23 @@ typedef void (*listener_fn)(void *user, int fd, const struct sockaddr *peer);
  * after destroying the listener. Each loop iteration accepts at most burst connections. */
 struct listener *listener_create(struct loop *loop, int fd, uint32_t burst, listener_fn on_accept,
                                  void *user);
+
+/* Lets processes that hold the same sockets leave connections to each other. A connection stays in
+ * the backlog until one of them accepts it. */
+struct listener_gate {
+    bool (*may_accept)(struct listener_gate *g);
+    /* may_accept has returned false, and a connection waits. Another process should call
+     * listener_gate_accept_pending(). */
+    void (*pass_on)(struct listener_gate *g);
+    uint64_t wait_ms;       /* after that, a started listener accepts what is left */
+    struct ilist listeners; /* initialize it as empty */
+};
+
+/* g must outlive l. */
+void listener_set_gate(struct listener *l, struct listener_gate *g);
+
+/* Accepts from all listeners of the gate, stopped ones too, as far as the gate allows. */
+void listener_gate_accept_pending(struct listener_gate *g);
 
 /* Start or stop accepting. Both are idempotent. */
 void listener_start(struct listener *l);

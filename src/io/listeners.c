@@ -37,6 +37,12 @@ void listeners_add(struct listeners *ls, const int *fds, size_t n, listener_fn o
     }
 }
 
+void listeners_set_gate(struct listeners *ls, size_t first, struct listener_gate *g)
+{
+    for (size_t i = first; g != NULL && i < ls->n; i++)
+        listener_set_gate(ls->v[i].listener, g);
+}
+
 void listeners_start(struct listeners *ls)
 {
     for (size_t i = 0; i < ls->n; i++)

@@ -17,6 +17,9 @@ struct listeners *listeners_create(struct loop *loop, const int *fds, size_t n, 
 void listeners_add(struct listeners *ls, const int *fds, size_t n, listener_fn on_accept,
                    void *user);
 
+/* Puts the sockets from the first-th on behind the gate. g may be NULL: nothing happens. */
+void listeners_set_gate(struct listeners *ls, size_t first, struct listener_gate *g);
+
 /* Both are idempotent. */
 void listeners_start(struct listeners *ls);
 void listeners_stop(struct listeners *ls);

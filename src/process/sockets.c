@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -172,6 +173,18 @@ enum err_code sockets_bind(struct sockets *s, struct launch *l, struct err *e)
     return code;
 }
 
+enum err_code sockets_open_wakeups(struct sockets *s, const struct launch *l, struct err *e)
+{
+    for (uint32_t i = 0; i < l->workers; i++) {
+        int *fd = &s->fds[SOCKETS_WAKEUPS + i];
+        if (*fd < 0)
+            *fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+        if (*fd < 0)
+            return err_set(e, ERR_IO, "eventfd: %s", strerror(errno));
+    }
+    return ERR_OK;
+}
+
 enum err_code sockets_bind_port(const struct config *c, uint16_t port, int fds[CONFIG_HOSTS_MAX],
                                 struct err *e)
 {
@@ -210,7 +223,7 @@ enum {
 enum { WORKER_CHANNEL = LAUNCH_FD_CONTROL, WORKER_STORE = LAUNCH_FD_ADMIN };
 
 static_assert(WORKER_STORE + STORE_FILES_COUNT == LAUNCH_FD_NODE &&
-                  SOCKETS_STORE + STORE_FILES_COUNT <= SOCKETS_MAX,
+                  SOCKETS_STORE + STORE_FILES_COUNT <= SOCKETS_WAKEUPS,
               "the store's descriptors must fit");
 
 int sockets_of_store(enum launch_role role)
@@ -250,6 +263,7 @@ size_t sockets_for(const struct sockets *s, enum launch_role role, int *fds)
     memcpy(fds + WORKER_STORE, s->fds + SOCKETS_STORE, STORE_FILES_COUNT * sizeof(fds[0]));
     more += copy_fds(more, s->fds + LAUNCH_FD_PROXY, SOCKETS_ADMIN_MORE - LAUNCH_FD_PROXY);
     more += copy_fds(more, s->fds + SOCKETS_TLS, SOCKETS_ADMIN_TLS - SOCKETS_TLS);
+    more += copy_fds(more, s->fds + SOCKETS_WAKEUPS, LAUNCH_WORKERS_MAX);
     return (size_t)(more - fds);
 }
 
@@ -267,6 +281,12 @@ size_t sockets_of_tls(const struct launch *l, uint32_t worker, int fds[CONFIG_HO
     for (size_t h = 0; h < n; h++)
         fds[h] += (int)(n * l->workers); /* after all plain sockets */
     return n;
+}
+
+int sockets_of_wakeup(const struct launch *l, uint32_t worker)
+{
+    const size_t ports = l->config->proxy.tls.enabled ? 2 : 1;
+    return LAUNCH_FD_PROXY + (int)(ports * l->config->proxy.hosts.n * l->workers + worker);
 }
 
 size_t sockets_of_admin(const struct launch *l, int fds[CONFIG_HOSTS_MAX])

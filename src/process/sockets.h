@@ -23,7 +23,9 @@ enum {
     SOCKETS_WORKER_CHANNEL = SOCKETS_CONTROL_CHANNEL + 2,
     SOCKETS_PORTS = SOCKETS_WORKER_CHANNEL + 2, /* of listeners: CONFIG_HOSTS_MAX for each port */
     SOCKETS_STORE = SOCKETS_PORTS + SOCKETS_PORTS_MAX * CONFIG_HOSTS_MAX, /* store/store_files.h */
-    SOCKETS_MAX = SOCKETS_STORE + 2,
+    SOCKETS_WAKEUPS =
+        SOCKETS_STORE + 2, /* one eventfd per worker: server/worker/accept_balance.h */
+    SOCKETS_MAX = SOCKETS_WAKEUPS + LAUNCH_WORKERS_MAX,
 };
 
 struct sockets {
@@ -38,6 +40,10 @@ void sockets_init(struct sockets *s);
 enum err_code sockets_bind(struct sockets *s, struct launch *l, struct err *e)
     __attribute__((warn_unused_result));
 
+/* Creates the wakeup descriptors that s lacks. An earlier release hands over none. */
+enum err_code sockets_open_wakeups(struct sockets *s, const struct launch *l, struct err *e)
+    __attribute__((warn_unused_result));
+
 /* Fills fds (SOCKETS_MAX entries) with the descriptors that a child of this role inherits, and
  * returns their count. Workers get only the proxy listeners; the control process gets all
  * others. */
@@ -50,6 +56,9 @@ size_t sockets_of_tls(const struct launch *l, uint32_t worker, int fds[CONFIG_HO
 size_t sockets_of_admin(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
 size_t sockets_of_admin_tls(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
 size_t sockets_of_health(const struct launch *l, int fds[CONFIG_HOSTS_MAX]);
+
+/* In a worker: returns the wakeup descriptor of any worker. */
+int sockets_of_wakeup(const struct launch *l, uint32_t worker);
 
 /* In a child: returns its end of the port channel. */
 int sockets_of_channel(enum launch_role role);

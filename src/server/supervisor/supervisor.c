@@ -369,7 +369,7 @@ static bool create_scoreboard(struct supervisor *sv, struct err *e)
 static bool open_ports(struct supervisor *sv, struct err *e)
 {
     sv->ports = port_broker_create(sv->loop, &sv->sockets, &sv->launch, e);
-    return sv->ports != NULL;
+    return sv->ports != NULL && sockets_open_wakeups(&sv->sockets, &sv->launch, e) == ERR_OK;
 }
 
 /* h is NULL at startup. */

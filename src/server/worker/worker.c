@@ -42,6 +42,7 @@
 #include "proxy/downstream/cluster_rates.h"
 #include "proxy/pipeline/proxy.h"
 #include "server/server_certs.h"
+#include "server/worker/accept_balance.h"
 #include "server/worker/acme_challenge.h"
 #include "server/worker/conn_limit.h"
 #include "server/worker/health_path.h"
@@ -132,6 +133,7 @@ static void stop(struct worker *w)
     for (uint32_t i = 0; i < w->launch->workers; i++)
         listeners_stop(w->listeners[i]);
     worker_ports_stop(w->ports);
+    accept_balance_stop(w->balance);
     atomic_store(&w->page->serves, 0); /* once this is visible, nothing more is accepted */
     timeout_set(&w->drain, DRAIN_AFTER_MS);
 }
@@ -284,6 +286,7 @@ static void on_loaded(void *user)
     note_stall(w);
     w->serving = true;
     listeners_start(w->listeners[w->index]);
+    accept_balance_start(w->balance);
     atomic_store(&w->page->serves, (uint64_t)w->index + 1);
     timeout_set(&w->heartbeat, HEARTBEAT_MS);
 }
@@ -392,22 +395,48 @@ static void on_run(void *user, struct str json)
     scheduled_runs_start(w->scheduled, json);
 }
 
-static void open_replica(struct worker *w)
+static uint32_t count_connections(void *user)
+{
+    const struct worker *w = user;
+    struct http_server_stats http;
+    struct tcp_server_stats tcp;
+    http_server_stats_get(w->http, &http);
+    tcp_server_stats_get(w->tcp, &tcp);
+    return http.connections + tcp.connections;
+}
+
+/* Clients of a port without HTTP/2 open many connections, which the kernel spreads well enough. */
+static void open_listeners(struct worker *w)
 {
     const uint32_t burst = (uint32_t)w->launch->config->limits.accept_burst;
+    const struct accept_balance_options balance = {.launch = w->launch,
+                                                   .scoreboard = w->scoreboard,
+                                                   .index = w->index,
+                                                   .slot = w->slot,
+                                                   .late_ms = SIBLING_LATE_MS,
+                                                   .connections = count_connections,
+                                                   .user = w};
+    w->balance = accept_balance_create(w->loop, &balance);
+    struct listener_gate *gate = accept_balance_gate(w->balance);
     for (uint32_t i = 0; i < w->launch->workers; i++) {
         int fds[CONFIG_HOSTS_MAX];
         const size_t n = sockets_of_worker(w->launch, i, fds);
         w->listeners[i] = listeners_create(w->loop, fds, n, burst, on_socket, w);
         const size_t secure = sockets_of_tls(w->launch, i, fds);
         listeners_add(w->listeners[i], fds, secure, on_tls_socket, w);
+        listeners_set_gate(w->listeners[i], w->launch->config->proxy.enable_h2c ? 0 : n, gate);
     }
     w->ports =
         worker_ports_create(w->loop, &(struct worker_ports_options){.catalog = w->catalog,
                                                                     .burst = burst,
+                                                                    .gate = gate,
                                                                     .on_accept = on_port_socket,
                                                                     .on_removed = on_port_removed,
                                                                     .user = w});
+}
+
+static void open_replica(struct worker *w)
+{
     struct replica_options options = {
         .launch = w->launch,
         .slot = w->slot,
@@ -433,6 +462,7 @@ static void finish(struct worker *w)
     for (uint32_t i = 0; i < w->launch->workers; i++)
         listeners_destroy(w->listeners[i]);
     worker_ports_destroy(w->ports);
+    accept_balance_destroy(w->balance);
     timeout_finish(&w->heartbeat);
     malloc_trimmer_finish(&w->trimmer);
     timeout_finish(&w->recycle_timer);
@@ -510,6 +540,7 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     worker_scripts_open(&w);
     worker_proxy_open(&w);
     worker_tcp_open(&w);
+    open_listeners(&w);
     open_replica(&w);
     loop_run(w.loop);
     signals_stop(abort_signal);

@@ -30,13 +30,14 @@ static void on_denied(void *user, enum descriptors_use use, struct str ns)
     node_overload_add(w->node, &subject, uses[use].reason);
 }
 
-/* A worker also holds the listening sockets of its siblings: two each with TLS. */
+/* A worker also holds the listening sockets of its siblings, two each with TLS, and their wakeup
+ * descriptors. */
 void worker_descriptors_open(struct worker *w)
 {
     struct rlimit limit = {0};
     const bool is_limited = getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < INT32_MAX;
     const int64_t left = (is_limited ? (int64_t)limit.rlim_cur : INT32_MAX) - RESERVED -
-                         2 * (int64_t)w->launch->workers -
+                         3 * (int64_t)w->launch->workers -
                          w->launch->config->limits.client_connections;
     w->descriptors =
         descriptors_create(left > CAPACITY_MIN ? (size_t)left : CAPACITY_MIN, on_denied, w);

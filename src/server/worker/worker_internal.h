@@ -46,6 +46,7 @@ struct worker {
     struct line_writer *access_log; /* NULL: off */
     struct otlp_batch *traces;      /* NULL: off */
     struct listeners *listeners[LAUNCH_WORKERS_MAX];
+    struct accept_balance *balance;
     struct worker_ports *ports; /* of the listener resources */
     struct timeout heartbeat;
     struct malloc_trimmer trimmer;

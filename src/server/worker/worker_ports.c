@@ -80,6 +80,7 @@ static void on_reply(void *user, int events)
     p->first_fd = fds.v[0];
     p->sockets =
         listeners_create(p->owner->loop, fds.v, fds.n, p->owner->options.burst, on_accept, p);
+    listeners_set_gate(p->sockets, 0, p->owner->options.gate);
     p->retry_ms = RETRY_FIRST_MS;
     listeners_start(p->sockets);
     timeout_set(&p->timer, CHECK_MS);

@@ -6,12 +6,14 @@
 #include "model/model.h"
 
 struct catalog;
+struct listener_gate;
 struct loop;
 struct sockaddr;
 struct worker_ports;
 
 struct worker_ports_options {
-    struct catalog *catalog; /* borrowed; it must outlive the ports */
+    struct catalog *catalog;    /* borrowed; it must outlive the ports */
+    struct listener_gate *gate; /* borrowed; may be NULL */
     uint32_t burst;
     /* Receives a connection, and owns fd. */
     void (*on_accept)(void *user, int fd, const struct sockaddr *peer, uint16_t port,

@@ -98,6 +98,45 @@ static void test_accepts_in_bursts(void **state)
         (void)close(clients[i]);
 }
 
+static int allowed; /* the gate opens while accepted is below it */
+static int passed_on;
+
+static bool may_accept(struct listener_gate *g)
+{
+    (void)g;
+    return accepted < allowed;
+}
+
+static void pass_on(struct listener_gate *g)
+{
+    (void)g;
+    passed_on++;
+}
+
+static void test_gate(void **state)
+{
+    static struct listener_gate gate = {.may_accept = may_accept, .pass_on = pass_on, .wait_ms = 1};
+    (void)state;
+    ilist_init(&gate.listeners);
+    listener = listener_create(loop, fd, 10, on_accept, &accepted);
+    listener_set_gate(listener, &gate);
+    const int clients[] = {connect_one(), connect_one(), connect_one()};
+
+    /* A sibling takes what its gate allows from a stopped listener, and passes the rest on. */
+    allowed = 1;
+    until((listener_gate_accept_pending(&gate), passed_on > 0));
+    assert_int_equal(accepted, 1);
+
+    /* The owner accepts what nobody takes, and passes nothing on from an empty backlog. */
+    listener_start(listener);
+    until(accepted == 3);
+    passed_on = 0;
+    listener_gate_accept_pending(&gate);
+    assert_int_equal(passed_on, 0);
+    for (size_t i = 0; i < 3; i++)
+        (void)close(clients[i]);
+}
+
 static void test_out_of_descriptors(void **state)
 {
     (void)state;
@@ -223,9 +262,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        T(test_accepts_in_bursts),       T(test_out_of_descriptors),
-        T(test_errors_name_the_address), T(test_several_sockets_share_a_port),
-        T(test_all_addresses),           T(test_unix_socket),
+        T(test_accepts_in_bursts),
+        T(test_out_of_descriptors),
+        T(test_errors_name_the_address),
+        T(test_several_sockets_share_a_port),
+        T(test_all_addresses),
+        T(test_unix_socket),
+        T(test_gate),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
