@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { temporaryDirectory } from '../tests/e2e/lib/gateway.mjs';
 import { writeResults } from './lib/report.mjs';
 import { setVerbose, startUpstream } from './lib/sides.mjs';
+import * as balancing from './scenarios/balancing.mjs';
 import * as changes from './scenarios/changes.mjs';
 import * as cluster from './scenarios/cluster.mjs';
 import * as browser from './scenarios/console.mjs';
@@ -38,7 +39,7 @@ import * as tcp from './scenarios/tcp.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [proxy, policies, files, size, scale, tcp, tls, distant, overload, changes, listeners, discovery, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

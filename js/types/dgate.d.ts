@@ -403,7 +403,7 @@ interface DGateService {
     /** The service name in those checks; "": the whole server. */
     readonly healthGrpcService: string;
     /** The load-balancing algorithm. */
-    readonly balance: "round_robin" | "least_conn" | "hash";
+    readonly balance: "round_robin" | "least_conn" | "hash" | "peak_ewma";
     /** The key for balance "hash": "ip" (or ""), "path", "header:NAME" or "cookie:NAME". */
     readonly hashOn: string;
     /** The weight of each URL; empty: equal weights. */

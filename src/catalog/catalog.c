@@ -18,6 +18,8 @@
 #include "route/host_pattern.h"
 #include "route/host_table.h"
 #include "route/router.h"
+#include "upstream/balancer/balancer.h"
+#include "upstream/balancer/rotation.h"
 
 /* A namespace. It exists while it is declared or contains any resource. */
 struct ns_entry {
@@ -246,6 +248,8 @@ static void remove_route(struct catalog *c, struct ns_entry *s, struct str name)
 static void replace_service(const struct catalog *c, struct ns_entry *s, struct catalog_slot *slot,
                             struct catalog_service *next)
 {
+    if (next != NULL)
+        rotation_stagger(next->balancer->rotation, c->options.worker, c->options.workers);
     if (slot->service != NULL && c->options.client != NULL)
         catalog_service_evict_removed(slot->service, next, c->options.client);
     catalog_slot_set_service(&s->services, slot, next);

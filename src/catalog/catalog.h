@@ -32,6 +32,8 @@ struct catalog_options {
     struct http_client *client;
     /* The policy types; borrowed. May be NULL only if no resource has policies. */
     const struct policy_table *policies;
+    uint32_t worker; /* this worker's index among workers; each starts its rotations elsewhere */
+    uint32_t workers;
 };
 
 /* vm is borrowed. Programs are linked on first use, which keeps updates cheap. */

@@ -14,6 +14,7 @@
 #include "upstream/balancer/balancer.h"
 #include "upstream/balancer/rotation.h"
 #include "upstream/endpoint_set.h"
+#include "upstream/health/health_summary.h"
 #include "upstream/retry_budget.h"
 #include "upstream/sticky_cookie.h"
 #include "upstream/upstream_transport.h"
@@ -60,6 +61,9 @@ static void use_endpoints(struct catalog_service *s, const struct node_segment *
     s->url_count = 0;
     s->urls = mem_calloc(size, sizeof(*s->urls));
     s->health = node != NULL ? mem_calloc(size, sizeof(*s->health)) : NULL;
+    s->health_summary = node != NULL && size >= HEALTH_SUMMARY_ENDPOINTS_MIN
+                            ? mem_alloc(sizeof(*s->health_summary))
+                            : NULL;
     s->ranks = has_ranks(s->model) ? mem_calloc(size, sizeof(*s->ranks)) : NULL;
     s->tokens = is_sticky ? mem_calloc(size, sizeof(*s->tokens)) : NULL;
     for (size_t i = 0; i < set->count; i++) {
@@ -165,6 +169,7 @@ void catalog_service_unref(struct catalog_service *s)
     endpoint_set_unref(s->endpoints);
     free(s->tokens);
     free(s->ranks);
+    free(s->health_summary);
     free(s->health);
     free(s->urls);
     arena_finish(&s->arena);

@@ -12,6 +12,7 @@
 
 struct balancer;
 struct endpoint_set;
+struct health_summary;
 struct http_client;
 struct model_resource;
 struct model_service;
@@ -33,6 +34,7 @@ struct catalog_service {
     struct tls_client_config *tls_config;    /* may be NULL */
     struct balancer *balancer;               /* picks an index into urls */
     struct node_health_handle *health;       /* one per URL; NULL without a node segment */
+    struct health_summary *health_summary;   /* NULL for a small service, and without health */
     struct node_health_policy health_policy; /* passive health check settings */
     struct node_series_handle series;        /* per-service statistics */
     struct retry_budget *retry_budget;       /* of this worker */

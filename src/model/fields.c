@@ -326,8 +326,8 @@ static const struct fields_field service_fields[] = {
      .output = FIELDS_OMIT_EMPTY,
      AT(service.balance),
      .choices = balances,
-     .doc = "load-balancing algorithm: round robin, fewest requests in flight, or hash of "
-            "hashOn"},
+     .doc = "load-balancing algorithm: round robin, fewest requests in flight, hash of hashOn, "
+            "or lowest latency"},
     {.name = "hashOn",
      .alias = "hash_on",
      .type = FIELDS_STRING,

@@ -17,7 +17,7 @@ struct node_health_slot {
 };
 
 struct node_health_table {
-    _Atomic uint64_t changes; /* number of keys added so far */
+    _Atomic uint64_t changes; /* see node_health_changes() */
     char unused[56];
     struct node_health_slot slots[];
 };
@@ -44,6 +44,12 @@ static struct node_health_slot *find(const struct node_health *h, uint64_t key)
         if (atomic_load_explicit(&set[i].key, memory_order_acquire) == key)
             return &set[i];
     return NULL;
+}
+
+/* Call it after the change. */
+static void note_change(struct node_health *h)
+{
+    atomic_fetch_add(&h->table->changes, 1);
 }
 
 static void clear(struct node_health_slot *s)
@@ -94,20 +100,25 @@ static struct node_health_slot *find_or_add(struct node_health *h, uint64_t key,
     for (int i = 0; i < NODE_WAYS; i++) {
         uint64_t found = NODE_FREE;
         if (atomic_compare_exchange_strong(&set[i].key, &found, key) || found == key) {
-            atomic_fetch_add(&h->table->changes, 1);
+            note_change(h);
             return &set[i];
         }
     }
     s = evict(set, key, now_ns);
     if (s != NULL)
-        atomic_fetch_add(&h->table->changes, 1);
+        note_change(h);
     return s;
+}
+
+uint64_t node_health_changes(const struct node_health *h)
+{
+    return atomic_load_explicit(&h->table->changes, memory_order_acquire);
 }
 
 bool node_health_is_tracked(const struct node_health *h, struct node_health_handle *m)
 {
     /* The + 1 forces a lookup for a zeroed m. */
-    uint64_t changes = atomic_load_explicit(&h->table->changes, memory_order_acquire) + 1;
+    uint64_t changes = node_health_changes(h) + 1;
     if (changes != m->changes) {
         m->changes = changes;
         m->known = find(h, m->key) != NULL;
@@ -198,7 +209,11 @@ enum node_health_change node_health_report(struct node_health *h, uint64_t key, 
     struct node_health_slot *s = ok ? find(h, key) : find_or_add(h, key, now_ns);
     if (s == NULL)
         return NODE_HEALTH_UNCHANGED;
-    return ok ? restore(s, now_ns) : record_failure(s, policy, now_ns);
+    const enum node_health_change change =
+        ok ? restore(s, now_ns) : record_failure(s, policy, now_ns);
+    if (change != NODE_HEALTH_UNCHANGED)
+        note_change(h);
+    return change;
 }
 
 bool node_health_set(struct node_health *h, uint64_t key, enum node_health_probe probe)
@@ -212,14 +227,17 @@ bool node_health_set(struct node_health *h, uint64_t key, enum node_health_probe
     atomic_store(&s->probe, (uint32_t)probe);
     if (probe == NODE_HEALTH_UP)
         (void)restore(s, now_ns);
+    note_change(h);
     return true;
 }
 
 void node_health_begin_slow_start(struct node_health *h, uint64_t key, uint64_t now_ns)
 {
     struct node_health_slot *s = find_or_add(h, key, now_ns);
-    if (s != NULL)
-        atomic_store(&s->started_ns, now_ns);
+    if (s == NULL)
+        return;
+    atomic_store(&s->started_ns, now_ns);
+    note_change(h);
 }
 
 void node_health_get(const struct node_health *h, uint64_t key, struct node_health_info *ret)
@@ -242,4 +260,5 @@ void node_health_remove(struct node_health *h, uint64_t key)
         return;
     clear(s);
     atomic_store_explicit(&s->key, NODE_FREE, memory_order_release);
+    note_change(h);
 }

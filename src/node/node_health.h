@@ -48,6 +48,10 @@ struct node_health_handle {
     bool known;
 };
 
+/* Returns a number that grows when an upstream is added, removed, ejected or restored, gets an
+ * active result, or begins a slow start. Earlier releases count only additions. */
+uint64_t node_health_changes(const struct node_health *h);
+
 /* Returns true if m->key may have a slot. Otherwise the upstream is healthy. */
 bool node_health_is_tracked(const struct node_health *h, struct node_health_handle *m);
 

@@ -205,6 +205,7 @@ export const SERVICE_OPTIONS = {
     http2: { rare: true, add: fields((r, world) => ({ urls: [world.upstreams.https], http2: true })), acted: upstreamSaw('https 2.0') },
     discover: { rare: true, add: fields((r) => ({ urls: undefined, http2: false, discover: { srv: `_http._tcp.n${r.below(9)}.test` } })) },
     balance: { add: fields((r) => ({ balance: r.pick(['least_conn', 'hash']) })) },
+    peakEwma: { rare: true, add: fields({ balance: 'peak_ewma' }) },
     healthCheck: { add: fields({ healthPath: '/health', healthInterval: '300ms' }) },
     sticky: { rare: true, add: fields({ sticky: { cookie: 'pin' } }), acted: hasHeader('set-cookie') },
     slowStart: { rare: true, add: fields({ slowStart: '1s' }) },

@@ -180,6 +180,8 @@ static void set_balance(struct converter *c, const json_t *upstream)
             hash_on != NULL && strcmp(hash_on, "none") != 0 ? "consistent-hashing" : "round-robin";
     if (strcmp(algorithm, "least-connections") == 0)
         (void)json_object_set_new(c->result, "balance", json_string("least_conn"));
+    else if (strcmp(algorithm, "latency") == 0)
+        (void)json_object_set_new(c->result, "balance", json_string("peak_ewma"));
     else if (strcmp(algorithm, "consistent-hashing") == 0)
         set_hash(c, upstream);
     else if (strcmp(algorithm, "round-robin") != 0)

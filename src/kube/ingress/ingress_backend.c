@@ -81,7 +81,7 @@ static void add_balancing(struct annotations *a, json_t *fields)
     const char *variable = annotations_text(a, "upstream-hash-by");
     const char *key = variable != NULL ? hash_key_of(a->t, variable) : NULL;
     if (annotations_is(a, "load-balance", "ewma"))
-        kube_json_set_text(fields, "balance", "least_conn");
+        kube_json_set_text(fields, "balance", "peak_ewma");
     else if (annotations_text(a, "load-balance") != NULL &&
              !annotations_is(a, "load-balance", "round_robin"))
         annotations_lose(a, "load-balance", "must be round_robin or ewma");

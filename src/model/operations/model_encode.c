@@ -190,6 +190,8 @@ uint64_t model_encode_format(const struct model_resource *r)
         format = 6;
     if (r->kind == MODEL_ROUTE && route_match_has_regex_path(&r->route))
         format = 7;
+    if (r->kind == MODEL_SERVICE && r->service.balance == MODEL_BALANCE_PEAK_EWMA)
+        format = 10;
     const struct fields_table table = fields_of(r->kind);
     for (size_t i = 0; i < table.n; i++) {
         const struct fields_field *f = &table.v[i];

@@ -16,6 +16,7 @@
 #include "proxy/client_ip.h"
 #include "proxy/forward/failure_attribution.h"
 #include "proxy/forward/proxy_concurrency.h"
+#include "proxy/forward/proxy_latency.h"
 #include "proxy/forward/proxy_pin.h"
 #include "proxy/forward/proxy_ranks.h"
 #include "proxy/forward/proxy_sticky.h"
@@ -23,6 +24,7 @@
 #include "proxy/proxy_policy.h"
 #include "upstream/balancer/balancer.h"
 #include "upstream/balancer/slow_start.h"
+#include "upstream/health/health_summary.h"
 
 enum { DISCOVERY_POLL_MS = 5 };
 
@@ -33,6 +35,13 @@ struct health_snapshot {
     struct balance_set half_open; /* their ejection has expired; one probe may be sent */
     uint64_t now_ns;              /* 0: the clock was not read yet */
 };
+
+static struct balance_set without(struct balance_set s, const struct balance_set *others)
+{
+    for (size_t i = 0; i < BALANCE_MAX / 64; i++)
+        s.bits[i] &= ~others->bits[i];
+    return s;
+}
 
 static void read_health(const struct proxy_request *r, struct catalog_service *s,
                         struct health_snapshot *o)
@@ -46,7 +55,15 @@ static void read_health(const struct proxy_request *r, struct catalog_service *s
     if (s->health == NULL)
         return;
     const struct node_health *health = node_segment_health(r->proxy->options.node);
-    for (size_t i = 0; i < s->url_count; i++) {
+    const struct balance_set *to_read = &o->all;
+    if (s->health_summary != NULL) {
+        health_summary_update(s->health_summary, health, s->health, s->url_count,
+                              loop_now_ms(r->proxy->loop));
+        o->usable = without(o->all, &s->health_summary->down);
+        to_read = &s->health_summary->ejected;
+    }
+    for (size_t i = balance_set_next(to_read, 0, s->url_count); i != BALANCE_NONE;
+         i = balance_set_next(to_read, i + 1, s->url_count)) {
         if (!node_health_is_tracked(health, &s->health[i]))
             continue;
         if (o->now_ns == 0)
@@ -86,19 +103,27 @@ struct str proxy_balancer_hash_key(const struct proxy_request *r, struct str has
     return key.len > 0 ? key : client_ip_address(r);
 }
 
-/* shares is NULL, or makes endpoints in slow start look busier. */
+struct in_flight_source {
+    const struct node_counts *counts;
+    const struct node_health_handle *endpoints;
+    const uint32_t *shares; /* NULL, or makes endpoints in slow start look busier */
+};
+
+static uint32_t read_in_flight(const void *user, size_t i)
+{
+    const struct in_flight_source *from = user;
+    const uint32_t n = node_counts_sum(from->counts, from->endpoints[i].key);
+    return from->shares != NULL ? (uint32_t)((uint64_t)n * SLOW_START_FULL / from->shares[i]) : n;
+}
+
 static size_t pick_with_counts(const struct proxy_request *r, const struct catalog_service *s,
                                const struct balance_set *candidates,
                                struct balancer_context context, const uint32_t *shares)
 {
-    const struct node_counts *counts = node_segment_counts(r->proxy->options.node);
-    static uint32_t in_flight[BALANCE_MAX]; /* too large for the stack, like shares */
-    for (size_t i = 0; i < s->url_count; i++)
-        in_flight[i] =
-            balance_set_has(candidates, i) ? node_counts_sum(counts, s->health[i].key) : 0;
-    for (size_t i = 0; shares != NULL && i < s->url_count; i++)
-        in_flight[i] = (uint32_t)((uint64_t)in_flight[i] * SLOW_START_FULL / shares[i]);
-    context.in_flight = in_flight;
+    const struct in_flight_source source = {node_segment_counts(r->proxy->options.node), s->health,
+                                            shares};
+    context.in_flight = read_in_flight;
+    context.user = &source;
     return balancer_pick(s->balancer, candidates, &context);
 }
 
@@ -112,8 +137,9 @@ __attribute__((noinline)) static size_t pick_by_rank(const struct proxy_request 
                                                      struct balance_set candidates,
                                                      struct balancer_context context)
 {
-    static uint32_t shares[BALANCE_MAX];
-    proxy_ranks_narrow(r->proxy, s, context.hash_key, &candidates, shares);
+    static uint32_t room[BALANCE_MAX]; /* too large for the stack */
+    const uint32_t *shares =
+        proxy_ranks_narrow(r->proxy, s, context.hash_key, &candidates, room) ? room : NULL;
     return counts_in_flight(s) ? pick_with_counts(r, s, &candidates, context, shares)
                                : balancer_pick(s->balancer, &candidates, &context);
 }
@@ -287,13 +313,6 @@ enum proxy_action proxy_balancer_step(struct proxy_request *r)
     return proxy_balancer_first(r);
 }
 
-static struct balance_set without(struct balance_set s, const struct balance_set *others)
-{
-    for (size_t i = 0; i < BALANCE_MAX / 64; i++)
-        s.bits[i] &= ~others->bits[i];
-    return s;
-}
-
 /* Returns NULL at the arena's limit. */
 static struct proxy_balancer_failures *failures_of(struct proxy_request *r)
 {
@@ -361,6 +380,11 @@ void proxy_balancer_begin(struct proxy_request *r)
     c->counted = true;
 }
 
+static bool observes(const struct proxy_request *r)
+{
+    return r->attempt.balancer.selected && r->service->balancer->type->observe != NULL;
+}
+
 static void release_probe(struct proxy_request *r)
 {
     struct proxy_balancer_state *c = &r->attempt.balancer;
@@ -376,6 +400,8 @@ void proxy_balancer_end(struct proxy_request *r)
     struct proxy_balancer_state *c = &r->attempt.balancer;
     if (c->counted) {
         c->counted = false;
+        if (observes(r) && r->attempt.head == NULL)
+            proxy_latency_on_no_response(r);
         node_counts_decrement(node_segment_counts(r->proxy->options.node), r->proxy->options.worker,
                               c->slot);
     }
@@ -424,6 +450,8 @@ void proxy_balancer_on_response(struct proxy_request *r)
 {
     struct proxy_balancer_state *c = &r->attempt.balancer;
     struct catalog_service *s = r->service;
+    if (observes(r))
+        proxy_latency_on_response(r);
     if (!c->selected || s->health == NULL || s->health_policy.max_fails == 0)
         return;
     uint16_t status = r->attempt.head->status;
@@ -447,6 +475,8 @@ void proxy_balancer_on_failure(struct proxy_request *r)
     if (!a->balancer.selected || s->health == NULL)
         return;
     const bool is_failure = failure_attribution_is_failure(r);
+    if (is_failure && observes(r))
+        proxy_latency_on_failure(r);
     if (is_failure) {
         add_error(r,
                   a->timed_out ? "timed out waiting for the response"

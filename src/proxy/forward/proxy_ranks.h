@@ -6,9 +6,10 @@
 #include "proxy/proxy_request.h"
 
 /* Keeps the candidates of the lowest rank, and leaves out those in slow start by chance. At least
- * one stays. Sets shares (upstream/balancer/slow_start.h) for the remaining ones. hash_key is empty
- * unless the algorithm uses one. */
-void proxy_ranks_narrow(const struct proxy *p, const struct catalog_service *s, struct str hash_key,
+ * one stays. Returns true if it has set shares (upstream/balancer/slow_start.h) for the remaining
+ * ones; otherwise all have a full share. hash_key is empty unless the algorithm uses one. The
+ * service's health summary must be up to date. */
+bool proxy_ranks_narrow(const struct proxy *p, const struct catalog_service *s, struct str hash_key,
                         struct balance_set *candidates, uint32_t shares[BALANCE_MAX]);
 
 /* Counts the current attempt if it goes to a backup server or a draining endpoint. */

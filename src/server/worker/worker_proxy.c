@@ -123,7 +123,9 @@ void worker_proxy_open(struct worker *w)
     struct catalog_options catalog = {.default_namespace = !c->disable_default_namespace,
                                       .policies = &policy_table,
                                       .client = w->client,
-                                      .node = w->node};
+                                      .node = w->node,
+                                      .worker = w->index,
+                                      .workers = w->launch->workers};
     w->catalog = catalog_create(w->vm, &catalog);
     w->global_headers = mem_calloc(c->proxy.global_headers.n + 1, sizeof(*w->global_headers));
     for (size_t i = 0; i < c->proxy.global_headers.n; i++) {

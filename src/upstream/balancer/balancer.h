@@ -15,10 +15,18 @@ struct rotation;
 /* The request data that an algorithm may use. */
 struct balancer_context {
     struct str hash_key; /* empty unless the algorithm's row has uses_hash_key */
-    /* The node's requests in flight, by index; valid for candidates only. NULL unless the type has
-     * counts_in_flight and there is a node segment. */
-    const uint32_t *in_flight;
+    /* Returns the node's requests in flight to a candidate. Each call reads shared memory. NULL
+     * unless the type has counts_in_flight and there is a node segment. */
+    uint32_t (*in_flight)(const void *user, size_t index);
+    const void *user;
     size_t previous; /* The pick of the previous attempt; BALANCE_NONE for the first attempt. */
+};
+
+/* What an attempt has shown about its endpoint. */
+enum balancer_outcome {
+    BALANCER_SERVED,  /* the response head took the given time */
+    BALANCER_UNKNOWN, /* serving would have taken at least that time: a cancellation, a 4xx */
+    BALANCER_FAILED,
 };
 
 struct balancer_type {
@@ -29,6 +37,8 @@ struct balancer_type {
     /* Returns one of the candidates, or BALANCE_NONE if there is none. */
     size_t (*pick)(struct balancer *b, const struct balance_set *candidates,
                    const struct balancer_context *context);
+    /* Optional; requires counts_in_flight. Receives the outcome of this worker's attempts. */
+    void (*observe)(struct balancer *b, size_t index, enum balancer_outcome outcome, uint64_t ns);
 };
 
 #define BALANCER(symbol, name, uses_hash_key) extern const struct balancer_type balancer_##name;
@@ -39,8 +49,10 @@ struct balancer_type {
 struct balancer {
     const struct balancer_type *type;
     struct rotation *rotation;
-    void *state; /* NULL: the type has no create_state */
+    void *state;     /* NULL: the type has no create_state */
+    uint64_t random; /* for balancer_draw() */
     size_t count;
+    int64_t weight_max;
     int64_t weights[];
 };
 
@@ -57,6 +69,9 @@ void balancer_destroy(struct balancer *b);
 
 /* Copies the rotation state of old, which must have the same endpoints and weights. */
 void balancer_inherit(struct balancer *b, const struct balancer *old);
+
+/* For algorithms: returns a random one of the candidates, which are size > 0 in number. */
+size_t balancer_draw(struct balancer *b, const struct balance_set *candidates, size_t size);
 
 /* Returns the index of a candidate, or BALANCE_NONE if there is none. */
 static inline size_t balancer_pick(struct balancer *b, const struct balance_set *candidates,

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 
@@ -110,4 +111,20 @@ size_t rotation_next(struct rotation *r, const struct balance_set *candidates)
     if (i != BALANCE_NONE)
         r->next = i + 1;
     return i;
+}
+
+void rotation_stagger(struct rotation *r, uint32_t worker, uint32_t workers)
+{
+    if (worker == 0)
+        return;
+    assert(worker < workers);
+    if (!r->weighted) {
+        r->next = r->count * worker / workers;
+        return;
+    }
+    /* A cycle may have millions of turns, but each part of it is spread evenly. */
+    struct balance_set all;
+    memset(&all, UINT8_MAX, sizeof(all));
+    for (uint32_t i = 0; i < worker; i++)
+        (void)next_weighted(r, &all);
 }

@@ -14,6 +14,9 @@ struct rotation *rotation_create(const int64_t *weights, size_t count);
 /* Accepts NULL. */
 void rotation_destroy(struct rotation *r);
 
+/* Moves a new rotation to the start of one of several workers, so that their first picks differ. */
+void rotation_stagger(struct rotation *r, uint32_t worker, uint32_t workers);
+
 /* Copies the position of old, which must have the same weights. */
 void rotation_inherit(struct rotation *r, const struct rotation *old);
 

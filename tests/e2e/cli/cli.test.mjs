@@ -167,7 +167,7 @@ test('help is generated from the field table', async () => {
         assert.match(stdout, /^usage: dgate-cli service create /, line);
         assert.match(stdout, /--urls LIST +required: upstream URLs/, line);
         assert.match(stdout.replace(/\s+/g, ' '), /--failTimeout DURATION how long a URL stays ejected; then one request at a time probes it \(1ms to 24h; default 10s\)/, line);
-        assert.match(stdout.replace(/\s+/g, ' '), /\(round_robin, least_conn, hash; default round_robin\)/, line);
+        assert.match(stdout.replace(/\s+/g, ' '), /\(round_robin, least_conn, hash, peak_ewma; default round_robin\)/, line);
     }
     assert.match((await run('service')).stdout, /^usage: dgate-cli service ACTION/);
     assert.match((await run('')).stdout, /\n {2}route +manage routes/);

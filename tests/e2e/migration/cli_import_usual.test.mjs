@@ -163,3 +163,12 @@ test('a YAML dump of over 10,000 routes is imported', async () => {
     assert.equal(status, 0, stderr);
     assert.equal(JSON.parse(stdout).routes.length, 10001);
 });
+
+test('the algorithm latency becomes peak_ewma', () => withKong(async ({ load }) => {
+    const { status, stdout, stderr } = await load({
+        services: [{ name: 's', host: 'pool', routes: [{ name: 'r', paths: ['/'] }] }],
+        upstreams: [{ name: 'pool', algorithm: 'latency', targets: [{ target: '127.0.0.1:1' }, { target: '127.0.0.1:2' }] }],
+    });
+    assert.equal(status, 0, stderr);
+    assert.match(stdout, /balance: peak_ewma/);
+}));

@@ -443,7 +443,7 @@ test('fields of a service that make no sense are refused with what is wrong', as
     await withGateway({}, async (gateway) => {
         const base = { name: 's', urls: ['http://a', 'http://b'] };
         for (const [more, text] of [
-            [{ balance: 'random' }, /balance: must be round_robin or least_conn or hash, not "random"/],
+            [{ balance: 'random' }, /balance: must be round_robin or least_conn or hash or peak_ewma, not "random"/],
             [{ hashOn: 'path' }, /hashOn: has no effect without "balance": "hash"/],
             [{ balance: 'hash', hashOn: 'query:x' }, /hashOn: must be ip, path, header:NAME or cookie:NAME/],
             [{ weights: [1] }, /weights: must have as many elements as urls: 2, not 1/],

@@ -43,11 +43,11 @@ static void test_only_new_values_need_the_new_format(void **state)
         assert_int_equal(format_of(rows[i].members), rows[i].format);
 }
 
-static uint64_t format_of_service(double budget)
+static uint64_t format_of_service(double budget, const char *balance)
 {
     struct model_problems problems = {0};
-    json_t *input = json_pack("{s:s, s:[s], s:i, s:f}", "name", "s", "urls", "http://h", "retries",
-                              1, "retryBudget", budget);
+    json_t *input = json_pack("{s:s, s:[s], s:i, s:f, s:s}", "name", "s", "urls", "http://h",
+                              "retries", 1, "retryBudget", budget, "balance", balance);
     struct model_resource *r =
         model_decode(MODEL_SERVICE, input, MODEL_FROM_API, "default", "", &problems);
     assert_non_null(r);
@@ -61,8 +61,15 @@ static uint64_t format_of_service(double budget)
 static void test_a_fractional_percentage_needs_format_9(void **state)
 {
     (void)state;
-    assert_int_equal(format_of_service(5), 7);
-    assert_int_equal(format_of_service(0.5), 9);
+    assert_int_equal(format_of_service(5, "hash"), 7);
+    assert_int_equal(format_of_service(0.5, "hash"), 9);
+}
+
+static void test_peak_ewma_needs_format_10(void **state)
+{
+    (void)state;
+    assert_int_equal(format_of_service(0, "peak_ewma"), 10);
+    assert_int_equal(format_of_service(0.5, "peak_ewma"), 10);
 }
 
 int main(void)
@@ -70,6 +77,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_new_values_need_the_new_format),
         cmocka_unit_test(test_a_fractional_percentage_needs_format_9),
+        cmocka_unit_test(test_peak_ewma_needs_format_10),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

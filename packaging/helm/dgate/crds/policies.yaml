@@ -143,12 +143,13 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   balance:
-                    description: 'load-balancing algorithm: round robin, fewest requests in flight, or hash of hashOn'
+                    description: 'load-balancing algorithm: round robin, fewest requests in flight, hash of hashOn, or lowest latency'
                     type: string
                     enum:
                     - round_robin
                     - least_conn
                     - hash
+                    - peak_ewma
                   hashOn:
                     description: 'hash key for balance hash: ip, path, header:NAME or cookie:NAME; empty: ip'
                     type: string

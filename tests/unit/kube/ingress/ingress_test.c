@@ -162,7 +162,7 @@ static void test_settings(void **state)
         {WITH(N "backend-protocol: GRPCS"), "service: {http2Only: true, tlsSkipVerify: true}", ""},
         {WITH(N "upstream-hash-by: $http_x_user"),
          "service: {balance: hash, hashOn: 'header:x-user'}", ""},
-        {WITH(N "load-balance: ewma"), "service: {balance: least_conn}", ""},
+        {WITH(N "load-balance: ewma"), "service: {balance: peak_ewma}", ""},
         {WITH(N "affinity: cookie, " N "session-cookie-name: s, " N
                 "session-cookie-max-age: '1', " N "session-cookie-samesite: None"),
          "service: {sticky: {cookie: s, maxAge: 1000000000, sameSite: none}}", ""},

@@ -331,7 +331,7 @@ static void invalid_input(void **state)
         {MODEL_SERVICE, "{\"urls\":[\"http://h:99999\",\"http://u:p@h\"]}",
          "urls[0]: is not|urls[1]: is not"},
         {MODEL_SERVICE, "{\"balance\":\"random\"}",
-         "balance: must be round_robin or least_conn or hash, not \"random\""},
+         "balance: must be round_robin or least_conn or hash or peak_ewma, not \"random\""},
         {MODEL_SERVICE, "{\"hashOn\":\"query:a\"}",
          "hashOn: must be ip, path, header:NAME or cookie:NAME"},
         {MODEL_SERVICE, "{\"hashOn\":\"header:\"}", "hashOn: the header or cookie name"},

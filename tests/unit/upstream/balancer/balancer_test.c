@@ -1,13 +1,14 @@
 #include "testing.h"
 #include "upstream/balancer/balancer.h"
+#include "upstream/balancer/rotation.h"
 
-enum { ENDPOINTS = 8, KEYS = 40000 };
+enum { ENDPOINTS = 8, MANY = 2000, KEYS = 40000 };
 
-static struct str names[ENDPOINTS];
+static struct str names[MANY];
 
 static struct balancer *make(const struct balancer_type *type, size_t n, const int64_t *weights)
 {
-    static char texts[ENDPOINTS][40];
+    static char texts[MANY][40];
     for (size_t i = 0; i < n; i++) {
         (void)snprintf(texts[i], sizeof(texts[i]), "http://10.0.0.%zu:80", i);
         names[i] = str_of(texts[i]);
@@ -33,12 +34,21 @@ static size_t pick_first(struct balancer *b, const struct balance_set *candidate
     return pick_retry(b, candidates, BALANCE_NONE);
 }
 
+static size_t reads; /* of requests in flight */
+
+static uint32_t read_in_flight(const void *user, size_t i)
+{
+    reads++;
+    return ((const uint32_t *)user)[i];
+}
+
 static size_t pick_by_load(struct balancer *b, const struct balance_set *candidates,
                            const uint32_t *in_flight)
 {
-    return balancer_pick(
-        b, candidates,
-        &(struct balancer_context){.in_flight = in_flight, .previous = BALANCE_NONE});
+    return balancer_pick(b, candidates,
+                         &(struct balancer_context){.in_flight = read_in_flight,
+                                                    .user = in_flight,
+                                                    .previous = BALANCE_NONE});
 }
 
 static size_t pick_by_key(struct balancer *b, const struct balance_set *candidates, struct str key)
@@ -263,6 +273,147 @@ static void test_hash_picks_are_stable(void **state)
     balancer_destroy(b);
 }
 
+/* The digests of 5,000 picks each were recorded with release c44c59c, which scored every endpoint. */
+static void test_hash_picks_among_many_are_stable(void **state)
+{
+    static const struct {
+        size_t n;
+        int64_t weight_step; /* the weights are 1 + i * step % 1000 */
+        size_t every;        /* every such endpoint is a candidate */
+        uint64_t digest;
+    } rows[] = {
+        {2, 0, 1, 93038928259},         {20, 0, 1, 302095908544},   {20, 999, 3, 932166614196},
+        {MANY, 0, 1, 40514098642},      {MANY, 0, 7, 938595365368}, {MANY, 37, 1, 256553365960},
+        {MANY, 500, 301, 603662489619},
+    };
+    static int64_t weights[MANY];
+    (void)state;
+    for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
+        struct balance_set some = {0};
+        uint64_t digest = 0;
+        for (size_t i = 0; i < rows[row].n; i++) {
+            weights[i] = 1 + (int64_t)i * rows[row].weight_step % 1000;
+            if ((i + 1) % rows[row].every == 0)
+                balance_set_add(&some, i);
+        }
+        struct balancer *b = make(&balancer_hash, rows[row].n, weights);
+        for (int key = 0; key < 5000; key++)
+            digest = (digest * 4099 + endpoint_of(b, &some, key)) % 1000000000039u;
+        assert_int_equal(digest, rows[row].digest);
+        balancer_destroy(b);
+    }
+}
+
+static void test_least_conn_among_many_reads_a_sample(void **state)
+{
+    static uint32_t active[MANY];
+    (void)state;
+    struct balancer *b = make(&balancer_least_conn, MANY, NULL);
+    struct balance_set even = {0};
+    for (size_t i = 0; i < MANY; i += 2) {
+        balance_set_add(&even, i);
+        active[i] = i % 200 == 0 ? 50 : 0;
+    }
+    for (int i = 0; i < 5 * MANY / 2; i++) {
+        reads = 0;
+        active[pick_by_load(b, &even, active)]++;
+        assert_in_range(reads, 1, 8);
+    }
+    for (size_t i = 0; i < MANY; i++) {
+        if (i % 200 == 0)
+            assert_int_equal(active[i], 50);
+        else
+            assert_in_range(active[i], 0, i % 2 == 0 ? 8 : 0);
+    }
+    balancer_destroy(b);
+}
+
+/* 32 workers send two requests each to 16 endpoints. */
+static void test_workers_start_at_different_endpoints(void **state)
+{
+    enum { WORKERS = 32, N = 16 };
+    static const int64_t weights[N] = {2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1};
+    const struct balance_set all = first(N);
+    (void)state;
+    for (int weighted = 0; weighted < 2; weighted++) {
+        size_t seen[N] = {0};
+        for (uint32_t worker = 0; worker < WORKERS; worker++) {
+            struct balancer *b = make(&balancer_round_robin, N, weighted ? weights : NULL);
+            rotation_stagger(b->rotation, worker, WORKERS);
+            seen[pick_first(b, &all)]++;
+            seen[pick_first(b, &all)]++;
+            balancer_destroy(b);
+        }
+        for (size_t i = 0; i < N; i++)
+            assert_in_range(seen[i], weighted ? 2 * weights[i] : 4, weighted ? 3 * weights[i] : 4);
+    }
+}
+
+/* Sends 10,000 requests, one at a time, to five endpoints. The first has the given outcome and
+ * latency, and the others serve in 10 ms. Returns how many the first gets. */
+static size_t share_of_first(struct balancer *b, enum balancer_outcome outcome, uint64_t ms)
+{
+    static const uint32_t none[ENDPOINTS];
+    const struct balance_set all = first(5);
+    size_t count = 0;
+    for (int i = 0; i < 10000; i++) {
+        const size_t at = pick_by_load(b, &all, none);
+        b->type->observe(b, at, at == 0 ? outcome : BALANCER_SERVED, (at == 0 ? ms : 10) * 1000000);
+        count += at == 0;
+    }
+    return count;
+}
+
+static void test_peak_ewma_avoids_an_endpoint_until_it_recovers(void **state)
+{
+    static const struct {
+        enum balancer_outcome outcome;
+        uint64_t ms;
+    } rows[] = {{BALANCER_SERVED, 20},
+                {BALANCER_SERVED, 60000},
+                {BALANCER_FAILED, 0},
+                {BALANCER_UNKNOWN, 1000}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct balancer *b = make(&balancer_peak_ewma, 5, NULL);
+        for (int round = 0; round < 2; round++) {
+            assert_in_range(share_of_first(b, rows[i].outcome, rows[i].ms), 50, 100);
+            assert_in_range(share_of_first(b, BALANCER_SERVED, 10), 1900, 2000);
+        }
+        balancer_destroy(b);
+    }
+}
+
+static void test_peak_ewma_prefers_only_fast_successes(void **state)
+{
+    (void)state;
+    struct balancer *b = make(&balancer_peak_ewma, 5, NULL);
+    assert_int_equal(share_of_first(b, BALANCER_UNKNOWN, 0), 2000);
+    assert_in_range(share_of_first(b, BALANCER_SERVED, 1), 3500, 4500);
+    assert_in_range(share_of_first(b, BALANCER_FAILED, 0), 50, 100);
+    balancer_destroy(b);
+}
+
+static void test_peak_ewma_follows_weights_and_requests_in_flight(void **state)
+{
+    static const struct {
+        uint32_t active[2];
+        size_t firsts; /* of 40 */
+    } rows[] = {{{0, 0}, 30}, {{6, 2}, 30}, {{9, 1}, 0}, {{3, 3}, 40}};
+    const struct balance_set all = first(2);
+    const struct balance_set empty = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct balancer *b = make(&balancer_peak_ewma, 2, (const int64_t[]){300, 100});
+        size_t firsts = 0;
+        for (int n = 0; n < 40; n++)
+            firsts += pick_by_load(b, &all, rows[i].active) == 0;
+        assert_int_equal(firsts, rows[i].firsts);
+        assert_true(pick_by_load(b, &empty, rows[i].active) == BALANCE_NONE);
+        balancer_destroy(b);
+    }
+}
+
 static void test_retry_picks_next_candidate(void **state)
 {
     (void)state;
@@ -290,6 +441,12 @@ int main(void)
         cmocka_unit_test(test_hash_is_consistent),
         cmocka_unit_test(test_hash_with_duplicate_urls),
         cmocka_unit_test(test_hash_picks_are_stable),
+        cmocka_unit_test(test_hash_picks_among_many_are_stable),
+        cmocka_unit_test(test_least_conn_among_many_reads_a_sample),
+        cmocka_unit_test(test_workers_start_at_different_endpoints),
+        cmocka_unit_test(test_peak_ewma_avoids_an_endpoint_until_it_recovers),
+        cmocka_unit_test(test_peak_ewma_prefers_only_fast_successes),
+        cmocka_unit_test(test_peak_ewma_follows_weights_and_requests_in_flight),
         cmocka_unit_test(test_retry_picks_next_candidate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
