@@ -207,6 +207,8 @@ export interface Host {
     // undefined: the upstream's response cannot have a body.
     bodyBytes(handle: number, side: Side): ArrayBuffer | undefined;
     bodyText(handle: number, side: Side): string | undefined;
+    // For JSON.parse(). false: wait for the ticket, and call it again without one. A ticket of 0 throws instead.
+    bodyText(handle: number, side: Side, ticket: number): string | undefined | false;
     bodyWrite(handle: number, side: Side, data: Bytes): void;
     bodySetStream(handle: number): void; // a stream replaces the upstream's body
     bodyCollected(handle: number, data: Bytes): void; // all data of that stream
@@ -279,6 +281,7 @@ export interface Host {
     collectorAdd(handle: number, id: number, chunk: Uint8Array | number | null, ticket: number): boolean | string; // false: wait; a string: failed
     collectorTake(handle: number, id: number, asText: boolean): ArrayBuffer | string;
     collectorClose(handle: number, id: number): void;
+    valuesReserve(handle: number, json: Uint8Array, side: Side | undefined, ticket: number): boolean; // false: wait
     // The number of a stream, or undefined when the body is there as a whole.
     bodyStream(handle: number, side: Side): number | undefined;
     // For the coding of the upstream's body; undefined when it has none that is known.

@@ -123,7 +123,7 @@ export class Request {
     }
 
     readJson(): unknown {
-        return JSON.parse(host.bodyText(this.#handle, Side.Request) as string);
+        return JSON.parse(host.bodyText(this.#handle, Side.Request, 0) as string);
     }
 
     // The body piece by piece, before the request goes to a service; null when there is none.

@@ -2,7 +2,7 @@
 
 import { resume } from "./async_context";
 import { jsonText, requireBytes } from "./body";
-import { currentContext } from "./current";
+import { currentContext, nextTicket } from "./current";
 import { GatewayError } from "./errors";
 import { parseSetCookie, type Cookie } from "./cookies";
 import { Fields } from "./fields";
@@ -15,7 +15,7 @@ import { watchEvents, type OnEvent } from "./watch_events";
 import { hasBody, isUntouched, nativeSource, type Body } from "./web/body";
 import { NativeStream } from "./web/native_stream";
 import { pump, type Source } from "./web/pump";
-import { readAll } from "./web/read_all";
+import { readAll, roomFor } from "./web/read_all";
 import { ReceivedBody } from "./web/received_body";
 import { isDisturbed, isStream, type Stream } from "./web/streams";
 
@@ -82,9 +82,17 @@ export class Upstream {
 
     readJson(): Promise<unknown> {
         return this.#read(() => {
-            const text = host.bodyText(this.#handle, Side.Upstream);
+            const ticket = nextTicket();
+            const text = host.bodyText(this.#handle, Side.Upstream, ticket);
+            if (text === false) return this.#parseLater(ticket);
             return text === undefined ? undefined : (JSON.parse(text) as unknown);
         });
+    }
+
+    async #parseLater(ticket: number): Promise<unknown> {
+        const saved = currentContext();
+        resume(await roomFor(this.#handle, ticket), saved);
+        return JSON.parse(host.bodyText(this.#handle, Side.Upstream) as string) as unknown;
     }
 
     #read<T>(read: () => T | undefined): Promise<T> {

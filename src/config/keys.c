@@ -675,7 +675,7 @@ const struct keys_key keys_all[] = {
          "load shedding: JavaScript backlog of a namespace in a worker above which its new "
          "requests get 503; 0: never"),
     NUMBER(module_fetches, 32, 0, 10000, "maximum fetch() calls per request"),
-    NUMBER(fetch_connections, 64, 1, 65536,
+    NUMBER(fetch_connections, 256, 1, 65536,
            "fetch() connection pool size per host, namespace and worker; "
            "upstream_keepalive_ms applies"),
     NUMBER(fetch_queue, 1024, 0, MIB, "maximum fetch() calls waiting for a pooled connection"),

@@ -12,12 +12,13 @@ enum node_overload_kind {
     NODE_OVERLOAD_CONCURRENCY,
     NODE_OVERLOAD_DESCRIPTORS,
     NODE_OVERLOAD_TERMINATION,
+    NODE_OVERLOAD_FETCH_POOL,
 };
 
 struct node_overload_subject {
     enum node_overload_kind kind;
     struct str ns;
-    struct str name; /* of the service; for a termination, of the route; empty for descriptors */
+    struct str name; /* of the service; for a termination, of the route; else empty */
 };
 
 void node_overload_add(struct node_segment *s, const struct node_overload_subject *subject,

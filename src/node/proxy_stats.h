@@ -32,6 +32,8 @@
       "Requests rejected with 503 to protect an upstream, by limit.")                              \
     X(SHED_CONCURRENCY, "dgate_upstream_shed_total", "limit", "max_concurrent", NULL)              \
     X(SHED_ADAPTIVE, "dgate_upstream_shed_total", "limit", "adaptive", NULL)                       \
+    X(SHED_FETCH, "dgate_fetches_shed_total", NULL, "",                                            \
+      "Calls of fetch() that a full connection pool rejected.")                                    \
     X(DESCRIPTORS_CLIENT, "dgate_descriptors_denied_total", "use", "client",                       \
       "File descriptors that the budget denied; client: an upstream connection or a file.")        \
     X(DESCRIPTORS_FETCH, "dgate_descriptors_denied_total", "use", "fetch", NULL)                   \
@@ -70,8 +72,8 @@
     X(LIMITED_ROUTE_REQUESTS, "dgate_limit_hits_total", "limit", "route_requests", NULL)           \
     X(LIMITED_QUOTA, "dgate_limit_hits_total", "limit", "quota", NULL)                             \
     X(BODY_MEMORY_WAITED, "dgate_body_memory_shortages_total", "result", "waited",                 \
-      "Bodies that did not fit into limits.body_memory, by result; evicted: a slow upload; "       \
-      "skipped: a copy for a retry, a mirror or the cache.")                                       \
+      "Bodies that did not fit into limits.body_memory, or parsed into the heap, by result; "      \
+      "evicted: a slow upload; skipped: a copy for a retry, a mirror or the cache.")               \
     X(BODY_MEMORY_REJECTED, "dgate_body_memory_shortages_total", "result", "rejected", NULL)       \
     X(BODY_MEMORY_EVICTED, "dgate_body_memory_shortages_total", "result", "evicted", NULL)         \
     X(BODY_MEMORY_SKIPPED, "dgate_body_memory_shortages_total", "result", "skipped", NULL)         \

@@ -195,6 +195,8 @@ struct script_host {
     void (*over_heap)(void *user, struct str ns, size_t bytes);
     /* A route's modules are reloaded because a limit terminated a run. May be NULL. */
     void (*discarded)(void *user, struct str ns, struct str route);
+    /* A full connection pool has rejected a fetch() of that namespace. May be NULL. */
+    void (*fetch_shed)(void *user, struct str ns, const char *reason);
     /* A program has loaded the module that site names, whose compiled code is js. why is what is
      * wrong with its exports, or empty. May be NULL. */
     void (*export_fault)(void *user, const struct script_call_site *site, struct str js,
@@ -312,6 +314,15 @@ struct script_fetch_observer {
     void (*end)(void *user, void *call, uint16_t status, struct str error);
 };
 
+/* What the worker lacked when it rejected an operation of a module. */
+enum script_shortage {
+    SCRIPT_SHORTAGE_NONE,
+    SCRIPT_SHORTAGE_BODY_MEMORY,
+    SCRIPT_SHORTAGE_HEAP, /* room for a parsed body: see script_values.h */
+    SCRIPT_SHORTAGE_FETCH_POOL,
+    SCRIPT_SHORTAGE_DESCRIPTORS,
+};
+
 /* A request as modules see it. The proxy owns it; its contents live as long as the run. */
 struct script_exchange {
     struct arena *arena; /* for data that modules add to the messages */
@@ -383,8 +394,8 @@ struct script_exchange {
     bool streams_body;
     /* a module listens to request.signal: the run lasts as long as the response */
     bool watches_client;
-    bool lacks_body_memory; /* the body budget has rejected a write or a fetch() of this call */
-    bool is_subrequest;     /* of ctx.fetchRoute() */
+    enum script_shortage shortage; /* the last one; the proxy resets it after each call */
+    unsigned depth;                /* of a subrequest of ctx.fetchRoute(); 0: a client's request */
     /* For a program with SCRIPT_REQUEST_FINISHED, or if script_run_must_queue_cancel(): set before
      * the run is detached or cancelled. The run then switches to this copy, and waits for
      * script_finish_begin(). */
@@ -424,6 +435,9 @@ bool script_vm_wants_restart(const struct script_vm *vm);
 
 /* Returns how often that limit was exceeded. */
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit);
+
+/* Returns the budget for parsed bodies (script_values.h), or NULL if there is none. */
+const struct body_budget *script_vm_values(const struct script_vm *vm);
 
 /* Returns the memory that counts for the heap limit, as of the last second. */
 size_t script_vm_heap_bytes(const struct script_vm *vm);

@@ -22,6 +22,7 @@ struct script_bindings {
     void (*body_fail)(struct script_run *r, const char *error);
     void (*body_drop)(struct script_run *r);
     void (*body_detach)(struct script_run *r, const struct script_exchange *x);
+    void (*body_end_waits)(struct script_run *r); /* host_collector_end_waits() */
 };
 
 #endif

@@ -335,6 +335,7 @@ static void init_modules(struct script_program *p, const struct model_route *rou
         if (options != NULL)
             u->options = json_dumps(options, JSON_COMPACT);
         p->may_fetch_route |= mentions(modules[i], STR("fetchRoute"));
+        p->may_read_json |= mentions(modules[i], STR("readJson"));
         p->may_retry |= mentions(modules[i], STR("retry"));
         p->may_await = p->may_await || mentions(modules[i], STR("async")) ||
                        mentions(modules[i], STR("Promise")) || mentions(modules[i], STR("then"));

@@ -22,6 +22,7 @@
 #include "script/script_pending.h"
 #include "script/script_program.h"
 #include "script/script_quotas.h"
+#include "script/script_values.h"
 #include "script/script_wait_until.h"
 #include "script/stop_counts.h"
 #include "script/vm_entry.h"
@@ -205,12 +206,13 @@ void script_run_strand(struct script_run *r)
     end_failed(r, SCRIPT_STRANDED, mem_strdup(text));
 }
 
-/* Ends the call's hold on the request body. Returns the copy, which the caller finishes. */
+/* Ends the call's hold on its bodies. Returns the copy of the request's, which the caller finishes. */
 static struct buf take_received(struct script_run *r)
 {
     const struct buf copy = r->received.copy;
     r->received.copy = (struct buf){0};
     body_budget_release(&r->received.claim);
+    script_values_release(r);
     return copy;
 }
 
@@ -395,6 +397,8 @@ void script_run_call(struct script_run *r, enum script_function f, struct str er
         script_run_report(vm);
         return;
     }
+    if (script_values_defer_call(r))
+        return;
     if (script_job_must_wait(r->program->realm))
         script_job_call(r, error_text);
     else

@@ -13,6 +13,7 @@ struct body_claim;
 struct host_stream;
 struct realm;
 struct script_module;
+struct script_values_wait;
 
 /* Result of a function call, as the runtime library reports it. */
 enum script_run_outcome { SCRIPT_RUN_DONE, SCRIPT_RUN_PARKED, SCRIPT_RUN_THREW };
@@ -35,6 +36,14 @@ struct script_received {
     bool is_complete;
     struct buf copy;          /* to start over with; it is whole if it has len bytes */
     struct body_claim *claim; /* once it is collected (host/host_collector.h); may be NULL */
+};
+
+/* The bodies that the current call has parsed. script_values.c operates on it. */
+struct script_values {
+    struct body_claim *claim;          /* may be NULL */
+    struct script_values_wait *asking; /* the parse for which the claim grows; may be NULL */
+    size_t size;                       /* estimated */
+    bool has_request;                  /* size includes the request body */
 };
 
 struct script_run {
@@ -90,6 +99,7 @@ struct script_run {
     uint32_t stream_count; /* total opened */
     struct script_body_stream body_stream;
     struct script_received received;
+    struct script_values values;
     struct script_routes *routes; /* owned; NULL until script_run_routes() */
     struct script_quotas *quotas; /* a reference; may be NULL */
     struct script_finish *finish; /* owned; NULL until script_finish_begin() */

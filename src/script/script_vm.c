@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/body_budget.h"
 #include "base/mem.h"
 #include "base/now.h"
 #include "base/time_units.h"
@@ -114,6 +115,11 @@ void script_vm_note_contention(struct script_vm *vm)
         vm->queue.contended_ms = loop_now_ms(vm->loop);
 }
 
+const struct body_budget *script_vm_values(const struct script_vm *vm)
+{
+    return vm->values;
+}
+
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit)
 {
     return vm->limit_hits[limit];
@@ -183,6 +189,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     vm->outbox = outbox_create();
     vm->fetches = host->fetch != NULL ? fetch_pool_create(loop, host->fetch) : NULL;
     vm->host.fetch = NULL;
+    vm->values = host->bodies != NULL ? body_budget_create(limits->heap_bytes) : NULL;
     vm->deferred.run = on_deferred;
     vm->eviction.run = on_eviction;
     script_clock_init(&vm->clock);
@@ -235,6 +242,7 @@ void script_vm_destroy(struct script_vm *vm)
     heap_collector_finish(vm);
     script_queue_finish(&vm->queue);
     cpu_burst_finish(&vm->burst);
+    body_budget_destroy(vm->values);
     free(vm->outbox);
     script_run_free_spare(vm);
     free(vm->slots);

@@ -52,6 +52,7 @@ struct script_vm {
     bool is_trial_inconclusive;
     char *trial_unusable; /* see struct script_trial_export; may be NULL */
     bool is_trial_certain;
+    struct body_budget *values; /* for script_values.h; NULL: no limit */
     struct leak_guard leaks;
     struct heap_collector collector;
     uint64_t uses;                     /* source of realm.last_use */

@@ -41,6 +41,20 @@ function add(origin: BodyOrigin, id: number, chunk: Uint8Array | number | null):
     return granted;
 }
 
+// Resolves when the heap has room for the values of a JSON body (src/script/script_values.h).
+export function roomFor(handle: number, ticket: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+        putWaiting(handle, ticket, { settle: () => resolve(), fail: (text) => reject(new TypeError(text)), abort: reject });
+    });
+}
+
+// Returns JSON that no collector has read, once it may be parsed.
+function admit(json: Uint8Array, origin: BodyOrigin | undefined): Uint8Array | Promise<Uint8Array> {
+    const handle = requireCurrent("a body");
+    const ticket = nextTicket();
+    return host.valuesReserve(handle, json, origin?.side, ticket) ? json : roomFor(handle, ticket).then(() => json);
+}
+
 // Reads the rest of a body, whose start is first, into that collector.
 async function collect(source: Source, origin: BodyOrigin, id: number, first: Uint8Array, use: Use): Promise<Whole> {
     const saved = currentContext();
@@ -87,7 +101,10 @@ export async function readAll(source: Source, origin?: BodyOrigin, use: Use = "b
             uncounted = undefined;
         }
         const chunk = chunkOf(resume(await source.read(), saved));
-        if (chunk === undefined) return joinBytes(pieces); // not what may still be the producer's
+        if (chunk === undefined) {
+            const whole = joinBytes(pieces.splice(0)); // not what may still be the producer's
+            return use === "json" && length > UNCOUNTED_MAX ? resume(await admit(whole, origin), saved) : whole;
+        }
         length += chunk.length;
         if (length > max) {
             const error = new TypeError(`the body is larger than ${max} bytes (limits.module_body_max)`);

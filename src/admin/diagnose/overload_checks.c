@@ -36,6 +36,8 @@ void overload_checks_route(struct findings *f, struct node_segment *node,
 void overload_checks_namespace(struct findings *f, struct node_segment *node, struct str ns)
 {
     const struct findings_subject subject = {ns.len > 0 ? "namespace" : "server", ns, ns};
-    const struct node_overload_subject record = {.kind = NODE_OVERLOAD_DESCRIPTORS, .ns = ns};
+    struct node_overload_subject record = {.kind = NODE_OVERLOAD_DESCRIPTORS, .ns = ns};
     report(f, node, FINDINGS_DESCRIPTORS_EXHAUSTED, subject, &record);
+    record.kind = NODE_OVERLOAD_FETCH_POOL;
+    report(f, node, FINDINGS_FETCH_POOL_FULL, subject, &record);
 }

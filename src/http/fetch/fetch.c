@@ -156,7 +156,7 @@ static void end(struct fetch *f)
     events->on_end(user);
 }
 
-static void fail(struct fetch *f, const char *what, const char *detail)
+static void fail_as(struct fetch *f, enum fetch_failure why, const char *what, const char *detail)
 {
     const struct fetch_events *events = f->events;
     void *user = f->user;
@@ -165,7 +165,12 @@ static void fail(struct fetch *f, const char *what, const char *detail)
                   STR_ARG(f->url.authority), what, detail != NULL ? " (" : "",
                   detail != NULL ? detail : "", detail != NULL ? ")" : "");
     release(f);
-    events->on_failed(user, e.msg);
+    events->on_failed(user, why, e.msg);
+}
+
+static void fail(struct fetch *f, const char *what, const char *detail)
+{
+    fail_as(f, FETCH_FAILED, what, detail);
 }
 
 /* Redirects. */
@@ -373,10 +378,13 @@ static void on_reset(struct exchange *x, const struct exchange_reset *why)
         loop_schedule(f->pool->loop, &f->task);
         return;
     }
-    const char *detail = why->detail;
-    if (detail == NULL && why->code == EXCHANGE_OVERLOADED)
-        detail = "limits.fetch_queue";
-    fail(f, exchange_reset_text(why->code), detail);
+    const char *what = exchange_reset_text(why->code);
+    if (why->code == EXCHANGE_OVERLOADED)
+        fail_as(f, FETCH_POOL_FULL, what, why->detail != NULL ? why->detail : "limits.fetch_queue");
+    else if (why->code == EXCHANGE_DESCRIPTORS)
+        fail_as(f, FETCH_NO_DESCRIPTOR, what, why->detail);
+    else
+        fail(f, what, why->detail);
 }
 
 /* Requests more of a streamed body. May free f. */

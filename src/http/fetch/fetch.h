@@ -62,13 +62,19 @@ struct fetch_response {
     int64_t content_length;     /* HTTP_LENGTH_UNKNOWN if absent, or if the body is decoded */
 };
 
+enum fetch_failure {
+    FETCH_FAILED,
+    FETCH_POOL_FULL, /* the queue was full, or no connection became free in time */
+    FETCH_NO_DESCRIPTOR,
+};
+
 /* Events come from the loop, never from within a call by the owner, except that fetch_read() inside
  * an event may trigger more. The fetch is already freed in on_end and on_failed. */
 struct fetch_events {
     void (*on_head)(void *user, const struct fetch_response *r);
     void (*on_data)(void *user, struct str data); /* decoded; at most what fetch_read() allowed */
     void (*on_end)(void *user);
-    void (*on_failed)(void *user, const char *text);
+    void (*on_failed)(void *user, enum fetch_failure why, const char *text);
     void (*on_writable)(void *user); /* only with streams_body: fetch_write() may continue */
 };
 

@@ -91,9 +91,10 @@ static void on_end(void *user)
     buffered_request_end(user);
 }
 
-static void on_failed(void *user, const char *text)
+static void on_failed(void *user, enum fetch_failure why, const char *text)
 {
     struct fetch_json *f = container_of(user, struct fetch_json, request);
+    (void)why;
     (void)err_set(&f->error, ERR_UNAVAILABLE, "%s", text);
     buffered_request_end(&f->request);
 }

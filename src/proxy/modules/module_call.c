@@ -37,6 +37,8 @@ static void on_call_done(void *user, const struct script_outcome *outcome)
     m->pending = false;
     r->times.module_ns += proxy_request_now(r) - r->times.call_ns;
     proxy_trace_call_end(r, outcome->status != SCRIPT_OK);
+    m->shortage = m->x.shortage;
+    m->x.shortage = SCRIPT_SHORTAGE_NONE;
     m->outcome = *outcome;
     m->outcome.request_body = NULL;
     if (outcome->request_body != NULL)
@@ -56,7 +58,6 @@ enum proxy_action module_call_begin(struct proxy_request *r, enum script_functio
     assert(!m->pending);
     m->pending = true;
     m->is_retrying = false;
-    m->x.lacks_body_memory = false;
     m->outcome = (struct script_outcome){.limit = SCRIPT_LIMIT_COUNT};
     struct str error = f == SCRIPT_ERROR_HANDLER ? r->failure.detail : (struct str){0};
     r->times.call_ns = proxy_request_now(r);
@@ -75,6 +76,22 @@ enum proxy_action module_call_shed(struct proxy_request *r, uint32_t retry_after
         .skip_error_handler = true,
     };
     return proxy_error_fail(r, &f);
+}
+
+/* The module is not at fault, so its log and its error count stay as they are. */
+static enum proxy_action fail_by_shortage(struct proxy_request *r, struct proxy_failure *f)
+{
+    const enum script_shortage shortage = r->modules->shortage;
+    if (shortage == SCRIPT_SHORTAGE_BODY_MEMORY)
+        return module_memory_reject(r);
+    if (shortage == SCRIPT_SHORTAGE_HEAP)
+        return module_memory_reject_values(r);
+    const bool is_pool = shortage == SCRIPT_SHORTAGE_FETCH_POOL;
+    f->code = is_pool ? PROXY_CODE_FETCH_OVERLOADED : PROXY_CODE_DESCRIPTORS_EXHAUSTED;
+    f->message = is_pool ? "the connection pool of a module's fetch() is full; try again"
+                         : "a module's fetch() got no file descriptor; try again";
+    f->retry_after_s = 1;
+    return proxy_error_fail(r, f);
 }
 
 enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code code,
@@ -118,8 +135,8 @@ enum proxy_action module_call_failed(struct proxy_request *r, enum proxy_code co
         break;
     case SCRIPT_OK:
     case SCRIPT_THREW:
-        if (r->modules->x.lacks_body_memory)
-            return module_memory_reject(r);
+        if (r->modules->shortage != SCRIPT_SHORTAGE_NONE)
+            return fail_by_shortage(r, &f);
         break;
     }
     return module_error_fail(r, &f);

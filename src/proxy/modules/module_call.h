@@ -26,6 +26,7 @@ struct proxy_modules {
     struct module_retry *saved;                /* NULL: the modules never retry */
     struct module_events *events;              /* NULL: the response is not watched */
     struct script_outcome outcome;
+    enum script_shortage shortage; /* of that call */
     /* See module_memory.h. */
     struct body_claim *claim; /* may be NULL */
     size_t reserved;          /* for the body that is being read; 0: nothing */

@@ -133,16 +133,26 @@ bool module_memory_hold(void *request, size_t extra)
                             held(r) + extra);
 }
 
-enum proxy_action module_memory_reject(struct proxy_request *r)
+static enum proxy_action reject(struct proxy_request *r, struct str detail)
 {
     const struct proxy_failure f = {
         .code = PROXY_CODE_BODY_MEMORY_EXHAUSTED,
         .message = "too many bodies are buffered; try again",
-        .detail = STR("the namespace's share of limits.body_memory is used up"),
+        .detail = detail,
         .retry_after_s = RETRY_AFTER_S,
         .skip_error_handler = true,
     };
     return proxy_error_fail(r, &f);
+}
+
+enum proxy_action module_memory_reject(struct proxy_request *r)
+{
+    return reject(r, STR("the namespace's share of limits.body_memory is used up"));
+}
+
+enum proxy_action module_memory_reject_values(struct proxy_request *r)
+{
+    return reject(r, STR("parsed bodies fill the namespace's share of limits.module_heap_mb"));
 }
 
 enum proxy_action module_memory_reject_slow(struct proxy_request *r)

@@ -13,6 +13,7 @@
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
 #include "proxy/forward/proxy_upload.h"
+#include "proxy/modules/module_call.h"
 #include "proxy/modules/module_credential.h"
 #include "proxy/modules/module_error.h"
 #include "proxy/modules/module_headers.h"
@@ -113,6 +114,8 @@ void module_stream_reject_body(struct proxy_request *r)
         (void)proxy_request_abort(r, EXCHANGE_CANCELED);
     } else if (r->flow.is_body_slow) {
         (void)module_memory_reject_slow(r);
+    } else if (r->modules->x.shortage == SCRIPT_SHORTAGE_HEAP) {
+        (void)module_memory_reject_values(r);
     } else {
         (void)module_memory_reject(r);
     }

@@ -237,10 +237,9 @@ struct script_routes *module_subrequest_open(void *user)
     p->proxy = r->proxy;
     ilist_push(&r->proxy->subrequest_parents, &p->node);
     arena_init(&p->arena, r->down->arena.limit);
-    if (r->subrequest != NULL) {
+    p->depth = module_subrequest_depth(r);
+    if (r->subrequest != NULL)
         p->root = ref(root_of(r->subrequest->parent));
-        p->depth = r->subrequest->parent->depth + 1;
-    }
     if (copy_request(p, r))
         return &p->routes;
     unref(p);
@@ -295,6 +294,11 @@ enum proxy_action module_subrequest_hide(struct proxy_request *r)
     return !r->subrequest->hides_credentials || module_credential_hide(r)
                ? PROXY_NEXT
                : proxy_error_out_of_memory(r);
+}
+
+unsigned module_subrequest_depth(const struct proxy_request *r)
+{
+    return r->subrequest != NULL ? r->subrequest->parent->depth + 1 : 0;
 }
 
 const struct http_head *module_subrequest_client_head(const struct proxy_request *r)

@@ -23,6 +23,9 @@ enum proxy_action module_subrequest_inherit(struct proxy_request *r);
 /* Step HIDE_CREDENTIAL: implements the option hideCredentials. */
 enum proxy_action module_subrequest_hide(struct proxy_request *r);
 
+/* Returns 0 for the request of a client, 1 for its subrequests, and so on. */
+unsigned module_subrequest_depth(const struct proxy_request *r);
+
 /* Returns the head that the client sent: r's own, or for a subrequest the outermost request's. */
 const struct http_head *module_subrequest_client_head(const struct proxy_request *r);
 

@@ -18,6 +18,7 @@
 #include "proxy/modules/module_finish.h"
 #include "proxy/modules/module_memory.h"
 #include "proxy/modules/module_retry.h"
+#include "proxy/modules/module_subrequest.h"
 #include "proxy/modules/proxy_program.h"
 #include "proxy/observe/proxy_trace.h"
 #include "proxy/proxy_error.h"
@@ -131,7 +132,7 @@ static bool fill_exchange(struct proxy_request *r)
     proxy_modules_show_service(r);
     x->stream_ops = r->proxy->flow;
     x->stream_user = r;
-    x->is_subrequest = r->subrequest != NULL;
+    x->depth = module_subrequest_depth(r);
     if (head->no_body || r->upload.buffered) {
         x->request_body.buffered = true;
         x->request_body.bytes = buf_str(&r->upload.buffer);

@@ -100,12 +100,13 @@ void proxy_stats_get(const struct proxy *p, struct proxy_stats *ret)
 {
     *ret = p->stats;
     const struct body_budget_stats bodies = body_budget_stats(p->options.bodies);
+    const struct script_vm *vm = catalog_vm(p->catalog);
+    const struct body_budget_stats values = body_budget_stats(script_vm_values(vm));
     ret->body_memory = bodies.used;
-    ret->counts[PROXY_COUNTER_BODY_MEMORY_WAITED] = bodies.waited;
-    ret->counts[PROXY_COUNTER_BODY_MEMORY_REJECTED] = bodies.rejected;
+    ret->counts[PROXY_COUNTER_BODY_MEMORY_WAITED] = bodies.waited + values.waited;
+    ret->counts[PROXY_COUNTER_BODY_MEMORY_REJECTED] = bodies.rejected + values.rejected;
     ret->counts[PROXY_COUNTER_BODY_MEMORY_EVICTED] = bodies.evicted;
     ret->counts[PROXY_COUNTER_BODY_MEMORY_SKIPPED] = bodies.skipped;
-    const struct script_vm *vm = catalog_vm(p->catalog);
 #define X(symbol, name)                                                                            \
     ret->counts[PROXY_COUNTER_MODULE_LIMIT_##symbol] =                                             \
         script_vm_limit_hits(vm, SCRIPT_LIMIT_##symbol);

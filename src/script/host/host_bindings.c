@@ -2,6 +2,7 @@
 
 #include "base/container.h"
 #include "script/host/host_body_stream.h"
+#include "script/host/host_collector.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_outbox.h"
 #include "script/jsc/jsvalue.h"
@@ -71,6 +72,7 @@ const struct script_bindings *host_bindings_table(void)
         .body_fail = host_body_stream_fail,
         .body_drop = host_body_stream_drop,
         .body_detach = host_body_stream_detach,
+        .body_end_waits = host_collector_end_waits,
     };
     return &table;
 }

@@ -11,13 +11,29 @@
 #include "script/host/host_message.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_module.h"
+#include "script/script_values.h"
 #include "script/script_vm.h"
 
 enum { SNIFF_BYTES = 512 };
 
-static JSValueRef body_value(JSContextRef ctx, struct str body, bool as_text, JSValueRef *exception)
+struct reading {
+    struct script_run *run;
+    bool as_text;
+    bool is_json; /* the text will be parsed, so json applies */
+    struct script_values_request json;
+};
+
+/* Returns false for JSON that must wait for its ticket. */
+static JSValueRef body_value(JSContextRef ctx, struct reading *how, struct str body,
+                             JSValueRef *exception)
 {
-    return as_text ? jsvalue_decode(ctx, body, false) : jsvalue_array_buffer(ctx, body, exception);
+    how->json.text = body;
+    if (how->is_json && !script_values_reserve(how->run, &how->json)) {
+        return how->json.ticket > 0 ? JSValueMakeBoolean(ctx, false)
+                                    : jsvalue_throw(ctx, exception, SCRIPT_VALUES_NO_ROOM);
+    }
+    return how->as_text ? jsvalue_decode(ctx, body, false)
+                        : jsvalue_array_buffer(ctx, body, exception);
 }
 
 static JSValueRef throw_too_large(JSContextRef ctx, struct script_run *r, JSValueRef *exception)
@@ -28,24 +44,25 @@ static JSValueRef throw_too_large(JSContextRef ctx, struct script_run *r, JSValu
 }
 
 /* Returns the body without its content coding. Data that fails to decode is returned unchanged. */
-static JSValueRef decoded_body_value(JSContextRef ctx, struct script_run *r,
-                                     const struct script_body *b, bool as_text,
-                                     JSValueRef *exception)
+static JSValueRef decoded_body_value(JSContextRef ctx, struct reading *how,
+                                     const struct script_body *b, JSValueRef *exception)
 {
+    struct script_run *r = how->run;
     struct buf plain;
     buf_init(&plain, r->module->limits.body_max);
     const enum content_coding_result result = content_coding_decode(b->coding, b->bytes, &plain);
     const JSValueRef v =
         result == CONTENT_CODING_FULL
             ? throw_too_large(ctx, r, exception)
-            : body_value(ctx, result == CONTENT_CODING_DONE ? buf_str(&plain) : b->bytes, as_text,
+            : body_value(ctx, how, result == CONTENT_CODING_DONE ? buf_str(&plain) : b->bytes,
                          exception);
     buf_finish(&plain);
     return v;
 }
 
 /* Returns the body for (handle, side), or undefined if the message cannot have one. Request bytes
- * keep their content coding, so that they match the headers when modules forward them. */
+ * keep their content coding, so that they match the headers when modules forward them. Text that
+ * will be parsed as JSON has a third argument: the ticket of a script_values_request. */
 static JSValueRef read(JSContextRef ctx, size_t argc, const JSValueRef argv[], bool as_text,
                        JSValueRef *exception)
 {
@@ -60,9 +77,17 @@ static JSValueRef read(JSContextRef ctx, size_t argc, const JSValueRef argv[], b
     b->was_read = true;
     if (b->bodiless)
         return JSValueMakeUndefined(ctx);
+    struct reading how = {
+        .run = r,
+        .as_text = as_text,
+        .is_json = argc > 2,
+        .json = {.is_request = is_request, .wait_ms = r->vm->host.body_wait_ms},
+    };
+    if (how.is_json)
+        how.json.ticket = host_number(ctx, argc, argv, 2);
     if (b->coding.len > 0 && (as_text || !is_request))
-        return decoded_body_value(ctx, r, b, as_text, exception);
-    return body_value(ctx, b->bytes, as_text, exception);
+        return decoded_body_value(ctx, &how, b, exception);
+    return body_value(ctx, &how, b->bytes, exception);
 }
 
 static JSValueRef bytes(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
@@ -88,7 +113,7 @@ static bool hold(struct script_exchange *x, struct buf *body, size_t old_len)
     if (body->len <= BODY_BUDGET_FREE || ops == NULL || ops->hold_body == NULL ||
         ops->hold_body(x->stream_user, body == &x->response_body ? 0 : body->len))
         return true;
-    x->lacks_body_memory = true;
+    x->shortage = SCRIPT_SHORTAGE_BODY_MEMORY;
     body->len = old_len;
     if (old_len == 0)
         buf_finish(body);

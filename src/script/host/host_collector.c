@@ -12,7 +12,6 @@
 #include "base/body_growth.h"
 #include "base/container.h"
 #include "base/mem.h"
-#include "codec/json/json_heap.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
 #include "script/host/host_message.h"
@@ -21,17 +20,11 @@
 #include "script/jsc/jsvalue.h"
 #include "script/script_pending.h"
 #include "script/script_program.h"
+#include "script/script_values.h"
 #include "script/script_vm.h"
 #include "script/vm_entry.h"
 
 enum { TEXT_MAX = 96 };
-
-/* The largest claim for parsed values, in percent of the budget. It fits beside a full share. */
-enum { VALUES_PERCENT_MAX = 35 };
-
-/* Values below this fraction of the heap claim nothing. The claim lasts until the call ends, though
- * the module may drop them at once, so claims for ordinary bodies would fail healthy traffic. */
-enum { VALUES_HEAP_DIVISOR = 16 };
 
 enum failure { NO_FAILURE, NO_MEMORY, TOO_SLOW, ENDED };
 
@@ -49,7 +42,6 @@ struct host_collector {
     struct body_growth body;
     size_t copies; /* with those that clones keep */
     bool is_upload;
-    bool has_values;          /* the claim is for the values that data parses to */
     struct body_claim *claim; /* may be NULL */
     size_t reserved;          /* for data */
     enum failure failure;
@@ -101,7 +93,7 @@ static bool report_failure(const struct host_collector *c)
         x->stream_ops->reject_body(x->stream_user, c->failure == TOO_SLOW);
         return true;
     }
-    x->lacks_body_memory = true;
+    x->shortage = SCRIPT_SHORTAGE_BODY_MEMORY;
     return false;
 }
 
@@ -145,10 +137,11 @@ static size_t claim_size(const struct host_collector *c, size_t size)
     return total < capacity ? total : capacity;
 }
 
-/* A request must not wait for memory that it holds itself, or that its parent holds. */
+/* A request must not wait for memory that it holds itself, or that its parent holds. Nor may it
+ * once it holds values: the bodies that wait for those hold that memory. */
 static bool may_wait(const struct script_run *r)
 {
-    return r->received.claim == NULL && (r->x == NULL || !r->x->is_subrequest);
+    return r->received.claim == NULL && r->values.size == 0 && (r->x == NULL || r->x->depth == 0);
 }
 
 static void begin_wait(struct host_collector *c)
@@ -201,46 +194,33 @@ static bool reserve(struct host_collector *c)
     return state == BODY_BUDGET_GRANTED;
 }
 
-/* Returns the part of the budget that the parsed values of c would take of the heap. */
-static size_t values_claim_size(const struct host_collector *c)
+/* Returns true if the complete body may be parsed as JSON now. Otherwise the ticket is settled. */
+static bool reserve_values(struct host_collector *c, double ticket)
 {
-    const struct script_vm *vm = c->run->vm;
-    const size_t values = json_heap_estimate(buf_str(&c->data));
-    if (values < vm->limits.heap_bytes / VALUES_HEAP_DIVISOR)
-        return 0;
-    const double part = (double)values / (double)vm->limits.heap_bytes;
-    const double max = VALUES_PERCENT_MAX / 100.0;
-    return (size_t)((double)body_budget_capacity(vm->host.bodies) * (part < max ? part : max));
+    struct script_run *r = c->run;
+    const struct script_vm *vm = r->vm;
+    const struct script_values_request q = {
+        .text = buf_str(&c->data),
+        .is_request = c->is_upload,
+        .ticket = ticket,
+        .wait_ms = body_growth_begin_wait(&c->waited, loop_now_ms(vm->loop), vm->host.body_wait_ms),
+    };
+    body_budget_set(vm->host.bodies, &c->claim, r->program->site.ns, c->data.len * c->copies);
+    return script_values_reserve(r, &q);
 }
 
-/* Like reserve(), for a complete request body that is about to be parsed as JSON. */
-static bool reserve_values(struct host_collector *c)
+void host_collector_end_waits(struct script_run *r)
 {
-    const struct script_run *r = c->run;
-    const struct script_host *host = &r->vm->host;
-    if (body_budget_state(c->claim) != BODY_BUDGET_GRANTED)
-        return false;
-    if (c->claim == NULL || !c->is_upload || !r->calling || !may_wait(r))
-        return true;
-    const size_t held = c->data.len * c->copies;
-    const size_t size = values_claim_size(c);
-    if (size <= held)
-        return true;
-    const struct body_budget_request q = {
-        .ns = r->program->site.ns,
-        .size = size,
-        .size_after_wait = host->body_wait_ms > 0 ? size : 0,
-        .wake = wake,
-        .user = c,
-    };
-    c->has_values = true;
-    body_budget_set(host->bodies, &c->claim, q.ns, held);
-    const enum body_budget_state state = body_budget_reserve(host->bodies, &c->claim, &q);
-    if (state == BODY_BUDGET_WAITING)
-        begin_wait(c);
-    else if (state == BODY_BUDGET_REJECTED)
-        fail(c, NO_MEMORY);
-    return state == BODY_BUDGET_GRANTED;
+    ilist_for_each (n, &r->pending) {
+        struct host_collector *c = container_of(n, struct host_collector, pending.node);
+        if (c->pending.kind != &kind || body_budget_state(c->claim) != BODY_BUDGET_WAITING)
+            continue;
+        body_budget_set(r->vm->host.bodies, &c->claim, r->program->site.ns, c->data.len);
+        if (grow(c) == BODY_BUDGET_GRANTED)
+            wake(c);
+        else
+            fail(c, NO_MEMORY);
+    }
 }
 
 void host_collector_detach(struct script_run *r)
@@ -348,7 +328,9 @@ static JSValueRef add(JSContextRef ctx, JSObjectRef function, JSObjectRef this, 
         return too_large_text(ctx, c);
     }
     body_budget_progress(c->claim, c->data.len - before);
-    const bool may_read = c->failure == NO_FAILURE && (is_end ? reserve_values(c) : reserve(c));
+    if (is_end && c->failure == NO_FAILURE)
+        return JSValueMakeBoolean(ctx, reserve_values(c, ticket));
+    const bool may_read = c->failure == NO_FAILURE && reserve(c);
     c->ticket = may_read ? 0 : ticket;
     return JSValueMakeBoolean(ctx, may_read);
 }
@@ -361,10 +343,7 @@ static bool pass_to_run(struct host_collector *c)
     struct script_received *received = &r->received;
     if (!c->is_upload || !r->calling || received->claim != NULL)
         return false;
-    if (!c->has_values) {
-        body_budget_set(r->vm->host.bodies, &c->claim, r->program->site.ns,
-                        c->data.len * c->copies);
-    }
+    body_budget_set(r->vm->host.bodies, &c->claim, r->program->site.ns, c->data.len * c->copies);
     received->claim = c->claim;
     c->claim = NULL;
     if (r->has_effects || received->len != c->data.len)
@@ -407,7 +386,27 @@ static JSValueRef close_collector(JSContextRef ctx, JSObjectRef function, JSObje
     return JSValueMakeUndefined(ctx);
 }
 
+/* valuesReserve(handle, bytes, side, ticket): as collectorAdd() with null, for a body that no
+ * collector has read */
+static JSValueRef reserve_bytes(JSContextRef ctx, JSObjectRef function, JSObjectRef this,
+                                size_t argc, const JSValueRef argv[], JSValueRef *exception)
+{
+    (void)function;
+    (void)this;
+    struct script_run *r = host_run_or_detached(ctx, argc, argv, exception);
+    if (r == NULL)
+        return JSValueMakeUndefined(ctx);
+    struct script_values_request q = {
+        .is_request = JSValueIsNumber(ctx, host_argument(ctx, argc, argv, 2)) &&
+                      (int)host_number(ctx, argc, argv, 2) == HOST_MESSAGE_REQUEST,
+        .ticket = host_number(ctx, argc, argv, 3),
+        .wait_ms = r->vm->host.body_wait_ms,
+    };
+    const bool has_bytes = jsvalue_bytes(ctx, host_argument(ctx, argc, argv, 1), &q.text);
+    return JSValueMakeBoolean(ctx, !has_bytes || script_values_reserve(r, &q));
+}
+
 const struct host_function host_collector_functions[] = {
-    {"collectorOpen", open_collector},   {"collectorAdd", add}, {"collectorTake", take},
-    {"collectorClose", close_collector}, {NULL, NULL},
+    {"valuesReserve", reserve_bytes}, {"collectorOpen", open_collector},   {"collectorAdd", add},
+    {"collectorTake", take},          {"collectorClose", close_collector}, {NULL, NULL},
 };

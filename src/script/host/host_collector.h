@@ -9,4 +9,8 @@ struct script_run;
  * request. Does not enter JavaScript. */
 void host_collector_detach(struct script_run *r);
 
+/* Gives the collectors that wait their memory now, or fails them, because the run has begun to hold
+ * values (script_values.h). Does not enter JavaScript. */
+void host_collector_end_waits(struct script_run *r);
+
 #endif

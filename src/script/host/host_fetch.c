@@ -189,11 +189,23 @@ static void on_end(void *user)
     host_stream_end(s, NULL);
 }
 
-static void on_failed(void *user, const char *text)
+static void note_shortage(const struct script_run *r, enum fetch_failure why, const char *text)
+{
+    const struct script_host *host = &r->vm->host;
+    if (why == FETCH_POOL_FULL && host->fetch_shed != NULL)
+        host->fetch_shed(host->user, r->program->site.ns, text);
+    if (why != FETCH_FAILED && r->x != NULL) {
+        r->x->shortage =
+            why == FETCH_POOL_FULL ? SCRIPT_SHORTAGE_FETCH_POOL : SCRIPT_SHORTAGE_DESCRIPTORS;
+    }
+}
+
+static void on_failed(void *user, enum fetch_failure why, const char *text)
 {
     struct host_fetch *h = user;
     struct host_stream *s = h->stream;
     trace_end(h, 0, text);
+    note_shortage(h->run, why, text);
     if (s == NULL) {
         settle(h, SCRIPT_RUN_REJECT, jsvalue_text(script_run_context(h->run), str_of(text)));
         return;
@@ -275,7 +287,7 @@ static bool hold_body(struct host_fetch *h)
         body_budget_take(r->vm->host.bodies, &h->claim, r->program->site.ns, 2 * len))
         return true;
     if (r->x != NULL)
-        r->x->lacks_body_memory = true;
+        r->x->shortage = SCRIPT_SHORTAGE_BODY_MEMORY;
     return false;
 }
 

@@ -6,11 +6,13 @@
 #include "codec/content_coding.h"
 #include "codec/json/json_members.h"
 #include "codec/json/json_tape.h"
+#include "model/reserved_name.h"
 #include "script/host/host_body.h"
 #include "script/host/host_groups.h"
 #include "script/jsc/heap_ledger.h"
 #include "script/jsc/jsvalue.h"
 #include "script/script_module.h"
+#include "script/script_values.h"
 #include "script/vm_entry.h"
 
 /* A body that was accepted at the limit can still get a small patch. */
@@ -112,6 +114,14 @@ static void finish(struct json_call *c)
         buf_finish(&c->arguments[i]);
 }
 
+/* A policy's module would report an exception as an invalid body. */
+static bool has_room(const struct json_call *c)
+{
+    const struct script_values_request q = {.text = buf_str(&c->out), .is_request = true};
+    return str_starts(script_module_name(c->run->module), STR(RESERVED_NAME_MODULE_PREFIX)) ||
+           script_values_reserve(c->run, &q);
+}
+
 /* jsonMembers(handle, names, lists, having): the text of an object, or the reason */
 static JSValueRef members(JSContextRef ctx, JSObjectRef function, JSObjectRef this, size_t argc,
                           const JSValueRef argv[], JSValueRef *exception)
@@ -128,7 +138,9 @@ static JSValueRef members(JSContextRef ctx, JSObjectRef function, JSObjectRef th
                                                    is_received(&c) ? &c.run->checked_json : NULL};
         if (reason == NULL)
             reason = reason_of(json_members_pick_filtered(c.body, names, filter, &c.out));
-        v = jsvalue_decode(ctx, reason != NULL ? str_of(reason) : buf_str(&c.out), false);
+        v = reason == NULL && !has_room(&c)
+                ? jsvalue_throw(ctx, exception, SCRIPT_VALUES_NO_ROOM)
+                : jsvalue_decode(ctx, reason != NULL ? str_of(reason) : buf_str(&c.out), false);
     }
     finish(&c);
     return v != NULL ? v : JSValueMakeUndefined(ctx);

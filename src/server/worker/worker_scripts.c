@@ -133,6 +133,14 @@ static void script_discarded(void *user, struct str ns, struct str route)
                       "its modules were reloaded because a limit terminated a call");
 }
 
+static void script_fetch_shed(void *user, struct str ns, const char *reason)
+{
+    struct worker *w = user;
+    const struct node_overload_subject subject = {.kind = NODE_OVERLOAD_FETCH_POOL, .ns = ns};
+    w->counters.counts[PROXY_COUNTER_SHED_FETCH]++;
+    node_overload_add(w->node, &subject, reason);
+}
+
 static void script_export_fault(void *user, const struct script_call_site *site, struct str js,
                                 struct str why)
 {
@@ -206,6 +214,7 @@ void worker_scripts_open(struct worker *w)
                                .retired = script_retired,
                                .over_heap = script_over_heap,
                                .discarded = script_discarded,
+                               .fetch_shed = script_fetch_shed,
                                .export_fault = script_export_fault,
                                .is_fair = true,
                                .bodies = w->bodies,

@@ -72,6 +72,49 @@ test('long polls leave a pool of HTTP/2 connections with few streams', async (t)
     });
 });
 
+async function addFetcher(gateway, url) {
+    await gateway.module('f', `export default { async fetch(request) {
+        const { pathname, searchParams } = new URL(request.url);
+        const response = fetch("${url}" + pathname);
+        if (searchParams.has('bug')) throw new Error('bug');
+        return searchParams.has('catch') ? response.catch(() => new Response('caught')) : response;
+    } };`);
+    await gateway.put('route', { name: 'f', paths: ['/f/**'], methods: ['GET'], modules: ['f'] });
+}
+
+test('long polls through fetch() leave its pool', (t) => {
+    const held = [];
+    return withUpstream(holding(held), (url) => withGateway({ workers: 1 }, async (gateway) => {
+        await addFetcher(gateway, url);
+        await open(t, gateway, '/f/poll', 300);
+        await until('all have arrived', () => held.length === 300);
+        assert.equal((await gateway.proxy('/f/page')).text, 'page');
+        for (const response of held) response.end();
+    }));
+});
+
+for (const [what, more] of [['queue', { fetch_queue: 0 }], ['wait', { fetch_connect_timeout_ms: 1000 }]]) {
+    test(`a fetch() beyond the pool's ${what} gives 503, unless the module catches it`, (t) => {
+        const held = [];
+        const limits = { fetch_connections: 1, upstream_long_request_ms: 0, ...more };
+        return withUpstream(holding(held), (url) => withGateway({ workers: 1, limits }, async (gateway) => {
+            await addFetcher(gateway, url);
+            await open(t, gateway, '/f/poll', 1);
+            await until('the pool is full', () => held.length === 1);
+            const [caught, ...responses] = await times(101, (_, i) => gateway.proxy(i === 0 ? '/f/page?catch' : '/f/page', { agent: false }));
+            assert.equal(caught.text, 'caught');
+            for (const response of responses) assertShed(response, 'fetch_overloaded');
+            await until('all are counted', async () => (await metrics(gateway)).sum('dgate_fetches_shed_total') === 101);
+            assert.equal(await counter(gateway, 'error_count_total', 'error_value="module"'), 0);
+            await assertFinding(gateway, 'fetch_pool_full', 'default', /127.0.0.1.*fetch_(queue|connections)/);
+            await until('the log omits lines', async () => (await times(20, () => gateway.proxy('/f/page'))) && /omitted/.test(gateway.log));
+            held[0].end();
+            await until('it serves again', async () => (await gateway.proxy('/f/page')).text === 'page');
+            assert.equal((await gateway.proxy('/f/page?bug')).json.code, 'module_failed');
+        }));
+    });
+}
+
 test('a service with a full pool does not block another at its address', (t) => {
     const held = [];
     const limits = { upstream_connections: 2, upstream_queue: 0, upstream_long_request_ms: 0 };
@@ -197,6 +240,8 @@ for (const proxied of [false, true]) {
         await gateway.put('route', { namespace: 'a', name: 'm', paths: ['/m'], methods: ['GET'], modules: ['m'] });
         assert.match((await gateway.proxy('/m', on('a'))).text, /its share of the worker's file descriptors/);
         await counts(gateway, 'dgate_descriptors_denied_total', 'use="fetch"');
+        await gateway.put('module', { namespace: 'a', name: 'm', payloadRaw: `export default { fetch: () => Promise.all(Array.from({ length: 20 }, () => fetch('${silent.url}'))) };` });
+        assertShed(await gateway.proxy('/m', on('a')), 'descriptors_exhausted');
     }, (silent) => ({ http_proxy: proxied ? silent.url : '', no_proxy: '' })));
 }
 

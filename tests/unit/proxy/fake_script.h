@@ -102,6 +102,12 @@ uint32_t script_program_admit(const struct script_program *p)
     return 0;
 }
 
+const struct body_budget *script_vm_values(const struct script_vm *vm)
+{
+    (void)vm;
+    return NULL;
+}
+
 uint64_t script_vm_limit_hits(const struct script_vm *vm, enum script_limit limit)
 {
     (void)vm;

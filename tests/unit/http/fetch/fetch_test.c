@@ -41,9 +41,10 @@ static void on_end(void *user)
     o->ended = true;
 }
 
-static void on_failed(void *user, const char *text)
+static void on_failed(void *user, enum fetch_failure why, const char *text)
 {
     struct owner *o = user;
+    (void)why;
     o->fetch = NULL;
     (void)snprintf(o->failure, sizeof(o->failure), "%s", text);
 }

@@ -1,0 +1,286 @@
+/* A run has one claim, which grows with each body. The budget lets one growing claim per share
+ * finish, so runs that hold values do not all wait for each other. A run's own parses take turns. */
+#include "script/script_values.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/body_budget.h"
+#include "base/container.h"
+#include "base/mem.h"
+#include "codec/json/json_heap.h"
+#include "script/jsc/jsvalue.h"
+#include "script/script_job.h"
+#include "script/script_pending.h"
+#include "script/script_program.h"
+#include "script/script_vm.h"
+
+enum {
+    /* The largest claim, as a fraction of the heap. Two fill a share. Beside those, one more fits
+     * for the claim that finishes, and one for a subrequest or another namespace. */
+    CLAIM_MAX_DIVISOR = 4,
+    /* Values below this fraction claim nothing. The claim lasts until the call ends, though the
+     * module may drop them at once, so claims for ordinary bodies would fail healthy traffic. */
+    CLAIM_MIN_DIVISOR = 16,
+    VALUES_PER_BYTE_MAX = 32, /* of valid JSON, by json_heap_estimate() */
+    SHARE_NAME_SIZE = 320,
+};
+
+struct script_values_wait {
+    struct script_pending pending;
+    struct script_run *run;
+    size_t size;
+    bool is_request;
+    bool is_rejected;
+    double ticket; /* 0: the call itself waits */
+    struct loop_task task;
+    struct timeout timer;
+};
+
+/* A subrequest has another share than its parent, which may hold values while it awaits it. */
+static struct str share_of(const struct script_run *r, char name[SHARE_NAME_SIZE])
+{
+    (void)snprintf(name, SHARE_NAME_SIZE, "%u/%.*s", r->x != NULL ? r->x->depth : 0U,
+                   STR_ARG(r->program->site.ns));
+    return str_of(name);
+}
+
+static size_t claim_size(const struct script_run *r, size_t more)
+{
+    const size_t max = r->vm->limits.heap_bytes / CLAIM_MAX_DIVISOR;
+    return r->values.size + more < max ? r->values.size + more : max;
+}
+
+/* Nothing would end the claim of a streamed response, and top-level code must not fail by load. */
+static bool is_counted(const struct script_run *r)
+{
+    return r->calling ? r->function != SCRIPT_TOP_LEVEL : r->x == NULL || r->finish != NULL;
+}
+
+/* Returns 0 if the text needs no claim. */
+static size_t values_size(const struct script_run *r, struct str text, bool is_request)
+{
+    const size_t min = r->vm->limits.heap_bytes / CLAIM_MIN_DIVISOR;
+    if (r->vm->values == NULL || text.len < min / VALUES_PER_BYTE_MAX || !is_counted(r) ||
+        (is_request && r->values.has_request))
+        return 0;
+    const size_t size = json_heap_estimate(text);
+    return size < min ? 0 : size;
+}
+
+static void add_values(struct script_run *r, size_t size, bool is_request)
+{
+    r->values.size += size;
+    r->values.has_request = r->values.has_request || is_request;
+    r->vm->bindings->body_end_waits(r);
+}
+
+/* --- waiting --- */
+
+static void drop(struct script_pending *p);
+
+static const struct script_pending_kind kind = {.drop = drop};
+
+static void wake(void *user)
+{
+    struct script_values_wait *w = user;
+    loop_schedule(w->run->vm->loop, &w->task);
+}
+
+static void wake_all(struct script_run *r)
+{
+    ilist_for_each (n, &r->pending) {
+        struct script_pending *p = container_of(n, struct script_pending, node);
+        if (p->kind == &kind)
+            wake(container_of(p, struct script_values_wait, pending));
+    }
+}
+
+static void destroy(struct script_values_wait *w)
+{
+    struct script_run *r = w->run;
+    ilist_remove(&w->pending.node);
+    loop_unschedule(&w->task);
+    timeout_finish(&w->timer);
+    if (r->values.asking == w) {
+        char name[SHARE_NAME_SIZE];
+        r->values.asking = NULL;
+        body_budget_set(r->vm->values, &r->values.claim, share_of(r, name), claim_size(r, 0));
+        wake_all(r);
+    }
+    free(w);
+}
+
+static void drop(struct script_pending *p)
+{
+    destroy(container_of(p, struct script_values_wait, pending));
+}
+
+static enum body_budget_state ask(struct script_values_wait *w)
+{
+    struct script_run *r = w->run;
+    char name[SHARE_NAME_SIZE];
+    if (r->values.asking != NULL)
+        return r->values.asking == w ? body_budget_state(r->values.claim) : BODY_BUDGET_WAITING;
+    const size_t size = claim_size(r, w->size);
+    const struct body_budget_request q = {
+        .ns = share_of(r, name),
+        .size = size,
+        .size_after_wait = r->vm->host.body_wait_ms > 0 ? size : 0,
+        .wake = wake,
+        .user = w,
+    };
+    r->values.asking = w;
+    return body_budget_reserve(r->vm->values, &r->values.claim, &q);
+}
+
+/* Returns true if the values have room. A rejection wakes w. */
+static bool advance(struct script_values_wait *w)
+{
+    if (!is_counted(w->run))
+        return true;
+    const enum body_budget_state state = ask(w);
+    if (state == BODY_BUDGET_GRANTED) {
+        add_values(w->run, w->size, w->is_request);
+    } else if (state == BODY_BUDGET_REJECTED) {
+        w->is_rejected = true;
+        wake(w);
+    }
+    return state == BODY_BUDGET_GRANTED;
+}
+
+/* The proxy fails a request whose own body has no room: frameworks would make a 500 of an
+ * exception. May destroy r. */
+static void reject(struct script_run *r, double ticket, bool is_request)
+{
+    struct script_exchange *x = r->x;
+    if (x != NULL)
+        x->shortage = SCRIPT_SHORTAGE_HEAP;
+    if (!(ticket > 0)) {
+        script_run_end(r, SCRIPT_THREW, NULL, 0);
+        script_run_report(r->vm);
+    } else if (is_request && x != NULL && r->finish == NULL && x->stream_ops != NULL &&
+               x->stream_ops->reject_body != NULL) {
+        x->stream_ops->reject_body(x->stream_user, false);
+    } else {
+        script_run_settle(r, ticket, SCRIPT_RUN_REJECT,
+                          jsvalue_text(script_run_context(r), STR(SCRIPT_VALUES_NO_ROOM)));
+    }
+}
+
+static void begin_call(struct script_run *r)
+{
+    script_timing_resume(r);
+    if (script_job_must_wait(r->program->realm))
+        script_job_call(r, (struct str){0});
+    else
+        script_run_enter(r, (struct str){0});
+}
+
+static void on_task(struct loop_task *t)
+{
+    struct script_values_wait *w = container_of(t, struct script_values_wait, task);
+    struct script_run *r = w->run;
+    const double ticket = w->ticket;
+    const bool is_request = w->is_request;
+    const bool is_rejected = w->is_rejected;
+    if (!is_rejected && !advance(w))
+        return;
+    destroy(w);
+    if (is_rejected)
+        reject(r, ticket, is_request);
+    else if (ticket > 0)
+        script_run_settle(r, ticket, SCRIPT_RUN_RESOLVE, NULL);
+    else
+        begin_call(r);
+}
+
+static void on_timeout(struct timeout *t)
+{
+    struct script_values_wait *w = container_of(t, struct script_values_wait, timer);
+    const struct script_run *r = w->run;
+    if (body_budget_state(r->values.claim) != BODY_BUDGET_WAITING) {
+        timeout_set(t, 1); /* a task is about to run */
+        return;
+    }
+    if (r->values.asking == w)
+        body_budget_give_up(r->values.claim);
+    w->is_rejected = true;
+    wake(w);
+}
+
+/* Returns true if there is room at once. */
+static bool reserve_or_wait(struct script_run *r, size_t size,
+                            const struct script_values_request *q)
+{
+    struct script_values_wait *w = mem_alloc(sizeof(*w));
+    w->pending.kind = &kind;
+    w->pending.is_unawaited = !(q->ticket > 0);
+    w->run = r;
+    w->size = size;
+    w->is_request = q->is_request;
+    w->ticket = q->ticket;
+    w->task.run = on_task;
+    timeout_init(&w->timer, r->vm->loop, on_timeout);
+    ilist_push_front(&r->pending, &w->pending.node);
+    if (advance(w)) {
+        destroy(w);
+        return true;
+    }
+    timeout_set_from_now(&w->timer, q->wait_ms);
+    return false;
+}
+
+/* --- claims --- */
+
+static bool take(struct script_run *r, size_t size, bool is_request)
+{
+    char name[SHARE_NAME_SIZE];
+    if (body_budget_take(r->vm->values, &r->values.claim, share_of(r, name), claim_size(r, size))) {
+        add_values(r, size, is_request);
+        return true;
+    }
+    if (r->x != NULL)
+        r->x->shortage = SCRIPT_SHORTAGE_HEAP;
+    return false;
+}
+
+bool script_values_reserve(struct script_run *r, const struct script_values_request *q)
+{
+    const size_t size = values_size(r, q->text, q->is_request);
+    if (size == 0)
+        return true;
+    return q->ticket > 0 ? reserve_or_wait(r, size, q) : take(r, size, q->is_request);
+}
+
+static bool may_parse_request(const struct script_program *p, enum script_function f)
+{
+    if (f != SCRIPT_REQUEST_MODIFIER && f != SCRIPT_FETCH_UPSTREAM && f != SCRIPT_REQUEST_HANDLER)
+        return false;
+    const enum script_function of_fetch =
+        p->has_service ? SCRIPT_REQUEST_MODIFIER : SCRIPT_REQUEST_HANDLER;
+    return p->may_read_json || (p->has_fetch_handler && f == of_fetch);
+}
+
+bool script_values_defer_call(struct script_run *r)
+{
+    if (!may_parse_request(r->program, r->function) || r->x->request_body.coding.len > 0)
+        return false;
+    const struct script_values_request q = {.is_request = true,
+                                            .wait_ms = r->vm->host.body_wait_ms};
+    const size_t size = values_size(r, r->x->request_body.bytes, true);
+    return size > 0 && !reserve_or_wait(r, size, &q);
+}
+
+/* A parse that still waits has outlived the call, and asks again. */
+void script_values_release(struct script_run *r)
+{
+    struct script_values_wait *w = r->values.asking;
+    if (w == NULL && r->values.claim == NULL)
+        return;
+    body_budget_release(&r->values.claim);
+    r->values = (struct script_values){0};
+    if (w != NULL && !(w->ticket > 0))
+        destroy(w);
+    wake_all(r);
+}
