@@ -91,42 +91,61 @@ void site_checks_note_catch_all(struct site_output *out, const char *host,
     (void)json_object_setn_new(out->catch_alls, name.p, name.len, json_string(host));
 }
 
-void site_checks_shadowed(const struct site_output *out)
+void site_checks_note_plain_host(struct site_output *out, const char *host, const json_t *ns)
 {
-    json_t *routes = site_output_member(out->file, "routes", NULL);
-    for (size_t i = 0; i < json_array_size(routes); i++) {
-        char place[TEXT_SIZE];
-        json_t *route = json_array_get(routes, i);
-        const bool is_guarded = site_output_member(route, "policies", NULL) != NULL ||
-                                site_output_member(route, "modules", NULL) != NULL;
-        const struct str ns = namespace_of(site_output_member(route, "namespace", NULL));
-        const char *host = json_string_value(json_object_getn(out->catch_alls, ns.p, ns.len));
-        if (!is_guarded || host == NULL || site_output_member(route, "hosts", NULL) != NULL ||
-            site_output_member(route, "order", NULL) != NULL)
-            continue;
-        (void)snprintf(place, sizeof(place), "routes[%zu]", i);
-        report_warning(out->r, place,
-                       "has no hosts, so the site %s takes its requests for that host: set hosts, "
-                       "or move the route into the site",
-                       host);
-    }
+    const struct str name = namespace_of(ns);
+    if (json_object_getn(out->plain_hosts, name.p, name.len) == NULL)
+        (void)json_object_setn_new(out->plain_hosts, name.p, name.len, json_object());
+    (void)json_object_set_new(json_object_getn(out->plain_hosts, name.p, name.len), host,
+                              json_true());
 }
 
-void site_checks_plain_routes(const struct site_output *out, const char *host)
+static void check_shadowed(const struct site_output *out, json_t *route, struct str ns,
+                           const char *place)
+{
+    const bool is_guarded = site_output_member(route, "policies", NULL) != NULL ||
+                            site_output_member(route, "modules", NULL) != NULL;
+    const char *host = json_string_value(json_object_getn(out->catch_alls, ns.p, ns.len));
+    if (!is_guarded || host == NULL || site_output_member(route, "hosts", NULL) != NULL ||
+        site_output_member(route, "order", NULL) != NULL)
+        return;
+    report_warning(out->r, place,
+                   "has no hosts, so the site %s takes its requests for that host: set hosts, or "
+                   "move the route into the site",
+                   host);
+}
+
+static void check_plain(const struct site_output *out, json_t *route, struct str ns,
+                        const char *place)
+{
+    json_t *plain = json_object_getn(out->plain_hosts, ns.p, ns.len);
+    json_t *hosts = site_output_member(route, "hosts", NULL);
+    if (site_output_member(route, "redirectHttps", NULL) != NULL ||
+        site_output_member(route, "listeners", NULL) != NULL)
+        return;
+    const char *host = NULL;
+    for (void *it = json_object_iter(plain); it != NULL && host == NULL;
+         it = json_object_iter_next(plain, it)) {
+        if (hosts == NULL || json_text_has_name(hosts, str_of(json_object_iter_key(it))))
+            host = json_object_iter_key(it);
+    }
+    if (host == NULL)
+        return;
+    report_warning(out->r, place,
+                   "serves %s over plain HTTP too, because a site does: set redirectHttps to true "
+                   "or false",
+                   host);
+}
+
+void site_checks_routes(const struct site_output *out)
 {
     json_t *routes = site_output_member(out->file, "routes", NULL);
     for (size_t i = 0; i < json_array_size(routes); i++) {
         char place[TEXT_SIZE];
         json_t *route = json_array_get(routes, i);
-        json_t *hosts = site_output_member(route, "hosts", NULL);
-        if ((hosts != NULL && !json_text_has_name(hosts, str_of(host))) ||
-            site_output_member(route, "redirectHttps", NULL) != NULL ||
-            site_output_member(route, "listeners", NULL) != NULL)
-            continue;
+        const struct str ns = namespace_of(site_output_member(route, "namespace", NULL));
         (void)snprintf(place, sizeof(place), "routes[%zu]", i);
-        report_warning(out->r, place,
-                       "serves %s over plain HTTP too, because a site does: set redirectHttps to "
-                       "true or false",
-                       host);
+        check_plain(out, route, ns, place);
+        check_shadowed(out, route, ns, place);
     }
 }

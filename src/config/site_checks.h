@@ -13,10 +13,11 @@ void site_checks_path(const struct site_block *site, const struct site_block *pa
 void site_checks_note_catch_all(struct site_output *out, const char *host,
                                 const struct site_block_setting *ns);
 
-/* Warns about the file's own guarded routes without hosts, whose requests such a site takes. */
-void site_checks_shadowed(const struct site_output *out);
+/* Records an HTTPS host that proxy.redirect_https has to leave out. ns may be NULL. */
+void site_checks_note_plain_host(struct site_output *out, const char *host, const json_t *ns);
 
-/* Warns about the file's own routes for a host that proxy.redirect_https has to leave out. */
-void site_checks_plain_routes(const struct site_output *out, const char *host);
+/* Warns about the file's own routes: guarded ones whose requests a recorded site takes, and those
+ * that serve a recorded host over plain HTTP. */
+void site_checks_routes(const struct site_output *out);
 
 #endif

@@ -10,7 +10,8 @@ struct site_output {
     struct report *r;
     json_t *document; /* as in struct sites */
     json_t *origins;
-    json_t *catch_alls; /* namespace -> the host of a site in it that has a route for all paths */
+    json_t *catch_alls;  /* namespace -> the host of a site in it that has a route for all paths */
+    json_t *plain_hosts; /* namespace -> the set of its HTTPS hosts that are not redirected */
 };
 
 /* A resource of the output. */

@@ -225,7 +225,8 @@ static void redirect_host(struct expansion *x, const struct host *h)
     if (!serves_http)
         site_output_need_element(&x->out, "redirect_https", json_string(h->name), h->https_place);
     else if (site_output_proxy_key(&x->out, "redirect_https") == NULL)
-        site_checks_plain_routes(&x->out, h->name);
+        site_checks_note_plain_host(&x->out, h->name,
+                                    json_object_get(h->domain.fields, "namespace"));
 }
 
 static void add_sites(struct expansion *x, json_t *sites)
@@ -247,7 +248,7 @@ static void add_sites(struct expansion *x, json_t *sites)
         complete_domain(x, x->hosts.v[i]);
         redirect_host(x, x->hosts.v[i]);
     }
-    site_checks_shadowed(&x->out);
+    site_checks_routes(&x->out);
 }
 
 struct sites sites_expand(json_t *file, const char *dir, struct report *r)
@@ -258,7 +259,7 @@ struct sites sites_expand(json_t *file, const char *dir, struct report *r)
     const size_t problems = r->problems.n;
     struct expansion x = {
         .out = {file, dir, r, .document = json_object(), .origins = json_object(),
-                .catch_alls = json_object()},
+                .catch_alls = json_object(), .plain_hosts = json_object()},
         .addresses = json_object(),
         .listeners = json_object(),
     };
@@ -272,6 +273,7 @@ struct sites sites_expand(json_t *file, const char *dir, struct report *r)
     hmap_finish(&x.by_name);
     vec_finish(&x.hosts);
     json_decref(x.out.catch_alls);
+    json_decref(x.out.plain_hosts);
     json_decref(x.addresses);
     json_decref(x.listeners);
     if (r->problems.n > problems)

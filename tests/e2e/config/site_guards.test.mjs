@@ -84,7 +84,8 @@ test('pruning an mTLS site warns about the routes that stay', () => withGateway(
 test("the file's own route gets a warning if its host is not redirected as a whole", () => withGateway({
     proxy: { tls: { port: 0 } },
     sites: { 'a.localhost': { ...respond('a'), '/open': { redirectHttps: false } } },
-    routes: [{}, { redirectHttps: true }, { hosts: ['other'] }].map((more, i) => ({ name: `r${i}`, hosts: ['a.localhost'], paths: [`/${i}`], ...respond('r'), ...more })),
+    namespaces: [{ name: 'team' }],
+    routes: [{}, { redirectHttps: true }, { hosts: ['other'] }, { namespace: 'team', hosts: undefined }].map((more, i) => ({ name: `r${i}`, hosts: ['a.localhost'], paths: [`/${i}`], ...respond('r'), ...more })),
 }, (gateway) => assert.deepEqual(gateway.log.match(/routes\[\d\](?=: serves a\.localhost over plain HTTP)/g), ['routes[0]'])));
 
 const echo = (req, res) => res.end(`${req.headers['x-key']} ${req.headers['x-site']}`);
