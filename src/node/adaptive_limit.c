@@ -12,8 +12,10 @@ enum {
     SLACK_MS = 10,       /* a smaller rise is jitter, however fast the upstream is */
     QUEUE_MIN_MS = 100,  /* a shorter wait sets no limit */
     LOST_AFTER_MS = 250, /* replaces the threshold while the baseline is unknown */
-    DRIFT_MS = 60000,    /* time constant of the baseline */
-    RECHECK_MS = 10000,
+    DRIFT_MS = 60000,    /* time constant of the baseline; at least DRIFT_LATENCIES */
+    DRIFT_LATENCIES = 200,
+    RECHECK_MS = 10000, /* between halvings; at least RECHECK_LATENCIES */
+    RECHECK_LATENCIES = 50,
     TRIAL_MS = 3000, /* of a new baseline, plus TRIAL_LATENCIES */
     TRIAL_LATENCIES = 4,
     TRIAL_RISES = 3,
@@ -126,7 +128,8 @@ static void lower_baseline(struct adaptive_limit *a, const struct reading *r)
 static void follow_latency(struct adaptive_limit *a, const struct reading *r)
 {
     lower_baseline(a, r);
-    a->baseline_ms *= pow(r->latency_ms / a->baseline_ms, fmin(r->elapsed_ms / DRIFT_MS, 0.5));
+    const double drift_ms = fmax(DRIFT_MS, DRIFT_LATENCIES * a->baseline_ms);
+    a->baseline_ms *= pow(r->latency_ms / a->baseline_ms, fmin(r->elapsed_ms / drift_ms, 0.5));
 }
 
 /* A queue delays most requests; a larger share of slow requests does not. The second window has
@@ -223,8 +226,11 @@ static void descend(struct adaptive_limit *a, const struct reading *r)
     const bool is_near_baseline =
         r->latency_ms > 0.8 * a->baseline_ms && r->latency_ms <= threshold_ms(a);
     const bool has_effect = has_fallen(a, r);
-    if (r->is_timing_out || (r->has_losses && is_slow(a, r))) {
+    const bool is_losing = r->has_losses && is_slow(a, r);
+    if (r->is_timing_out || (is_losing && !isinf(a->before_ms))) {
         halve(a, r);
+    } else if (is_losing) {
+        a->changed_ms = r->now_ms; /* the upstream is working off its backlog */
     } else if (isinf(a->before_ms)) {
         resume(a, r);
     } else if (!has_effect && needs_retest(a, r)) {
@@ -244,13 +250,15 @@ static void descend(struct adaptive_limit *a, const struct reading *r)
  * halving corrects a baseline that includes queueing. Losses call for a shorter queue. */
 static void hold(struct adaptive_limit *a, const struct reading *r)
 {
-    if (is_slow(a, r) || (r->is_saturated && r->now_ms - a->halved_ms >= RECHECK_MS)) {
+    const double recheck_ms = fmax(RECHECK_MS, RECHECK_LATENCIES * a->baseline_ms);
+    if (is_slow(a, r) || (r->is_saturated && r->now_ms - a->halved_ms >= recheck_ms)) {
         halve(a, r);
         return;
     }
     lower_baseline(a, r);
+    a->had_losses = a->had_losses || r->has_losses;
     const double aim_ms =
-        r->has_losses ? 1.2 * a->baseline_ms : (a->baseline_ms + threshold_ms(a)) / 2;
+        a->had_losses ? 1.2 * a->baseline_ms : (a->baseline_ms + threshold_ms(a)) / 2;
     if (r->is_saturated && (r->latency_ms < aim_ms || r->has_losses))
         set_limit(a, r, a->limit * fmin(aim_ms / r->latency_ms, 2));
 }
@@ -315,6 +323,7 @@ bool adaptive_limit_add(struct adaptive_limit *a, const struct adaptive_limit_sa
 void adaptive_limit_lift(struct adaptive_limit *a)
 {
     a->limit = 0;
+    a->had_losses = false;
     a->phase = ADAPTIVE_LIMIT_OPEN;
     a->window = (struct adaptive_limit_window){0};
 }

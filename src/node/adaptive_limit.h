@@ -55,6 +55,7 @@ struct adaptive_limit {
     double throughput; /* responses per millisecond, in the last window without losses */
     bool is_retest;    /* this window repeats one that showed no clear effect of a halving */
     bool has_backlog;  /* since the halving, earlier requests were given up */
+    bool had_losses;   /* clients gave up while the limit held, so it keeps a shorter queue */
     double trial_ms;   /* since when the baseline is on trial; 0: it is not */
     uint32_t rises;    /* windows of that trial in which the present queue grew */
     struct adaptive_limit_window window;

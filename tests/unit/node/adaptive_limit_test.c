@@ -5,7 +5,7 @@
 #include "node/adaptive_limit.h"
 #include "testing.h"
 
-enum { THREADS_MAX = 1000, PENDING_MAX = 100000, CLIENT_TIMEOUT_MS = 1000, SEEDS = 50 };
+enum { THREADS_MAX = 1000, PENDING_MAX = 100000, SEEDS = 50 };
 
 struct pending {
     double began_ms;
@@ -35,8 +35,10 @@ static struct simulation {
     struct pending pending[PENDING_MAX];
     uint32_t count;
     uint64_t random;
-    double pause_ms; /* the mean length of the machine's pauses, about two per second; 0: none */
+    double timeout_ms; /* of the clients */
+    double pause_ms;   /* the mean length of the machine's pauses, about two per second; 0: none */
     double next_pause_ms;
+    bool is_constant;       /* the work does not vary */
     double impatient_share; /* of the clients, which give up after 300 ms */
 } sim;
 
@@ -50,6 +52,7 @@ static int reset(void **state)
 {
     (void)state;
     memset(&sim, 0, sizeof(sim));
+    sim.timeout_ms = 1000;
     return 0;
 }
 
@@ -71,8 +74,8 @@ static double pause_machine(void)
     for (size_t i = 0; i < THREADS_MAX; i++)
         sim.free_ms[i] += sim.free_ms[i] > sim.now_ms ? ms : 0;
     for (struct pending *p = sim.pending; p < sim.pending + sim.count; p++) {
-        p->has_response &= p->ends_ms + ms <= p->began_ms + CLIENT_TIMEOUT_MS;
-        p->ends_ms = fmin(p->ends_ms + ms, p->began_ms + CLIENT_TIMEOUT_MS);
+        p->has_response &= p->ends_ms + ms <= p->began_ms + sim.timeout_ms;
+        p->ends_ms = fmin(p->ends_ms + ms, p->began_ms + sim.timeout_ms);
     }
     sim.now_ms += ms;
     sim.next_pause_ms = sim.now_ms - log(uniform()) * 500;
@@ -99,10 +102,10 @@ static void admit(const struct load *l)
     size_t first = 0;
     for (size_t i = 1; i < l->threads; i++)
         first = sim.free_ms[i] < sim.free_ms[first] ? i : first;
-    const double work_ms = l->work_ms * (0.5 + uniform()) * (uniform() < l->slow_share ? 50 : 1);
+    const double work_ms =
+        l->work_ms * (sim.is_constant ? 1 : 0.5 + uniform()) * (uniform() < l->slow_share ? 50 : 1);
     const double done_ms = fmax(sim.free_ms[first], sim.now_ms) + work_ms;
-    const double timeout_ms =
-        sim.now_ms + (uniform() < sim.impatient_share ? 300 : CLIENT_TIMEOUT_MS);
+    const double timeout_ms = sim.now_ms + (uniform() < sim.impatient_share ? 300 : sim.timeout_ms);
     sim.free_ms[first] = done_ms;
     assert_true(sim.count < PENDING_MAX);
     sim.pending[sim.count] = (struct pending){sim.now_ms, fmin(done_ms, timeout_ms), sim.count + 1,
@@ -262,6 +265,25 @@ static void test_clients_that_give_up_below_twice_the_baseline(void **state)
     assert_true(run((struct load){60, 400, 110, 550, 0}).goodput > 0.8 * 200);
 }
 
+/* The durations are multiples of the upstream's latency. */
+static void test_upstreams_that_take_seconds(void **state)
+{
+    (void)state;
+    static const double works_ms[] = {1500, 5000, 20000};
+    for (uint64_t seed = 0; seed < 24; seed++) {
+        const double work_ms = works_ms[seed % 3];
+        const double capacity = 40 * 1000 / work_ms;
+        sim.is_constant = seed % 2 == 0;
+        sim.timeout_ms = (seed % 4 < 2 ? 4 : 20) * work_ms;
+        restart(seed, 0);
+        (void)run((struct load){15 * work_ms / 1000, capacity / 2, 40, work_ms, 0});
+        const struct load overload = {30 * work_ms / 1000, 2 * capacity, 40, work_ms, 0};
+        (void)run(overload);
+        for (int i = 0; i < 3; i++)
+            assert_true(run(overload).goodput > 0.85 * capacity);
+    }
+}
+
 static void test_a_healthy_start_sheds_nothing(void **state)
 {
     (void)state;
@@ -301,6 +323,7 @@ int main(void)
         cmocka_unit_test_setup(test_overload_with_a_backlog_from_before_the_start, reset),
         cmocka_unit_test_setup(test_overload_on_a_busy_machine, reset),
         cmocka_unit_test_setup(test_clients_that_give_up_below_twice_the_baseline, reset),
+        cmocka_unit_test_setup(test_upstreams_that_take_seconds, reset),
         cmocka_unit_test_setup(test_a_healthy_start_sheds_nothing, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
