@@ -9,8 +9,9 @@
 enum { EIGHTHS = 8 };
 
 struct part {
-    struct fair_pool pool; /* stays empty for DESCRIPTORS_CLIENT, which has no limit of its own */
-    struct ilist idle;     /* tickets, the longest idle first */
+    struct fair_pool
+        pool;          /* by namespace; for DESCRIPTORS_CLIENT by service, and without a limit */
+    struct ilist idle; /* tickets, the longest idle first */
     size_t idle_count;
 };
 
@@ -46,11 +47,20 @@ void descriptors_destroy(struct descriptors *d)
     free(d);
 }
 
+struct claimant {
+    struct str ns;
+    struct str service; /* empty: none */
+};
+
 /* closed: idle connections that are assumed to be gone. */
-static bool whole_admits(const struct descriptors *d, struct str ns, size_t closed)
+static bool whole_admits(const struct descriptors *d, const struct claimant *c, size_t closed)
 {
     const size_t unused = d->whole.capacity - d->whole.used + closed;
-    return unused > d->whole.capacity / EIGHTHS || fair_pool_held(&d->whole, ns) < unused;
+    const size_t reserve = d->whole.capacity / EIGHTHS;
+    if (unused > reserve || fair_pool_held(&d->whole, c->ns) < unused)
+        return true;
+    return c->service.len > 0 &&
+           fair_pool_held(&d->parts[DESCRIPTORS_CLIENT].pool, c->service) + reserve / 2 < unused;
 }
 
 static bool part_admits(const struct part *p, struct str ns, size_t closed)
@@ -76,26 +86,29 @@ static const struct part *part_with_idle(const struct descriptors *d)
 }
 
 /* Closes nothing for a namespace that would be denied anyway. */
-static bool make_room(const struct descriptors *d, const struct part *own, struct str ns)
+static bool make_room(const struct descriptors *d, const struct part *own, const struct claimant *c)
 {
-    if (!whole_admits(d, ns, d->idle_count) ||
+    const struct str ns = c->ns;
+    if (!whole_admits(d, c, d->idle_count) ||
         (own != NULL && !part_admits(own, ns, own->idle_count)))
         return false;
     while (own != NULL && !part_admits(own, ns, 0))
         close_oldest(own);
-    while (!whole_admits(d, ns, 0))
+    while (!whole_admits(d, c, 0))
         close_oldest(part_with_idle(d));
     return true;
 }
 
-bool descriptors_take(struct descriptors *d, enum descriptors_use use, struct str ns,
-                      struct descriptors_ticket **ret)
+bool descriptors_take_for(struct descriptors *d, enum descriptors_use use, struct str ns,
+                          uint64_t service, struct descriptors_ticket **ret)
 {
     *ret = NULL;
     if (d == NULL)
         return true;
     struct part *own = use != DESCRIPTORS_CLIENT ? &d->parts[use] : NULL;
-    if (!make_room(d, own, ns)) {
+    const struct claimant c = {
+        ns, {(const char *)&service, own == NULL && service != 0 ? sizeof(service) : 0}};
+    if (!make_room(d, own, &c)) {
         d->on_denied(d->user, use, ns);
         return false;
     }
@@ -105,8 +118,16 @@ bool descriptors_take(struct descriptors *d, enum descriptors_use use, struct st
     fair_pool_add(&d->whole, &t->whole, ns, 1);
     if (own != NULL)
         fair_pool_add(&own->pool, &t->part, ns, 1);
+    else if (c.service.len > 0)
+        fair_pool_add(&d->parts[use].pool, &t->part, c.service, 1);
     *ret = t;
     return true;
+}
+
+bool descriptors_take(struct descriptors *d, enum descriptors_use use, struct str ns,
+                      struct descriptors_ticket **ret)
+{
+    return descriptors_take_for(d, use, ns, 0, ret);
 }
 
 bool descriptors_are_scarce(const struct descriptors *d)

@@ -2,8 +2,9 @@
  *
  * Mirrors get at most an eighth of it and fetches three eighths, so half always remains for the
  * requests of clients. Within those two parts, a namespace gets at most half of what the others
- * leave. The same rule applies to the last eighth of the whole budget. Idle connections are closed
- * to make room. Not thread-safe. */
+ * leave. The same rule applies to the last eighth of the whole budget. Half of that eighth also
+ * serves the services that hold few, whatever their namespace holds. Idle connections are closed to
+ * make room. Not thread-safe. */
 #ifndef IO_DESCRIPTORS_H
 #define IO_DESCRIPTORS_H
 
@@ -22,7 +23,7 @@ struct descriptors_ticket {
     struct descriptors *budget;
     enum descriptors_use use;
     struct fair_pool_item whole;
-    struct fair_pool_item part;
+    struct fair_pool_item part; /* for DESCRIPTORS_CLIENT, in the pool of the services */
     struct ilist_node idle;
     void (*close)(void *user);
     void *user;
@@ -40,6 +41,11 @@ void descriptors_destroy(struct descriptors *d);
  * budget (d is NULL) it succeeds, and *ret is NULL. */
 bool descriptors_take(struct descriptors *d, enum descriptors_use use, struct str ns,
                       struct descriptors_ticket **ret) __attribute__((warn_unused_result));
+
+/* The same for a connection to a service; 0: to none. */
+bool descriptors_take_for(struct descriptors *d, enum descriptors_use use, struct str ns,
+                          uint64_t service, struct descriptors_ticket **ret)
+    __attribute__((warn_unused_result));
 
 /* Returns true if three quarters of the budget are busy. d may be NULL. */
 bool descriptors_are_scarce(const struct descriptors *d);

@@ -76,6 +76,7 @@ struct raw_connect *raw_connect_start(struct http_client *client,
     struct raw_connect *c = mem_alloc(sizeof(*c));
     struct client_dial_target target = {.host = r->host,
                                         .tenant = r->tenant,
+                                        .service = r->lane,
                                         .port = r->port,
                                         .deny = deny,
                                         .timeout_ms = r->connect_timeout_ms};

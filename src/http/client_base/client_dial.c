@@ -233,8 +233,8 @@ static const char *deny_reason(const struct client_dial *d, const union resolver
 static bool take_ticket(struct client_dial *d, struct descriptors_ticket **ret)
 {
     const struct http_client_options *o = d->owner.options;
-    if (descriptors_take(o->descriptors, d->target.is_mirror ? DESCRIPTORS_MIRROR : o->use,
-                         d->target.tenant, ret))
+    if (descriptors_take_for(o->descriptors, d->target.is_mirror ? DESCRIPTORS_MIRROR : o->use,
+                             d->target.tenant, d->target.service, ret))
         return true;
     d->code = EXCHANGE_DESCRIPTORS;
     (void)snprintf(d->detail, sizeof(d->detail), "%s", DESCRIPTORS_DENIED);

@@ -16,6 +16,7 @@ struct client_dial_target {
     struct str host;    /* must outlive the dial */
     struct str tenant;  /* likewise */
     struct str preface; /* sent first, before TLS; must outlive the dial; may be empty */
+    uint64_t service;   /* its lane; 0: none */
     uint16_t port;
     bool is_mirror;
     const struct protected_listener *deny; /* besides those of the options; may be NULL */

@@ -320,6 +320,7 @@ struct client_dial_target client_hosts_begin_dial(struct client_host *h,
     return (struct client_dial_target){
         .host = h->name,
         .tenant = h->tenant,
+        .service = h->service,
         .preface = h->preface != NULL ? h->preface->bytes : (struct str){0},
         .port = h->port,
         .is_mirror = h->is_mirror,

@@ -67,14 +67,16 @@ void client_lanes_finish(struct client_lanes *lanes)
 static struct client_lane_slot *next_long(const struct client_lane *l)
 {
     const struct http_client_options *o = options_of(l);
-    if (o->long_request_ms == 0 || l->longs >= o->streams_max || ilist_empty(&l->running) ||
-        descriptors_are_scarce(o->descriptors))
+    if (o->long_request_ms == 0 || l->longs >= o->streams_max || ilist_empty(&l->running))
         return NULL;
     return container_of(l->running.head.next, struct client_lane_slot, node);
 }
 
+/* Nothing announces that descriptors are free again, so the lane polls. */
 static uint64_t ms_until_long(const struct client_lane_slot *s)
 {
+    if (descriptors_are_scarce(options_of(s->lane)->descriptors))
+        return options_of(s->lane)->long_request_ms;
     const uint64_t due_ms = s->since_ms + options_of(s->lane)->long_request_ms;
     const uint64_t now_ms = client_hosts_now(s->lane->host);
     return due_ms > now_ms ? due_ms - now_ms : 0;

@@ -62,8 +62,8 @@ static void dial(struct client_lane *lane, struct h1_call *call, struct client_a
     struct client_host *h = lane->host;
     const struct client_address *from = call->fresh ? client_addresses_idle(&h->addresses) : NULL;
     struct h1_client *old = from != NULL ? h1_client_of(from->idle.head.prev) : NULL;
-    const struct client_dial_target target =
-        client_hosts_begin_dial(h, e, call->connect_timeout_ms);
+    struct client_dial_target target = client_hosts_begin_dial(h, e, call->connect_timeout_ms);
+    target.service = lane->id; /* services share the host */
     call->host = h;
     call->dialing = h1_client_dial(&pool_of(h)->connections, &target, h, call);
     *h1_client_address_entry(call->dialing) = e;

@@ -43,6 +43,25 @@ static size_t take_all(enum descriptors_use use, const char *ns)
     return count - before;
 }
 
+static size_t take_all_for(const char *ns, uint64_t service)
+{
+    const size_t before = count;
+    while (descriptors_take_for(budget, DESCRIPTORS_CLIENT, str_of(ns), service, &tickets[count]))
+        count++;
+    return count - before;
+}
+
+static void test_a_silent_service_leaves_some_to_its_namespace(void **state)
+{
+    (void)state;
+    assert_int_equal(take_all_for("a", 1), 140);
+    assert_int_equal(take_all_for("a", 2), 5);
+    for (uint64_t service = 3; service < 100; service++)
+        (void)take_all_for("a", service);
+    assert_int_equal(count, 150);
+    assert_int_equal(take_all_for("b", 100), 5);
+}
+
 static void close_idle(void *user)
 {
     struct descriptors_ticket **t = user;
@@ -93,6 +112,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_mirrors_and_fetches_leave_half, create, destroy),
+        cmocka_unit_test_setup_teardown(test_a_silent_service_leaves_some_to_its_namespace, create,
+                                        destroy),
         cmocka_unit_test_setup_teardown(test_the_last_eighth_is_for_other_namespaces, create,
                                         destroy),
         cmocka_unit_test_setup_teardown(test_idle_connections_close_only_if_that_helps, create,
