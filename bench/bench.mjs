@@ -36,10 +36,11 @@ import * as scale from './scenarios/scale.mjs';
 import * as size from './scenarios/size.mjs';
 import * as files from './scenarios/static_files.mjs';
 import * as tcp from './scenarios/tcp.mjs';
+import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [proxy, policies, files, size, scale, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [proxy, policies, files, size, scale, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

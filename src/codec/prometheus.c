@@ -1,6 +1,9 @@
 #include "codec/prometheus.h"
 
 #include <inttypes.h>
+#include <math.h>
+
+#include "base/time_units.h"
 
 /* Line feeds and backslashes are always escaped, double quotes only in label values. */
 static const char *escape_of(char c, bool in_label)
@@ -80,14 +83,34 @@ bool prometheus_histogram(struct buf *b, const char *name, const struct promethe
 
 bool prometheus_add_label(struct buf *labels, const char *name, struct str value)
 {
-    return buf_addf(labels, "%s%s=\"", labels->len > 0 ? "," : "", name) &&
-           add_escaped(labels, value, true) && buf_add(labels, STR("\""));
+    return (labels->len == 0 || buf_add(labels, STR(","))) && buf_add(labels, str_of(name)) &&
+           buf_add(labels, STR("=\"")) && add_escaped(labels, value, true) &&
+           buf_add(labels, STR("\""));
+}
+
+/* Like "%.15g", which takes most of the time of a large response. The usual values are counts, and
+ * nanoseconds as seconds. */
+static bool add_value(struct buf *b, double value)
+{
+    char digits[STR_DIGITS_MAX];
+    if (value >= 0 && value < 1e15 && floor(value) >= value)
+        return buf_add(b, str_from_u64((uint64_t)value, digits));
+    const double ns = round(value * NS_PER_S);
+    if (!(value >= 1e-4 && ns < 1e15) || islessgreater(ns / NS_PER_S, value))
+        return buf_addf(b, "%.15g", value);
+    if (!buf_add(b, str_from_u64((uint64_t)ns / NS_PER_S, digits)) || !buf_add(b, STR(".")))
+        return false;
+    struct str fraction = str_skip(str_from_u64((uint64_t)ns % NS_PER_S + NS_PER_S, digits), 1);
+    while (fraction.p[fraction.len - 1] == '0')
+        fraction.len--;
+    return buf_add(b, fraction);
 }
 
 bool prometheus_number(struct buf *b, const char *name, const char *suffix, struct str labels,
                        double value)
 {
-    const bool has_labels = labels.len > 0;
-    return buf_addf(b, "%s%s%s%.*s%s %.15g\n", name, suffix, has_labels ? "{" : "", STR_ARG(labels),
-                    has_labels ? "}" : "", value);
+    return buf_add(b, str_of(name)) && buf_add(b, str_of(suffix)) &&
+           (labels.len == 0 ||
+            (buf_add(b, STR("{")) && buf_add(b, labels) && buf_add(b, STR("}")))) &&
+           buf_add(b, STR(" ")) && add_value(b, value) && buf_add(b, STR("\n"));
 }

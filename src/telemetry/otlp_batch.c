@@ -229,20 +229,30 @@ void otlp_batch_hand_over(struct otlp_batch *b)
     b->has_successor = true;
 }
 
-/* array is "[ITEM,ITEM]". Returns false if it exceeds the owner's share. */
-static bool enqueue(struct otlp_batch *b, struct str owner, struct str array, size_t count)
+/* text is "ITEM,ITEM,". */
+static void enqueue(struct otlp_batch *b, struct str owner, struct str text, size_t count)
 {
-    const size_t len = array.len - 1;
-    if (!fair_pool_admits_with_reserve(&b->pool, owner, len))
-        return false;
-    struct entry *e = mem_alloc(sizeof(*e) + len);
+    if (count == 0)
+        return;
+    if (!fair_pool_admits_with_reserve(&b->pool, owner, text.len)) {
+        otlp_batch_drop(b, count, "the collector is too slow");
+        return;
+    }
+    struct entry *e = mem_alloc(sizeof(*e) + text.len);
     e->count = count;
     e->number = b->last;
-    memcpy(e->text, array.p + 1, len);
-    e->text[len - 1] = ',';
-    fair_pool_add(&b->pool, &e->share, owner, len);
+    memcpy(e->text, text.p, text.len);
+    fair_pool_add(&b->pool, &e->share, owner, text.len);
     ilist_push(&b->queued, &e->node);
-    return true;
+    b->count += count;
+    if (b->count >= FLUSH_COUNT && b->drained == NULL && !b->ended &&
+        !otlp_sender_is_busy(b->sender))
+        timeout_set(&b->timer, 0);
+}
+
+void otlp_batch_add_text(struct otlp_batch *b, struct str text, size_t count)
+{
+    enqueue(b, STR(""), text, count);
 }
 
 void otlp_batch_add(struct otlp_batch *b, json_t *items, uint64_t number)
@@ -254,20 +264,17 @@ void otlp_batch_add_for(struct otlp_batch *b, struct str owner, json_t *items, u
 {
     const size_t n = json_array_size(items);
     struct buf text;
+    bool ok = true;
     buf_init(&text, WAITING_BYTES);
-    const bool serialized = json_text_write(&text, items);
+    for (size_t i = 0; i < n; i++)
+        ok = ok && json_text_write(&text, json_array_get(items, i)) && buf_add(&text, STR(","));
     json_decref(items);
     b->last = number;
-    const bool queued = serialized && n > 0 && enqueue(b, owner, buf_str(&text), n);
+    if (ok)
+        enqueue(b, owner, buf_str(&text), n);
+    else
+        otlp_batch_drop(b, n, "they are too large");
     buf_finish(&text);
-    if (!queued) {
-        otlp_batch_drop(b, n, "the collector is too slow");
-        return;
-    }
-    b->count += n;
-    if (b->count >= FLUSH_COUNT && b->drained == NULL && !b->ended &&
-        !otlp_sender_is_busy(b->sender))
-        timeout_set(&b->timer, 0);
 }
 
 void otlp_batch_drain(struct otlp_batch *b, void (*done)(void *user), void *user)

@@ -42,6 +42,9 @@ void otlp_batch_add(struct otlp_batch *b, json_t *items, uint64_t number);
  * for the others. */
 void otlp_batch_add_for(struct otlp_batch *b, struct str owner, json_t *items, uint64_t number);
 
+/* Queues or drops count items that have no number. text is their JSON: "ITEM,ITEM,". */
+void otlp_batch_add_text(struct otlp_batch *b, struct str text, size_t count);
+
 /* Reports items as dropped. */
 void otlp_batch_drop(struct otlp_batch *b, size_t items, const char *why);
 

@@ -1,6 +1,6 @@
 #include "telemetry/otlp_spans.h"
 
-#include <inttypes.h>
+#include <endian.h>
 #include <stdio.h>
 
 #include "base/container.h"
@@ -8,24 +8,85 @@
 #include "codec/http/http_head.h"
 #include "codec/json/json.h"
 #include "codec/url.h"
-#include "telemetry/otlp_attributes.h"
 
-enum { ID_SIZE = 17, NUMBER_SIZE = 24, STATUS_ERROR = 2 };
-enum { ERROR_SIZE = 32, URL_MAX = 1024 * 1024, HTTP_PORT = 80, HTTPS_PORT = 443 };
+#define STATUS_ERROR "2"
+
+enum { ERROR_SIZE = 32, JOINED_MAX = 4 * 1024 * 1024, HTTP_PORT = 80, HTTPS_PORT = 443 };
 enum { KIND_INTERNAL = 1, KIND_SERVER = 2, KIND_CLIENT = 3 };
 
-static json_t *id(uint64_t n)
+/* Spans are written as text, because a tree of JSON values costs as much as the request. */
+struct writer {
+    struct buf *out;
+    struct buf joined; /* a value that has several parts */
+    bool has_attribute;
+    bool ok;
+};
+
+static void add(struct writer *w, struct str text)
 {
-    char text[ID_SIZE];
-    (void)snprintf(text, sizeof(text), "%016" PRIx64, n);
-    return json_string(text);
+    w->ok = w->ok && buf_add(w->out, text);
 }
 
-static json_t *time_of(uint64_t ns)
+static void add_string(struct writer *w, struct str text)
 {
-    char text[NUMBER_SIZE];
-    (void)snprintf(text, sizeof(text), "%" PRIu64, ns);
-    return json_string(text);
+    w->ok = w->ok && json_text_write_string(w->out, text);
+}
+
+static void add_number(struct writer *w, uint64_t n)
+{
+    char digits[STR_DIGITS_MAX];
+    add(w, str_from_u64(n, digits));
+}
+
+static void add_hex(struct writer *w, struct str bytes)
+{
+    char text[2 * TRACE_CONTEXT_TRACE_SIZE];
+    (void)hex_encode(text, bytes);
+    add(w, (struct str){text, 2 * bytes.len});
+}
+
+static void add_id(struct writer *w, uint64_t id)
+{
+    const uint64_t bytes = htobe64(id);
+    add_hex(w, (struct str){(const char *)&bytes, sizeof(bytes)});
+}
+
+/* The result is valid until the next call. */
+static struct str join(struct writer *w, const struct str *parts, size_t n)
+{
+    buf_clear(&w->joined);
+    for (size_t i = 0; i < n; i++)
+        w->ok = w->ok && buf_add(&w->joined, parts[i]);
+    return buf_str(&w->joined);
+}
+
+static void begin_attribute(struct writer *w, const char *key)
+{
+    add(w, w->has_attribute ? STR(",{\"key\":\"") : STR("{\"key\":\""));
+    add(w, str_of(key));
+    w->has_attribute = true;
+}
+
+/* An empty value is omitted. */
+static void string_attribute(struct writer *w, const char *key, struct str value)
+{
+    if (value.len == 0)
+        return;
+    begin_attribute(w, key);
+    add(w, STR("\",\"value\":{\"stringValue\":"));
+    add_string(w, value);
+    add(w, STR("}}"));
+}
+
+/* 0 is omitted. */
+static void int_attribute(struct writer *w, const char *key, uint64_t n)
+{
+    if (n == 0)
+        return;
+    begin_attribute(w, key);
+    add(w, STR("\",\"value\":{\"intValue\":\""));
+    add_number(w, n);
+    add(w, STR("\"}}"));
 }
 
 /* Clients can send any method, so only standard ones are used in span names and as attributes. */
@@ -40,39 +101,40 @@ static bool is_known(struct str method)
     return false;
 }
 
-static json_t *name_of(const struct proxy_spans *t, const struct proxy_span *s)
+static struct str name_of(struct writer *w, const struct proxy_spans *t, const struct proxy_span *s)
 {
     const struct str sent = s->kind == PROXY_SPAN_ATTEMPT ? s->method : t->method;
     const struct str method = is_known(sent) ? sent : STR("HTTP");
     if (s->kind == PROXY_SPAN_MODULES)
-        return json_text_string(s->name);
+        return s->name;
     if (s->kind == PROXY_SPAN_ATTEMPT || t->route.len == 0)
-        return json_text_string(method);
-    return json_sprintf("%.*s %.*s/%.*s", STR_ARG(method), STR_ARG(t->ns), STR_ARG(t->route));
+        return method;
+    const struct str parts[] = {method, STR(" "), t->ns, STR("/"), t->route};
+    return join(w, parts, ARRAY_LEN(parts));
 }
 
 /* The attributes follow https://opentelemetry.io/docs/specs/semconv/http/http-spans/. */
 
-static void add_method(json_t *a, struct str method)
+static void add_method(struct writer *w, struct str method)
 {
-    otlp_attributes_string(a, "http.request.method", is_known(method) ? method : STR("_OTHER"));
+    string_attribute(w, "http.request.method", is_known(method) ? method : STR("_OTHER"));
     if (!is_known(method))
-        otlp_attributes_string(a, "http.request.method_original", method);
+        string_attribute(w, "http.request.method_original", method);
 }
 
-static void add_server(json_t *a, struct str authority, bool secure)
+static void add_server(struct writer *w, struct str authority, bool secure)
 {
     struct str host = {0};
     uint16_t port = 0;
     if (!url_split_authority(authority, &host, &port))
         return;
     const uint16_t default_port = secure ? HTTPS_PORT : HTTP_PORT;
-    otlp_attributes_string(a, "server.address", host);
-    otlp_attributes_int(a, "server.port", port != 0 ? port : default_port);
+    string_attribute(w, "server.address", host);
+    int_attribute(w, "server.port", port != 0 ? port : default_port);
 }
 
 /* error.type is the status code if that shows the error. */
-static void add_error(json_t *a, const struct proxy_span *s)
+static void add_error(struct writer *w, const struct proxy_span *s)
 {
     char type[ERROR_SIZE];
     const uint16_t first_error = s->kind == PROXY_SPAN_ATTEMPT ? 400 : 500;
@@ -83,79 +145,90 @@ static void add_error(json_t *a, const struct proxy_span *s)
         (void)snprintf(type, sizeof(type), "%s", s->error != NULL ? s->error : otherwise);
     for (char *c = type; *c != '\0'; c++)
         *c = str_lower(*c);
-    otlp_attributes_string(a, "error.type", str_of(type));
+    string_attribute(w, "error.type", str_of(type));
 }
 
-static void add_attempt(json_t *a, const struct proxy_spans *t, const struct proxy_span *s)
+static void add_attempt(struct writer *w, const struct proxy_spans *t, const struct proxy_span *s)
 {
-    struct buf url;
     uint64_t earlier = 0;
     for (const struct proxy_span *other = t->spans; other < s; other++)
         earlier += other->kind == PROXY_SPAN_ATTEMPT;
-    add_method(a, s->method);
-    add_server(a, s->authority, s->secure);
-    otlp_attributes_int(a, "http.request.resend_count", earlier);
-    buf_init(&url, URL_MAX);
-    if (buf_addf(&url, "%s://%.*s%.*s", s->secure ? "https" : "http", STR_ARG(s->authority),
-                 STR_ARG(s->path)))
-        otlp_attributes_string(a, "url.full", buf_str(&url));
-    buf_finish(&url);
+    add_method(w, s->method);
+    add_server(w, s->authority, s->secure);
+    int_attribute(w, "http.request.resend_count", earlier);
+    const struct str url[] = {s->secure ? STR("https://") : STR("http://"), s->authority, s->path};
+    string_attribute(w, "url.full", join(w, url, ARRAY_LEN(url)));
 }
 
-static void add_request(json_t *a, const struct proxy_spans *t)
+static void add_request(struct writer *w, const struct proxy_spans *t)
 {
     const char *http1 = t->version == HTTP_1_0 ? "1.0" : "1.1";
-    add_method(a, t->method);
-    add_server(a, t->host, t->secure);
-    otlp_attributes_string(a, "url.scheme", t->secure ? STR("https") : STR("http"));
-    otlp_attributes_string(a, "url.path", t->path);
-    otlp_attributes_string(a, "http.route", t->pattern);
-    otlp_attributes_string(a, "network.protocol.version",
-                           str_of(t->version == HTTP_2 ? "2" : http1));
-    otlp_attributes_string(a, "client.address", t->client);
-    otlp_attributes_string(a, "dgate.request_id", t->id);
-    otlp_attributes_string(a, "dgate.namespace", t->ns);
-    otlp_attributes_string(a, "dgate.route", t->route);
-    otlp_attributes_string(a, "dgate.service", t->service);
-    otlp_attributes_string(a, "dgate.error_code", str_of(t->code));
+    add_method(w, t->method);
+    add_server(w, t->host, t->secure);
+    string_attribute(w, "url.scheme", t->secure ? STR("https") : STR("http"));
+    string_attribute(w, "url.path", t->path);
+    string_attribute(w, "http.route", t->pattern);
+    string_attribute(w, "network.protocol.version", str_of(t->version == HTTP_2 ? "2" : http1));
+    string_attribute(w, "client.address", t->client);
+    string_attribute(w, "dgate.request_id", t->id);
+    string_attribute(w, "dgate.namespace", t->ns);
+    string_attribute(w, "dgate.route", t->route);
+    string_attribute(w, "dgate.service", t->service);
+    string_attribute(w, "dgate.error_code", str_of(t->code));
 }
 
-static json_t *attributes_of(const struct proxy_spans *t, const struct proxy_span *s)
+static void add_attributes(struct writer *w, const struct proxy_spans *t,
+                           const struct proxy_span *s)
 {
-    json_t *a = json_array();
+    add(w, STR(",\"attributes\":["));
+    w->has_attribute = false;
     if (s->kind == PROXY_SPAN_REQUEST)
-        add_request(a, t);
+        add_request(w, t);
     else if (s->kind == PROXY_SPAN_ATTEMPT)
-        add_attempt(a, t, s);
-    otlp_attributes_int(a, "http.response.status_code", s->status);
+        add_attempt(w, t, s);
+    int_attribute(w, "http.response.status_code", s->status);
     if (s->failed)
-        add_error(a, s);
-    return a;
+        add_error(w, s);
+    add(w, STR("]"));
 }
 
-json_t *otlp_spans_create(const struct proxy_spans *t, uint64_t wall_ns)
+static void add_span(struct writer *w, const struct proxy_spans *t, const struct proxy_span *s,
+                     uint64_t wall_ns)
 {
-    static const int kinds[] = {[PROXY_SPAN_REQUEST] = KIND_SERVER,
-                                [PROXY_SPAN_ATTEMPT] = KIND_CLIENT,
-                                [PROXY_SPAN_MODULES] = KIND_INTERNAL};
-    json_t *array = json_array();
-    char trace[2 * TRACE_CONTEXT_TRACE_SIZE + 1] = {0};
-    (void)hex_encode(trace, (struct str){t->context.trace, sizeof(t->context.trace)});
-    for (size_t i = 0; i < t->span_count; i++) {
-        const struct proxy_span *s = &t->spans[i];
-        const uint64_t parent = i > 0 ? t->spans[0].id : t->context.span;
-        json_t *o =
-            json_pack("{s:s, s:o, s:o, s:i, s:o, s:o, s:o}", "traceId", trace, "spanId", id(s->id),
-                      "name", name_of(t, s), "kind", kinds[s->kind], "startTimeUnixNano",
-                      time_of(s->begin_ns + wall_ns), "endTimeUnixNano",
-                      time_of(s->end_ns + wall_ns), "attributes", attributes_of(t, s));
-        if (parent != 0)
-            (void)json_object_set_new(o, "parentSpanId", id(parent));
-        if (t->state.len > 0)
-            (void)json_object_set_new(o, "traceState", json_text_string(t->state));
-        if (s->failed)
-            (void)json_object_set_new(o, "status", json_pack("{s:i}", "code", STATUS_ERROR));
-        (void)json_array_append_new(array, o);
+    static const unsigned kinds[] = {[PROXY_SPAN_REQUEST] = KIND_SERVER,
+                                     [PROXY_SPAN_ATTEMPT] = KIND_CLIENT,
+                                     [PROXY_SPAN_MODULES] = KIND_INTERNAL};
+    const uint64_t parent = s != t->spans ? t->spans[0].id : t->context.span;
+    add(w, STR("{\"traceId\":\""));
+    add_hex(w, (struct str){t->context.trace, sizeof(t->context.trace)});
+    add(w, STR("\",\"spanId\":\""));
+    add_id(w, s->id);
+    if (parent != 0) {
+        add(w, STR("\",\"parentSpanId\":\""));
+        add_id(w, parent);
     }
-    return array;
+    add(w, STR("\",\"startTimeUnixNano\":\""));
+    add_number(w, s->begin_ns + wall_ns);
+    add(w, STR("\",\"endTimeUnixNano\":\""));
+    add_number(w, s->end_ns + wall_ns);
+    add(w, STR("\",\"kind\":"));
+    add_number(w, kinds[s->kind]);
+    add(w, STR(",\"name\":"));
+    add_string(w, name_of(w, t, s));
+    add_attributes(w, t, s);
+    if (t->state.len > 0) {
+        add(w, STR(",\"traceState\":"));
+        add_string(w, t->state);
+    }
+    add(w, s->failed ? STR(",\"status\":{\"code\":" STATUS_ERROR "}},") : STR("},"));
+}
+
+bool otlp_spans_write(struct buf *out, const struct proxy_spans *t, uint64_t wall_ns)
+{
+    struct writer w = {.out = out, .ok = true};
+    buf_init(&w.joined, JOINED_MAX);
+    for (size_t i = 0; i < t->span_count; i++)
+        add_span(&w, t, &t->spans[i], wall_ns);
+    buf_finish(&w.joined);
+    return w.ok;
 }

@@ -3,11 +3,12 @@
 #ifndef TELEMETRY_OTLP_SPANS_H
 #define TELEMETRY_OTLP_SPANS_H
 
-#include <jansson.h>
-
+#include "base/buf.h"
 #include "proxy/proxy_spans.h"
 
-/* Returns a new array with a request's spans. wall_ns is the offset from monotonic to Unix time. */
-json_t *otlp_spans_create(const struct proxy_spans *t, uint64_t wall_ns);
+/* Appends the spans as JSON objects, each followed by a comma. wall_ns is the offset from
+ * monotonic to Unix time. Returns false if out is full. */
+bool otlp_spans_write(struct buf *out, const struct proxy_spans *t, uint64_t wall_ns)
+    __attribute__((warn_unused_result));
 
 #endif

@@ -5,6 +5,8 @@
 #include "telemetry/otlp_batch.h"
 #include "telemetry/otlp_spans.h"
 
+enum { TEXT_USUAL = 4096, TEXT_MAX = 8 * 1024 * 1024 }; /* of the spans of a request */
+
 struct otlp_batch *trace_export_create(struct loop *loop, const struct config *c,
                                        struct resolver *resolver)
 {
@@ -20,6 +22,12 @@ struct otlp_batch *trace_export_create(struct loop *loop, const struct config *c
 
 void trace_export_add(void *user, const struct proxy_spans *t)
 {
-    otlp_batch_add(user, otlp_spans_create(t, (uint64_t)now_wall_ms() * NS_PER_MS - now_mono_ns()),
-                   0);
+    struct buf text;
+    buf_init(&text, TEXT_MAX);
+    if (buf_reserve(&text, TEXT_USUAL) != NULL &&
+        otlp_spans_write(&text, t, (uint64_t)now_wall_ms() * NS_PER_MS - now_mono_ns()))
+        otlp_batch_add_text(user, buf_str(&text), t->span_count);
+    else
+        otlp_batch_drop(user, t->span_count, "they are too large");
+    buf_finish(&text);
 }

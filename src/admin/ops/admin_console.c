@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "codec/content_coding.h"
 #include "codec/hex.h"
+#include "codec/http/accept_encoding.h"
 
 enum { DECOMPRESSED_MAX = 4 * 1024 * 1024, ETAG_DIGITS = 32, HEADER_COUNT = 7 };
 
@@ -68,21 +69,6 @@ static struct str header_value(const struct exchange *x, const char *name)
 {
     const struct http_header *f = http_head_find_name(&x->request->headers, str_of(name));
     return f != NULL ? f->value : (struct str){0};
-}
-
-/* Returns true if Accept-Encoding has "gzip" or "*" with a non-zero weight. */
-static bool accepts_gzip(const struct exchange *x)
-{
-    struct str rest = header_value(x, "Accept-Encoding");
-    struct str item = {0};
-    while (str_next_item(&rest, &item)) {
-        const size_t end = str_index(item, ';', 0);
-        const struct str coding = str_trim(str_slice(item, 0, end));
-        const struct str weight = str_trim(str_skip(item, end < item.len ? end + 1 : end));
-        if (str_eq_nocase(coding, STR("gzip")) || str_eq(coding, STR("*")))
-            return !str_eq(weight, STR("q=0")) && !str_starts(weight, STR("q=0.0"));
-    }
-    return false;
 }
 
 static struct prepared *prepare(struct admin *a, const struct file *f, struct str compressed)
@@ -152,7 +138,7 @@ static void send_body(struct admin_request *rq, const struct file *f, struct htt
 static void send_file(struct admin_request *rq, const struct file *f)
 {
     const struct str compressed = {f->bytes, (size_t)(f->end - f->bytes)};
-    const bool use_gzip = accepts_gzip(rq->x);
+    const bool use_gzip = accept_encoding_quality(&rq->x->request->headers, STR("gzip")) > 0;
     struct prepared *p = prepare(rq->admin, f, compressed);
     struct http_header v[HEADER_COUNT + 2] = {
         {STR("ETag"), str_of(p->etag), HTTP_HEADER_OTHER},

@@ -5,12 +5,15 @@
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "admin/admin_request.h"
 #include "base/container.h"
 #include "base/mem.h"
 #include "base/time_units.h"
 #include "base/vec.h"
+#include "codec/compressor.h"
+#include "codec/http/accept_encoding.h"
 #include "codec/prometheus.h"
 #include "io/loop.h"
 #include "store/store.h"
@@ -25,9 +28,18 @@ enum {
     LABELS_MAX = 16 * 1024,
 };
 
+struct totals {
+    uint64_t counts[NODE_SERIES_COUNTER_COUNT];
+    uint64_t requests;
+    uint64_t active;
+    const uint64_t *durations; /* only for a histogram */
+};
+
 /* The subject of a sample: a resource, or one function of a module. */
 struct subject {
     struct named_series_name name;
+    struct str labels;
+    struct totals totals; /* read once, for all families */
     uint32_t function;
     bool is_other;
 };
@@ -43,13 +55,15 @@ struct admin_metrics {
     size_t at;  /* the next subject in this family */
     bool begun; /* this family's HELP and TYPE are written */
     struct buf text;
+    struct compressor *gzip; /* NULL: the client does not accept it */
+    struct buf compressed;
 };
 
 typedef bool (*write_fn)(struct buf *b, const char *name, struct str labels,
-                         const struct node_series_sums *sums);
+                         const struct totals *sums);
 
 static bool write_responses(struct buf *b, const char *name, struct str labels,
-                            const struct node_series_sums *sums)
+                            const struct totals *sums)
 {
     enum { CLASS_2XX = 1 }; /* 2xx is written even if 0, so that the family has a sample */
     static const char *const classes[] = {"1xx", "2xx", "3xx", "4xx", "5xx", "aborted"};
@@ -69,12 +83,11 @@ static bool write_responses(struct buf *b, const char *name, struct str labels,
 }
 
 static bool write_summary(struct buf *b, const char *name, struct str labels,
-                          const struct node_series_sums *sums)
+                          const struct totals *sums)
 {
     return prometheus_number(b, name, "_sum", labels,
                              (double)sums->counts[NODE_SERIES_DURATION_NS] / NS_PER_S) &&
-           prometheus_number(b, name, "_count", labels,
-                             (double)node_histogram_count(sums->durations));
+           prometheus_number(b, name, "_count", labels, (double)sums->requests);
 }
 
 static bool write_bucket(struct buf *b, const char *name, struct str labels, double bound,
@@ -93,7 +106,7 @@ static bool write_bucket(struct buf *b, const char *name, struct str labels, dou
 /* Uses exact bounds of the internal histogram, so that nothing is interpolated: 0.24 ms to 16 s,
  * doubling each time. */
 static bool write_histogram(struct buf *b, const char *name, struct str labels,
-                            const struct node_series_sums *sums)
+                            const struct totals *sums)
 {
     enum { FIRST = -12, LAST = 4, STEP = 1 << NODE_HISTOGRAM_SCALE };
     uint64_t count = 0;
@@ -105,14 +118,13 @@ static bool write_histogram(struct buf *b, const char *name, struct str labels,
             count += sums->durations[class];
         ok = ok && write_bucket(b, name, labels, node_histogram_bound(end), count);
     }
-    return ok &&
-           write_bucket(b, name, labels, (double)INFINITY, node_histogram_count(sums->durations)) &&
+    return ok && write_bucket(b, name, labels, (double)INFINITY, sums->requests) &&
            write_summary(b, name, labels, sums);
 }
 
 #define COUNTER(symbol, divisor)                                                                   \
     static bool write_##symbol(struct buf *b, const char *name, struct str labels,                 \
-                               const struct node_series_sums *sums)                                \
+                               const struct totals *sums)                                          \
     {                                                                                              \
         return prometheus_number(b, name, "", labels,                                              \
                                  (double)sums->counts[NODE_SERIES_##symbol] / (divisor));          \
@@ -127,7 +139,7 @@ COUNTER(CACHED, 1)
 #undef COUNTER
 
 static bool write_active(struct buf *b, const char *name, struct str labels,
-                         const struct node_series_sums *sums)
+                         const struct totals *sums)
 {
     return prometheus_number(b, name, "", labels, (double)sums->active);
 }
@@ -191,25 +203,52 @@ static struct family family_of(const struct admin_metrics *m)
     return f;
 }
 
-static void read_subject(const struct admin_metrics *m, const struct subject *s,
-                         struct node_series_sums *sums)
+/* The result points into sums. */
+static struct totals read_subject(const struct admin_metrics *m, const struct subject *s,
+                                  struct node_series_sums *sums)
 {
+    *sums = (struct node_series_sums){0};
     if (s->is_other)
         named_series_read_overflow(m->series, s->name.kind, sums);
     else
         named_series_read_function(m->series, &s->name, s->function, sums);
+    struct totals t = {.requests = node_histogram_count(sums->durations),
+                       .active = sums->active,
+                       .durations = sums->durations};
+    memcpy(t.counts, sums->counts, sizeof(t.counts));
+    return t;
+}
+
+static bool write_labels(struct buf *b, const struct subject *s)
+{
+    static const char *const names[NODE_SERIES_KIND_COUNT] = {
+        [NODE_SERIES_SERVICE] = "service",
+        [NODE_SERIES_ROUTE] = "route",
+        [NODE_SERIES_MODULE] = "module",
+    };
+    const bool ok = s->name.kind == NODE_SERIES_SERVER ||
+                    (prometheus_add_label(b, "namespace", s->name.ns) &&
+                     prometheus_add_label(b, names[s->name.kind], s->name.name));
+    return ok &&
+           (s->name.kind != NODE_SERIES_MODULE ||
+            prometheus_add_label(b, "function",
+                                 s->is_other ? s->name.name : named_series_function(s->function)));
 }
 
 static void add_subject(struct admin_metrics *m, struct subject s)
 {
-    struct node_series_sums sums = {0};
-    read_subject(m, &s, &sums);
-    if (s.name.kind != NODE_SERIES_SERVER &&
-        node_histogram_count(sums.durations) + sums.active == 0)
+    struct node_series_sums sums;
+    struct buf labels;
+    s.totals = read_subject(m, &s, &sums);
+    s.totals.durations = NULL;
+    if (s.name.kind != NODE_SERIES_SERVER && s.totals.requests + s.totals.active == 0)
         return;
-    if (s.is_other || (arena_copy(&m->names, s.name.ns, &s.name.ns) &&
-                       arena_copy(&m->names, s.name.name, &s.name.name)))
+    buf_init(&labels, LABELS_MAX);
+    if (write_labels(&labels, &s) && arena_copy(&m->names, buf_str(&labels), &s.labels) &&
+        arena_copy(&m->names, s.name.ns, &s.name.ns) &&
+        arena_copy(&m->names, s.name.name, &s.name.name))
         vec_push(m, s);
+    buf_finish(&labels);
 }
 
 static bool on_stored(void *user, struct str key, struct str value)
@@ -247,33 +286,14 @@ static void add_others(struct admin_metrics *m)
     }
 }
 
-static bool write_labels(struct buf *b, const struct subject *s)
-{
-    static const char *const names[NODE_SERIES_KIND_COUNT] = {
-        [NODE_SERIES_SERVICE] = "service",
-        [NODE_SERIES_ROUTE] = "route",
-        [NODE_SERIES_MODULE] = "module",
-    };
-    const bool ok = s->name.kind == NODE_SERIES_SERVER ||
-                    (prometheus_add_label(b, "namespace", s->name.ns) &&
-                     prometheus_add_label(b, names[s->name.kind], s->name.name));
-    return ok &&
-           (s->name.kind != NODE_SERIES_MODULE ||
-            prometheus_add_label(b, "function",
-                                 s->is_other ? s->name.name : named_series_function(s->function)));
-}
-
 static bool write_row(struct admin_metrics *m, const struct family *f, const struct subject *s)
 {
-    struct node_series_sums sums = {0};
-    struct buf labels;
-    buf_init(&labels, LABELS_MAX);
-    read_subject(m, s, &sums);
+    struct node_series_sums sums;
+    const struct totals totals =
+        f->kind == PROMETHEUS_HISTOGRAM ? read_subject(m, s, &sums) : s->totals;
     const bool ok = (m->begun || prometheus_family(&m->text, f->name, f->kind, f->help)) &&
-                    write_labels(&labels, s) &&
-                    f->write(&m->text, f->name, buf_str(&labels), &sums);
+                    f->write(&m->text, f->name, s->labels, &totals);
     m->begun = true;
-    buf_finish(&labels);
     return ok;
 }
 
@@ -295,19 +315,33 @@ static bool write_chunk(struct admin_metrics *m)
     return false;
 }
 
-static void send_head(struct exchange *x)
+static void send_head(const struct admin_metrics *m, int64_t length)
 {
     struct http_header v[] = {
         {STR("Content-Type"), STR(PROMETHEUS_TYPE), HTTP_HEADER_CONTENT_TYPE},
         {STR("Date"), exchange_date(), HTTP_HEADER_DATE},
+        {STR("Vary"), STR("Accept-Encoding"), HTTP_HEADER_OTHER},
+        {STR("Content-Encoding"), STR("gzip"), HTTP_HEADER_CONTENT_ENCODING},
     };
     const struct http_head head = {
         .status = 200,
         .reason = http_head_reason(200),
-        .content_length = HTTP_LENGTH_UNKNOWN,
-        .headers = {.v = v, .n = ARRAY_LEN(v), .cap = ARRAY_LEN(v)},
+        .content_length = length,
+        .headers = {.v = v, .n = ARRAY_LEN(v) - (m->gzip == NULL), .cap = ARRAY_LEN(v)},
     };
-    exchange_send_head(x, &head);
+    exchange_send_head(m->rq->x, &head);
+}
+
+/* Returns the text as it is sent. */
+static struct str encode(struct admin_metrics *m, bool more)
+{
+    if (m->gzip == NULL)
+        return buf_str(&m->text);
+    buf_clear(&m->compressed);
+    const bool ok = compressor_run(m->gzip, buf_str(&m->text),
+                                   more ? COMPRESSOR_MORE : COMPRESSOR_END, &m->compressed);
+    assert(ok);
+    return buf_str(&m->compressed);
 }
 
 static void send_more(struct admin_metrics *m)
@@ -318,13 +352,11 @@ static void send_more(struct admin_metrics *m)
         return;
     const bool more = (m->series != NULL && write_chunk(m)) ||
                       custom_metrics_write_prometheus(m->custom, &m->text, CHUNK_BYTES);
-    if (!more && !x->head_sent) {
-        exchange_respond(x, 200, NULL, STR(PROMETHEUS_TYPE), buf_str(&m->text));
-        return;
-    }
+    const struct str data = encode(m, more);
     if (!x->head_sent)
-        send_head(x);
-    exchange_send_data(x, buf_str(&m->text));
+        send_head(m, more ? HTTP_LENGTH_UNKNOWN : (int64_t)data.len);
+    if (data.len > 0)
+        exchange_send_data(x, data);
     buf_clear(&m->text);
     if (!more || str_eq(x->request->method, STR("HEAD")))
         exchange_send_end(x, NULL);
@@ -353,6 +385,8 @@ static void cleanup(struct admin_request *rq)
     custom_metrics_close(m->custom);
     arena_finish(&m->names);
     buf_finish(&m->text);
+    buf_finish(&m->compressed);
+    compressor_destroy(m->gzip);
     vec_finish(m);
     free(m);
 }
@@ -369,6 +403,9 @@ void admin_metrics_reply(struct admin_request *rq, struct str first)
     m->custom = custom_metrics_open(rq->admin->options.node);
     arena_init(&m->names, NAMES_MAX);
     buf_init(&m->text, CHUNK_MAX);
+    buf_init(&m->compressed, 2 * (size_t)CHUNK_MAX);
+    if (accept_encoding_quality(&rq->x->request->headers, STR("gzip")) > 0)
+        m->gzip = compressor_create(STR("gzip"), -1);
     const bool ok = buf_add(&m->text, first);
     assert(ok);
     rq->metrics = m;

@@ -422,6 +422,21 @@ static void replace_invalid_utf8(struct buf *b, struct str s)
     }
 }
 
+bool json_text_write_string(struct buf *b, struct str s)
+{
+    unsigned char all = 0;
+    for (size_t i = 0; i < s.len; i++)
+        all |= (unsigned char)s.p[i];
+    if (all < 0x80)
+        return write_string(b, s);
+    struct buf valid;
+    buf_init(&valid, s.len * 3);
+    replace_invalid_utf8(&valid, s);
+    const bool ok = write_string(b, buf_str(&valid));
+    buf_finish(&valid);
+    return ok;
+}
+
 bool json_text_has_name(json_t *names, struct str name)
 {
     for (size_t i = 0; i < json_array_size(names); i++) {

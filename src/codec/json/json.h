@@ -28,6 +28,9 @@ bool json_text_integer_round_trips(struct str digits);
 /* Appends value in compact form, with keys in insertion order. Returns false if b is full. */
 bool json_text_write(struct buf *b, const json_t *value) __attribute__((warn_unused_result));
 
+/* Appends s as a JSON string. Invalid UTF-8 bytes become U+FFFD. Returns false if b is full. */
+bool json_text_write_string(struct buf *b, struct str s) __attribute__((warn_unused_result));
+
 /* Returns true if value nests deeper than JSON_TEXT_NESTING_MAX. */
 bool json_text_nests_too_deep(const json_t *value);
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { until, withGateway, withUpstream } from '../lib/gateway.mjs';
 import { metrics, parse } from '../lib/metrics.mjs';
 import { Raw } from '../lib/raw.mjs';
@@ -233,3 +234,20 @@ test('what does not fit is one series, and many are written in pieces', async ()
         assert.equal(m.value('dgate_route_duration_seconds', 'count namespace="",route="(other)"'), 99);
     });
 });
+
+test('metrics are compressed on request, in one piece or many', () => withGateway({ workers: 1 }, async (gateway) => {
+    const scrape = (coding, method = 'GET') => gateway.admin(method, '/metrics', undefined, { headers: { 'Accept-Encoding': coding } });
+    const routeLines = (text) => text.split('\n').filter((line) => line.startsWith('dgate_route_'));
+    for (const count of [1, 300]) {
+        const routes = Array.from({ length: count }, (_, i) => ({ name: `r${i}`, paths: [`/${i}`], policies: { respond: { text: 'ok' } } }));
+        assert.equal((await gateway.admin('POST', '/api/v1/apply', { routes })).status, 200);
+        for (let i = 0; i < count; i++) await gateway.proxy(`/${i}`);
+        await until('both forms agree', async () => {
+            const [plain, compressed] = [await scrape('gzip;q=0'), await scrape('gzip')];
+            assert.deepEqual([plain.headers['content-encoding'], compressed.headers['content-encoding']], [undefined, 'gzip']);
+            assert.deepEqual(routeLines(gunzipSync(compressed.bytes).toString()), routeLines(plain.text));
+            return plain.text.includes(`route="r${count - 1}"`);
+        });
+        assert.equal((await scrape('gzip', 'HEAD')).text, '');
+    }
+}));

@@ -190,13 +190,14 @@ test('data is buffered while the collector is down', async () => {
 test('a backlog is sent in order, in requests of at most 1 MiB on one connection', async () => {
     let status = 503;
     await withTraces({}, async (gateway, collector) => {
-        const paths = Array.from({ length: 200 }, (_, i) => `/${i}/${'x'.repeat(7000)}`);
+        const paths = Array.from({ length: 200 }, (_, i) => `/${i}/${'x'.repeat(6000)}`);
         await gateway.proxy('/first');
         await until('an export fails', () => collector.exports.length > 0);
         for (const path of paths) await gateway.proxy(path);
         status = 200;
         const spans = await spansOf(collector, 2 * (paths.length + 1));
         assert.ok(spans.flatMap((s) => s.attributes['url.path'] ?? []).join() === ['/first', ...paths].join());
+        assert.ok(spans.at(-1).attributes['url.full'].endsWith(paths.at(-1)));
         const backlog = collector.exports.filter((e) => e.status === 200).slice(1);
         assert.deepEqual(backlog.map((e) => e.text.length <= 1024 * 1024), [true, true, true]);
         assert.equal(new Set(backlog.map((e) => e.socket)).size, 1);

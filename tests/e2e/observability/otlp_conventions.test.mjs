@@ -37,6 +37,11 @@ function withOtlp(config, fn, respond = () => [200]) {
 const allSignals = (got) => until('all signals arrive', () => Object.values(got).every((bodies) => bodies.length > 0));
 
 describe('OTLP', { concurrency: 3 }, () => {
+    it("keeps a client's quotes and invalid UTF-8 inside their strings", () => withOtlp({}, async ({ gateway, spans }) => {
+        await gateway.proxy('/users/1', { headers: { traceparent: `00-${TRACE}-00f067aa0ba902b7-01`, tracestate: 'a="\\,b=\xff' } });
+        for (const span of await spans(2)) assert.equal(span.traceState, 'a="\\,b=\ufffd');
+    }));
+
     it('names the node in every signal, and gives metrics their units', () => withOtlp({ node_id: 'edge-7' }, async ({ gateway, got }) => {
         await gateway.proxy('/log');
         await allSignals(got);

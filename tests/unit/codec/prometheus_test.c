@@ -1,3 +1,5 @@
+#include <math.h>
+
 #include "codec/prometheus.h"
 #include "testing.h"
 
@@ -73,9 +75,36 @@ static void test_several_labels(void **state)
     buf_finish(&b);
 }
 
+static void assert_like_printf(double value)
+{
+    char want[64];
+    struct buf b;
+    buf_init(&b, sizeof(want));
+    (void)snprintf(want, sizeof(want), "n %.15g\n", value);
+    assert_true(prometheus_number(&b, "n", "", STR(""), value));
+    assert_string_equal(buf_cstr(&b), want);
+    buf_finish(&b);
+}
+
+static void test_numbers_are_written_like_printf(void **state)
+{
+    (void)state;
+    static const double values[] = {0, -1, -0.5, 1e-4, 1e-9, 1e15, 1e300, 1.0 / 3, INFINITY, NAN};
+    uint64_t random = 1;
+    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++)
+        assert_like_printf(values[i]);
+    for (int i = 0; i < 20000; i++) {
+        random = random * 6364136223846793005ULL + 1442695040888963407ULL;
+        const double n = (double)(random >> (i % 64));
+        assert_like_printf(n);
+        assert_like_printf(n / 1e9);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_numbers_are_written_like_printf),
         cmocka_unit_test(test_several_labels),
         cmocka_unit_test(test_families_and_samples),
         cmocka_unit_test(test_histogram),
