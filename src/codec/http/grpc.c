@@ -100,7 +100,8 @@ bool grpc_trailers_write(struct buf *out, const struct http_headers *trailers)
     buf_init(&block, TRAILERS_MAX);
     for (uint32_t i = 0; trailers != NULL && i < trailers->n && ok; i++) {
         const struct http_header *f = &trailers->v[i];
-        ok = buf_addf(&block, "%.*s:%.*s\r\n", STR_ARG(f->name), STR_ARG(f->value));
+        ok = buf_add(&block, f->name) && buf_add(&block, STR(":")) && buf_add(&block, f->value) &&
+             buf_add(&block, STR("\r\n"));
     }
     const size_t n = block.len;
     const char head[] = {(char)0x80, 0, (char)(n >> 16), (char)(n >> 8), (char)n};

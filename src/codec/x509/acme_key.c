@@ -147,9 +147,12 @@ static bool add_signing_input(struct buf *out, json_t *header, struct str payloa
 static bool add_jws(struct buf *out, struct str signing_input, struct str signature)
 {
     const size_t dot = str_index(signing_input, '.', 0);
-    return buf_addf(out, "{\"protected\":\"%.*s\",\"payload\":\"%.*s\",\"signature\":\"%.*s\"}",
-                    STR_ARG(str_slice(signing_input, 0, dot)),
-                    STR_ARG(str_skip(signing_input, dot + 1)), STR_ARG(signature));
+    return buf_add(out, STR("{\"protected\":\"")) &&
+           buf_add(out, str_slice(signing_input, 0, dot)) &&
+           buf_add(out, STR("\",\"payload\":\"")) &&
+           buf_add(out, str_skip(signing_input, dot + 1)) &&
+           buf_add(out, STR("\",\"signature\":\"")) && buf_add(out, signature) &&
+           buf_add(out, STR("\"}"));
 }
 
 static json_t *public_jwk(const struct acme_key *k)

@@ -65,7 +65,7 @@ static enum proxy_action add_header(struct proxy_request *r, const json_t *entry
                                             &value)) {
         action = reject(r, ref.name, HEADERS_SCHEMA_BAD_SECRET);
     } else if (!arena_printf(a, &value, "%.*s%.*s", STR_ARG(json_text_member(entry, "prefix")),
-                             STR_ARG(value)) ||
+                             (int)value.len, value.p) || /* STR_ARG() would truncate it */
                !http_head_add(to, a, json_text_member(entry, "name"), value)) {
         action = proxy_error_out_of_memory(r);
     }

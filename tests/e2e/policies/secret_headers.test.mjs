@@ -50,6 +50,14 @@ test('a retry has it, a change applies at once, and an unusable value fails clos
     assert.match(failure.reason, /secret key is no header value/);
 }));
 
+test('a long token arrives whole', () => withServers(async (gateway, upstream) => {
+    const data = 'x'.repeat(8000);
+    await gateway.put('secret', { name: 'key', data });
+    await gateway.put('route', route());
+    await gateway.proxy('/');
+    assert.ok(upstream.seen[0]['x-account'] === `Key ${data}`);
+}));
+
 test("the cache's background revalidation has it", () => withServers(async (gateway, upstream) => {
     await gateway.put('route', route({ cache: { ttl: '1s', staleWhileRevalidate: '1h' } }));
     await until('the response is revalidated', async () => await gateway.proxy('/') && upstream.seen.length > 1);

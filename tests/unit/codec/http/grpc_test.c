@@ -81,6 +81,13 @@ static void writes_messages_and_trailers(void **state)
     assert_true(grpc_trailers_write(&b, NULL));
     assert_int_equal(b.len, 5);
     buf_finish(&b);
+    static char details[6000];
+    memset(details, 'x', sizeof(details));
+    f[1].value = (struct str){details, sizeof(details)};
+    buf_init(&b, 2 * sizeof(details));
+    assert_true(grpc_trailers_write(&b, &trailers));
+    assert_int_equal(b.len, sizeof(expected) - 1 - strlen("OK") + sizeof(details));
+    buf_finish(&b);
 }
 
 /* The result is the same wherever the input is split. */

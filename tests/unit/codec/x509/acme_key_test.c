@@ -105,6 +105,27 @@ static bool verifies(EVP_PKEY *key, const struct jws *p)
     return ok;
 }
 
+/* Such as an order for a hundred names. */
+static void a_large_payload_is_sent_whole(void **state)
+{
+    (void)state;
+    static char payload[6000];
+    struct acme_key *k = acme_key_generate();
+    const struct acme_key_request r = {.url = STR("https://ca.test/order"),
+                                       .nonce = STR("abc"),
+                                       .payload = {payload, sizeof(payload)}};
+    struct buf body;
+    struct jws p;
+    memset(payload, 'x', sizeof(payload));
+    buf_init(&body, 2 * sizeof(payload));
+    assert_true(acme_key_sign(k, &r, &body));
+    parse_jws(&p, &body);
+    assert_int_equal(p.payload.len, sizeof(payload));
+    free_jws(&p);
+    buf_finish(&body);
+    acme_key_destroy(k);
+}
+
 static void requests_are_signed(void **state)
 {
     (void)state;
@@ -200,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_are_signed),
+        cmocka_unit_test(a_large_payload_is_sent_whole),
         cmocka_unit_test(keys_round_trip_through_pem),
         cmocka_unit_test(binds_external_account),
     };
