@@ -23,7 +23,9 @@
 /* Slices are long, because at the end of each one JavaScriptCore discards the compiled form of the
  * running code. */
 enum { SLICE_MS = 100, LAST_SLICE_US = 500, RECOVER_TRIES = 4, GRACE_DIVISOR = 4 };
-enum { RUNTIME_CPU_MS = 1000 }; /* CPU limit of the runtime library without modules */
+/* CPU limit of the runtime library without modules. A higher limits.module_cpu_ms, as an emulator
+ * needs, raises it. */
+enum { RUNTIME_CPU_MS = 1000 };
 enum { BYTES_PER_CPU_LIMIT = 2 * 1024 * 1024 }; /* see vm_entry_allow_for_body() */
 
 static struct script_vm *current;
@@ -206,10 +208,11 @@ static void begin(struct vm_entry *e, struct realm *realm, struct script_program
 {
     struct script_vm *vm = realm->vm;
     assert(vm->entry == NULL);
+    const uint64_t usual_ms = vm->limits.cpu_ms;
     *e = (struct vm_entry){.vm = vm,
                            .realm = realm,
                            .program = p,
-                           .cpu_ms = RUNTIME_CPU_MS,
+                           .cpu_ms = usual_ms > RUNTIME_CPU_MS ? usual_ms : RUNTIME_CPU_MS,
                            .denials = mmap_denials()};
     if (p != NULL) {
         e->site = p->site;
