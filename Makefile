@@ -4,6 +4,9 @@ BUILD ?= build
 FUZZ_SECONDS ?= 60
 CONFIG ?= config.dgate.yaml
 PREFIX ?= /usr/local
+# ARCH=arm64 makes "deb", "dist" and "test-dist" cross-compile, unless this machine is arm64.
+debian_arch = $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(1)))
+CROSS := $(filter-out $(call debian_arch,$(shell uname -m)),$(call debian_arch,$(ARCH)))
 export DGATE_BUILD := $(BUILD)
 export DGATE_BIN ?= $(abspath $(BUILD))/bin
 # Delete half-built files, and stop a recipe at the first error, also within a pipeline.
@@ -12,7 +15,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .NOTPARALLEL:
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-collector test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
-.PHONY: dist test-dist deps-acceptance
+.PHONY: dist test-dist deps-acceptance deps-arm64
 .PHONY: sanitized test-sanitized test-sanitized-short test-mixed-older release-check
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
@@ -36,7 +39,7 @@ sanitized:
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)" --target dgate-server dgate-cli dgate-runtime
 
-deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs deps-acceptance:
+deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64:
 	@tools/bootstrap $(@:deps-%=%)
 
 run: deps-run release ## install missing dependencies, build, and start the server with the example config
@@ -101,7 +104,7 @@ test-mixed-older: deps-test release ## the same for the release before it
 	@tools/released f6f50a2 >/dev/null
 	UPGRADE_FROM=f6f50a2 tools/test-e2e tests/mixed/upgrade.test.mjs tests/mixed/f6f50a2/*.test.mjs
 
-release-check: test-dist test-mixed-older test-sanitized soak soak-cluster interop-collector test-arm64 ## run the slow suites that CI leaves out (hours; needs root and Go)
+release-check: test-dist test-packages test-mixed-older test-sanitized soak soak-cluster interop-collector test-arm64 ## run the slow suites that CI leaves out (hours; needs root and Go)
 
 test-kubernetes: deps-test release ## run the Gateway API conformance suite and the chart's tests on a real API server (needs root, Go and micromamba)
 	tests/kubernetes/run
@@ -143,7 +146,7 @@ uninstall: ## undo "make install" from this folder; keeps configuration and data
 	@while read -r file || [ -n "$$file" ]; do \
 	    case $$file in */dgate/config.yaml) ;; *) echo "removing $(DESTDIR)$$file"; rm -f "$(DESTDIR)$$file" ;; esac; \
 	done <$(BUILD)/installed.txt
-	@rmdir "$(DESTDIR)$(PREFIX)"/share/{doc/dgate/monitoring,doc/dgate,dgate/policies,dgate} 2>/dev/null || true
+	@rmdir "$(DESTDIR)$(PREFIX)"/{lib/dgate,share/{doc/dgate/monitoring,doc/dgate,dgate/policies,dgate}} 2>/dev/null || true
 
 docs: deps-docs ## build the manual as a static site with search into build/site
 	@tools/docs $(BUILD)/site
@@ -151,24 +154,38 @@ docs: deps-docs ## build the manual as a static site with search into build/site
 types: ## build the npm package of the module API types into build/
 	@tools/types
 
-deb: deps-package release ## build the Debian package and its debug symbols in build/deb
-	tools/deb
-
 image: release ## build the container image's root file system in build/image/root (needs root, not Docker)
 	tools/image
 
 test-packages: deps-package release ## test the image, the Debian package and "make install" on fresh systems (needs root)
-	tools/test-packages
+	tools/test-packages $(if $(FROM_DIST),--from-dist)
 
-dist: deb ## build the release artifacts, with checksums and an SBOM, into build/dist (needs root)
+ifeq ($(CROSS),)
+deb: deps-package release ## build the Debian package and its debug symbols in build/deb
+	tools/deb
+
+dist: deb ## build the release artifacts, with checksums and an SBOM, into build/dist; with ARCH=arm64 into build/dist-arm64 (needs root)
 	tools/dist
 
 test-dist: deps-acceptance dist ## run the acceptance suite on these artifacts: FORM=tarball (default: all forms)
 	tests/dist/run $(FORM)
+else ifeq ($(CROSS),arm64)
+deb: deps-package
+	DGATE_COMMIT=$$(tools/version --commit) SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct)} \
+	    tools/cross-arm64 make deb
 
-test-arm64: ## cross-build for arm64 into build/arm64 and run a smoke test under qemu-user (needs root)
-	@tools/bootstrap arm64
-	tools/cross-arm64
+dist: deb
+	tools/dist --cross-arm64
+
+test-dist: deps-arm64 dist
+	tests/dist/arm64
+else
+deb dist test-dist:
+	@echo "make: cannot build for ARCH=$(ARCH) here; use arm64, or leave it unset for this machine's" >&2; exit 1
+endif
+
+test-arm64: ## build the release artifacts for arm64 and run smoke tests on them under qemu-user (needs root)
+	@$(MAKE) --no-print-directory test-dist ARCH=arm64
 
 format: ## format src/ and tests/ with clang-format
 	find src tests -name node_modules -prune -o -name '*.[ch]' -print0 | xargs -0 -r clang-format -i

@@ -1,9 +1,15 @@
 # With DGATE_RELOCATABLE, the programs take the dynamic loader and the libraries from ../lib/dgate.
 # src/relocatable/relocatable.c explains how.
 option(DGATE_RELOCATABLE "Link the programs for the tarball, which runs from any folder" OFF)
-if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    set(system_loader /lib64/ld-linux-x86-64.so.2)
+    set(no_memcpy $<$<C_COMPILER_ID:GNU>:-mstringop-strategy=loop>)
+elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+    set(system_loader /lib/ld-linux-aarch64.so.1)
+    set(no_memcpy "")
+else()
     if(DGATE_RELOCATABLE)
-        message(FATAL_ERROR "DGATE_RELOCATABLE supports x86-64 only, not ${CMAKE_SYSTEM_PROCESSOR}")
+        message(FATAL_ERROR "DGATE_RELOCATABLE supports x86-64 and arm64 only, not ${CMAKE_SYSTEM_PROCESSOR}")
     endif()
     return()
 endif()
@@ -11,8 +17,7 @@ endif()
 # It is defined in every build, so that clang-tidy checks it.
 add_library(dgate_relocatable OBJECT EXCLUDE_FROM_ALL src/relocatable/relocatable.c)
 dgate_compile_options(dgate_relocatable)
-target_compile_options(dgate_relocatable PRIVATE -fno-lto -fno-builtin -fno-stack-protector
-    $<$<C_COMPILER_ID:GNU>:-mstringop-strategy=loop>)
+target_compile_options(dgate_relocatable PRIVATE -fno-lto -fno-builtin -fno-stack-protector ${no_memcpy})
 if(NOT DGATE_RELOCATABLE)
     return()
 endif()
@@ -26,5 +31,7 @@ endforeach()
 
 # In the build folder, and after "cmake --install", they run with the system's loader and libraries.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/lib/dgate)
-file(CREATE_LINK /lib64/ld-linux-x86-64.so.2 ${CMAKE_BINARY_DIR}/lib/dgate/ld.so SYMBOLIC)
+file(CREATE_LINK ${system_loader} ${CMAKE_BINARY_DIR}/lib/dgate/ld.so SYMBOLIC)
 install(FILES ${CMAKE_BINARY_DIR}/lib/dgate/ld.so DESTINATION lib/dgate COMPONENT programs)
+# CMake leaves a link out of the manifest if it is installed already, and "make uninstall" would then keep it.
+install(CODE [[list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${CMAKE_INSTALL_PREFIX}/lib/dgate/ld.so)]] COMPONENT programs)

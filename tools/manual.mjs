@@ -17,11 +17,18 @@ if (out === undefined) {
     process.exit(2);
 }
 
+/** Runs a program; in a cross build, under the emulator. @param {string} program @param {string[]} args */
+function output(program, ...args) {
+    const emulator = process.env.DGATE_EMULATOR;
+    const path = join(bin, program);
+    return execFileSync(emulator ?? path, emulator === undefined ? args : [path, ...args], { encoding: 'utf8' });
+}
+
 /** @param {string} program */
 function describe(program) {
     const programs = /** @type {Program[]} */ ([]);
     const keys = /** @type {Key[]} */ ([]);
-    const text = execFileSync(join(bin, program), ['--describe'], { encoding: 'utf8' });
+    const text = output(program, '--describe');
     for (const line of text.trimEnd().split('\n')) {
         const [kind, ...parts] = line.split('\t');
         if (kind === 'program') {
@@ -43,7 +50,7 @@ const roff = text => text.replace(/\\/g, '\\e').replace(/-/g, '\\-').replace(/^(
 /** @param {string} text */
 const sentence = text => (text === '' ? '' : text[0].toUpperCase() + text.slice(1).replace(/\.?$/, '.'));
 
-const version = execFileSync(join(bin, 'dgate-server'), ['--version'], { encoding: 'utf8' }).trim().split(' ')[1];
+const version = output('dgate-server', '--version').trim().split(' ')[1];
 
 /** @param {string} name @param {number} section @param {string} summary @param {string[]} body */
 function page(name, section, summary, body) {
@@ -220,7 +227,7 @@ cliPage(cli.programs);
 frontPage(describe('dgate').programs, cli.programs);
 for (const program of ['dgate', 'dgate-cli']) {
     for (const [shell, name] of [['bash', program], ['zsh', `_${program}`], ['fish', `${program}.fish`]])
-        write(`${shell}/${name}`, execFileSync(join(bin, program), ['completion', shell], { encoding: 'utf8' }));
+        write(`${shell}/${name}`, output(program, 'completion', shell));
 }
 configPage(server.keys);
 for (const { programs } of [server, runtime]) {

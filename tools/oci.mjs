@@ -44,7 +44,7 @@ function instruction(name) {
 }
 
 const version = output('tools/version');
-const platform = { architecture: output('dpkg', '--print-architecture'), os: 'linux' };
+const platform = { architecture: process.env.DGATE_ARCH ?? output('dpkg', '--print-architecture'), os: 'linux' };
 const layer = tar('-C', root, '.');
 const config = blob('config.v1+json', {
     created: new Date(Number(epoch) * 1000).toISOString(),

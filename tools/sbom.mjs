@@ -36,7 +36,9 @@ const system = Object.fromEntries([...readFileSync('/etc/os-release', 'utf8').ma
 /** @param {string} name */
 function debianPackage(name) {
     const format = '${Version}\t${Architecture}\t${source:Package}\t${source:Version}\n';
-    const [version, arch, source, sourceVersion] = execFileSync('dpkg-query', ['-W', '-f', format, name], { encoding: 'utf8' }).split('\n')[0].split('\t');
+    const installed = execFileSync('dpkg-query', ['-W', '-f', format, name], { encoding: 'utf8' }).trimEnd().split('\n').map(line => line.split('\t'));
+    // A cross build has a library for both architectures.
+    const [version, arch, source, sourceVersion] = installed.find(fields => fields[1] === process.env.DGATE_ARCH) ?? installed[0];
     const upstream = sourceVersion === version ? source : `${source}@${sourceVersion}`;
     const purl = `pkg:deb/${system.ID}/${escape(name)}@${escape(version)}?arch=${arch}&distro=${system.ID}-${system.VERSION_ID}&upstream=${encodeURIComponent(upstream)}`;
     return component(purl, name, version, debianLicenses(name));

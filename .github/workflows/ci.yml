@@ -1,4 +1,4 @@
-# Runs the make targets of .ci/run, except test-kubernetes, and the acceptance suite on the tarball and the image.
+# Runs the make targets of .ci/run, except test-kubernetes.
 name: CI
 
 on:

@@ -11,11 +11,18 @@ permissions:
 
 jobs:
   dist:
+    name: dist ${{ matrix.arch }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
       image: debian:12 # so that the Debian package also installs on 12
       options: --privileged --init --shm-size 2g # the build and the tests create namespaces and mounts
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { arch: amd64, folder: build/dist/ }
+          - { arch: arm64, folder: build/dist-arm64/ } # cross-compiled, and tested under qemu-user
     steps:
       - name: Prepare the container
         run: |
@@ -26,10 +33,10 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: make test-dist # includes make dist
+      - run: make test-dist ARCH=${{ matrix.arch }} # includes make dist
       - uses: actions/upload-artifact@v6
         with:
-          name: dgate-${{ github.sha }}
-          path: build/dist/
+          name: dgate-${{ matrix.arch }}-${{ github.sha }}
+          path: ${{ matrix.folder }}
           if-no-files-found: error
           compression-level: 0

@@ -16,7 +16,7 @@ function fail(message) {
 
 function findProgram() {
     if (!(`@dgate/${platform}` in peerDependencies))
-        fail(`there is no package for ${platform}, so run DGate in a Linux container, virtual machine or WSL 2 on x86-64, or build it from source on Linux`);
+        fail(`there is no package for ${platform}, so run DGate in a Linux container, virtual machine or WSL 2 on x86-64 or arm64, or build it from source on Linux`);
     try {
         return require.resolve(`@dgate/${platform}/bin/dgate`);
     } catch {

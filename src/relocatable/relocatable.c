@@ -46,8 +46,38 @@ static long call(long number, long a, long b, long c, long d, long e, long f)
                      : "rcx", "r11", "memory");
     return number;
 }
+#elif defined(__aarch64__)
+enum { MACHINE = EM_AARCH64 };
+
+/* With branch target identification, a jump through x16 may land on a function's start. */
+__asm__(".text\n"
+        ".balign 4\n"
+        ".globl relocatable_start\n"
+        "relocatable_start:\n"
+        "    bti c\n"
+        "    mov x0, sp\n"
+        "    bl relocatable_prepare\n"
+        "    mov x16, x0\n"
+        "    mov x0, xzr\n"
+        "    br x16\n");
+
+static long call(long number, long a, long b, long c, long d, long e, long f)
+{
+    register long x8 __asm__("x8") = number;
+    register long x0 __asm__("x0") = a;
+    register long x1 __asm__("x1") = b;
+    register long x2 __asm__("x2") = c;
+    register long x3 __asm__("x3") = d;
+    register long x4 __asm__("x4") = e;
+    register long x5 __asm__("x5") = f;
+    __asm__ volatile("svc 0"
+                     : "+r"(x0)
+                     : "r"(x8), "r"(x1), "r"(x2), "r"(x3), "r"(x4), "r"(x5)
+                     : "memory");
+    return x0;
+}
 #else
-#    error "relocatable programs are built for x86-64 only"
+#    error "relocatable programs are built for x86-64 and arm64 only"
 #endif
 
 /* The linker defines the first, and the C library's start file the second. */

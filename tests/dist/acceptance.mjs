@@ -113,7 +113,7 @@ test('it has the version and a commit', async () => {
     assert.match(await dgate('--version').ends(), new RegExp(`^dgate version ${VERSION} \\(commit [0-9a-f]{12}(-dirty)?\\)\n$`));
 });
 
-test('every library has its licence, its source version and an entry in the SBOM', { skip: IS_IMAGE }, () => {
+test('every library has its licence, its source version and an entry in the SBOM', { skip: IS_IMAGE || FORM === 'deb' }, () => {
     const doc = join(form.home, 'share/doc/dgate');
     const rows = read(doc, 'SOURCES').split('SOURCE=VERSION\n')[1].trim().split('\n').map((line) => line.split(/ +/));
     assert.deepEqual(rows.map(([file]) => file).sort(), readdirSync(join(form.home, 'lib/dgate')).sort());
@@ -224,7 +224,7 @@ test("it finds each distribution's CAs, and warns if there are none", { skip: fo
     }
 });
 
-test('a program without its libraries says what is missing', async () => {
+test('a program without its libraries says what is missing', { skip: FORM === 'deb' }, async () => {
     const alone = join(HOME, 'alone');
     const version = () => new Process([join(alone, 'bin/dgate-cli'), '--version']).ends(127);
     cpSync(join(form.home, 'bin/dgate-cli'), join(alone, 'bin/dgate-cli'));
@@ -268,7 +268,7 @@ test('npx runs the launcher, which says what to do without a platform package', 
     assert.ok(existsSync(join(HOME, 'node_modules/@dgate/types/js/types/index.d.ts')));
     await dgate('route', 'frobnicate').ends(3);
     const macos = 'data:text/javascript,Object.defineProperty(process, "platform", { value: "darwin" })';
-    assert.match(await new Process(['node', '--import', macos, ...form.command]).ends(1), /^dgate: there is no package for darwin-x64, so run .*\n$/);
+    assert.match(await new Process(['node', '--import', macos, ...form.command]).ends(1), /^dgate: there is no package for darwin-\w+, so run .*\n$/);
     renameSync(form.home, join(HOME, basename(form.home)));
-    assert.match(await dgate('--version').ends(1), new RegExp(`^dgate: the programs are missing, .* dgate-linux-x64-${VERSION}\\.tgz .*\n$`));
+    assert.match(await dgate('--version').ends(1), new RegExp(`^dgate: the programs are missing, .* dgate-linux-${process.arch}-${VERSION}\\.tgz .*\n$`));
 });

@@ -5,13 +5,14 @@
 //   libraries   the folder of its libraries, if not home/lib/dgate
 //   bundles     where that system may keep its CAs
 //   home        the folder with bin, lib and share
-//   replace()   installs the artifact again as an upgrade does, and returns a function that deletes the old copy
+//   replace()   installs the artifact again as an upgrade does, and may return a function that deletes the old copy
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, readdirSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 const { HOME, VERSION } = process.env;
+const ARCH = { x64: 'amd64', arm64: 'arm64' }[process.arch];
 const DEBIAN = '/etc/ssl/certs/ca-certificates.crt';
 const run = (program, ...args) => execFileSync(program, args, { cwd: HOME, encoding: 'utf8' });
 const artifact = (name) => resolve('dist', name);
@@ -21,8 +22,8 @@ function tarball() {
     const unpack = (name) => {
         const folder = join(HOME, name);
         mkdirSync(folder);
-        run('busybox', 'tar', '-xzf', artifact(`dgate-${VERSION}-linux-amd64.tar.gz`), '-C', folder);
-        symlinkSync(join(folder, `dgate-${VERSION}-linux-amd64`), `${current}.new`);
+        run('busybox', 'tar', '-xzf', artifact(`dgate-${VERSION}-linux-${ARCH}.tar.gz`), '-C', folder);
+        symlinkSync(join(folder, `dgate-${VERSION}-linux-${ARCH}`), `${current}.new`);
         renameSync(`${current}.new`, current);
         return folder;
     };
@@ -47,17 +48,17 @@ function busybox() {
 
 // The project is below the folder of the installation, as in a workspace.
 function npm() {
-    const files = ['dgate', 'dgate-linux-x64', 'dgate-types'].map((name) => artifact(`${name}-${VERSION}.tgz`));
+    const files = ['dgate', `dgate-linux-${process.arch}`, 'dgate-types'].map((name) => artifact(`${name}-${VERSION}.tgz`));
     writeFileSync(join(HOME, 'package.json'), '{"private": true}');
     run('npm', 'install', '--save-dev', '--offline', '--no-audit', ...files);
     assert.doesNotMatch(readFileSync(join(HOME, 'package-lock.json'), 'utf8'), /hasInstallScript/);
-    return { command: [join(HOME, 'node_modules/.bin/dgate')], bundles: [DEBIAN], home: join(HOME, 'node_modules/@dgate/linux-x64') };
+    return { command: [join(HOME, 'node_modules/.bin/dgate')], bundles: [DEBIAN], home: join(HOME, `node_modules/@dgate/linux-${process.arch}`) };
 }
 
 // An OCI image, verified by skopeo and unpacked by umoci. It runs with a read-only root and a volume.
 function image(name, tag) {
     const [layout, bundle, root] = ['layout', 'bundle', 'root'].map((folder) => resolve(`${name}.${folder}`));
-    const archive = `oci-archive:${artifact(`${name}-${VERSION}-linux-amd64.oci.tar`)}:${tag}`;
+    const archive = `oci-archive:${artifact(`${name}-${VERSION}-linux-${ARCH}.oci.tar`)}:${tag}`;
     run('skopeo', '--insecure-policy', '--tmpdir', HOME, 'copy', '--quiet', archive, `oci:${layout}:image`);
     run('umoci', 'unpack', '--rootless', '--image', `${layout}:image`, bundle);
     const files = join(bundle, 'rootfs');
@@ -70,8 +71,23 @@ function image(name, tag) {
     return { command: ['/usr/bin/dgate'], root, files, bundles: [DEBIAN], home: join(root, 'usr'), libraries: join(root, 'usr/lib'), config };
 }
 
+// The Debian package's files, with this machine's libraries. dpkg needs root: tests/packages/installed covers its part.
+function deb() {
+    const unpack = (name) => {
+        run('dpkg-deb', '--extract', artifact(`dgate_${VERSION}_${ARCH}.deb`), name);
+        return join(HOME, name, 'usr');
+    };
+    const home = unpack('package');
+    // Like dpkg, it renames each new program over the old one.
+    const replace = () => {
+        const next = unpack('next');
+        for (const name of readdirSync(join(next, 'bin'))) renameSync(join(next, 'bin', name), join(home, 'bin', name));
+    };
+    return { command: [join(home, 'bin/dgate')], bundles: [DEBIAN], home, libraries: '/usr/lib/', replace };
+}
+
 const images = { image: () => image('dgate', VERSION), 'image-etcd': () => image('dgate-etcd', `${VERSION}-etcd`) };
-export const form = { tarball, busybox, npm, ...images }[process.env.FORM]();
+export const form = { tarball, busybox, npm, deb, ...images }[process.env.FORM]();
 
 /** Gives the form's system a file. On this machine, a mount hides the real one, for this suite only. */
 export function systemFile(path, text) {
