@@ -8,7 +8,7 @@
 #include "io/memory_file.h"
 #include "io/timeout.h"
 
-enum { ENTRIES_MAX = 256 };
+enum { ENTRIES_MAX = 256, CHECK_MS = 2000 };
 
 struct entry {
     struct hmap_node node;
@@ -54,9 +54,20 @@ static void evict(void *entry)
         destroy(e);
 }
 
+static void set_timer(struct entry *e, uint64_t now_ms)
+{
+    const uint64_t left_ms = e->expires_ms - now_ms;
+    timeout_set(&e->timer, left_ms < CHECK_MS ? left_ms : CHECK_MS);
+}
+
 static void on_timer(struct timeout *t)
 {
-    evict(container_of(t, struct entry, timer));
+    struct entry *e = container_of(t, struct entry, timer);
+    const uint64_t now_ms = loop_now_ms(e->owner->loop);
+    if (now_ms >= e->expires_ms || !static_file_is_unchanged(e->file))
+        evict(e);
+    else
+        set_timer(e, now_ms);
 }
 
 void static_large_finish(struct static_large *l)
@@ -143,5 +154,5 @@ void static_large_put(struct static_large *l, struct str key,
     e->expires_ms = result->expires_ms;
     descriptors_set_idle(ticket, evict, e);
     timeout_init(&e->timer, l->loop, on_timer);
-    timeout_set(&e->timer, e->expires_ms - now_ms);
+    set_timer(e, now_ms);
 }

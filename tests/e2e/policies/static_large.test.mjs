@@ -55,6 +55,12 @@ test('a snapshot serves ranges, HTTP/2 and compression', async (t) => {
     await remove('a.txt');
 });
 
+test('a deleted file is closed without a further request', async () => {
+    await makePopular('gone.bin', randomBytes(200000));
+    rmSync(site.path('gone.bin'));
+    await until('its snapshot is gone', () => snapshots() === 0);
+});
+
 test('a download keeps the file that was replaced, and the next request gets the new one', async () => {
     const [old, fresh] = [randomBytes(8e6), randomBytes(8e6)];
     await makePopular('b.bin', old);
