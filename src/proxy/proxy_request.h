@@ -152,11 +152,12 @@ struct proxy_balancer_failures {
 
 /* The balancer's state for a request. */
 struct proxy_balancer_state {
-    bool selected;  /* false: no endpoint yet, or fetchUpstream chose the URL */
-    bool counted;   /* counted in the endpoint's requests in flight */
-    bool is_probe;  /* this request is the half-open probe of an ejected endpoint */
-    uint32_t index; /* into service->urls */
-    uint32_t slot;  /* in node_counts, if counted */
+    bool selected;       /* false: no endpoint yet, or fetchUpstream chose the URL */
+    bool counted;        /* counted in the endpoint's requests in flight */
+    bool is_probe;       /* this request is the half-open probe of an ejected endpoint */
+    uint32_t index;      /* into service->urls */
+    uint32_t slot;       /* in node_counts, if counted */
+    uint32_t pending_us; /* latency to report when the body ends (proxy_latency.h); 0: none */
     struct proxy_balancer_failures *failures; /* in the arena; NULL: none so far */
 };
 

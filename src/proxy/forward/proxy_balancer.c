@@ -400,7 +400,9 @@ void proxy_balancer_end(struct proxy_request *r)
     struct proxy_balancer_state *c = &r->attempt.balancer;
     if (c->counted) {
         c->counted = false;
-        if (observes(r) && r->attempt.head == NULL)
+        if (c->pending_us != 0)
+            proxy_latency_on_body_end(r);
+        else if (observes(r) && r->attempt.head == NULL)
             proxy_latency_on_no_response(r);
         node_counts_decrement(node_segment_counts(r->proxy->options.node), r->proxy->options.worker,
                               c->slot);

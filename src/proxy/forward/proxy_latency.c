@@ -1,5 +1,6 @@
 #include "proxy/forward/proxy_latency.h"
 
+#include "base/time_units.h"
 #include "catalog/catalog_service.h"
 #include "model/model.h"
 #include "proxy/forward/failure_attribution.h"
@@ -17,11 +18,11 @@ static void report(const struct proxy_request *r, enum balancer_outcome outcome,
     b->type->observe(b, r->attempt.balancer.index, outcome, ns);
 }
 
-/* A gRPC server that fails at once puts its status into the head of a 200. */
-static enum balancer_outcome outcome_of_grpc(const struct http_head *head)
+/* A gRPC status is in the trailers of a 200, or in its head. */
+static enum balancer_outcome outcome_of_grpc(const struct http_headers *headers)
 {
     enum { RESOURCE_EXHAUSTED = 8, INTERNAL = 13, UNAVAILABLE = 14 };
-    const struct http_header *f = http_head_find_name(&head->headers, STR("grpc-status"));
+    const struct http_header *f = http_head_find_name(headers, STR("grpc-status"));
     uint64_t status = 0;
     if (f == NULL || !str_to_u64(f->value, UINT8_MAX, &status) || status == 0)
         return BALANCER_SERVED;
@@ -37,12 +38,39 @@ static enum balancer_outcome outcome_of(const struct proxy_request *r)
         return failure_attribution_status_counts(r) ? BALANCER_FAILED : BALANCER_UNKNOWN;
     if (status >= 400)
         return BALANCER_UNKNOWN;
-    return r->grpc.kind != GRPC_NONE ? outcome_of_grpc(r->attempt.head) : BALANCER_SERVED;
+    return r->grpc.kind != GRPC_NONE ? outcome_of_grpc(&r->attempt.head->headers) : BALANCER_SERVED;
 }
 
-void proxy_latency_on_response(const struct proxy_request *r)
+/* For a response whose head showed a success. */
+static enum balancer_outcome outcome_of_body(const struct proxy_request *r)
 {
-    report(r, outcome_of(r), waited_ns(r));
+    const struct proxy_attempt *a = &r->attempt;
+    if (!a->ended)
+        return a->failed && failure_attribution_is_failure(r) ? BALANCER_FAILED : BALANCER_SERVED;
+    return r->grpc.kind != GRPC_NONE && a->trailers != NULL ? outcome_of_grpc(a->trailers)
+                                                            : BALANCER_SERVED;
+}
+
+/* A slow head counts at once. A success counts at the end, unless a tunnel follows. */
+void proxy_latency_on_response(struct proxy_request *r)
+{
+    const uint64_t ns = waited_ns(r);
+    enum balancer_outcome outcome = outcome_of(r);
+    const bool has_body = outcome == BALANCER_SERVED && r->attempt.head->status >= 200;
+    if (has_body && r->attempt.balancer.counted && !r->attempt.ended) {
+        const uint64_t us = ns / NS_PER_US + 1;
+        r->attempt.balancer.pending_us = us < UINT32_MAX ? (uint32_t)us : UINT32_MAX;
+        outcome = BALANCER_UNKNOWN;
+    } else if (has_body) {
+        outcome = outcome_of_body(r);
+    }
+    report(r, outcome, ns);
+}
+
+void proxy_latency_on_body_end(struct proxy_request *r)
+{
+    report(r, outcome_of_body(r), (uint64_t)r->attempt.balancer.pending_us * NS_PER_US);
+    r->attempt.balancer.pending_us = 0;
 }
 
 void proxy_latency_on_no_response(const struct proxy_request *r)

@@ -6,7 +6,10 @@
 #include "proxy/proxy_request.h"
 
 /* attempt.head has arrived. */
-void proxy_latency_on_response(const struct proxy_request *r);
+void proxy_latency_on_response(struct proxy_request *r);
+
+/* The body has ended or was aborted, and attempt.balancer.pending_us is set. */
+void proxy_latency_on_body_end(struct proxy_request *r);
 
 /* The attempt has ended before its response, for any reason. */
 void proxy_latency_on_no_response(const struct proxy_request *r);

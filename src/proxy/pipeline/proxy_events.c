@@ -8,6 +8,7 @@
 #include "proxy/downstream/proxy_limits.h"
 #include "proxy/forward/proxy_attempt.h"
 #include "proxy/forward/proxy_grpc.h"
+#include "proxy/forward/proxy_latency.h"
 #include "proxy/forward/proxy_tunnel.h"
 #include "proxy/forward/proxy_upload.h"
 #include "proxy/modules/module_buffer.h"
@@ -159,6 +160,8 @@ static void on_end(struct exchange *up, const struct http_headers *trailers)
     struct proxy_request *r = up->user;
     r->attempt.ended = true;
     r->attempt.trailers = retain_trailers(r, trailers);
+    if (r->attempt.balancer.pending_us != 0)
+        proxy_latency_on_body_end(r); /* now, because the trailers may be borrowed */
     module_stream_upstream_end(r, NULL);
     proxy_steps_run(r);
 }

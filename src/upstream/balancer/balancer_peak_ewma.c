@@ -12,9 +12,11 @@
 
 /* An endpoint without a request in this many rounds gets one, to measure it again. */
 enum { PROBE_ROUNDS = 32 };
+enum { DRAWS_MAX = 8 }; /* further rivals are drawn while the winner is failing */
 
 static const double SAMPLE_WEIGHT = 0.25;
 static const double FAILURE_RATE_MAX = 0.999;
+static const double FAILING_RATE = 0.5;
 static const double NOISE_NS = NS_PER_MS; /* added to each latency */
 static const double MARGIN = 1.25;        /* an endpoint keeps its turn up to this ratio of costs */
 
@@ -62,12 +64,17 @@ static size_t pick(struct balancer *b, const struct balance_set *candidates,
         return best;
     if (s->picks - s->v[best].picked_at >= PROBE_ROUNDS * size) {
         s->v[best].is_stale = true;
-    } else if (size > 1) {
+    } else {
         struct balance_set others = *candidates;
         balance_set_remove(&others, best);
-        const size_t rival = balancer_draw(b, &others, size - 1);
-        if (cost(b, context, rival, best) * MARGIN < cost(b, context, best, rival))
-            best = rival;
+        for (size_t draws = 1; draws < size && draws <= DRAWS_MAX; draws++) {
+            const size_t rival = balancer_draw(b, &others, size - draws);
+            balance_set_remove(&others, rival);
+            if (cost(b, context, rival, best) * MARGIN < cost(b, context, best, rival))
+                best = rival;
+            if (s->v[best].failure_rate < FAILING_RATE)
+                break;
+        }
     }
     s->v[best].picked_at = ++s->picks;
     return best;

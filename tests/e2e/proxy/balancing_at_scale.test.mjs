@@ -55,6 +55,29 @@ for (const [what, fault] of Object.entries(FAULTS)) {
     });
 }
 
+const LATE_FAULTS = {
+    aborts: (res) => res.writeHead(200, { 'Content-Length': 9 }).write('x', () => res.socket.end()),
+    unavailable: (res) => res.writeHead(200, { 'Content-Type': 'application/grpc', Trailer: 'grpc-status' }).write(Buffer.alloc(5), () => {
+        res.addTrailers({ 'grpc-status': '14' });
+        res.end();
+    }),
+};
+
+for (const [name, fault] of Object.entries(LATE_FAULTS)) {
+    test(`peak_ewma avoids an endpoint that fails after the head: ${name}`, async (t) => {
+        const { urls, faults } = await endpoints(t, 5);
+        let hits = 0;
+        faults.set(0, (res) => {
+            hits++;
+            fault(res);
+        });
+        await serve(gateway, name, { urls, balance: 'peak_ewma', maxFails: 0, retries: 0 });
+        const headers = name === 'unavailable' ? { 'Content-Type': 'application/grpc', TE: 'trailers' } : {};
+        for (let i = 0; i < 300; i++) await gateway.proxy(`/${name}/${i}`, { method: 'POST', body: '', headers }).catch(() => {});
+        assert.ok(hits > 0 && hits <= 20, `${hits} of 300`);
+    });
+}
+
 for (const balance of ['round_robin', 'least_conn', 'hash']) {
     test(`${balance} among 100 endpoints follows each change of health at once`, async (t) => {
         const { urls, faults } = await endpoints(t, 100);

@@ -394,6 +394,22 @@ static void test_peak_ewma_prefers_only_fast_successes(void **state)
     balancer_destroy(b);
 }
 
+static void test_peak_ewma_avoids_several_failing_endpoints(void **state)
+{
+    (void)state;
+    static const uint32_t none[ENDPOINTS];
+    const struct balance_set all = first(5);
+    struct balancer *b = make(&balancer_peak_ewma, 5, NULL);
+    size_t failures = 0;
+    for (int i = 0; i < 10000; i++) {
+        const size_t at = pick_by_load(b, &all, none);
+        b->type->observe(b, at, at < 3 ? BALANCER_FAILED : BALANCER_SERVED, at < 3 ? 0 : 10000000);
+        failures += at < 3;
+    }
+    assert_in_range(failures, 150, 300);
+    balancer_destroy(b);
+}
+
 static void test_peak_ewma_follows_weights_and_requests_in_flight(void **state)
 {
     static const struct {
@@ -446,6 +462,7 @@ int main(void)
         cmocka_unit_test(test_workers_start_at_different_endpoints),
         cmocka_unit_test(test_peak_ewma_avoids_an_endpoint_until_it_recovers),
         cmocka_unit_test(test_peak_ewma_prefers_only_fast_successes),
+        cmocka_unit_test(test_peak_ewma_avoids_several_failing_endpoints),
         cmocka_unit_test(test_peak_ewma_follows_weights_and_requests_in_flight),
         cmocka_unit_test(test_retry_picks_next_candidate),
     };
