@@ -25,6 +25,7 @@
 #include "cluster/discarded_state.h"
 #include "cluster/lineage.h"
 #include "cluster/log_applier.h"
+#include "cluster/node_formats.h"
 #include "cluster/proposal_queue.h"
 #include "cluster/snapshot_loader.h"
 #include "cluster/snapshot_maker.h"
@@ -42,9 +43,8 @@ enum {
     WAITING_BYTES = 16 * 1024 * 1024, /* size of the queued records above which the log is paused */
     TIMEOUT_MS = 4000,
     SWEEP_MS = 10 * 60 * 1000,
-    LEGACY_FORMAT = 3, /* store format of versions that publish no node description */
-    RETRY_MS = 1000,   /* after a failure */
-    POLL_MS = 20,      /* for the first node list */
+    RETRY_MS = 1000, /* after a failure */
+    POLL_MS = 20,    /* for the first node list */
     SNAPSHOT_BYTES = 64 * 1024 * 1024,
     SNAPSHOT_INTERVAL_MS = 100, /* minimum interval, because the log may report its new size late */
     SNAPSHOT_RETRY_MS = 10 * 1000, /* after a failed snapshot */
@@ -80,7 +80,7 @@ struct replicated {
     struct timeout retry;
     struct timeout sweep;
     struct stage_sweep stages;
-    uint64_t oldest_format;
+    struct node_formats formats;
 
     struct snapshot_loader *loader;
     struct snapshot_loader_state loading;
@@ -468,6 +468,7 @@ static void on_finish(struct loop_task *t)
     proposal_queue_destroy(r->queue);
     timeout_finish(&r->retry);
     timeout_finish(&r->sweep);
+    node_formats_finish(&r->formats);
     engine_notify_closed(&r->engine, r->closed, r->closed_user);
     free(r);
 }
@@ -557,18 +558,6 @@ static void on_sweep(struct timeout *t)
     timeout_set(t, SWEEP_MS);
 }
 
-static bool update_oldest_format(void *user, const struct shared_log_node *n)
-{
-    struct replicated *r = user;
-    json_t *description = json_text_parse(n->description, NULL);
-    const json_int_t reported = json_integer_value(json_object_get(description, "format"));
-    const uint64_t format = reported > 0 ? (uint64_t)reported : LEGACY_FORMAT;
-    if (format < (r->oldest_format != 0 ? r->oldest_format : STORE_FORMAT))
-        r->oldest_format = format;
-    json_decref(description);
-    return true;
-}
-
 static void on_changed(void *user)
 {
     struct replicated *r = user;
@@ -579,8 +568,8 @@ static void on_changed(void *user)
     if (r->is_diverged && r->is_following && !status.is_unverified)
         recover(r); /* the right log is back */
     set_duplicate(r, status.is_duplicate);
-    r->oldest_format = 0;
-    replicated_engine_each_node(&r->engine, update_oldest_format, r);
+    node_formats_begin(&r->formats, loop_now_ms(r->loop));
+    replicated_engine_each_node(&r->engine, node_formats_add, &r->formats);
     proposal_queue_on_changed(r->queue);
     step(r);
 }
@@ -663,7 +652,7 @@ static void replicated_engine_status(const struct engine *g, struct engine_statu
         .is_coordinator = s.is_following && !s.is_outnumbered && s.log.is_coordinator,
         .kind = "replicated",
         .pending = proposal_queue_pending(r->queue),
-        .oldest_format = r->oldest_format,
+        .oldest_format = node_formats_oldest(&r->formats, loop_now_ms(r->loop)),
     };
 }
 

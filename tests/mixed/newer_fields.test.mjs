@@ -64,6 +64,12 @@ test('a node starts with a file that an old node cannot read, and a reload rejec
     node = await servers.restart(node, newer);
     await jobFails(node, 'init_resources', WAITING);
 
+    writeFileSync(old.file, JSON.stringify({ ...old.config, log_level: 'debug' }));
+    old.child.kill('SIGHUP');
+    await old.logged('reloaded: control');
+    await settled([old, node]);
+    await jobFails(node, 'init_resources', WAITING);
+
     const release = await upgradeWithHeldRequest(old, held);
     await until('the other node knows the new version', async () => {
         const { members } = (await node.admin('GET', '/api/v1/cluster/status')).json.data;

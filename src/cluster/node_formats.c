@@ -1,0 +1,65 @@
+#include "cluster/node_formats.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "codec/json/json.h"
+#include "store/store.h"
+
+enum { LEGACY_FORMAT = 3 }; /* of versions that publish no node description */
+
+void node_formats_finish(struct node_formats *f)
+{
+    for (size_t i = 0; i < f->n; i++)
+        free(f->v[i].id);
+    vec_finish(f);
+}
+
+static void remove_at(struct node_formats *f, size_t i)
+{
+    free(f->v[i].id);
+    f->v[i] = f->v[--f->n];
+}
+
+void node_formats_begin(struct node_formats *f, uint64_t now_ms)
+{
+    for (size_t i = f->n; i-- > 0;) {
+        struct node_formats_node *n = &f->v[i];
+        if (!n->has_grace || n->until_ms <= now_ms)
+            remove_at(f, i);
+        else if (n->until_ms == UINT64_MAX)
+            n->until_ms = now_ms + NODE_FORMATS_GRACE_MS;
+    }
+}
+
+bool node_formats_add(void *user, const struct shared_log_node *n)
+{
+    struct node_formats *f = user;
+    json_t *description = json_text_parse(n->description, NULL);
+    const json_int_t stated = json_integer_value(json_object_get(description, "format"));
+    json_decref(description);
+    for (size_t i = f->n; i-- > 0;) {
+        if (str_eq(str_of(f->v[i].id), n->id))
+            remove_at(f, i);
+    }
+    if (stated < STORE_FORMAT) {
+        const struct node_formats_node node = {
+            .id = mem_dup(n->id.p, n->id.len),
+            .format = stated > 0 ? (uint64_t)stated : LEGACY_FORMAT,
+            .until_ms = UINT64_MAX,
+            .has_grace = stated > 0,
+        };
+        vec_push(f, node);
+    }
+    return true;
+}
+
+uint64_t node_formats_oldest(const struct node_formats *f, uint64_t now_ms)
+{
+    uint64_t oldest = 0;
+    for (size_t i = 0; i < f->n; i++) {
+        if (f->v[i].until_ms > now_ms && (oldest == 0 || f->v[i].format < oldest))
+            oldest = f->v[i].format;
+    }
+    return oldest;
+}
