@@ -19,6 +19,7 @@ enum {
     SMALL_HEAP = 32 * MIB, /* a synchronous collection takes milliseconds */
     BUSY_SHARE = 200,      /* periodic collections take at most 1/200 of the time */
     IDLE_SHARE = 20,       /* the same after the last request, or after a program was dropped */
+    WAIT_SHARE = 5,        /* the same while a call waits for the result */
 };
 
 /* JavaScriptCore attaches its timers to the GLib context that is the thread's default when it
@@ -175,6 +176,18 @@ void heap_collector_check(struct script_vm *vm)
     const bool is_over = has_left_too_much(vm);
     if (is_over ? !c->was_full : script_vm_has_grown_by(vm, halfway(vm, c->floor_bytes)))
         collect(vm, script_vm_growth(vm), is_over || c->used_bytes > halfway(vm, c->live_bytes));
+}
+
+size_t heap_collector_live_since(struct script_vm *vm, uint64_t since_ms)
+{
+    const struct heap_collector *c = &vm->collector;
+    if (vm->current == NULL || !is_settled(vm))
+        return SIZE_MAX;
+    if (c->started_ms > since_ms)
+        return c->live_bytes;
+    if (loop_now_ms(vm->loop) - c->started_ms >= c->cost_us * WAIT_SHARE / US_PER_MS)
+        collect(vm, script_vm_growth(vm), true);
+    return SIZE_MAX;
 }
 
 bool heap_collector_has_failed(const struct script_vm *vm)

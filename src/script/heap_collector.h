@@ -42,6 +42,10 @@ void heap_collector_housekeep(struct script_vm *vm, bool is_busy);
 /* Starts a collection if the heap approaches its limit. Call it with each memory check. */
 void heap_collector_check(struct script_vm *vm);
 
+/* Returns the live memory by a full collection that started after since_ms. Without one it returns
+ * SIZE_MAX, and starts one when it may. */
+size_t heap_collector_live_since(struct script_vm *vm, uint64_t since_ms);
+
 /* Returns true if a full collection has just ended, and has not brought the heap below its limit. */
 bool heap_collector_has_failed(const struct script_vm *vm);
 

@@ -40,6 +40,7 @@ struct script_received {
 
 /* The bodies that the current call has parsed. script_values.c operates on it. */
 struct script_values {
+    struct ilist_node node;            /* in the VM's parsed_values */
     struct body_claim *claim;          /* may be NULL */
     struct script_values_wait *asking; /* the parse for which the claim grows; may be NULL */
     size_t size;                       /* estimated */

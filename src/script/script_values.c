@@ -19,11 +19,15 @@ enum {
     /* The largest claim, as a fraction of the heap. Two fill a share. Beside those, one more fits
      * for the claim that finishes, and one for a subrequest or another namespace. */
     CLAIM_MAX_DIVISOR = 4,
-    /* Values below this fraction claim nothing. The claim lasts until the call ends, though the
-     * module may drop them at once, so claims for ordinary bodies would fail healthy traffic. */
+    /* Values below this fraction claim nothing. Only a garbage collection shows that a module
+     * has dropped them, so claims for ordinary bodies would delay healthy traffic. */
     CLAIM_MIN_DIVISOR = 16,
     VALUES_PER_BYTE_MAX = 32, /* of valid JSON, by json_heap_estimate() */
     SHARE_NAME_SIZE = 320,
+    /* Claims end early if the whole heap holds less than this fraction of them. */
+    DROPPED_DIVISOR = 3,
+    CHECK_MS = 50,
+    MEASUREMENT_AGE_MS = 1000,
 };
 
 struct script_values_wait {
@@ -35,6 +39,7 @@ struct script_values_wait {
     double ticket; /* 0: the call itself waits */
     struct loop_task task;
     struct timeout timer;
+    struct timeout check;
 };
 
 /* A subrequest has another share than its parent, which may hold values while it awaits it. */
@@ -68,8 +73,12 @@ static size_t values_size(const struct script_run *r, struct str text, bool is_r
     return size < min ? 0 : size;
 }
 
-static void add_values(struct script_run *r, size_t size, bool is_request)
+/* is_parsed_now is false for a call that may parse the request at any later time. */
+static void add_values(struct script_run *r, size_t size, bool is_request, bool is_parsed_now)
 {
+    if (is_parsed_now && r->values.size == 0)
+        ilist_push(&r->vm->parsed_values, &r->values.node);
+    r->vm->values_added_ms = loop_now_ms(r->vm->loop);
     r->values.size += size;
     r->values.has_request = r->values.has_request || is_request;
     r->vm->bindings->body_end_waits(r);
@@ -102,6 +111,7 @@ static void destroy(struct script_values_wait *w)
     ilist_remove(&w->pending.node);
     loop_unschedule(&w->task);
     timeout_finish(&w->timer);
+    timeout_finish(&w->check);
     if (r->values.asking == w) {
         char name[SHARE_NAME_SIZE];
         r->values.asking = NULL;
@@ -141,7 +151,7 @@ static bool advance(struct script_values_wait *w)
         return true;
     const enum body_budget_state state = ask(w);
     if (state == BODY_BUDGET_GRANTED) {
-        add_values(w->run, w->size, w->is_request);
+        add_values(w->run, w->size, w->is_request, w->ticket > 0);
     } else if (state == BODY_BUDGET_REJECTED) {
         w->is_rejected = true;
         wake(w);
@@ -209,6 +219,31 @@ static void on_timeout(struct timeout *t)
     wake(w);
 }
 
+/* A run that waits itself gives up its old values, and asks again. */
+static void forget_values(struct script_run *r)
+{
+    ilist_remove(&r->values.node);
+    r->values.size = 0;
+    r->values.asking = NULL;
+    body_budget_release(&r->values.claim);
+    wake_all(r);
+}
+
+/* Modules often keep only a part of a body, such as one that reads many pages in turn. */
+static void on_check(struct timeout *t)
+{
+    struct script_vm *vm = container_of(t, struct script_values_wait, check)->run->vm;
+    const uint64_t now_ms = loop_now_ms(vm->loop);
+    const bool is_recent = now_ms - vm->values_added_ms < MEASUREMENT_AGE_MS;
+    const uint64_t since_ms = is_recent ? vm->values_added_ms : now_ms - MEASUREMENT_AGE_MS;
+    timeout_set(t, CHECK_MS);
+    if (ilist_empty(&vm->parsed_values) || heap_collector_live_since(vm, since_ms) >=
+                                               body_budget_stats(vm->values).used / DROPPED_DIVISOR)
+        return;
+    ilist_for_each_safe (n, next, &vm->parsed_values)
+        forget_values(container_of(n, struct script_run, values.node));
+}
+
 /* Returns true if there is room at once. */
 static bool reserve_or_wait(struct script_run *r, size_t size,
                             const struct script_values_request *q)
@@ -222,12 +257,14 @@ static bool reserve_or_wait(struct script_run *r, size_t size,
     w->ticket = q->ticket;
     w->task.run = on_task;
     timeout_init(&w->timer, r->vm->loop, on_timeout);
+    timeout_init(&w->check, r->vm->loop, on_check);
     ilist_push_front(&r->pending, &w->pending.node);
     if (advance(w)) {
         destroy(w);
         return true;
     }
     timeout_set_from_now(&w->timer, q->wait_ms);
+    timeout_set(&w->check, CHECK_MS);
     return false;
 }
 
@@ -237,7 +274,7 @@ static bool take(struct script_run *r, size_t size, bool is_request)
 {
     char name[SHARE_NAME_SIZE];
     if (body_budget_take(r->vm->values, &r->values.claim, share_of(r, name), claim_size(r, size))) {
-        add_values(r, size, is_request);
+        add_values(r, size, is_request, true);
         return true;
     }
     if (r->x != NULL)
@@ -276,8 +313,9 @@ bool script_values_defer_call(struct script_run *r)
 void script_values_release(struct script_run *r)
 {
     struct script_values_wait *w = r->values.asking;
-    if (w == NULL && r->values.claim == NULL)
+    if (w == NULL && r->values.claim == NULL && !r->values.has_request)
         return;
+    ilist_remove(&r->values.node);
     body_budget_release(&r->values.claim);
     r->values = (struct script_values){0};
     if (w != NULL && !(w->ticket > 0))

@@ -1,5 +1,6 @@
 /* Heap admission: before a module parses a large JSON body, its run claims room for the values.
- * The claims share a budget of the heap's size, and last until the call ends. See
+ * The claims share a budget of the heap's size, and last until the call ends, or until a garbage
+ * collection shows that the values are gone. See
  * docs/internals/decisions/0089-body-budget.md. */
 #ifndef SCRIPT_SCRIPT_VALUES_H
 #define SCRIPT_SCRIPT_VALUES_H

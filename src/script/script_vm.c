@@ -189,6 +189,7 @@ struct script_vm *script_vm_create(struct loop *loop, const struct script_limits
     vm->outbox = outbox_create();
     vm->fetches = host->fetch != NULL ? fetch_pool_create(loop, host->fetch) : NULL;
     vm->host.fetch = NULL;
+    ilist_init(&vm->parsed_values);
     vm->values = host->bodies != NULL ? body_budget_create(limits->heap_bytes) : NULL;
     vm->deferred.run = on_deferred;
     vm->eviction.run = on_eviction;

@@ -53,6 +53,8 @@ struct script_vm {
     char *trial_unusable; /* see struct script_trial_export; may be NULL */
     bool is_trial_certain;
     struct body_budget *values; /* for script_values.h; NULL: no limit */
+    struct ilist parsed_values; /* struct script_values of the runs that have parsed theirs */
+    uint64_t values_added_ms;
     struct leak_guard leaks;
     struct heap_collector collector;
     uint64_t uses;                     /* source of realm.last_use */

@@ -94,6 +94,19 @@ test('a wait ends with 503; small bodies and other namespaces pass', () => withM
     await assertServed([post(g, '/m0-')]);
 }));
 
+test('bodies that the module has dropped make room', () => withModules({}, async (g, up) => {
+    const count = `await fetch(UP + '/list').then((response) => response.json()).then((list) => list.length)`;
+    await up.route('pages', [`export const requestHandler = async () => {
+        const lengths = [${count}, ${count}];
+        await fetch(UP + '/hold');
+        return Response.json(lengths[1]);
+    };`]);
+    const responses = times(2 * AT_ONCE, () => g.proxy('/pages', { agent: false, timeout: 60000 }));
+    await until('all have parsed their pages', () => up.held.length === 2 * AT_ONCE, 50000);
+    up.release();
+    await assertServed(responses);
+}));
+
 const SECONDS = {
     'a second body': FETCHED,
     'two bodies at once': 'await Promise.all([0, 1].map(async () => (await fetch(UP + "/list")).json()))',
