@@ -44,12 +44,23 @@ function debianPackage(name) {
     return component(purl, name, version, debianLicenses(name));
 }
 
+// Returns the sources that a package links statically, as Go programs do.
+/** @param {string} name */
+function builtUsing(name) {
+    const field = execFileSync('dpkg-query', ['-W', '-f', '${Built-Using},${Static-Built-Using},', name], { encoding: 'utf8' });
+    return [...new Set(field.split(',').map(text => text.trim()))].sort().flatMap(text => {
+        const [, source, version] = /^(\S+) \(= (\S+)\)$/.exec(text) ?? [];
+        const licenses = [{ license: { name: `see /usr/share/doc/${name}/built-using/${source}.copyright` } }];
+        return source === undefined ? [] : [component(`pkg:deb/${system.ID}/${escape(source)}@${escape(version)}?arch=source`, source, version, licenses)];
+    });
+}
+
 const lines = execFileSync('tools/libraries', ['dgate-server', 'dgate-runtime', 'dgate-cli'].map(name => join(programs, name)), { encoding: 'utf8' }).trimEnd().split('\n');
 const libraries = lines.map(line => line.split(' '));
 const debian = [...new Set([...libraries.map(([, name]) => name), ...more])].filter(name => name !== '-').sort().map(debianPackage);
 const others = libraries.filter(([, name]) => name === '-').map(([file]) => ({ type: 'library', 'bom-ref': file, name: basename(file) }));
 
-const components = [...debian, ...others, ...npm.sort((a, b) => (a.purl < b.purl ? -1 : 1))];
+const components = [...debian, ...more.flatMap(builtUsing), ...others, ...npm.sort((a, b) => (a.purl < b.purl ? -1 : 1))];
 const version = execFileSync('tools/version', { encoding: 'utf8' }).trim();
 const dgate = { type: 'application', 'bom-ref': 'dgate', name: 'dgate', version, licenses: [{ license: { id: 'Apache-2.0' } }] };
 writeFileSync(out, `${JSON.stringify({

@@ -1,7 +1,7 @@
 # docs/reference/kubernetes-chart.md describes every value.
 
 image:
-  repository: dgate
+  repository: dgate # not published: name your own copy
   tag: "" # the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: []

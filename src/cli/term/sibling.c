@@ -11,6 +11,8 @@
 #include "cli/term/diag.h"
 #include "cli/term/interrupt.h"
 
+enum { LINKS_MAX = 40 };
+
 static bool find_beside(const char *self, const char *program, char path[PATH_MAX])
 {
     const char *slash = self != NULL ? strrchr(self, '/') : NULL;
@@ -19,8 +21,30 @@ static bool find_beside(const char *self, const char *program, char path[PATH_MA
            access(path, X_OK) == 0;
 }
 
-/* The path that started this program comes first. Its symlinks are not resolved, so an upgrade of
- * the server follows a link such as /opt/dgate/current. */
+/* Follows the links of a file, such as /usr/local/bin/dgate, but not those of its folders. */
+static bool find_beside_link(const char *file, const char *program, char path[PATH_MAX])
+{
+    char link[PATH_MAX];
+    char *target = path; /* free until a sibling is found */
+    if (file == NULL || snprintf(link, sizeof(link), "%s", file) >= PATH_MAX)
+        return false;
+    for (int i = 0; i < LINKS_MAX; i++) {
+        if (find_beside(link, program, path))
+            return true;
+        const ssize_t len = readlink(link, target, PATH_MAX);
+        const char *slash = strrchr(link, '/');
+        const size_t kept =
+            len > 0 && target[0] != '/' && slash != NULL ? (size_t)(slash - link) + 1 : 0;
+        if (len <= 0 || kept + (size_t)len >= sizeof(link))
+            break;
+        memcpy(link + kept, target, (size_t)len);
+        link[kept + (size_t)len] = '\0';
+    }
+    return false;
+}
+
+/* The path that started this program comes first. Links to folders are not resolved, so an upgrade
+ * of the server follows one such as /opt/dgate/current. */
 static void find(const char *program, char path[PATH_MAX])
 {
     char self[PATH_MAX];
@@ -28,7 +52,7 @@ static void find(const char *program, char path[PATH_MAX])
     self[len > 0 ? len : 0] = '\0';
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): the value is a pointer */
     const char *started = (const char *)getauxval(AT_EXECFN);
-    if (!find_beside(started, program, path) && !find_beside(self, program, path))
+    if (!find_beside_link(started, program, path) && !find_beside(self, program, path))
         (void)snprintf(path, PATH_MAX, "%s", program);
 }
 

@@ -171,6 +171,22 @@ static int on_ticket(SSL *s, unsigned char name[16], unsigned char *iv, EVP_CIPH
     return old || (!encrypting && SSL_version(s) >= TLS1_3_VERSION) ? 2 : 1;
 }
 
+enum err_code tls_check_library(struct err *e)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    const bool works = context != NULL;
+    const char *reason = ERR_reason_error_string(ERR_peek_error());
+    const char *file = getenv("OPENSSL_CONF");
+    SSL_CTX_free(context);
+    ERR_clear_error();
+    if (works)
+        return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "%s rejects its configuration (%s): correct %s, or set OPENSSL_CONF=/dev/null",
+                   OpenSSL_version(OPENSSL_VERSION), reason != NULL ? reason : "no reason given",
+                   file != NULL ? file : "openssl.cnf");
+}
+
 static struct tls_context *create(const SSL_METHOD *side)
 {
     struct tls_context *c = mem_calloc(1, sizeof(*c));

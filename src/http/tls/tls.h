@@ -5,6 +5,7 @@
 #define HTTP_TLS_TLS_H
 
 #include "base/buf.h"
+#include "base/err.h"
 #include "io/sock.h"
 
 struct certificate;
@@ -70,6 +71,9 @@ struct tls_peer {
      * outlive the connection. NULL: no resumption. */
     struct ssl_session_st **session;
 };
+
+/* Fails if OpenSSL cannot create a context, as with a configuration file of another distribution. */
+enum err_code tls_check_library(struct err *e) __attribute__((warn_unused_result));
 
 /* A context holds the state shared by connections, and must outlive them. Never NULL. */
 struct tls_context *tls_context_for_server(const struct tls_server_options *options);

@@ -47,8 +47,7 @@ static enum balancer_outcome outcome_of_body(const struct proxy_request *r)
     const struct proxy_attempt *a = &r->attempt;
     if (!a->ended)
         return a->failed && failure_attribution_is_failure(r) ? BALANCER_FAILED : BALANCER_SERVED;
-    return r->grpc.kind != GRPC_NONE && a->trailers != NULL ? outcome_of_grpc(a->trailers)
-                                                            : BALANCER_SERVED;
+    return a->trailers != NULL ? outcome_of_grpc(a->trailers) : BALANCER_SERVED;
 }
 
 /* A slow head counts at once. A success counts at the end, unless a tunnel follows. */

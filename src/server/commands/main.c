@@ -17,6 +17,7 @@
 #include "codec/json/json.h"
 #include "config/config.h"
 #include "etcd/managed/etcd_process.h"
+#include "http/tls/tls.h"
 #include "process/launch.h"
 #include "process/launch_store.h"
 #include "script/compiler/compiler.h"
@@ -202,6 +203,14 @@ static int check_ready(const char *flag)
     return ready ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+static bool has_usable_openssl(void)
+{
+    struct err e = {0};
+    if (tls_check_library(&e) != ERR_OK)
+        log_error("server", "%s", e.msg);
+    return e.code == ERR_OK;
+}
+
 static int run(const struct invocation *args)
 {
     struct supervisor_options options = {.flag = args->file, .argv0 = args->argv0};
@@ -218,7 +227,7 @@ static int run(const struct invocation *args)
     ignore_early_signals();
     if (!args->check && args->backup == NULL && !log_reader_is_present())
         return EXIT_FAILURE;
-    struct config *c = load_config(args->file);
+    struct config *c = has_usable_openssl() ? load_config(args->file) : NULL;
     if (c == NULL)
         return EXIT_FAILURE;
     if (args->backup == NULL)

@@ -1,12 +1,12 @@
 // The dgate command: help, completion, run, reload and check.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, readlinkSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { CLI } from '../lib/cli.mjs';
 import { DGATE, dgate, startDev } from '../lib/dgate.mjs';
-import { Gateway, withGateway } from '../lib/gateway.mjs';
+import { Gateway, SERVER, withGateway } from '../lib/gateway.mjs';
 import { npmProject, writeFiles } from '../lib/npm_project.mjs';
 
 const SETTINGS = 'workers: 1\nproxy: { host: 127.0.0.1, port: 0 }\nadmin: { port: 0 }\n';
@@ -130,4 +130,35 @@ test('a missing program is named', async (t) => {
     copyFileSync(DGATE, join(dir, 'bin/dgate'));
     writeFileSync(join(dir, 'dgate.yaml'), SETTINGS);
     await expect(dir, ['run'], 1, /cannot run dgate-server/, { program: join(dir, 'bin/dgate'), env: { PATH: dir } });
+});
+
+test('an upgrade follows the link to the release, also if dgate is a link itself', async (t) => {
+    const dir = npmProject(t, { 'dgate.yaml': SETTINGS });
+    for (const release of ['old', 'new']) {
+        mkdirSync(join(dir, release));
+        copyFileSync(DGATE, join(dir, release, 'dgate'));
+        copyFileSync(SERVER, join(dir, release, 'dgate-server'));
+    }
+    mkdirSync(join(dir, 'bin'));
+    symlinkSync('old', join(dir, 'current'));
+    symlinkSync('../current/dgate', join(dir, 'bin/dgate'));
+    const gateway = Object.assign(new Gateway({}, { dir, command: [join(dir, 'bin/dgate'), 'run'] }), { file: join(dir, 'dgate.yaml') });
+    try {
+        await gateway.startFile();
+        symlinkSync('new', join(dir, 'next'));
+        renameSync(join(dir, 'next'), join(dir, 'current'));
+        gateway.child.kill('SIGUSR2');
+        await gateway.logged('upgraded from');
+        assert.match(readlinkSync(`/proc/${gateway.supervisorPid}/exe`), /\/new\/dgate-server$/);
+    } finally {
+        await gateway.stop();
+    }
+});
+
+test('a configuration that OpenSSL rejects ends the start with its name', async (t) => {
+    const dir = npmProject(t, { 'ssl.cnf': 'config_diagnostics = 1\nopenssl_conf = init\n[init]\nalg_section = algorithms\n[algorithms]\nunknown = yes\n' });
+    const gateway = new Gateway({}, { dir, env: { OPENSSL_CONF: join(dir, 'ssl.cnf') } });
+    t.after(() => gateway.stop());
+    await assert.rejects(gateway.start(), /OpenSSL .* rejects its configuration \(.+\): correct \S+ssl\.cnf/);
+    assert.equal(gateway.exit.code, 1);
 });

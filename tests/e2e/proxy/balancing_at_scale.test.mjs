@@ -72,8 +72,7 @@ for (const [name, fault] of Object.entries(LATE_FAULTS)) {
             fault(res);
         });
         await serve(gateway, name, { urls, balance: 'peak_ewma', maxFails: 0, retries: 0 });
-        const headers = name === 'unavailable' ? { 'Content-Type': 'application/grpc', TE: 'trailers' } : {};
-        for (let i = 0; i < 300; i++) await gateway.proxy(`/${name}/${i}`, { method: 'POST', body: '', headers }).catch(() => {});
+        for (let i = 0; i < 300; i++) await gateway.proxy(`/${name}/${i}`).catch(() => {});
         assert.ok(hits > 0 && hits <= 20, `${hits} of 300`);
     });
 }
