@@ -11,6 +11,7 @@ struct report {
     const json_t *origins;           /* of expanded sites (config/origins.h); or NULL */
     int line;                        /* used while lines is NULL; 0: no line */
     bool strict; /* a misspelled list name is a problem, because its resources could be pruned */
+    bool is_applied; /* only the resources of the file take effect, not its settings */
     struct model_problems problems;
     struct config_warnings warnings;
     json_t *variables; /* gets the environment variables that the file uses; borrowed; or NULL */

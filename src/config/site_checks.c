@@ -91,13 +91,14 @@ void site_checks_note_catch_all(struct site_output *out, const char *host,
     (void)json_object_setn_new(out->catch_alls, name.p, name.len, json_string(host));
 }
 
-void site_checks_note_plain_host(struct site_output *out, const char *host, const json_t *ns)
+void site_checks_note_plain_host(struct site_output *out, const char *host, const json_t *ns,
+                                 bool is_by_site)
 {
     const struct str name = namespace_of(ns);
     if (json_object_getn(out->plain_hosts, name.p, name.len) == NULL)
         (void)json_object_setn_new(out->plain_hosts, name.p, name.len, json_object());
     (void)json_object_set_new(json_object_getn(out->plain_hosts, name.p, name.len), host,
-                              json_true());
+                              json_boolean(is_by_site));
 }
 
 static void check_shadowed(const struct site_output *out, json_t *route, struct str ns,
@@ -115,26 +116,37 @@ static void check_shadowed(const struct site_output *out, json_t *route, struct 
                    host);
 }
 
+static bool names_host(json_t *hosts, struct str host)
+{
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const struct str name = json_text_str(json_array_get(hosts, i));
+        const bool is_wildcard = str_starts(name, STR("*")) && host.len >= name.len;
+        if (is_wildcard ? str_eq_nocase(str_skip(host, host.len - name.len + 1), str_skip(name, 1))
+                        : str_eq_nocase(host, name))
+            return true;
+    }
+    return false;
+}
+
 static void check_plain(const struct site_output *out, json_t *route, struct str ns,
                         const char *place)
 {
     json_t *plain = json_object_getn(out->plain_hosts, ns.p, ns.len);
     json_t *hosts = site_output_member(route, "hosts", NULL);
+    const struct str shadowed = json_text_str(json_object_getn(out->catch_alls, ns.p, ns.len));
     if (site_output_member(route, "redirectHttps", NULL) != NULL ||
         site_output_member(route, "listeners", NULL) != NULL)
         return;
-    const char *host = NULL;
-    for (void *it = json_object_iter(plain); it != NULL && host == NULL;
-         it = json_object_iter_next(plain, it)) {
-        if (hosts == NULL || json_text_has_name(hosts, str_of(json_object_iter_key(it))))
-            host = json_object_iter_key(it);
-    }
-    if (host == NULL)
+    for (void *it = json_object_iter(plain); it != NULL; it = json_object_iter_next(plain, it)) {
+        const char *host = json_object_iter_key(it);
+        const bool is_by_site = json_is_true(json_object_iter_value(it));
+        if (hosts != NULL ? !names_host(hosts, str_of(host)) : !is_by_site && shadowed.len > 0)
+            continue;
+        report_warning(out->r, place,
+                       "serves %s over plain HTTP too%s: set redirectHttps to true or false", host,
+                       is_by_site ? ", because a site does" : " if this file is applied");
         return;
-    report_warning(out->r, place,
-                   "serves %s over plain HTTP too, because a site does: set redirectHttps to true "
-                   "or false",
-                   host);
+    }
 }
 
 void site_checks_routes(const struct site_output *out)

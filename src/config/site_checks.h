@@ -13,8 +13,10 @@ void site_checks_path(const struct site_block *site, const struct site_block *pa
 void site_checks_note_catch_all(struct site_output *out, const char *host,
                                 const struct site_block_setting *ns);
 
-/* Records an HTTPS host that proxy.redirect_https has to leave out. ns may be NULL. */
-void site_checks_note_plain_host(struct site_output *out, const char *host, const json_t *ns);
+/* Records an HTTPS host that proxy.redirect_https does not cover: because one of its sites serves
+ * plain HTTP, or else because the file is applied. ns may be NULL. */
+void site_checks_note_plain_host(struct site_output *out, const char *host, const json_t *ns,
+                                 bool is_by_site);
 
 /* Warns about the file's own routes: guarded ones whose requests a recorded site takes, and those
  * that serve a recorded host over plain HTTP. */

@@ -224,9 +224,10 @@ static void redirect_host(struct expansion *x, const struct host *h)
     }
     if (!serves_http)
         site_output_need_element(&x->out, "redirect_https", json_string(h->name), h->https_place);
-    else if (site_output_proxy_key(&x->out, "redirect_https") == NULL)
+    if (serves_http ? site_output_proxy_key(&x->out, "redirect_https") == NULL
+                    : x->out.r->is_applied)
         site_checks_note_plain_host(&x->out, h->name,
-                                    json_object_get(h->domain.fields, "namespace"));
+                                    json_object_get(h->domain.fields, "namespace"), serves_http);
 }
 
 static void add_sites(struct expansion *x, json_t *sites)

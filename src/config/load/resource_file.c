@@ -256,7 +256,8 @@ enum err_code resource_file_load(const char *path, struct resource_file *ret,
                                  struct err *e)
 {
     *ret = (struct resource_file){.variables = json_object()};
-    struct report r = {.file = path, .strict = true, .variables = ret->variables};
+    struct report r = {
+        .file = path, .strict = true, .is_applied = true, .variables = ret->variables};
     const enum err_code rc = load(path, &r, ret, e);
     if (rc != ERR_OK && r.problems.n == 0)
         model_problems_add(&r.problems, "", "%s", e->msg);

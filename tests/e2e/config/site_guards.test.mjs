@@ -88,6 +88,14 @@ test("the file's own route gets a warning if its host is not redirected as a who
     routes: [{}, { redirectHttps: true }, { hosts: ['other'] }, { namespace: 'team', hosts: undefined }].map((more, i) => ({ name: `r${i}`, hosts: ['a.localhost'], paths: [`/${i}`], ...respond('r'), ...more })),
 }, (gateway) => assert.deepEqual(gateway.log.match(/routes\[\d\](?=: serves a\.localhost over plain HTTP)/g), ['routes[0]'])));
 
+test("apply warns about the file's own route on the host of an HTTPS site", () => withGateway({}, async (gateway) => {
+    const routes = [{ hosts: ['A.localhost'] }, { hosts: ['*.localhost'] }, { hosts: ['a.localhost'], redirectHttps: true }, { hosts: ['other'] }, {}]
+        .map((more, i) => ({ name: `r${i}`, paths: [`/${i}`], ...respond('r'), ...more }));
+    writeFileSync(join(gateway.dir, 'f.json'), JSON.stringify({ sites: { 'a.localhost': respond('a') }, routes }));
+    const { stderr } = await dgate(gateway.dir, ['--admin', gateway.adminUrl, 'apply', '-f', 'f.json', '--dry-run']);
+    assert.deepEqual(stderr.match(/routes\[\d\](?=: serves a\.localhost over plain HTTP)/g), ['routes[0]', 'routes[1]']);
+}));
+
 const echo = (req, res) => res.end(`${req.headers['x-key']} ${req.headers['x-site']}`);
 
 test("a site's secret header reaches only its own upstream", () => withUpstream(echo, (one) => withUpstream(echo, (two) => {
