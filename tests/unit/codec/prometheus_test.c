@@ -89,7 +89,8 @@ static void assert_like_printf(double value)
 static void test_numbers_are_written_like_printf(void **state)
 {
     (void)state;
-    static const double values[] = {0, -1, -0.5, 1e-4, 1e-9, 1e15, 1e300, 1.0 / 3, INFINITY, NAN};
+    static const double values[] = {
+        0, -1, -0.5, 1e-4, 1e-9, 1e15, 1e300, 1.0 / 3, (double)INFINITY, (double)NAN};
     uint64_t random = 1;
     for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++)
         assert_like_printf(values[i]);
