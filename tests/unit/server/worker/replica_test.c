@@ -45,6 +45,7 @@ static void on_message(void *user, uint8_t type, struct str payload)
         assert_int_equal(ipc_read_u64(&in), WORKER);
         c->hello = ipc_read_u64(&in);
         assert_true(ipc_read_u64(&in) >= MESSAGE_RUN); /* the highest known message type */
+        assert_int_equal(ipc_read_u64(&in), STORE_FORMAT);
     } else if (type == MESSAGE_APPLIED) {
         c->confirmed = ipc_read_u64(&in);
         c->confirms++;
