@@ -190,6 +190,21 @@ size_t heap_collector_live_since(struct script_vm *vm, uint64_t since_ms)
     return SIZE_MAX;
 }
 
+bool heap_collector_lacks_room(const struct script_vm *vm, size_t bytes)
+{
+    const size_t budget = budget_of(vm);
+    return vm->current != NULL && script_vm_has_grown_by(vm, budget > bytes ? budget - bytes : 0);
+}
+
+void heap_collector_make_room(struct script_vm *vm, size_t bytes)
+{
+    if (!heap_collector_lacks_room(vm, bytes))
+        return;
+    const uint64_t began_ns = now_mono_ns();
+    js_shards_collect(&vm->current->shards);
+    heap_collector_collected(vm, began_ns);
+}
+
 bool heap_collector_has_failed(const struct script_vm *vm)
 {
     return vm->current != NULL && is_settled(vm) && vm->collector.was_full && has_left_too_much(vm);

@@ -46,6 +46,12 @@ void heap_collector_check(struct script_vm *vm);
  * SIZE_MAX, and starts one when it may. */
 size_t heap_collector_live_since(struct script_vm *vm, uint64_t since_ms);
 
+/* Returns true if that many more bytes would take the heap past its limit, garbage included. */
+bool heap_collector_lacks_room(const struct script_vm *vm, size_t bytes);
+
+/* Collects all garbage now if the heap lacks that room. No JavaScript may be running. */
+void heap_collector_make_room(struct script_vm *vm, size_t bytes);
+
 /* Returns true if a full collection has just ended, and has not brought the heap below its limit. */
 bool heap_collector_has_failed(const struct script_vm *vm);
 

@@ -24,8 +24,9 @@ enum {
     CLAIM_MIN_DIVISOR = 16,
     VALUES_PER_BYTE_MAX = 32, /* of valid JSON, by json_heap_estimate() */
     SHARE_NAME_SIZE = 320,
-    /* Claims end early if the whole heap holds less than this fraction of them. */
-    DROPPED_DIVISOR = 3,
+    /* Claims end early if the whole heap holds less than this fraction of them, or of a full share.
+     * Values that are still there take about half of their estimate, or more. */
+    DROPPED_DIVISOR = 4,
     CHECK_MS = 50,
     MEASUREMENT_AGE_MS = 1000,
 };
@@ -35,6 +36,7 @@ struct script_values_wait {
     struct script_run *run;
     size_t size;
     bool is_request;
+    bool is_granted; /* but garbage is in the way */
     bool is_rejected;
     double ticket; /* 0: the call itself waits */
     struct loop_task task;
@@ -194,8 +196,10 @@ static void on_task(struct loop_task *t)
     const double ticket = w->ticket;
     const bool is_request = w->is_request;
     const bool is_rejected = w->is_rejected;
-    if (!is_rejected && !advance(w))
+    if (!is_rejected && !w->is_granted && !advance(w))
         return;
+    if (!is_rejected) /* a claim ends with its call, and the values only with a collection */
+        heap_collector_make_room(r->vm, w->size);
     destroy(w);
     if (is_rejected)
         reject(r, ticket, is_request);
@@ -237,8 +241,10 @@ static void on_check(struct timeout *t)
     const bool is_recent = now_ms - vm->values_added_ms < MEASUREMENT_AGE_MS;
     const uint64_t since_ms = is_recent ? vm->values_added_ms : now_ms - MEASUREMENT_AGE_MS;
     timeout_set(t, CHECK_MS);
-    if (ilist_empty(&vm->parsed_values) || heap_collector_live_since(vm, since_ms) >=
-                                               body_budget_stats(vm->values).used / DROPPED_DIVISOR)
+    const size_t used = body_budget_stats(vm->values).used;
+    const size_t claimed = used < vm->limits.heap_bytes / 2 ? used : vm->limits.heap_bytes / 2;
+    if (ilist_empty(&vm->parsed_values) ||
+        heap_collector_live_since(vm, since_ms) >= claimed / DROPPED_DIVISOR)
         return;
     ilist_for_each_safe (n, next, &vm->parsed_values)
         forget_values(container_of(n, struct script_run, values.node));
@@ -259,9 +265,14 @@ static bool reserve_or_wait(struct script_run *r, size_t size,
     timeout_init(&w->timer, r->vm->loop, on_timeout);
     timeout_init(&w->check, r->vm->loop, on_check);
     ilist_push_front(&r->pending, &w->pending.node);
-    if (advance(w)) {
+    w->is_granted = advance(w);
+    if (w->is_granted && !heap_collector_lacks_room(r->vm, size)) {
         destroy(w);
         return true;
+    }
+    if (w->is_granted) {
+        wake(w);
+        return false;
     }
     timeout_set_from_now(&w->timer, q->wait_ms);
     timeout_set(&w->check, CHECK_MS);

@@ -123,6 +123,7 @@ test('requests that fill the share do not wait for each other', (t) => withModul
         };`]);
         await t.test(what, () => overlap(g, up, () => g.proxy(`/m${i}-`, { agent: false, timeout: 60000 })));
     }
+    assert.doesNotMatch(g.log, /modules exceed limits.module_heap_mb/);
 }));
 
 test('clients that leave while they wait or hold room release it', () => withModules({}, async (g, up) => {
