@@ -332,7 +332,7 @@ void listener_set_gate(struct listener *l, struct listener_gate *g)
     ilist_push(&g->listeners, &l->gate_node);
 }
 
-/* What this leaves in a backlog, the process that passed it on accepts when it is overdue. */
+/* The process that passed a connection on accepts it after wait_ms, if it is still pending. */
 void listener_gate_accept_pending(struct listener_gate *g)
 {
     size_t count = 0;

@@ -314,7 +314,7 @@ struct script_fetch_observer {
     void (*end)(void *user, void *call, uint16_t status, struct str error);
 };
 
-/* What the worker lacked when it rejected an operation of a module. */
+/* The exhausted resource for which the worker rejected an operation of a module. */
 enum script_shortage {
     SCRIPT_SHORTAGE_NONE,
     SCRIPT_SHORTAGE_BODY_MEMORY,

@@ -25,7 +25,7 @@ enum {
     VALUES_PER_BYTE_MAX = 32, /* of valid JSON, by json_heap_estimate() */
     SHARE_NAME_SIZE = 320,
     /* Claims end early if the whole heap holds less than this fraction of them, or of a full share.
-     * Values that are still there take about half of their estimate, or more. */
+     * Live values take most of their estimate. */
     DROPPED_DIVISOR = 4,
     CHECK_MS = 50,
     MEASUREMENT_AGE_MS = 1000,

@@ -9,7 +9,7 @@
 #include "node/node_verified.h"
 #include "proxy/proxy_request.h"
 
-/* What the key is. */
+/* The type of the key. */
 enum verified_cache_kind {
     VERIFIED_CACHE_JWKS,
     VERIFIED_CACHE_SECRET,

@@ -152,7 +152,7 @@ static bool apply_range(struct proxy_request *r, enum range_kind kind, struct ra
     return is_written && http_head_add(&head->headers, a, STR("Content-Range"), text);
 }
 
-/* What a request gets of the entry. */
+/* The response to a request: a 304, a range or the whole body. */
 struct selection {
     bool is_not_modified;
     enum range_kind kind;

@@ -22,7 +22,7 @@ struct balancer_context {
     size_t previous; /* The pick of the previous attempt; BALANCE_NONE for the first attempt. */
 };
 
-/* What an attempt has shown about its endpoint. */
+/* The outcome of an attempt, for its endpoint. */
 enum balancer_outcome {
     BALANCER_SERVED,  /* the response head took the given time */
     BALANCER_UNKNOWN, /* serving would have taken at least that time: a cancellation, a 4xx */
