@@ -15,7 +15,7 @@ export DGATE_BIN ?= $(abspath $(BUILD))/bin
 .NOTPARALLEL:
 .PHONY: all release fast dev run test e2e lint fuzz fuzz-targets soak soak-cluster test-cluster interop bench format clean help
 .PHONY: interop-collector test-kubernetes bench-kubernetes test-arm64 test-mixed install uninstall types deb image test-packages
-.PHONY: dist test-dist deps-acceptance deps-arm64
+.PHONY: dist test-dist deps-acceptance deps-arm64 test-instructions deps-instructions
 .PHONY: sanitized test-sanitized test-sanitized-short test-mixed-older release-check
 .PHONY: deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs docs
 
@@ -39,7 +39,7 @@ sanitized:
 	@cmake --preset dev -B $(BUILD)/dev --log-level=WARNING >/dev/null
 	@cmake --build $(BUILD)/dev -j "$$(nproc)" --target dgate-server dgate-cli dgate-runtime
 
-deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64:
+deps-run deps-test deps-interop deps-lint deps-bench deps-package deps-docs deps-acceptance deps-arm64 deps-instructions:
 	@tools/bootstrap $(@:deps-%=%)
 
 run: deps-run release ## install missing dependencies, build, and start the server with the example config
@@ -132,7 +132,11 @@ interop-collector: deps-test release ## export to an OpenTelemetry Collector, wh
 	node tests/interop/otel_collector.mjs
 
 bench: deps-bench release ## benchmark against nginx, HAProxy, Lua and njs: docs/internals/benchmarks.md
+	@tools/bench-peers
 	node bench/bench.mjs
+
+test-instructions: deps-instructions release ## compare the instructions per request with bench/instructions.json; RECORD=1 updates it
+	node bench/instructions.mjs $(if $(RECORD),--record)
 
 bench-kubernetes: deps-test release ## benchmark the Kubernetes controller against Traefik (needs root, Go and micromamba)
 	bench/kubernetes/run

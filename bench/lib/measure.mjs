@@ -90,6 +90,12 @@ async function json(program, ...args) {
     return { result: result?.requests > 0 && !result.failed ? result : null, text: stdout + stderr };
 }
 
+// The requests that a file lists, over HTTP/2 and TLS. target is "URL#FILE".
+export function http2Listed(target, load, seconds) {
+    const [url, file] = target.split('#');
+    return json('http2_listed', new URL(url).port, file, seconds);
+}
+
 // A new connection over TLS for every request.
 export function handshakes(url, { resumed = false, connections = 8 }, seconds) {
     const { port, pathname } = new URL(url);

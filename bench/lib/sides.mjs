@@ -1,7 +1,7 @@
 // The programs that are compared: each from a committed configuration in bench/configs, with the same number of workers.
 // What they ran with is written to build/bench/.
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { TestCa } from '../../tests/e2e/lib/certificates.mjs';
 import { Gateway, childrenOf, freePort, request, until } from '../../tests/e2e/lib/gateway.mjs';
@@ -23,7 +23,7 @@ function write(name, file, text) {
     if (verbose) console.log(`--- ${name}\n${text}`);
 }
 
-function fill(name, values) {
+export function fill(name, values) {
     return readFileSync(join(CONFIGS, name), 'utf8').replace(/\$\{([A-Z_]+)\}/g, (all, key) => {
         if (values[key] === undefined) throw new Error(`${name}: no value for ${all}`);
         return String(values[key]);
@@ -31,24 +31,30 @@ function fill(name, values) {
 }
 
 let issued;
-export const certificate = () => (issued ??= new TestCa().issue(['localhost', '127.0.0.1']));
+export function certificate() {
+    if (issued) return issued;
+    const ca = new TestCa();
+    return (issued = { ...ca.issue(['localhost', '127.0.0.1']), ca: ca.cert, caFile: join(ca.dir, 'ca.pem') });
+}
 
-const LIBRARIES = { handshakes: '-lssl -lcrypto -lpthread' };
+const LINK_FLAGS = { valgrind_exec: '-shared -fPIC', handshakes: '-lssl -lcrypto -lpthread', http2_listed: '-lssl -lcrypto -lnghttp2' };
 
 // A C program of bench/, compiled when it is older than its source.
 export function compile(name) {
     mkdirSync(OUT, { recursive: true });
     const made = spawnSync('make', ['-s', '-f', '-', join(OUT, name)], {
         encoding: 'utf8',
-        input: `${join(OUT, name)}: bench/${name}.c\n\tcc -std=gnu17 -D_GNU_SOURCE -O2 -Wall -Wextra -Werror -o $@ $< ${LIBRARIES[name] ?? ''}\n`,
+        input: `${join(OUT, name)}: bench/${name}.c\n\tcc -std=gnu17 -D_GNU_SOURCE -O2 -Wall -Wextra -Werror -o $@ $< ${LINK_FLAGS[name] ?? ''}\n`,
     });
     if (made.status !== 0) throw new Error(`bench/${name}.c does not compile:\n${made.stderr}`);
     return join(OUT, name);
 }
 
-// A program that listens on port, with what is common to all sides.
-async function start(name, command, args, { port, path, dir }) {
-    const child = spawn(command, args, { cwd: dir, env: ENVIRONMENT, stdio: ['ignore', 'ignore', 'pipe'] });
+// A program that listens on port, with what is common to all sides. log is a file for its standard output.
+export async function start(name, command, args, { port, path, dir, log, env }) {
+    const output = openSync(log ?? '/dev/null', 'a');
+    const child = spawn(command, args, { cwd: dir, env: { ...ENVIRONMENT, ...env }, stdio: ['ignore', output, 'pipe'] });
+    closeSync(output);
     let text = '';
     let ended = null;
     child.stderr.on('data', (chunk) => (text = (text + chunk).slice(-4000)));
