@@ -24,6 +24,7 @@ import * as kong from './scenarios/kong_import.mjs';
 import * as kubernetes from './scenarios/kubernetes.mjs';
 import * as listeners from './scenarios/listeners.mjs';
 import * as llm from './scenarios/llm.mjs';
+import * as manyWorkers from './scenarios/many_workers.mjs';
 import * as matching from './scenarios/matching.mjs';
 import * as memory from './scenarios/memory.mjs';
 import * as modules from './scenarios/modules.mjs';
@@ -41,7 +42,7 @@ import * as telemetry from './scenarios/telemetry.mjs';
 import * as tls from './scenarios/tls.mjs';
 import * as validation from './scenarios/validation.mjs';
 
-const groups = [production, proxy, policies, files, size, scale, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
+const groups = [production, proxy, policies, files, size, scale, manyWorkers, telemetry, tcp, tls, distant, overload, changes, listeners, discovery, balancing, kubernetes, modules, programs, llm, dev, kong, namespaces, heap, bounds, validation, matching, memory, crossings, cluster, browser];
 const known = groups.flatMap((group) => group.names);
 const selected = (process.env.SCENARIO ?? '').split(',').filter((name) => name !== '');
 const unknown = selected.filter((name) => !known.includes(name));

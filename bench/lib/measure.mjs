@@ -165,6 +165,14 @@ export async function cpuOf(pids, work) {
     return [...cpuByPid(pids())].reduce((sum, [pid, us]) => sum + us - (before.get(pid) ?? 0), 0);
 }
 
+// Like cpuOf(), for amounts near a tick. It counts only the main threads, which must keep running.
+export async function exactCpuOf(pids, work) {
+    const total = () => pids.reduce((sum, pid) => sum + Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[0]), 0);
+    const before = total();
+    await work();
+    return (total() - before) / 1000;
+}
+
 // bench/load.c. done gives what it printed, line by line parsed; lines grows while it runs.
 export function load(...args) {
     const child = spawn(compile('load'), args.map(String), { stdio: ['pipe', 'pipe', 'inherit'] });

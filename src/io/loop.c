@@ -32,6 +32,8 @@ struct loop {
     struct epoll_event batch[BATCH_MAX]; /* [batch_next, batch_count) awaits dispatch */
     int batch_next;
     int batch_count;
+    loop_sleep_fn on_sleep; /* may be NULL */
+    void *sleep_user;
     uint64_t turns;
     uint64_t events;
     uint64_t now_ns;     /* cached clock, read every turn; libuv's time may lag behind it */
@@ -144,12 +146,21 @@ void loop_turn(struct loop *l, bool wait)
         sleep_until_soon(l);
         ms = 0;
     }
+    const loop_sleep_fn on_sleep = ms != 0 ? l->on_sleep : NULL;
+    if (on_sleep != NULL) {
+        on_sleep(l->sleep_user, true);
+        ms = uv_timeout_ms(l);
+    }
     const int n = epoll_wait(l->epoll, l->batch, BATCH_MAX, ms);
     l->batch_next = 0;
     l->batch_count = n > 0 ? n : 0;
     l->turns++;
     l->events += (uint64_t)l->batch_count;
     read_clock(l);
+    if (on_sleep != NULL) {
+        l->on_sleep = NULL;
+        on_sleep(l->sleep_user, false);
+    }
     dispatch(l);
     while (!ilist_empty(&l->soon) && l->now_ns >= l->soon_ns)
         ilist_push(&l->tasks, ilist_pop(&l->soon));
@@ -308,6 +319,12 @@ void loop_watch_remove(struct loop *l, struct loop_watch *w, int fd, bool keep_f
         (void)epoll_ctl(l->epoll, EPOLL_CTL_DEL, fd, NULL);
     redirect(l, w, NULL);
     l->watch_count--;
+}
+
+void loop_observe_sleep(struct loop *l, loop_sleep_fn fn, void *user)
+{
+    l->on_sleep = fn;
+    l->sleep_user = user;
 }
 
 static void on_work(uv_work_t *req)

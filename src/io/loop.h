@@ -89,6 +89,11 @@ void loop_watch_move(struct loop *l, struct loop_watch *to, struct loop_watch *f
  * case. */
 void loop_watch_remove(struct loop *l, struct loop_watch *w, int fd, bool keep_fd);
 
+/* Calls fn just before the loop next blocks, and again when it has woken, before any other callback.
+ * After that the observer is removed. fn may move a timeout that is set, and may be NULL. */
+typedef void (*loop_sleep_fn)(void *user, bool is_asleep);
+void loop_observe_sleep(struct loop *l, loop_sleep_fn fn, void *user);
+
 /* Runs work in the thread pool, then done on the loop. Never fails. */
 void loop_work(struct loop *l, void (*work)(void *user), void (*done)(void *user), void *user);
 

@@ -62,6 +62,12 @@ void timeout_set(struct timeout *t, uint64_t delay_ms)
         arm(t->handle, t->due_ms);
 }
 
+void timeout_move(struct timeout *t, uint64_t delay_ms)
+{
+    timeout_set(t, delay_ms);
+    arm(t->handle, t->due_ms);
+}
+
 void timeout_set_from_now(struct timeout *t, uint64_t delay_ms)
 {
     const uint64_t seen = loop_now_ms(t->loop);

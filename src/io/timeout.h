@@ -30,6 +30,9 @@ void timeout_set(struct timeout *t, uint64_t delay_ms);
  * turn. */
 void timeout_set_from_now(struct timeout *t, uint64_t delay_ms);
 
+/* Like timeout_set(), but slower, and the loop no longer wakes at the previous time. */
+void timeout_move(struct timeout *t, uint64_t delay_ms);
+
 void timeout_clear(struct timeout *t);
 bool timeout_is_set(const struct timeout *t);
 

@@ -103,6 +103,7 @@ struct layout {
     size_t endpoints;
     size_t adaptive;
     size_t verified;
+    size_t pending;
     size_t size;
 };
 
@@ -124,7 +125,8 @@ static struct layout layout_of(const struct header *h)
     l.endpoints = l.quotas + align_to_cache_line(node_quotas_size(h->quotas));
     l.adaptive = l.endpoints + align_to_cache_line(node_endpoints_size(h->endpoints));
     l.verified = l.adaptive + align_to_cache_line(node_adaptive_size());
-    l.size = l.verified + align_to_cache_line(node_verified_size());
+    l.pending = l.verified + align_to_cache_line(node_verified_size());
+    l.size = l.pending + node_series_pending_size(h->workers);
     return l;
 }
 
@@ -147,6 +149,7 @@ static struct node_segment *attach(void *memory, const struct header *h, bool ma
     node_failures_attach(&s->failures, p + l.failures);
     node_traces_attach(&s->traces, p + l.traces);
     node_series_attach(&s->series, p + l.series, h->series, h->workers);
+    node_series_attach_pending(&s->series, p + l.pending);
     node_metrics_attach(&s->metrics, p + l.metrics, h->custom_series, make);
     node_quotas_attach(&s->quotas, p + l.quotas, h->quotas, make);
     node_endpoints_attach(&s->endpoints, p + l.endpoints, h->endpoints);
@@ -204,7 +207,8 @@ enum err_code node_segment_create(const struct node_segment_options *options, in
 static bool has_all_tables(int fd, const struct header *h, off_t size)
 {
     const struct layout l = layout_of(h);
-    const bool is_earlier = (size_t)size == l.adaptive || (size_t)size == l.verified;
+    const bool is_earlier =
+        (size_t)size == l.adaptive || (size_t)size == l.verified || (size_t)size == l.pending;
     return (size_t)size == l.size || (is_earlier && ftruncate(fd, (off_t)l.size) == 0);
 }
 

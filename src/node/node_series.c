@@ -10,6 +10,7 @@
 
 #include "base/hash_owner.h"
 #include "base/now.h"
+#include "node/node_pending.h"
 #include "node/node_slots.h"
 
 enum { CACHE_LINE = 64, LEVELS = 3 }; /* a route, its namespace, the server */
@@ -88,6 +89,22 @@ void node_series_attach(struct node_series *s, void *memory, uint32_t capacity, 
         .capacity = capacity,
         .workers = workers,
     };
+}
+
+size_t node_series_pending_size(uint32_t workers)
+{
+    return workers * sizeof(struct node_pending);
+}
+
+void node_series_attach_pending(struct node_series *s, void *memory)
+{
+    s->pending = memory;
+}
+
+void node_series_set_worker(struct node_series *s, uint32_t worker)
+{
+    assert(worker < s->workers && s->pending != NULL);
+    s->own = &s->pending[worker];
 }
 
 void node_series_begin(struct node_series *s)
@@ -192,36 +209,72 @@ static void add(_Atomic uint64_t *value, uint64_t n)
     (void)atomic_fetch_add_explicit(value, n, memory_order_relaxed);
 }
 
-static void add_rare(struct node_series_slot *to, const struct node_series_sample *sample)
+/* A field is a counter, or FIRST_BUCKET plus a bucket. */
+enum { FIRST_BUCKET = NODE_PENDING_FIXED, FIELDS = FIRST_BUCKET + NODE_HISTOGRAM_BUCKETS };
+static_assert((int)NODE_SERIES_COUNTER_COUNT <= FIRST_BUCKET && (int)FIELDS <= NODE_PENDING_FIELDS,
+              "a cell can name each field");
+
+static void add_to_slot(struct node_series *s, uint32_t slot, uint32_t field, uint64_t n)
 {
-    add(&to->counts[NODE_SERIES_MODULES_NS], sample->modules_ns);
-    add(&to->counts[NODE_SERIES_CPU_NS], sample->cpu_ns);
-    if (!sample->is_error)
-        return;
-    add(&to->counts[NODE_SERIES_ERRORS], 1);
-    add(&to->counts[NODE_SERIES_ERRORS_NS], sample->duration_ns);
+    struct node_series_slot *to = &s->slots[slot];
+    add(field < FIRST_BUCKET ? &to->counts[field] : &to->durations[field - FIRST_BUCKET], n);
+}
+
+static void on_collected(void *user, uint32_t slot, uint32_t field, uint64_t amount)
+{
+    struct node_series *s = user;
+    if (slot < slots_of(s->capacity) &&
+        (field < NODE_SERIES_COUNTER_COUNT || (field >= FIRST_BUCKET && field < FIELDS)))
+        add_to_slot(s, slot, field, amount);
+}
+
+void node_series_collect(struct node_series *s)
+{
+    for (uint32_t i = 0; s->pending != NULL && i < s->workers; i++)
+        node_pending_collect(&s->pending[i], on_collected, s);
+}
+
+struct target {
+    struct node_series *series;
+    uint32_t slot;
+    _Atomic uint64_t *row; /* of the pending counts; NULL: none */
+};
+
+static struct target target_of(struct node_series *s, uint32_t slot)
+{
+    return (struct target){s, slot, s->own != NULL ? node_pending_row(s->own, slot) : NULL};
+}
+
+__attribute__((always_inline)) static inline void add_field(struct target to, uint32_t field,
+                                                            uint64_t n)
+{
+    if (n != 0 && to.row != NULL)
+        n = node_pending_add(to.row, to.slot, field, n);
+    if (n != 0)
+        add_to_slot(to.series, to.slot, field, n);
 }
 
 void node_series_add(struct node_series *s, uint32_t slot, const struct node_series_sample *sample)
 {
-    struct node_series_slot *to = &s->slots[slot];
-    add(&to->durations[sample->duration_bucket], 1);
-    add(&to->counts[NODE_SERIES_DURATION_NS], sample->duration_ns);
+    const struct target to = target_of(s, slot);
+    add_field(to, FIRST_BUCKET + sample->duration_bucket, 1);
+    add_field(to, NODE_SERIES_DURATION_NS, sample->duration_ns);
     if (sample->status_class < NODE_SERIES_COUNTER_COUNT)
-        add(&to->counts[sample->status_class], 1);
-    if (sample->upstream_ns != 0)
-        add(&to->counts[NODE_SERIES_UPSTREAM_NS], sample->upstream_ns);
-    if (sample->received != 0)
-        add(&to->counts[NODE_SERIES_RECEIVED], sample->received);
-    if (sample->sent != 0)
-        add(&to->counts[NODE_SERIES_SENT], sample->sent);
-    if (sample->is_error || sample->modules_ns != 0 || sample->cpu_ns != 0)
-        add_rare(to, sample);
+        add_field(to, sample->status_class, 1);
+    add_field(to, NODE_SERIES_UPSTREAM_NS, sample->upstream_ns);
+    add_field(to, NODE_SERIES_RECEIVED, sample->received);
+    add_field(to, NODE_SERIES_SENT, sample->sent);
+    add_field(to, NODE_SERIES_MODULES_NS, sample->modules_ns);
+    add_field(to, NODE_SERIES_CPU_NS, sample->cpu_ns);
+    if (!sample->is_error)
+        return;
+    add_field(to, NODE_SERIES_ERRORS, 1);
+    add_field(to, NODE_SERIES_ERRORS_NS, sample->duration_ns);
 }
 
 void node_series_count(struct node_series *s, uint32_t slot, enum node_series_counter counter)
 {
-    add(&s->slots[slot].counts[counter], 1);
+    add_field(target_of(s, slot), counter, 1);
 }
 
 enum outcome { NO_RESPONSE, SUCCESS, CLIENT_ERROR, SERVER_ERROR, OUTCOMES };
@@ -333,6 +386,7 @@ uint32_t node_series_free(struct node_series *s, bool *which, uint32_t count)
     assert(count <= slots_of(s->capacity));
     for (uint32_t i = 0; i < count; i++)
         which[i] = which[i] && i >= NODE_SERIES_FIRST && active_in(s, i) == 0;
+    node_series_collect(s);
     for (uint32_t i = NODE_SERIES_FIRST; i < node_series_end(s); i++) {
         const uint32_t parent = node_series_parent(s, i);
         if (parent < count && which[parent])

@@ -1,7 +1,7 @@
 /* Metric series: request counters and duration histograms that all workers update without locks. A
  * request counts for its route and its service. Without a route, it counts for its namespace or the
  * server. So no counter is written by every request; readers compute the namespace and server
- * totals.
+ * totals. Workers add to their pending counts (node_pending.h), which readers collect first.
  *
  * A series is identified only by its key: readers take the name from the store and look it up. When
  * the table is full, new series share one overflow series per kind (node_series_overflow()). The
@@ -15,6 +15,7 @@
 
 #include "node/node_histogram.h"
 
+struct node_pending;
 struct node_series_header;
 struct node_series_slot;
 
@@ -59,8 +60,10 @@ struct node_series {
     _Atomic uint64_t *keys;
     _Atomic uint32_t *parents;
     struct node_series_slot *slots;
-    uint32_t *active; /* in-flight requests, one row per worker */
-    size_t row;       /* row length */
+    uint32_t *active;             /* in-flight requests, one row per worker */
+    size_t row;                   /* row length */
+    struct node_pending *pending; /* one per worker; may be NULL */
+    struct node_pending *own;     /* NULL: this process adds to the slots */
     uint32_t capacity;
     uint32_t workers;
 };
@@ -69,6 +72,16 @@ struct node_series {
  * (node_series_enabled()). */
 size_t node_series_size(uint32_t capacity, uint32_t workers);
 void node_series_attach(struct node_series *s, void *memory, uint32_t capacity, uint32_t workers);
+
+/* The pending counts are a table of their own, because an upgrade can only extend the segment. */
+size_t node_series_pending_size(uint32_t workers);
+void node_series_attach_pending(struct node_series *s, void *memory);
+
+/* Makes this process add to the pending counts of that worker. */
+void node_series_set_worker(struct node_series *s, uint32_t worker);
+
+/* Moves all pending counts into the slots. Call it before node_series_read(). */
+void node_series_collect(struct node_series *s);
 
 /* Record and return the start of counting, in Unix milliseconds (0: unknown). */
 void node_series_begin(struct node_series *s);

@@ -125,16 +125,20 @@ void scoreboard_require(struct scoreboard_worker *w, uint64_t revision)
         ;
 }
 
-bool scoreboard_socket_is_served(const struct scoreboard *p, uint32_t socket, uint64_t now_ns,
-                                 uint64_t late_ns)
+void scoreboard_read_sockets(const struct scoreboard *p, uint64_t now_ns, uint64_t late_ns,
+                             enum scoreboard_socket *ret, uint32_t n)
 {
+    for (uint32_t i = 0; i < n; i++)
+        ret[i] = SCOREBOARD_SOCKET_UNSERVED;
     for (uint32_t i = 0; i < p->slots; i++) {
         const struct scoreboard_worker *w = &p->worker[i];
-        if (atomic_load_explicit(&w->serves, memory_order_acquire) == (uint64_t)socket + 1 &&
-            scoreboard_alive(w, now_ns, late_ns))
-            return true;
+        const uint64_t socket = atomic_load_explicit(&w->serves, memory_order_acquire) - 1;
+        if (socket >= n || ret[socket] == SCOREBOARD_SOCKET_SERVED ||
+            !scoreboard_alive(w, now_ns, late_ns))
+            continue;
+        ret[socket] = atomic_load(&w->heartbeat_ns) > now_ns ? SCOREBOARD_SOCKET_ASLEEP
+                                                             : SCOREBOARD_SOCKET_SERVED;
     }
-    return false;
 }
 
 bool scoreboard_any_serving(const struct scoreboard *p)

@@ -34,7 +34,8 @@ struct scoreboard_histogram {
 };
 
 struct scoreboard_worker {
-    _Atomic uint64_t heartbeat_ns;     /* now_mono_ns(); 0 while not serving (worker) */
+    /* now_mono_ns(), or when the worker will wake if it is idle; 0 while not serving (worker) */
+    _Atomic uint64_t heartbeat_ns;
     _Atomic uint64_t serves;           /* index of its listening socket, plus 1; 0: none (worker) */
     _Atomic uint64_t applied;          /* revision served; 0: none yet, or dead (worker) */
     _Atomic uint64_t required;         /* minimum revision to serve: see scoreboard_require() */
@@ -105,9 +106,15 @@ void scoreboard_running_get(const struct scoreboard_worker *w, struct scoreboard
 /* Requires the worker to load at least this revision before it serves again. */
 void scoreboard_require(struct scoreboard_worker *w, uint64_t revision);
 
-/* Returns true if a live worker owns that listening socket and accepts from it. */
-bool scoreboard_socket_is_served(const struct scoreboard *p, uint32_t socket, uint64_t now_ns,
-                                 uint64_t late_ns);
+enum scoreboard_socket {
+    SCOREBOARD_SOCKET_UNSERVED,
+    SCOREBOARD_SOCKET_ASLEEP, /* its worker is idle, and sends no heartbeats for now */
+    SCOREBOARD_SOCKET_SERVED,
+};
+
+/* Finds out for each of n listening sockets whether a live worker owns it and accepts from it. */
+void scoreboard_read_sockets(const struct scoreboard *p, uint64_t now_ns, uint64_t late_ns,
+                             enum scoreboard_socket *ret, uint32_t n);
 
 /* Returns true if any worker is serving. */
 bool scoreboard_any_serving(const struct scoreboard *p);

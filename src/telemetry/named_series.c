@@ -155,7 +155,8 @@ static uint32_t end_of(const struct named_series *s)
 
 void named_series_reindex(struct named_series *s)
 {
-    const struct node_series *table = node_segment_series(s->node);
+    struct node_series *table = node_segment_series(s->node);
+    node_series_collect(table);
     const uint32_t end = end_of(s);
     free(s->entries);
     s->entries = mem_calloc(end + 1, sizeof(*s->entries));
@@ -231,7 +232,8 @@ size_t named_series_baseline_size(const struct named_series *s)
 
 void named_series_set_baseline(struct named_series *s)
 {
-    const struct node_series *table = node_segment_series(s->node);
+    struct node_series *table = node_segment_series(s->node);
+    node_series_collect(table);
     free(s->baseline);
     s->baseline_count = end_of(s);
     s->baseline = mem_calloc(s->baseline_count, sizeof(*s->baseline));

@@ -1,7 +1,7 @@
 /* Startup: map the scoreboard, follow the control process until a state is loaded, then accept from
  * this worker's listening socket and send heartbeats. A sibling with a late heartbeat may be
  * stopped or dead while the kernel keeps queueing connections on its socket, so this worker accepts
- * from that socket too.
+ * from that socket too. An idle worker sleeps between rare heartbeats (decision 0109).
  *
  * SIGTERM: accept the connections in the backlog, close the sockets, and exit after the last
  * exchange. With limits.shutdown_delay_ms, first go on accepting for that long while each response
@@ -21,6 +21,7 @@
 
 #include "base/body_budget.h"
 #include "base/now.h"
+#include "base/time_units.h"
 #include "catalog/catalog.h"
 #include "codec/url.h"
 #include "common/http_setup.h"
@@ -55,12 +56,14 @@
 #include "server/worker/worker_ports.h"
 #include "server/worker/worker_proxy.h"
 #include "server/worker/worker_scripts.h"
+#include "server/worker/worker_siblings.h"
 #include "server/worker/worker_tcp.h"
 #include "telemetry/otlp_batch.h"
 
 enum {
     HEARTBEAT_MS = 20,
-    SIBLING_LATE_MS = 60,
+    IDLE_HEARTBEAT_MS = 750, /* body_budget_sweep() must be less than a second late */
+    IDLE_TURNS = 3,          /* of the loop between two heartbeats; timers alone take that many */
     DRAIN_AFTER_MS = 20,
     RETIRE_IDLE_MS = 2000,
     CONTROL_WAIT_MS = 2000,
@@ -78,19 +81,6 @@ static void publish_counters(struct worker *w)
     worker_counters_publish(&w->counters, w->page, &p, &h);
     atomic_store_explicit(&w->page->module_heap_bytes, script_vm_heap_bytes(w->vm),
                           memory_order_relaxed);
-}
-
-/* Accepts on behalf of siblings that are not accepting. */
-static void watch_siblings(struct worker *w, uint64_t now)
-{
-    for (uint32_t i = 0; i < w->launch->workers; i++) {
-        if (i == w->index)
-            continue;
-        if (scoreboard_socket_is_served(w->scoreboard, i, now, SIBLING_LATE_MS * 1000000ull))
-            listeners_stop(w->listeners[i]);
-        else
-            listeners_start(w->listeners[i]);
-    }
 }
 
 static void on_exported(void *user)
@@ -194,6 +184,24 @@ static void note_stall(struct worker *w)
         w->is_stalled = readiness == SCOREBOARD_STALLED;
 }
 
+/* The heartbeat is in the future only while the loop blocks, so a hang is timed from its start. */
+static void on_sleep(void *user, bool is_asleep)
+{
+    struct worker *w = user;
+    if (w->stopping || (is_asleep && script_vm_wants_restart(w->vm)))
+        return;
+    if (is_asleep) {
+        publish_counters(w);
+        timeout_move(&w->heartbeat, w->sleep_ms);
+        atomic_store(&w->page->heartbeat_ns, w->heartbeat.due_ms * NS_PER_MS);
+        return;
+    }
+    atomic_store(&w->page->heartbeat_ns, loop_now_ns(w->loop));
+    note_stall(w);
+    if (w->heartbeat.due_ms > loop_now_ms(w->loop) + HEARTBEAT_MS)
+        timeout_set(&w->heartbeat, HEARTBEAT_MS);
+}
+
 static void on_heartbeat(struct timeout *t)
 {
     struct worker *w = container_of(t, struct worker, heartbeat);
@@ -208,7 +216,11 @@ static void on_heartbeat(struct timeout *t)
     atomic_store_explicit(&w->page->heartbeat_ns, now, memory_order_release);
     if (w->stopping)
         return;
-    watch_siblings(w, now);
+    const uint64_t sleep_ms = worker_siblings_watch(w, now);
+    w->sleep_ms = sleep_ms < IDLE_HEARTBEAT_MS ? sleep_ms : IDLE_HEARTBEAT_MS;
+    const bool is_idle = loop_turns(w->loop) - w->turns <= IDLE_TURNS;
+    w->turns = loop_turns(w->loop);
+    loop_observe_sleep(w->loop, is_idle && sleep_ms > 0 ? on_sleep : NULL, w);
     if (script_vm_wants_restart(w->vm))
         recycle(w);
 }
@@ -413,7 +425,7 @@ static void open_listeners(struct worker *w)
                                                    .scoreboard = w->scoreboard,
                                                    .index = w->index,
                                                    .slot = w->slot,
-                                                   .late_ms = SIBLING_LATE_MS,
+                                                   .late_ms = WORKER_SIBLINGS_LATE_MS,
                                                    .connections = count_connections,
                                                    .user = w};
     w->balance = accept_balance_create(w->loop, &balance);
@@ -526,6 +538,8 @@ int worker_run(struct launch *l, const struct launch_child *identity)
     worker_counters_begin(&w.counters, w.page);
     node_counts_reset_worker(node_segment_counts(w.node), w.slot);
     node_series_reset_worker(node_segment_series(w.node), w.slot);
+    if (l->workers > 1)
+        node_series_set_worker(node_segment_series(w.node), w.slot);
     timeout_init(&w.heartbeat, w.loop, on_heartbeat);
     malloc_trimmer_init(&w.trimmer, w.loop, TRIM_MS);
     timeout_init(&w.recycle_timer, w.loop, on_recycle_timeout);

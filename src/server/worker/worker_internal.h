@@ -1,5 +1,5 @@
-/* Worker process internals, shared by worker.c (which owns them), worker_proxy.c and
- * worker_scripts.c. */
+/* Worker process internals, shared by worker.c (which owns them) and the other
+ * worker_*.c files. */
 #ifndef SERVER_WORKER_WORKER_INTERNAL_H
 #define SERVER_WORKER_WORKER_INTERNAL_H
 
@@ -49,6 +49,8 @@ struct worker {
     struct accept_balance *balance;
     struct worker_ports *ports; /* of the listener resources */
     struct timeout heartbeat;
+    uint64_t turns;    /* of the loop, at the last heartbeat */
+    uint64_t sleep_ms; /* until the next heartbeat, if the worker stays idle */
     struct malloc_trimmer trimmer;
     struct timeout recycle_timer;
     struct timeout drain;

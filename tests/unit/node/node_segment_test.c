@@ -81,10 +81,14 @@ static void test_extends_earlier_segment(void **state)
     assert_int_equal(node_segment_create(&OPTIONS, &fd, &s, NULL), ERR_OK);
     node_segment_unmap(s);
     const off_t size = lseek(fd, 0, SEEK_END);
-    assert_int_equal(ftruncate(fd, size - (off_t)node_verified_size()), 0);
-    assert_int_equal(node_segment_map(fd, &s, NULL), ERR_OK);
-    assert_int_equal(lseek(fd, 0, SEEK_END), size);
-    node_segment_unmap(s);
+    const size_t pending = node_series_pending_size(OPTIONS.workers);
+    const size_t missing[] = {pending, pending + node_verified_size()};
+    for (size_t i = 0; i < sizeof(missing) / sizeof(missing[0]); i++) {
+        assert_int_equal(ftruncate(fd, size - (off_t)missing[i]), 0);
+        assert_int_equal(node_segment_map(fd, &s, NULL), ERR_OK);
+        assert_int_equal(lseek(fd, 0, SEEK_END), size);
+        node_segment_unmap(s);
+    }
     (void)close(fd);
 }
 

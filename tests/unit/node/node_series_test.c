@@ -2,6 +2,7 @@
 #include <sys/mman.h>
 
 #include "base/container.h"
+#include "node/node_pending.h"
 #include "node/node_series.h"
 #include "testing.h"
 
@@ -291,6 +292,70 @@ static void test_recent_failures_are_displaced_or_expire(void **state)
     assert_recent(slot, later, (struct node_series_recent){0});
 }
 
+enum { MANY = NODE_PENDING_ROWS + 8, PASSES = 200 };
+static const uint64_t LONG_NS = UINT64_C(1) << (NODE_PENDING_AMOUNT_BITS - 2);
+static struct node_pending pending[WORKERS];
+static _Atomic int adding;
+
+/* Slots share rows, buckets share columns, and sums overflow their cells. */
+static void *add_to_many(void *user)
+{
+    for (uint32_t pass = 0; pass < PASSES; pass++) {
+        const struct node_series_sample sample = {.status_class = NODE_SERIES_2XX,
+                                                  .duration_bucket = pass % NODE_HISTOGRAM_BUCKETS,
+                                                  .duration_ns = LONG_NS};
+        for (uint32_t slot = 0; slot < MANY; slot++)
+            node_series_add(user, slot, &sample);
+    }
+    adding--;
+    return NULL;
+}
+
+static void test_pending_counts_are_exact(void **state)
+{
+    (void)state;
+    struct node_series views[WORKERS];
+    pthread_t threads[WORKERS];
+    const size_t size = node_series_size(MANY, WORKERS);
+    void *table = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    node_series_attach(&series, table, MANY, WORKERS);
+    node_series_attach_pending(&series, pending);
+    adding = WORKERS;
+    for (uint32_t i = 0; i < WORKERS; i++) {
+        views[i] = series;
+        node_series_set_worker(&views[i], i);
+        assert_int_equal(pthread_create(&threads[i], NULL, add_to_many, &views[i]), 0);
+    }
+    while (adding > 0)
+        node_series_collect(&series);
+    for (uint32_t i = 0; i < WORKERS; i++)
+        assert_int_equal(pthread_join(threads[i], NULL), 0);
+    node_series_collect(&series);
+    for (uint32_t slot = 0; slot < MANY; slot++) {
+        const struct node_series_sums sums = sums_of(slot);
+        assert_int_equal(sums.counts[NODE_SERIES_2XX], WORKERS * PASSES);
+        assert_int_equal(sums.counts[NODE_SERIES_DURATION_NS], LONG_NS * WORKERS * PASSES);
+        assert_int_equal(node_histogram_count(sums.durations), WORKERS * PASSES);
+        assert_int_equal(sums.durations[NODE_HISTOGRAM_BUCKETS - 1], WORKERS);
+    }
+    (void)munmap(table, size);
+}
+
+static void test_pending_counts_of_a_freed_slot(void **state)
+{
+    (void)state;
+    node_series_attach_pending(&series, pending);
+    node_series_set_worker(&series, 1);
+    const uint32_t slot = find(100);
+    node_series_count(&series, slot, NODE_SERIES_CACHED);
+    assert_int_equal(sums_of(slot).counts[NODE_SERIES_CACHED], 0);
+    pending[0].rows = UINT32_MAX; /* corruption is ignored */
+    pending[0].cells[0][0] = UINT64_MAX;
+    assert_true(free_slot(slot));
+    assert_int_equal(sums_of(NODE_SERIES_SERVER).counts[NODE_SERIES_CACHED], 1);
+    assert_int_equal(sums_of(slot).counts[NODE_SERIES_CACHED], 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -307,6 +372,8 @@ int main(void)
         TEST(test_zero_capacity),
         TEST(test_corruption_stays_in_bounds),
         TEST(test_concurrent_updates),
+        TEST(test_pending_counts_are_exact),
+        TEST(test_pending_counts_of_a_freed_slot),
         TEST(test_ten_thousand_routes_fit_into_20_mib),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

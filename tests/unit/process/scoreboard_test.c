@@ -48,6 +48,13 @@ static void test_rejects_layout_mismatch(void **state)
     (void)close(fd);
 }
 
+static enum scoreboard_socket state_of(const struct scoreboard *p, uint32_t socket, uint64_t now_ns)
+{
+    enum scoreboard_socket states[2];
+    scoreboard_read_sockets(p, now_ns, 100, states, 2);
+    return states[socket];
+}
+
 static void test_served(void **state)
 {
     (void)state;
@@ -56,17 +63,18 @@ static void test_served(void **state)
     int fd = -1;
     assert_int_equal(scoreboard_create(4, &fd, &p, &e), ERR_OK);
     (void)close(fd);
-    assert_false(scoreboard_socket_is_served(p, 1, 1000, 100));
+    assert_int_equal(state_of(p, 1, 1000), SCOREBOARD_SOCKET_UNSERVED);
     atomic_store(&p->worker[3].heartbeat_ns, 1000); /* draining */
-    assert_false(scoreboard_socket_is_served(p, 1, 1000, 100));
+    assert_int_equal(state_of(p, 1, 1000), SCOREBOARD_SOCKET_UNSERVED);
     atomic_store(&p->worker[1].heartbeat_ns, 1000);
     atomic_store(&p->worker[1].serves, 2);
-    assert_true(scoreboard_socket_is_served(p, 1, 1000, 100));
-    assert_false(scoreboard_socket_is_served(p, 0, 1000, 100));
-    assert_false(scoreboard_socket_is_served(p, 1, 1101, 100)); /* stale heartbeat */
+    assert_int_equal(state_of(p, 1, 1000), SCOREBOARD_SOCKET_SERVED);
+    assert_int_equal(state_of(p, 0, 1000), SCOREBOARD_SOCKET_UNSERVED);
+    assert_int_equal(state_of(p, 1, 1101), SCOREBOARD_SOCKET_UNSERVED); /* stale heartbeat */
+    assert_int_equal(state_of(p, 1, 999), SCOREBOARD_SOCKET_ASLEEP);
     atomic_store(&p->worker[1].serves, 0);
     atomic_store(&p->worker[3].serves, 2);
-    assert_true(scoreboard_socket_is_served(p, 1, 1000, 100));
+    assert_int_equal(state_of(p, 1, 1000), SCOREBOARD_SOCKET_SERVED);
     scoreboard_unmap(p);
 }
 

@@ -1,0 +1,76 @@
+/* A sibling is late if its heartbeat is old. One that sleeps has a heartbeat in the future, and is
+ * late if connections wait for it. The first workers take turns to look for those. */
+#include "server/worker/worker_siblings.h"
+
+#include <poll.h>
+
+#include "base/time_units.h"
+#include "base/vec.h"
+#include "io/listeners.h"
+#include "process/scoreboard.h"
+#include "process/sockets.h"
+#include "server/worker/worker_internal.h"
+
+enum {
+    WATCHERS = 2, /* so that one is left if the other is late */
+    TURN_MS = 20,
+    ROUND_MS = WATCHERS * TURN_MS,
+};
+
+struct backlogs {
+    VEC_OF(struct pollfd);
+};
+
+static void add_backlogs(struct backlogs *b, const int *fds, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        vec_push(b, ((struct pollfd){.fd = fds[i], .events = POLLIN}));
+}
+
+static void mark_sleepers_with_backlog(const struct worker *w, enum scoreboard_socket *states)
+{
+    struct backlogs b = {0};
+    size_t ends[LAUNCH_WORKERS_MAX];
+    const uint32_t workers = w->launch->workers;
+    for (uint32_t i = 0; i < workers; i++) {
+        int fds[CONFIG_HOSTS_MAX];
+        if (states[i] == SCOREBOARD_SOCKET_ASLEEP) {
+            add_backlogs(&b, fds, sockets_of_worker(w->launch, i, fds));
+            add_backlogs(&b, fds, sockets_of_tls(w->launch, i, fds));
+        }
+        ends[i] = b.n;
+    }
+    const bool has_any = b.n > 0 && poll(b.v, b.n, 0) > 0;
+    for (size_t i = 0, at = 0; has_any && i < workers; i++) {
+        for (; at < ends[i]; at++) {
+            if ((b.v[at].revents & POLLIN) != 0)
+                states[i] = SCOREBOARD_SOCKET_UNSERVED;
+        }
+    }
+    vec_finish(&b);
+}
+
+uint64_t worker_siblings_watch(struct worker *w, uint64_t now_ns)
+{
+    enum scoreboard_socket states[LAUNCH_WORKERS_MAX];
+    const bool is_watcher = w->index < WATCHERS;
+    bool takes_over = false;
+    scoreboard_read_sockets(w->scoreboard, now_ns, WORKER_SIBLINGS_LATE_MS * (uint64_t)NS_PER_MS,
+                            states, w->launch->workers);
+    if (is_watcher)
+        mark_sleepers_with_backlog(w, states);
+    for (uint32_t i = 0; i < w->launch->workers; i++) {
+        if (i == w->index)
+            continue;
+        if (states[i] == SCOREBOARD_SOCKET_UNSERVED) {
+            listeners_start(w->listeners[i]);
+            takes_over = true;
+        } else {
+            listeners_stop(w->listeners[i]);
+        }
+    }
+    if (takes_over)
+        return 0;
+    return is_watcher ? ROUND_MS - (now_ns / NS_PER_MS + (uint64_t)w->index * TURN_MS) % ROUND_MS
+                      : UINT64_MAX;
+}

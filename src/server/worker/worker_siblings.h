@@ -1,0 +1,15 @@
+/* Takeover: a worker accepts from the listening sockets of siblings that do not. */
+#ifndef SERVER_WORKER_WORKER_SIBLINGS_H
+#define SERVER_WORKER_WORKER_SIBLINGS_H
+
+#include <stdint.h>
+
+struct worker;
+
+enum { WORKER_SIBLINGS_LATE_MS = 60 };
+
+/* Starts or stops accepting for each sibling. Returns the milliseconds for which an idle worker may
+ * now sleep: 0 while it accepts for a sibling, and UINT64_MAX if others keep watch. */
+uint64_t worker_siblings_watch(struct worker *w, uint64_t now_ns);
+
+#endif

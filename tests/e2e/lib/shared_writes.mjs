@@ -1,0 +1,79 @@
+// Counts the cache lines of a node's tables that the requests of two workers both write (decision 0108).
+import assert from 'node:assert/strict';
+import { closeSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
+import http from 'node:http';
+import { until, withUpstream } from './gateway.mjs';
+
+const LINE = 64;
+const CHUNK = 1 << 16;
+const ZEROS = Buffer.alloc(CHUNK);
+const WARM_UP = 25; // a route's record of recent outcomes changes until it is full
+
+function openTables(gateway) {
+    const dir = `/proc/${gateway.supervisorPid}/fd`;
+    const isTables = (fd) => {
+        try {
+            return readlinkSync(`${dir}/${fd}`).includes('memfd:dgate-node');
+        } catch (error) {
+            if (error.code === 'ENOENT') return false; // closed since the listing
+            throw error;
+        }
+    };
+    return openSync(`${dir}/${readdirSync(dir).find(isTables)}`, 'r');
+}
+
+/** Returns the offsets of the lines that differ from `seen`, a Map of chunks, and updates it. */
+function changedLines(fd, seen) {
+    const chunk = Buffer.alloc(CHUNK);
+    const lines = [];
+    for (let at = 0; readSync(fd, chunk.fill(0), 0, CHUNK, at) > 0; at += CHUNK) {
+        const before = seen.get(at) ?? ZEROS;
+        if (chunk.equals(before)) continue;
+        for (let i = 0; i < CHUNK; i += LINE) if (chunk.compare(before, i, i + LINE, i, i + LINE) !== 0) lines.push(at + i);
+        seen.set(at, Buffer.from(chunk));
+    }
+    return lines;
+}
+
+/** Returns an agent whose connection the other worker has accepted. */
+async function connectWithout(gateway, worker, path) {
+    const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
+    process.kill(worker.pid, 'SIGSTOP');
+    try {
+        for (let i = 0; i < WARM_UP; i++) assert.equal((await gateway.proxy(path, { agent })).status, 200);
+    } finally {
+        process.kill(worker.pid, 'SIGCONT');
+    }
+    return agent;
+}
+
+/**
+ * Returns the shared lines per request to a new route and service, of a gateway with two workers. The tables are read while the
+ * upstream holds a request and after it, so counts of requests in flight are seen too.
+ */
+export function sharedWrites(gateway, name, service = {}) {
+    const fd = openTables(gateway);
+    const seen = new Map();
+    let lines = null;
+    const observe = () => lines?.push(...changedLines(fd, seen));
+    const respond = (req, res) => {
+        observe();
+        res.end('ok');
+    };
+    return withUpstream(respond, async (url) => {
+        await gateway.put('service', { name, urls: [`${url}/a`, `${url}/b`], ...service });
+        await gateway.put('route', { name, paths: [`/${name}`], methods: ['GET'], service: name });
+        const agents = [];
+        for (const worker of gateway.children('worker')) agents.push(await connectWithout(gateway, worker, `/${name}`));
+        changedLines(fd, seen);
+        const written = [];
+        for (const agent of agents) {
+            lines = [];
+            for (let i = 0; i < 2; i++) await gateway.proxy(`/${name}`, { agent }); // one for each endpoint
+            await until('the requests are counted', () => observe() > 0);
+            written.push(new Set(lines));
+            agent.destroy();
+        }
+        return [...written[0]].filter((line) => written[1].has(line)).length;
+    }).finally(() => closeSync(fd));
+}
