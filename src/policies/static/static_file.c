@@ -18,8 +18,8 @@
 enum {
     DIRECTORY_FLAGS = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
     FILE_FLAGS = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
-    /* Nix and reproducible container images give every file such a time. */
-    PLACEHOLDER_TIME_MAX = 1,
+    YEAR_1986_S = 504921600,
+    DAY_S = 86400,
 };
 
 /* An open file or directory. The functions that produce one return 0 or an errno value, where EXDEV
@@ -223,12 +223,20 @@ static void prefer_variant(struct search *s, const struct static_file_encodings 
     }
 }
 
+/* Reproducible builds give every file one time: 1970 (Nix, container images), 1980 (ZIP,
+ * buildpacks), 1985 (npm), or the midnight of a chosen day (Bazel). */
+static bool has_real_time(const struct stat *st)
+{
+    const struct timespec t = st->st_mtim;
+    return t.tv_sec >= YEAR_1986_S && (t.tv_sec % DAY_S != 0 || t.tv_nsec != 0);
+}
+
 /* A hash of the content is the same on every node and after every deploy. A large file is not read
  * for that. */
 static void set_etag(struct static_file *f, const struct stat *st)
 {
     static const struct hash_key fixed_key = {.k0 = 1};
-    const bool has_time = st->st_mtim.tv_sec > PLACEHOLDER_TIME_MAX;
+    const bool has_time = has_real_time(st);
     const uint64_t stamp[] = {
         (uint64_t)(has_time ? st->st_mtim.tv_sec : st->st_ctim.tv_sec),
         (uint64_t)(has_time ? st->st_mtim.tv_nsec : st->st_ctim.tv_nsec),
@@ -248,7 +256,7 @@ static void set_last_modified(struct static_file *f, const struct stat *st)
     const time_t at = st->st_mtim.tv_sec < now ? st->st_mtim.tv_sec : now;
     struct tm tm;
     f->modified_s = at;
-    if (at > PLACEHOLDER_TIME_MAX && gmtime_r(&at, &tm) != NULL)
+    if (has_real_time(st) && gmtime_r(&at, &tm) != NULL)
         (void)strftime(f->last_modified, sizeof(f->last_modified), "%a, %d %b %Y %H:%M:%S GMT",
                        &tm);
 }
@@ -294,6 +302,22 @@ bool static_file_is_unchanged(const struct static_file *f)
            st.stx_ctime.tv_nsec == f->changed.tv_nsec;
 }
 
+static bool is_same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+bool static_file_is_same(const struct static_file *earlier, const struct static_file *later)
+{
+    return earlier->is_settled && earlier->device == later->device &&
+           earlier->inode == later->inode && earlier->size == later->size &&
+           earlier->changed.tv_sec == later->changed.tv_sec &&
+           earlier->changed.tv_nsec == later->changed.tv_nsec && earlier->index == later->index &&
+           earlier->encoding == later->encoding &&
+           is_same_text(earlier->link_target, later->link_target) &&
+           is_same_text(earlier->variant_link_target, later->variant_link_target);
+}
+
 /* Takes the descriptor of s->found. */
 static int load(const struct search *s, struct static_file **ret)
 {
@@ -304,6 +328,9 @@ static int load(const struct search *s, struct static_file **ret)
     f->fd = s->found.fd;
     f->size = (uint64_t)st->st_size;
     f->changed = st->st_ctim;
+    f->is_settled = time(NULL) - st->st_ctim.tv_sec > 1;
+    f->device = st->st_dev;
+    f->inode = st->st_ino;
     f->index = s->index;
     f->encoding = s->encoding;
     f->link_target = link_target(s, &s->found, s->name);

@@ -50,6 +50,9 @@ struct static_file {
     char etag[80];
     char last_modified[32]; /* "": the file system has no meaningful time */
     /* For a file with a descriptor. Only the event loop uses the members after changed. */
+    dev_t device;
+    ino_t inode;
+    bool is_settled;            /* another write would change its ctime, however coarse that is */
     struct timespec changed;    /* its ctime at the opening */
     struct thread_queue *queue; /* closes fd; set by the caller. NULL: static_file_unref() does */
     struct thread_queue_job closing;
@@ -87,6 +90,9 @@ size_t static_file_read_cached(int fd, uint64_t offset, char *out, size_t n);
 /* Returns true if the kernel knows of no write, rename or removal since f was opened. f must have a
  * descriptor. Does not block. */
 bool static_file_is_unchanged(const struct static_file *f);
+
+/* Returns true if two lookups of one name found the same content by the same links. */
+bool static_file_is_same(const struct static_file *earlier, const struct static_file *later);
 
 /* The last reference closes the file. f may be NULL. */
 void static_file_unref(struct static_file *f);

@@ -8,7 +8,13 @@
 #include "io/memory_file.h"
 #include "io/timeout.h"
 
-enum { ENTRIES_MAX = 256, CHECK_MS = 2000 };
+enum {
+    ENTRIES_MAX = 256,
+    CHECK_MS = 2000,
+    GRACE_MS = 1000, /* an expired entry waits this long for the lookup that renews it */
+    RENEWAL_MS =
+        10000, /* since its creation: a write through mmap() may leave the ctime as it is */
+};
 
 struct entry {
     struct hmap_node node;
@@ -16,6 +22,7 @@ struct entry {
     struct static_file *file;
     struct descriptors_ticket *ticket;
     struct timeout timer; /* a deleted file occupies the disk until it is closed */
+    uint64_t created_ms;
     uint64_t expires_ms;
     struct thread_queue_job copying;
     struct memory_file *snapshot;
@@ -56,7 +63,7 @@ static void evict(void *entry)
 
 static void set_timer(struct entry *e, uint64_t now_ms)
 {
-    const uint64_t left_ms = e->expires_ms - now_ms;
+    const uint64_t left_ms = e->expires_ms + GRACE_MS - now_ms;
     timeout_set(&e->timer, left_ms < CHECK_MS ? left_ms : CHECK_MS);
 }
 
@@ -64,7 +71,7 @@ static void on_timer(struct timeout *t)
 {
     struct entry *e = container_of(t, struct entry, timer);
     const uint64_t now_ms = loop_now_ms(e->owner->loop);
-    if (now_ms >= e->expires_ms || !static_file_is_unchanged(e->file))
+    if (now_ms >= e->expires_ms + GRACE_MS || !static_file_is_unchanged(e->file))
         evict(e);
     else
         set_timer(e, now_ms);
@@ -118,9 +125,9 @@ static void copy_if_popular(struct entry *e)
 struct static_file *static_large_get(struct static_large *l, struct str key, uint64_t now_ms)
 {
     struct entry *e = find(l, key);
-    if (e == NULL)
+    if (e == NULL || now_ms >= e->expires_ms)
         return NULL;
-    if (now_ms >= e->expires_ms || !static_file_is_unchanged(e->file)) {
+    if (!static_file_is_unchanged(e->file)) {
         evict(e);
         return NULL;
     }
@@ -137,6 +144,11 @@ void static_large_put(struct static_large *l, struct str key,
     struct entry *e = find(l, key);
     if (e != NULL && e->expires_ms >= result->expires_ms)
         return;
+    if (e != NULL && result->file != NULL && now_ms - e->created_ms < RENEWAL_MS &&
+        static_file_is_same(e->file, result->file)) {
+        e->expires_ms = result->expires_ms;
+        return;
+    }
     if (e != NULL)
         evict(e);
     if (result->file == NULL || result->file->fd < 0 || result->expires_ms <= now_ms ||
@@ -151,6 +163,7 @@ void static_large_put(struct static_large *l, struct str key,
     e->file = result->file;
     e->file->refs++;
     e->ticket = ticket;
+    e->created_ms = now_ms;
     e->expires_ms = result->expires_ms;
     descriptors_set_idle(ticket, evict, e);
     timeout_init(&e->timer, l->loop, on_timer);

@@ -1,5 +1,5 @@
 /* Large static files that a worker has opened recently. Each stays open for its route's revalidate
- * time. A popular one also gets a snapshot in memory for the rest of that time. */
+ * time. A popular one also gets a snapshot in memory. A lookup that finds it unchanged renews both. */
 #ifndef POLICIES_STATIC_STATIC_LARGE_H
 #define POLICIES_STATIC_STATIC_LARGE_H
 

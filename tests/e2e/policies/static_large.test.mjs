@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, symlinkSync, truncateSync, utimesSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import test, { after, before } from 'node:test';
@@ -90,4 +90,32 @@ test('an open file that left the page cache is read again', async () => {
     assert.ok((await get('d.bin')).bytes.equals(content));
     execFileSync('dd', [`of=${site.path('d.bin')}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0', 'status=none']);
     assert.ok((await get('d.bin')).bytes.equals(content));
+});
+
+test('a snapshot outlasts the default revalidate, until the name leads to another file', async () => {
+    await gateway.put('route', { name: 'short', paths: ['/short/**'], methods: ['GET'], policies: { static: { root: site.dir } } });
+    const [old, fresh] = [randomBytes(200000), randomBytes(200000)];
+    site.write({ 'short/old.bin': old, 'short/fresh.bin': fresh });
+    symlinkSync('old.bin', site.path('short/e.bin'));
+    // Three requests in 250 ms are too few for a snapshot, unless the file is renewed.
+    await until('the file has a snapshot', async () => (await get('short/e.bin')).bytes.equals(old) && snapshots() === 1, undefined, 100);
+    symlinkSync('fresh.bin', site.path('short/e.new'));
+    renameSync(site.path('short/e.new'), site.path('short/e.bin'));
+    await until('the new file is sent', async () => (await get('short/e.bin')).bytes.equals(fresh));
+    assert.equal(snapshots(), 0);
+});
+
+test('a new version with the fixed time of a reproducible build is not taken for the old one', async () => {
+    for (const time of [1, 315532801, 499162500, 1262304000]) {
+        let conditions = {};
+        for (const content of [randomBytes(200000), randomBytes(200000)]) {
+            site.write({ 'f.new': content });
+            utimesSync(site.path('f.new'), time, time);
+            renameSync(site.path('f.new'), site.path('f.bin'));
+            const { bytes, headers } = await get('f.bin', conditions);
+            assert.ok(bytes.equals(content), `time ${time}`);
+            assert.equal(headers['last-modified'], undefined);
+            conditions = { 'If-None-Match': headers.etag };
+        }
+    }
 });
