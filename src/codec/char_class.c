@@ -39,24 +39,59 @@
 const uint8_t char_class_table[256] = {ALL(CLASS)};
 const uint8_t char_class_hex[256] = {ALL(HEX)};
 
-/* Sets the high bit of the first of eight octets that is below 0x20 or equals 0x7f. Later octets
- * may be false positives (Bit Twiddling Hacks, "hasless"). Returns 0 if there is no such octet. */
-static uint64_t control_char_mask(uint64_t eight)
+/* The scans below test 16 octets at once. A mark is an octet with all bits set. */
+typedef uint8_t octets __attribute__((vector_size(16)));
+typedef uint64_t words __attribute__((vector_size(16)));
+
+enum { VECTOR = sizeof(octets), BLOCK = 4 * VECTOR };
+
+static inline octets load(const char *p)
 {
-    const uint64_t ones = UINT64_MAX / 255;
-    uint64_t del = eight ^ (ones * 0x7f);
-    return (((eight - ones * 0x20) & ~eight) | ((del - ones) & ~del)) & (ones * 0x80);
+    octets v;
+    memcpy(&v, p, sizeof(v));
+    return v;
+}
+
+static inline bool has_mark(octets marks)
+{
+    return (((words)marks)[0] | ((words)marks)[1]) != 0;
+}
+
+static inline int first_mark(octets marks)
+{
+    const words w = (words)marks;
+    return w[0] != 0 ? __builtin_ctzll(w[0]) / 8 : 8 + __builtin_ctzll(w[1]) / 8;
+}
+
+/* Marks the tab too, which is rare in a value. */
+static inline octets mark_controls(octets v)
+{
+    return (octets)((v < 0x20) | (v == 0x7f));
+}
+
+/* Skips whole blocks without a control character. Cookies and tokens are long. */
+static inline const char *skip_blocks(const char *p, const char *end)
+{
+    for (; end - p >= BLOCK; p += BLOCK) {
+        octets marks = {0};
+#pragma GCC unroll 4
+        for (int i = 0; i < BLOCK; i += VECTOR)
+            marks |= mark_controls(load(p + i));
+        if (has_mark(marks))
+            break;
+    }
+    return p;
 }
 
 const char *char_class_skip_value(const char *p, const char *end)
 {
-    while (end - p >= (ptrdiff_t)sizeof(uint64_t)) {
-        const uint64_t marked = control_char_mask(char_class_load64(p));
-        if (marked == 0) {
-            p += sizeof(uint64_t);
+    for (int vectors = 1; end - p >= VECTOR; vectors++) {
+        const octets marks = mark_controls(load(p));
+        if (!has_mark(marks)) {
+            p = vectors == BLOCK / VECTOR ? skip_blocks(p + VECTOR, end) : p + VECTOR;
             continue;
         }
-        p += __builtin_ctzll(marked) / 8;
+        p += first_mark(marks);
         if (*p != '\t')
             return p;
         p++;
@@ -66,26 +101,29 @@ const char *char_class_skip_value(const char *p, const char *end)
     return p;
 }
 
-/* Returns true if none of the sixteen octets is below 0x20 or equals 0x7f. */
-static bool has_no_control_chars(uint64_t first, uint64_t second)
+const char *char_class_skip_unescaped(const char *p, const char *end)
 {
-    typedef uint8_t octets __attribute__((vector_size(16)));
-    typedef uint64_t words __attribute__((vector_size(16)));
-    const octets v = (octets)(words){first, second};
-    const words marked = (words)((v < 0x20) | (v == 0x7f));
-    return (marked[0] | marked[1]) == 0;
+    for (; end - p >= VECTOR; p += VECTOR) {
+        const octets v = load(p);
+        const octets marks = (octets)((v < ' ') | (v > '~') | (v == '"') | (v == '\\'));
+        if (has_mark(marks))
+            return p + first_mark(marks);
+    }
+    while (p < end && *p >= ' ' && *p <= '~' && *p != '"' && *p != '\\')
+        p++;
+    return p;
 }
 
-/* Vector loads may overlap. A tab falls back to the bytewise check. */
+/* Loads may overlap. A tab falls back to the bytewise check. */
 bool char_class_all_value(const char *p, size_t n)
 {
-    size_t at = 0;
-    while (n - at > 16 &&
-           has_no_control_chars(char_class_load64(p + at), char_class_load64(p + at + 8)))
-        at += 16;
-    if (n >= 8 && n - at <= 16 &&
-        has_no_control_chars(char_class_load64(p + (n - at >= 8 ? at : n - 8)),
-                             char_class_load64(p + n - 8)))
-        return true;
-    return n == 0 || char_class_all(p + at, n - at, CHAR_CLASS_VALUE);
+    if (n < sizeof(uint64_t))
+        return char_class_all(p, n, CHAR_CLASS_VALUE);
+    const char *end = p + n;
+    const char *last = n < VECTOR ? p : end - VECTOR;
+    const words tail = {char_class_load64(last), char_class_load64(end - sizeof(uint64_t))};
+    octets marks = mark_controls((octets)tail);
+    for (const char *at = skip_blocks(p, last); at < last; at += VECTOR)
+        marks |= mark_controls(load(at));
+    return !has_mark(marks) || char_class_all(p, n, CHAR_CLASS_VALUE);
 }

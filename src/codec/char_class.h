@@ -36,6 +36,9 @@ static inline uint64_t char_class_load64(const char *p)
 /* Returns the first octet in [p, end) that is not CHAR_CLASS_VALUE, or end. */
 const char *char_class_skip_value(const char *p, const char *end);
 
+/* Returns the first octet in [p, end) that is a quote, a backslash or not printable ASCII, or end. */
+const char *char_class_skip_unescaped(const char *p, const char *end);
+
 /* Returns true if all n octets are CHAR_CLASS_VALUE. Optimized for valid input. */
 bool char_class_all_value(const char *p, size_t n);
 

@@ -1,7 +1,7 @@
 #include "codec/char_class.h"
 #include "testing.h"
 
-enum { LONGEST = 40 };
+enum { LONGEST = 210 };
 
 static bool is_value_bytewise(const char *p, size_t n)
 {
@@ -11,7 +11,8 @@ static bool is_value_bytewise(const char *p, size_t n)
     return true;
 }
 
-/* Tries every octet at every position, for all lengths up to several words. */
+/* Tries every octet at every position, for all lengths up to three vectors. Longer texts, which are
+ * scanned in blocks, get the octets at the edges of the classes. */
 static void test_values(void **state)
 {
     (void)state;
@@ -21,7 +22,12 @@ static void test_values(void **state)
         for (size_t at = 0; at < n; at++) {
             memset(text, 'a', sizeof(text));
             for (int c = 0; c < 256; c++) {
+                if (n > 48 && (n % 7 != 0 || (c > ' ' && (c < '~' || c > 0x80))))
+                    continue;
                 text[at] = (char)(unsigned char)c;
+                const bool is_plain = c >= ' ' && c <= '~' && c != '"' && c != '\\';
+                assert_ptr_equal(char_class_skip_unescaped(text, text + n),
+                                 is_plain ? text + n : text + at);
                 assert_int_equal(char_class_all_value(text, n), is_value_bytewise(text, n));
                 const char *stop = char_class_skip_value(text, text + n);
                 assert_ptr_equal(stop, is_value_bytewise(text, n) ? text + n : text + at);
