@@ -1,13 +1,14 @@
 #include "proxy/access_record.h"
 
 #include <assert.h>
-#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/control_char.h"
-#include "base/now.h"
+#include "base/time_units.h"
 #include "base/utf8.h"
+#include "codec/char_class.h"
 
 /* Maximum lengths of escaped values. Together with all keys, they fit in one line. */
 enum {
@@ -26,7 +27,7 @@ struct line {
     bool json;
 };
 
-static void put(struct line *l, struct str s)
+static inline void put(struct line *l, struct str s)
 {
     assert(s.len <= ACCESS_RECORD_MAX - l->len);
     if (s.len > 0)
@@ -34,25 +35,27 @@ static void put(struct line *l, struct str s)
     l->len += s.len;
 }
 
-__attribute__((format(printf, 2, 3))) static void putf(struct line *l, const char *fmt, ...)
+static void put_digits(struct line *l, uint64_t value)
 {
-    va_list args;
-    va_start(args, fmt);
-    const int n = vsnprintf(l->bytes + l->len, ACCESS_RECORD_MAX - l->len, fmt, args);
-    va_end(args);
-    assert(n >= 0 && (size_t)n < ACCESS_RECORD_MAX - l->len);
-    l->len += (size_t)n;
+    char digits[STR_DIGITS_MAX];
+    put(l, str_from_u64(value, digits));
 }
 
-/* Returns the log text for the first character of s: the character itself, or its escape in out.
- * Sets *ret_len to the number of bytes consumed. */
+/* Writes a point and three digits. */
+static void put_thousandths(struct line *l, uint64_t value)
+{
+    const char text[] = {'.', (char)('0' + value / 100 % 10), (char)('0' + value / 10 % 10),
+                         (char)('0' + value % 10)};
+    put(l, (struct str){text, sizeof(text)});
+}
+
+/* Returns the log text for the first character of s, which is not plain ASCII: the character itself,
+ * or its escape in out. Sets *ret_len to the number of bytes consumed. */
 static struct str escape_next(const struct line *l, struct str s,
                               char out[CONTROL_CHAR_ESCAPE_SIZE], size_t *ret_len)
 {
     const unsigned char c = (unsigned char)s.p[0];
     *ret_len = 1;
-    if (c >= 0x20 && c < 0x7f && c != '"' && c != '\\')
-        return str_slice(s, 0, 1);
     if (!l->json) {
         (void)snprintf(out, CONTROL_CHAR_ESCAPE_SIZE, "\\x%02X", c);
         return str_of(out);
@@ -65,14 +68,18 @@ static struct str escape_next(const struct line *l, struct str s,
 static void put_escaped(struct line *l, struct str s, size_t max)
 {
     const size_t end = l->len + max - ELLIPSIS_SIZE;
-    char escape[CONTROL_CHAR_ESCAPE_SIZE];
-    for (size_t len = 0; s.len > 0; s = str_skip(s, len)) {
-        const struct str text = escape_next(l, s, escape, &len);
-        if (l->len + text.len > end) {
+    while (s.len > 0) {
+        const size_t room = end - l->len;
+        const char *stop = char_class_skip_unescaped(s.p, s.p + (s.len < room ? s.len : room));
+        char escape[CONTROL_CHAR_ESCAPE_SIZE];
+        size_t len = (size_t)(stop - s.p);
+        const struct str text = len > 0 ? (struct str){s.p, len} : escape_next(l, s, escape, &len);
+        if (room == 0 || text.len > room) {
             put(l, STR("..."));
             return;
         }
         put(l, text);
+        s = str_skip(s, len);
     }
 }
 
@@ -87,33 +94,40 @@ static void put_quoted(struct line *l, struct str s, size_t max)
     put(l, STR("\""));
 }
 
-static void put_name(struct line *l, const char *name)
+static void put_name(struct line *l, struct str name)
 {
-    if (l->json)
-        putf(l, "%s\"%s\":", l->len > 1 ? "," : "", name);
-    else
-        putf(l, " %s=", name);
+    if (l->json) {
+        put(l, STR(",\""));
+        put(l, name);
+        put(l, STR("\":"));
+    } else {
+        put(l, STR(" "));
+        put(l, name);
+        put(l, STR("="));
+    }
 }
 
-static void put_text(struct line *l, const char *name, struct str value, size_t max)
+static void put_text(struct line *l, struct str name, struct str value, size_t max)
 {
     put_name(l, name);
     put_quoted(l, value, max);
 }
 
-static void put_number(struct line *l, const char *name, uint64_t value)
+static void put_number(struct line *l, struct str name, uint64_t value)
 {
     put_name(l, name);
-    putf(l, "%" PRIu64, value);
+    put_digits(l, value);
 }
 
-static void put_ms(struct line *l, const char *name, uint64_t us)
+static void put_ms(struct line *l, struct str name, uint64_t us)
 {
     put_name(l, name);
-    if (us == ACCESS_RECORD_NONE)
+    if (us == ACCESS_RECORD_NONE) {
         put(l, l->json ? STR("null") : STR("-"));
-    else
-        putf(l, "%" PRIu64 ".%03" PRIu64, us / 1000, us % 1000);
+        return;
+    }
+    put_digits(l, us / US_PER_MS);
+    put_thousandths(l, us);
 }
 
 static struct str protocol(uint8_t version)
@@ -125,40 +139,51 @@ static struct str protocol(uint8_t version)
     return version == 20 ? STR("HTTP/2.0") : STR("HTTP/1.1");
 }
 
-/* Writes the time in Common Log Format: [22/Nov/2026:06:03:43 +0000]. */
-static void put_clf_time(struct line *l, int64_t wall_ms)
+/* Writes the time without a fraction: 2026-11-22T06:03:43, or in Common Log Format
+ * [22/Nov/2026:06:03:43 +0000]. The last text is kept, because most lines share their second. */
+static void put_second(struct line *l, int64_t wall_ms)
 {
-    const time_t seconds = (time_t)(wall_ms / 1000);
-    struct tm tm;
-    char text[40];
-    if (gmtime_r(&seconds, &tm) == NULL)
-        return;
-    const size_t n = strftime(text, sizeof(text), "[%d/%b/%Y:%H:%M:%S +0000]", &tm);
-    put(l, (struct str){text, n});
+    static _Thread_local struct {
+        time_t seconds;
+        bool json;
+        size_t len;
+        char text[40];
+    } last;
+    const time_t seconds = (time_t)(wall_ms / MS_PER_S);
+    if (last.len == 0 || last.seconds != seconds || last.json != l->json) {
+        struct tm tm;
+        if (gmtime_r(&seconds, &tm) == NULL)
+            return;
+        last.seconds = seconds;
+        last.json = l->json;
+        last.len = strftime(last.text, sizeof(last.text),
+                            l->json ? "%Y-%m-%dT%H:%M:%S" : "[%d/%b/%Y:%H:%M:%S +0000]", &tm);
+    }
+    put(l, (struct str){last.text, last.len});
 }
 
 /* Writes the keys that both formats share. */
 static void put_common(struct line *l, const struct access_record *r)
 {
-    put_number(l, "request_bytes", r->request_bytes);
-    put_ms(l, "duration_ms", r->duration_us);
-    put_text(l, "upstream", r->upstream, LONG_MAX_BYTES);
-    put_ms(l, "upstream_ms", r->upstream_us);
-    put_ms(l, "module_ms", r->module_us);
-    put_number(l, "retries", r->retries);
-    put_text(l, "namespace", r->ns, SHORT_MAX);
-    put_text(l, "route", r->route, SHORT_MAX);
-    put_text(l, "service", r->service, SHORT_MAX);
-    put_text(l, "request_id", r->id, SHORT_MAX);
-    put_text(l, "error", r->error, MEDIUM_MAX);
+    put_number(l, STR("request_bytes"), r->request_bytes);
+    put_ms(l, STR("duration_ms"), r->duration_us);
+    put_text(l, STR("upstream"), r->upstream, LONG_MAX_BYTES);
+    put_ms(l, STR("upstream_ms"), r->upstream_us);
+    put_ms(l, STR("module_ms"), r->module_us);
+    put_number(l, STR("retries"), r->retries);
+    put_text(l, STR("namespace"), r->ns, SHORT_MAX);
+    put_text(l, STR("route"), r->route, SHORT_MAX);
+    put_text(l, STR("service"), r->service, SHORT_MAX);
+    put_text(l, STR("request_id"), r->id, SHORT_MAX);
+    put_text(l, STR("error"), r->error, MEDIUM_MAX);
     if (r->caller.len > 0)
-        put_text(l, "caller", r->caller, SHORT_MAX);
+        put_text(l, STR("caller"), r->caller, SHORT_MAX);
     for (size_t i = 0; i < r->added_count; i++)
-        put_text(l, r->added[i].name, r->added[i].value, ADDED_MAX_BYTES);
+        put_text(l, str_of(r->added[i].name), r->added[i].value, ADDED_MAX_BYTES);
     if (r->has_grpc_status) {
-        put_number(l, "grpc_status", r->grpc_status);
+        put_number(l, STR("grpc_status"), r->grpc_status);
     } else if (r->grpc) {
-        put_name(l, "grpc_status");
+        put_name(l, STR("grpc_status"));
         put(l, l->json ? STR("null") : STR("-"));
     }
 }
@@ -170,7 +195,7 @@ static void write_text(struct line *l, const struct access_record *r)
     else
         put(l, STR("-"));
     put(l, STR(" - - "));
-    put_clf_time(l, r->wall_ms);
+    put_second(l, r->wall_ms);
     put(l, STR(" \""));
     put_escaped(l, r->method, TOKEN_MAX);
     put(l, STR(" "));
@@ -179,37 +204,39 @@ static void write_text(struct line *l, const struct access_record *r)
     put(l, protocol(r->version));
     put(l, STR("\" "));
     if (r->status > 0)
-        putf(l, "%u ", (unsigned)r->status);
+        put_digits(l, r->status);
     else
-        put(l, STR("- "));
-    putf(l, "%" PRIu64 " ", r->response_bytes);
+        put(l, STR("-"));
+    put(l, STR(" "));
+    put_digits(l, r->response_bytes);
+    put(l, STR(" "));
     put_quoted(l, r->referer, LONG_MAX_BYTES);
     put(l, STR(" "));
     put_quoted(l, r->user_agent, LONG_MAX_BYTES);
-    put_text(l, "host", r->host, MEDIUM_MAX);
+    put_text(l, STR("host"), r->host, MEDIUM_MAX);
     put_common(l, r);
 }
 
 static void write_json(struct line *l, const struct access_record *r)
 {
-    char time[NOW_RFC3339_SIZE];
-    now_rfc3339(r->wall_ms, time);
-    put(l, STR("{"));
-    put_text(l, "time", str_of(time), SHORT_MAX);
-    put_text(l, "client", r->client, TOKEN_MAX);
-    put_text(l, "method", r->method, TOKEN_MAX);
-    put_text(l, "host", r->host, MEDIUM_MAX);
-    put_text(l, "target", r->target, TARGET_MAX);
-    put_text(l, "protocol", protocol(r->version), SHORT_MAX);
-    put_name(l, "status");
+    put(l, STR("{\"time\":\""));
+    put_second(l, r->wall_ms);
+    put_thousandths(l, (uint64_t)r->wall_ms);
+    put(l, STR("Z\""));
+    put_text(l, STR("client"), r->client, TOKEN_MAX);
+    put_text(l, STR("method"), r->method, TOKEN_MAX);
+    put_text(l, STR("host"), r->host, MEDIUM_MAX);
+    put_text(l, STR("target"), r->target, TARGET_MAX);
+    put_text(l, STR("protocol"), protocol(r->version), SHORT_MAX);
+    put_name(l, STR("status"));
     if (r->status > 0)
-        putf(l, "%u", (unsigned)r->status);
+        put_digits(l, r->status);
     else
         put(l, STR("null"));
-    put_number(l, "response_bytes", r->response_bytes);
+    put_number(l, STR("response_bytes"), r->response_bytes);
     put_common(l, r);
-    put_text(l, "user_agent", r->user_agent, LONG_MAX_BYTES);
-    put_text(l, "referer", r->referer, LONG_MAX_BYTES);
+    put_text(l, STR("user_agent"), r->user_agent, LONG_MAX_BYTES);
+    put_text(l, STR("referer"), r->referer, LONG_MAX_BYTES);
     put(l, STR("}"));
 }
 

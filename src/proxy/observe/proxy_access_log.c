@@ -124,6 +124,6 @@ void proxy_access_log_end(const struct proxy_request *r)
     };
     if (r->policy != NULL)
         proxy_policy_log(r, &record);
-    char line[ACCESS_RECORD_MAX];
+    char line[ACCESS_RECORD_MAX] __attribute__((uninitialized));
     (void)line_writer_add(o->access_log, access_record_write(&record, o->access_format, line));
 }

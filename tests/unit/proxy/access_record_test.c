@@ -54,6 +54,19 @@ static void test_formats(void **state)
         "retries=0 namespace=\"-\" route=\"-\" service=\"-\" request_id=\"-\" error=\"-\"\n");
 }
 
+static void test_time_follows_each_record(void **state)
+{
+    (void)state;
+    char line[ACCESS_RECORD_MAX];
+    struct access_record r = full();
+    r.wall_ms += 876;
+    assert_true(str_contains(access_record_write(&r, ACCESS_RECORD_JSON, line), STR(":43.999Z")));
+    r.wall_ms += 2;
+    assert_true(str_contains(access_record_write(&r, ACCESS_RECORD_JSON, line), STR(":44.001Z")));
+    r.wall_ms -= 1000; /* a longer request ends later */
+    assert_true(str_contains(access_record_write(&r, ACCESS_RECORD_JSON, line), STR(":43.001Z")));
+}
+
 static void test_added_keys(void **state)
 {
     (void)state;
@@ -133,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_formats),
+        cmocka_unit_test(test_time_follows_each_record),
         cmocka_unit_test(test_added_keys),
         cmocka_unit_test(test_log_injection),
         cmocka_unit_test(test_long_values_are_truncated),
