@@ -43,7 +43,8 @@ struct line_queue {
     bool abandoned; /* the thread frees the queue */
     /* Private to the thread. */
     struct buf out;
-    int fd; /* -1: the path could not be opened */
+    size_t last_batch; /* bytes */
+    int fd;            /* -1: the path could not be opened */
     bool is_file;
     bool torn;         /* the last line was written only in part */
     int error;         /* errno of the last write, or 0 */
@@ -144,6 +145,7 @@ static bool write_next(struct line_queue *q)
     const bool stopping = q->stopping;
     q->reopen_pending = false;
     (void)pthread_mutex_unlock(&q->lock);
+    q->last_batch = q->out.len;
     if (reopen_pending) {
         write_out(q, before_open);
         reopen_path(q);
@@ -200,10 +202,17 @@ static void release(struct line_queue *q)
     free(q);
 }
 
-/* Lets lines accumulate, so that a busy producer does not have to wake the thread for each one. */
-static void coalesce_delay(void)
+/* Lets lines accumulate, so that a busy producer does not have to wake the thread for each one. A
+ * busy log waits longer if its buffer is large enough, because each wakeup costs as much as a
+ * request. */
+static void coalesce_delay(const struct line_queue *q)
 {
-    (void)nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);
+    enum { BUSY_BYTES = 4096, BUSY_MS_MAX = 8, BUFFER_BYTES_PER_MS = 128 * 1024 };
+    const size_t affordable_ms = q->options.buffer_max / BUFFER_BYTES_PER_MS;
+    long ms = 1;
+    if (q->last_batch >= BUSY_BYTES && affordable_ms > 1)
+        ms = affordable_ms < BUSY_MS_MAX ? (long)affordable_ms : BUSY_MS_MAX;
+    (void)nanosleep(&(struct timespec){.tv_nsec = ms * NS_PER_MS}, NULL);
 }
 
 /* While threads share a descriptor table, each use of a descriptor costs the kernel two atomic
@@ -229,7 +238,7 @@ static void *run(void *user)
             q->state = WRITING;
             running = write_next(q);
             if (running)
-                coalesce_delay();
+                coalesce_delay(q);
         } while (running && !atomic_compare_exchange_strong(&q->state, &expected, IDLE));
         report_drops(q);
     }
