@@ -146,7 +146,7 @@ static void impl_send_head(struct exchange *x, const struct http_head *head)
         return;
     }
     s->head_written = true;
-    s->duplex = !s->body_ended;
+    s->expects_fin = !s->body_ended || s->wire->sock.closed;
     if (s->out.framing == HTTP1_TUNNEL)
         start_tunnel(s);
     after_send(s);
@@ -224,7 +224,7 @@ void h1_exchange_begin(struct h1_exchange *s)
     s->expect = s->head.head.expect_continue;
     s->body_ended = s->head.framing == HTTP1_NO_BODY;
     s->tunnel = false;
-    s->duplex = false;
+    s->expects_fin = false;
     s->want_writable = false;
     s->head_written = false;
     s->has_fault = false;

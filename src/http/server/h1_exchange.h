@@ -26,7 +26,7 @@ struct h1_exchange {
     bool expect;     /* send 100 (Continue) on the first grant */
     bool body_ended; /* the request body */
     bool tunnel;
-    bool duplex; /* the response began before the request had ended */
+    bool expects_fin; /* the response began before the request ended, or after the client's FIN */
     bool want_writable;
     bool head_written;
     bool has_fault;

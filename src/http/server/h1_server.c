@@ -168,8 +168,15 @@ static enum http_conn_turn end_connection(struct h1_server *h)
     return HTTP_CONN_AGAIN;
 }
 
+/* Some clients send an empty line after a body. That is no request. */
+static void note_pipelining(struct h1_server *h)
+{
+    h->pipelines = h->pipelines || (h->s.body_ended && h->conn->wire.in.len > STR("\r\n").len);
+}
+
 static enum http_conn_turn complete(struct h1_server *h)
 {
+    note_pipelining(h);
     const bool keep_alive = h1_exchange_is_reusable(&h->s);
     finish_exchange(h);
     if (!keep_alive)
@@ -192,7 +199,8 @@ static enum http_conn_turn peer_ended(struct h1_server *h)
     if (!h->s.body_ended && h->s.body.framing == HTTP1_LENGTH &&
         h->s.body.left > h->conn->wire.in.len)
         return fail(h, &gone);
-    if (h->s.x.head_sent && !h->s.x.end_sent && !h->s.tunnel && !h->s.duplex)
+    note_pipelining(h);
+    if (h->s.x.head_sent && !h->s.x.end_sent && !h->s.tunnel && !h->s.expects_fin && !h->pipelines)
         return fail(h, &gone);
     return HTTP_CONN_AGAIN;
 }

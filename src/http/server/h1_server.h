@@ -13,7 +13,8 @@ enum h1_server_step { H1_SERVER_HEAD, H1_SERVER_EXCHANGE, H1_SERVER_DRAIN };
 struct h1_server {
     struct http_conn *conn;
     enum h1_server_step step;
-    bool progress; /* bytes were read or written in this run */
+    bool progress;  /* bytes were read or written in this run */
+    bool pipelines; /* the client has sent a request before the previous response ended */
 
     /* HEAD */
     struct http1_reader reader;

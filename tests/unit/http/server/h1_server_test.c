@@ -539,6 +539,56 @@ static void test_half_close_behind_pipelined_requests(void **state)
     assert_int_equal(count(&client, "Connection: close"), 1);
 }
 
+static void begin_stream(struct exchange *x)
+{
+    const struct http_head head = {.status = 200, .content_length = HTTP_LENGTH_UNKNOWN};
+    exchange_send_head(x, &head);
+}
+
+/* Ends a streamed response, after the server has had time to read the FIN. */
+static void end_stream(struct owner *o)
+{
+    peer_turns(5);
+    assert_non_null(o->x);
+    exchange_send_data(o->x, STR("all"));
+    exchange_send_end(o->x, NULL);
+}
+
+static void test_half_close_during_pipelined_responses(void **state)
+{
+    (void)state;
+    handler = begin_stream;
+    for (size_t during = 0; during < 2; during++) {
+        connect_peer(&client);
+        peer_text(&client, "GET /1 HTTP/1.1\r\nHost: h\r\n\r\nGET /2 HTTP/1.1\r\nHost: h\r\n\r\n");
+        for (size_t i = 0; i < 2; i++) {
+            until(peer_has(&client, "HTTP/1.1 200") && count(&client, "HTTP/1.1 200") == i + 1);
+            if (i == during)
+                assert_int_equal(shutdown(client.fd, SHUT_WR), 0);
+            end_stream(&owners[2 * during + i]);
+        }
+        until(peer_closed(&client));
+        assert_int_equal(client.error, 0);
+        assert_int_equal(count(&client, "3\r\nall\r\n0\r\n\r\n"), 2);
+        peer_finish(&client);
+    }
+}
+
+/* The response begins before the server reads a FIN that has already arrived. */
+static void test_half_close_before_an_immediate_response(void **state)
+{
+    (void)state;
+    handler = begin_stream;
+    connect_peer(&client);
+    peer_text(&client, "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    assert_int_equal(shutdown(client.fd, SHUT_WR), 0);
+    until(requests == 1);
+    end_stream(&owners[0]);
+    until(peer_closed(&client));
+    assert_int_equal(client.error, 0);
+    assert_true(peer_has(&client, "3\r\nall\r\n0\r\n\r\n"));
+}
+
 static void test_half_close_during_the_response(void **state)
 {
     (void)state;
@@ -928,6 +978,8 @@ int main(void)
         T(test_client_resets),
         T(test_half_close),
         T(test_half_close_behind_pipelined_requests),
+        T(test_half_close_during_pipelined_responses),
+        T(test_half_close_before_an_immediate_response),
         T(test_half_close_during_the_response),
         T(test_half_closed_client_is_probed),
         T(test_half_close_as_abort),
