@@ -2,15 +2,13 @@
  *
  * Closed streams keep no state. A frame for one is an error, unless we reset or ignored that stream
  * or a later one: the client may then have sent it before it knew (section 5.1), and it is dropped.
- * Header blocks are decoded regardless, by nghttp2, because each updates the HPACK table.
+ * Header blocks are decoded regardless, because each updates the HPACK table.
  *
  * Body bytes count against their stream's window until the owner consumes them, but not against the
  * connection's window. An unread request therefore does not block the others. */
 #include "http/server/h2_receive.h"
 
-#include <nghttp2/nghttp2.h>
-#include <stdlib.h>
-
+#include "codec/http/hpack.h"
 #include "http/server/h2_send.h"
 #include "http/server/h2_session.h"
 #include "http/server/h2_stream.h"
@@ -42,14 +40,12 @@ FAULT(reset_flood, ENHANCE_YOUR_CALM, "too many streams reset by the client");
 
 void h2_receive_init(struct h2_receive *r, struct h2_session *session)
 {
-    *r = (struct h2_receive){.session = session, .contiguous_from = 1};
-    if (nghttp2_hd_inflate_new(&r->inflater) != 0)
-        abort();
+    *r = (struct h2_receive){.session = session, .hpack = hpack_create(), .contiguous_from = 1};
 }
 
 void h2_receive_finish(struct h2_receive *r)
 {
-    nghttp2_hd_inflate_del(r->inflater);
+    hpack_destroy(r->hpack);
 }
 
 static const struct http1_limits *limits_of(const struct h2_receive *r)
@@ -133,37 +129,18 @@ static void begin_block(struct h2_receive *r, const struct http2_frame *f)
         http2_head_begin_trailers(&s->trailers, limits_of(r), &s->x.arena);
 }
 
-static void add_header(const struct h2_receive *r, struct h2_stream *s, const nghttp2_nv *nv)
+/* user is the block's stream, or NULL. */
+static void add_header(void *user, struct str name, struct str value)
 {
+    struct h2_stream *s = user;
     if (s == NULL || s->id == 0 || (s->head_read && !s->has_exchange))
         return;
     struct http2_head *head = s->head_read ? &s->trailers : &s->head;
-    http2_head_add(head, (struct str){(const char *)nv->name, nv->namelen},
-                   (struct str){(const char *)nv->value, nv->valuelen});
+    http2_head_add(head, name, value);
     if (head->is_malformed)
         stream_error(s, HTTP2_PROTOCOL_ERROR);
-    else if (head->size > (size_t)HEADS_MAX * limits_of(r)->head_max)
+    else if (head->size > (size_t)HEADS_MAX * s->session->conn->shared->options->limits.head_max)
         stream_error(s, HTTP2_INTERNAL_ERROR);
-}
-
-static bool decode(struct h2_receive *r, struct h2_stream *s, struct str fragment, bool is_last)
-{
-    int flags = 0;
-    do {
-        nghttp2_nv nv;
-        const ssize_t n = nghttp2_hd_inflate_hd2(
-            r->inflater, &nv, &flags, (const uint8_t *)fragment.p, fragment.len, is_last);
-        if (n == NGHTTP2_ERR_NOMEM)
-            abort();
-        if (n < 0)
-            return false;
-        fragment = str_skip(fragment, (size_t)n);
-        if ((flags & NGHTTP2_HD_INFLATE_EMIT) != 0)
-            add_header(r, s, &nv);
-    } while ((flags & NGHTTP2_HD_INFLATE_EMIT) != 0);
-    if (is_last)
-        (void)nghttp2_hd_inflate_end_headers(r->inflater);
-    return true;
 }
 
 static void end_request(struct h2_stream *s)
@@ -197,7 +174,7 @@ static void on_block(struct h2_receive *r, const struct http2_frame *f)
     r->block_bytes += f->chunk.len;
     if (r->block_bytes > (size_t)HEADS_MAX * limits_of(r)->head_max + BLOCK_EXCESS_MAX)
         h2_session_end(r->session, &long_block);
-    else if (!decode(r, s, f->chunk, is_last))
+    else if (!hpack_decode(r->hpack, f->chunk, is_last, add_header, s))
         h2_session_end(r->session, &bad_block);
     if (!is_last || r->session->state == H2_SESSION_CLOSED)
         return;

@@ -6,7 +6,7 @@
 #include "codec/http/http2_frame.h"
 
 struct h2_session;
-struct nghttp2_hd_inflater;
+struct hpack;
 
 #define H2_RECEIVE_PREFACE STR("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
 
@@ -14,7 +14,7 @@ struct nghttp2_hd_inflater;
 struct h2_receive {
     struct h2_session *session;
     struct http2_frame_reader reader;
-    struct nghttp2_hd_inflater *inflater;
+    struct hpack *hpack;
     bool has_preface;
     bool has_settings;
     bool got_goaway;          /* the client sent GOAWAY */
