@@ -1,5 +1,7 @@
 #include "codec/base64.h"
 
+#include <string.h>
+
 #include "base/utf8.h"
 
 static const char standard_digits[] =
@@ -179,6 +181,37 @@ static unsigned url_digit_value(char c)
     return url_values[(unsigned char)c];
 }
 
+enum { BLOCK_DIGITS = 16, BLOCK_BYTES = 12 };
+
+/* Decodes 16 base64url digits at once, and writes two bytes beyond the result. Returns false if one
+ * is no digit. The lanes are little-endian. */
+static inline bool decode_url_block(const char *from, char *to)
+{
+    typedef uint8_t lanes8 __attribute__((vector_size(BLOCK_DIGITS)));
+    typedef uint16_t lanes16 __attribute__((vector_size(BLOCK_DIGITS)));
+    typedef uint32_t lanes32 __attribute__((vector_size(BLOCK_DIGITS)));
+    typedef uint64_t lanes64 __attribute__((vector_size(BLOCK_DIGITS)));
+    lanes8 c;
+    memcpy(&c, from, sizeof(c));
+    const lanes8 is_upper = (lanes8)(c - 'A' <= 'Z' - 'A');
+    const lanes8 is_lower = (lanes8)(c - 'a' <= 'z' - 'a');
+    const lanes8 is_decimal = (lanes8)(c - '0' <= 9);
+    const lanes8 is_dash = (lanes8)(c == '-');
+    const lanes8 is_underscore = (lanes8)(c == '_');
+    const lanes64 is_digit = (lanes64)(is_upper | is_lower | is_decimal | is_dash | is_underscore);
+    const lanes16 pairs =
+        (lanes16)((is_upper & (c - 'A')) | (is_lower & (c - 'a' + 26)) |
+                  (is_decimal & (c - '0' + 52)) | (is_dash & 62) | (is_underscore & 63));
+    const lanes32 quads = (lanes32)((pairs & 0xff) << 6 | pairs >> 8);
+    const lanes64 groups = (lanes64)((quads & 0xffff) << 12 | quads >> 16);
+    const lanes64 halves = groups << 40 | groups >> 32 << 16;
+    const uint64_t first = __builtin_bswap64(halves[0]);
+    const uint64_t second = __builtin_bswap64(halves[1]);
+    memcpy(to, &first, sizeof(first));
+    memcpy(to + BLOCK_BYTES / 2, &second, sizeof(second));
+    return (is_digit[0] & is_digit[1]) == UINT64_MAX;
+}
+
 bool base64_decode_url(struct buf *b, struct str s)
 {
     char *const start = s.len % 4 != 1 ? buf_reserve(b, decoded_length(s.len)) : NULL;
@@ -187,6 +220,11 @@ bool base64_decode_url(struct buf *b, struct str s)
     char *to = start;
     unsigned seen = 0; /* has the bit NO_DIGIT after any other byte */
     size_t i = 0;
+    /* The group after a block overwrites its two extra bytes. */
+    for (; i + BLOCK_DIGITS + 4 <= s.len; i += BLOCK_DIGITS, to += BLOCK_BYTES) {
+        if (!decode_url_block(s.p + i, to))
+            return false;
+    }
     for (; i + 4 <= s.len; i += 4) {
         const unsigned v[] = {url_digit_value(s.p[i]), url_digit_value(s.p[i + 1]),
                               url_digit_value(s.p[i + 2]), url_digit_value(s.p[i + 3])};

@@ -186,6 +186,7 @@ struct policy_caller *policy_caller_from_claims(struct str by, const struct json
     (void)copy_string(&at, issuer);
     *at++ = '#';
     c->name = copy_string(&at, subject);
+    c->name_is_subject = json_view_is_string(subject);
     c->id = (struct str){c->bytes, (size_t)(at - c->bytes)};
     c->claims = withholds_email ? copy_claims(&at, claims->text, STR("email"), STR(""))
                                 : str_copy_to(&at, claims->text);
@@ -267,6 +268,8 @@ static struct str text_of(struct str value, struct arena *a)
 
 struct str policy_caller_claim(const struct policy_caller *c, struct str name, struct arena *a)
 {
+    if (c->name_is_subject && str_eq(name, STR("sub")))
+        return c->name;
     const struct str value = claim_at(c->claims, name);
     if (value.len == 0 && (str_eq(name, STR("name")) || str_eq(name, STR("sub"))))
         return c->name;

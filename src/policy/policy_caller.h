@@ -12,9 +12,10 @@ struct json_view;
 
 struct policy_caller {
     uint32_t refs;
-    struct str by;   /* the method */
-    struct str id;   /* unique among the callers of a route */
-    struct str name; /* for logs and upstreams */
+    bool name_is_subject; /* the claim sub is a string, and name is its value */
+    struct str by;        /* the method */
+    struct str id;        /* unique among the callers of a route */
+    struct str name;      /* for logs and upstreams */
     json_t *groups;
     struct str claims;  /* a JSON object; most requests read few of its members, or none */
     int64_t expires_ms; /* wall clock; INT64_MAX: never */

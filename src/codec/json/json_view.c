@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/utf8.h"
+#include "codec/char_class.h"
 #include "codec/json/json.h"
 #include "codec/json/json_scan.h"
 
@@ -191,7 +192,7 @@ struct pass {
 };
 
 /* Skips white space and returns the next byte; NUL at the end. */
-static char peek(struct pass *p)
+static inline char peek(struct pass *p)
 {
     for (; p->at < p->text.len; p->at++) {
         const char c = p->text.p[p->at];
@@ -201,28 +202,11 @@ static char peek(struct pass *p)
     return '\0';
 }
 
-static bool take(struct pass *p, char c)
+static inline bool take(struct pass *p, char c)
 {
     const bool is_next = peek(p) == c;
     p->at += is_next ? 1 : 0;
     return is_next;
-}
-
-/* Returns the offset of the first quote, backslash, control or non-ASCII byte from at. */
-static size_t skip_plain(struct str s, size_t at)
-{
-    const uint64_t ones = UINT64_MAX / 0xff;
-    for (uint64_t w = 0; at + sizeof(w) <= s.len; at += sizeof(w)) {
-        memcpy(&w, s.p + at, sizeof(w));
-        const uint64_t low = w & ones * 0x7f; /* so that no sum carries into the next byte */
-        const uint64_t plain = (low + ones * (0x80 - ' ')) & ((low ^ ones * '"') + ones * 0x7f) &
-                               ((low ^ ones * '\\') + ones * 0x7f) & ~w;
-        if ((~plain & ones * 0x80) != 0)
-            break;
-    }
-    while (at < s.len && (signed char)s.p[at] >= ' ' && s.p[at] != '"' && s.p[at] != '\\')
-        at++;
-    return at;
 }
 
 /* Continues after the opening quote. */
@@ -230,7 +214,8 @@ static bool take_string(struct pass *p)
 {
     p->is_escaped = false;
     for (;;) {
-        p->at = skip_plain(p->text, p->at);
+        const char *start = p->text.p;
+        p->at = (size_t)(char_class_skip_unescaped(start + p->at, start + p->text.len) - start);
         const struct str rest = str_skip(p->text, p->at);
         size_t len = 0;
         if (rest.len == 0 || (unsigned char)rest.p[0] < ' ')

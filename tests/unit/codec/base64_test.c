@@ -248,9 +248,36 @@ static void test_is_utf8(void **state)
     assert_false(base64_is_utf8(STR("\xff")));
 }
 
+/* Tries every byte at every position of a text that is decoded in blocks, groups and a rest. */
+static void test_url_blocks(void **state)
+{
+    (void)state;
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    char text[] = "eyJhbGciOiJSUzI1NiIs-_0189AZaz-_InR5cCI6IkpXVA";
+    const struct str s = {text, sizeof(text) - 1};
+    for (size_t at = 0; at + 1 < s.len; at++) {
+        const char before = text[at];
+        for (int c = 0; c < 256; c++) {
+            struct buf bytes;
+            struct buf again;
+            buf_init(&bytes, s.len);
+            buf_init(&again, s.len);
+            text[at] = (char)(unsigned char)c;
+            const bool is_digit = memchr(digits, c, sizeof(digits) - 1) != NULL;
+            assert_int_equal(base64_decode_url(&bytes, s), is_digit);
+            assert_true(base64_encode_as(&again, buf_str(&bytes), BASE64_URL | BASE64_RAW));
+            assert_true(str_eq(buf_str(&again), is_digit ? s : STR("")));
+            buf_finish(&bytes);
+            buf_finish(&again);
+        }
+        text[at] = before;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_url_blocks),
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_forms),
         cmocka_unit_test(test_strict_url),
