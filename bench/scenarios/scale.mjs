@@ -1,16 +1,27 @@
 // Control with 100,000 routes in one namespace: its memory during and after the apply, and the CPU time of one PUT.
+// Workers with many routes: the pause of traffic during an apply, and the memory of 32 workers.
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
 import { Gateway } from '../../tests/e2e/lib/gateway.mjs';
 import { cpuOf, median, privateDirty, RUNS, sleep } from '../lib/measure.mjs';
 import { addValue } from '../lib/report.mjs';
 
-export const names = ['scale-memory', 'scale-put'];
+export const names = ['scale-memory', 'scale-put', 'apply-pause', 'many-workers'];
 
 const FEW = 100;
 const MANY = Number(process.env.SCALE_ROUTES ?? 100000);
 const PUTS = 1000; // per round; /proc counts CPU time in ticks of 10 ms
 const SETTLE_MS = 60000;
 const MEMORY_TARGETS = { peak: 250, later: 40 }; // MiB
+
+const PAUSE_ROUTES = 30000;
+const CROWD = { workers: 32, routes: 10000, settleMs: 7000 };
+const SENDER = `const { url, body } = require('node:worker_threads').workerData;
+fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body }).then(async (r) => {
+    const text = await r.text();
+    if (!r.ok) throw new Error(text.slice(0, 500));
+});`;
 
 const route = (i, version = 0) => ({ name: `r${i}`, paths: [`/api/v${version}/r${i}/{id}`], methods: ['GET'], service: 'up' });
 const pidsOf = (gateway, role) => gateway.children(role).map((c) => c.pid);
@@ -36,8 +47,72 @@ async function putCost(gateway, count, version) {
     return (await cpuOf(() => pids, work)) / PUTS;
 }
 
+async function apply(gateway, body) {
+    const { status, text } = await gateway.admin('POST', '/api/v1/apply', body, { timeout: 600000 });
+    if (status !== 200) throw new Error(`apply: ${status} ${text.slice(0, 500)}`);
+}
+
+/** Returns the most CPU time, in ms, that the worker's loop used during one request, until a second after the change. */
+async function longestWait(gateway, routes) {
+    const [pid] = pidsOf(gateway, 'worker');
+    const loopMs = () => Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
+    let isOver = false;
+    let longest = 0;
+    // A thread sends the change, because this one must not be late for a response.
+    const body = { set: 'many', prune: true, allowEmpty: true, routes };
+    const sender = new Worker(SENDER, { eval: true, workerData: { url: `http://127.0.0.1:${gateway.adminPort}/api/v1/apply`, body: JSON.stringify(body) } });
+    const change = once(sender, 'exit').then(() => sleep(1000)).finally(() => (isOver = true));
+    change.catch(() => {}); // awaited below
+    while (!isOver) {
+        const before = loopMs();
+        if ((await gateway.proxy('/old')).status !== 200) throw new Error('a request failed during the change');
+        longest = Math.max(longest, loopMs() - before);
+        await sleep(2);
+    }
+    await change;
+    return longest;
+}
+
+async function measurePause(upstream) {
+    const gateway = new Gateway({ workers: 1 });
+    const all = (version) => Array.from({ length: PAUSE_ROUTES }, (_, i) => route(i, version));
+    const changes = Object.entries({ created: all(0), replaced: all(1), deleted: [] });
+    const waits = changes.map(() => []);
+    try {
+        await apply(await gateway.start(), { services: [{ name: 'up', urls: [upstream.url] }], routes: [{ name: 'old', paths: ['/old'], policies: { respond: { text: 'ok' } } }] });
+        for (let round = 0; round < RUNS; round++) {
+            for (const [i, [, routes]] of changes.entries()) waits[i].push(await longestWait(gateway, routes));
+        }
+    } finally {
+        await gateway.remove();
+    }
+    for (const [i, [what]] of changes.entries()) {
+        addValue('apply-pause', `longest wait of a request while ${PAUSE_ROUTES.toLocaleString('en-US')} routes are ${what}`, median(waits[i]), 'ms', { target: 20 });
+    }
+}
+
+async function measureManyWorkers(upstream) {
+    const gateway = new Gateway({ workers: CROWD.workers });
+    const pssMib = (pid) => Number(/Pss:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))[1]) / 1024;
+    const total = () => [gateway.supervisorPid, ...pidsOf(gateway, 'control'), ...pidsOf(gateway, 'worker')].reduce((sum, pid) => sum + pssMib(pid), 0);
+    try {
+        await gateway.start();
+        const empty = total();
+        await fill(gateway, upstream, CROWD.routes);
+        await sleep(CROWD.settleMs);
+        addValue('many-workers', `memory (PSS) of ${CROWD.workers} workers, control and supervisor with ${CROWD.routes.toLocaleString('en-US')} routes`, total(), 'MiB', {
+            target: 350,
+            note: `${Math.round(empty)} without routes`,
+        });
+    } finally {
+        await gateway.remove();
+    }
+}
+
 export async function run({ upstream, wanted }) {
-    if (!names.some(wanted)) return;
+    if (wanted('apply-pause')) await measurePause(upstream);
+    if (wanted('many-workers')) await measureManyWorkers(upstream);
+    if (!wanted('scale-memory') && !wanted('scale-put')) return;
     const [few, many] = [0, 1].map(() => new Gateway({ workers: 1, limits: { confirm_timeout_ms: 60000 } }));
     const count = MANY.toLocaleString('en-US');
     try {

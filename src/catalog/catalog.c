@@ -8,6 +8,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalog/catalog_canary.h"
+#include "catalog/catalog_entry.h"
+#include "catalog/catalog_index.h"
+#include "catalog/catalog_internal.h"
 #include "catalog/catalog_listeners.h"
 #include "catalog/catalog_route.h"
 #include "catalog/catalog_service.h"
@@ -27,13 +30,13 @@ struct ns_entry {
     char *name;
     struct model_resource *declared; /* NULL: not declared */
     struct catalog_namespace view;
-    struct hmap routes;   /* struct catalog_route */
-    struct hmap services; /* struct catalog_slot */
-    struct hmap modules;  /* struct catalog_slot */
+    const struct catalog_index_namespace *routes; /* NULL: none */
+    struct ilist built;                           /* struct catalog_route */
+    struct hmap services;                         /* struct catalog_slot */
+    struct hmap modules;                          /* struct catalog_slot */
     struct catalog_canaries canaries;
-    struct hmap domains;  /* struct domain */
-    size_t mtls_domains;  /* domains that use mTLS */
-    struct ilist waiting; /* routes that conflict with others */
+    struct hmap domains; /* struct domain */
+    size_t mtls_domains; /* domains that use mTLS */
 };
 
 struct domain {
@@ -46,13 +49,19 @@ struct catalog {
     struct script_vm *vm;
     struct catalog_options options;
     struct hmap namespaces;
+    struct catalog_index *index;
+    struct catalog_entry_owner owner;
+    struct router *no_routes;
     struct ns_entry *fallback; /* "default", or NULL */
     struct host_table *hosts;
     size_t mtls_domains; /* domains that use mTLS */
     size_t mtls_listeners;
     struct catalog_listeners *listeners;
-    size_t counts[MODEL_KIND_COUNT];
+    size_t counts[MODEL_KIND_COUNT]; /* except for routes */
 };
+
+static struct catalog_route *build_route(struct catalog_entry_owner *owner,
+                                         struct model_resource *resource);
 
 struct catalog *catalog_create(struct script_vm *vm, const struct catalog_options *options)
 {
@@ -60,7 +69,11 @@ struct catalog *catalog_create(struct script_vm *vm, const struct catalog_option
     c->vm = vm;
     c->options = *options;
     c->hosts = host_table_create();
+    c->index = catalog_index_create();
+    c->owner.build = build_route;
+    c->no_routes = router_create();
     c->listeners = catalog_listeners_create(c);
+    catalog_listeners_use_routes(c->listeners, &c->index->listeners);
     return c;
 }
 
@@ -73,6 +86,9 @@ void catalog_destroy(struct catalog *c)
     hmap_finish(&c->namespaces);
     host_table_destroy(c->hosts);
     catalog_listeners_destroy(c->listeners);
+    while (!catalog_index_release(c->index))
+        continue;
+    router_destroy(c->no_routes);
     free(c);
 }
 
@@ -90,11 +106,11 @@ static struct ns_entry *entry_get(struct catalog *c, struct str name)
     s = mem_alloc(sizeof(*s));
     s->name = mem_dup(name.p, name.len);
     s->view.original = &s->view;
-    s->view.router = router_create();
+    s->view.router = c->no_routes;
     if (c->options.node != NULL)
         s->view.series.key = node_segment_series_key(c->options.node, NODE_SERIES_NAMESPACE, 0,
                                                      (struct str){0}, name);
-    ilist_init(&s->waiting);
+    ilist_init(&s->built);
     hmap_add(&c->namespaces, &s->node, (struct str){s->name, name.len});
     if (str_eq(name, STR("default")))
         c->fallback = s;
@@ -103,19 +119,17 @@ static struct ns_entry *entry_get(struct catalog *c, struct str name)
 
 static void entry_drop_if_empty(struct catalog *c, struct ns_entry *s)
 {
-    if (s->declared != NULL ||
-        s->routes.count + s->services.count + s->modules.count + s->domains.count > 0)
+    if (s->declared != NULL || s->routes != NULL ||
+        s->services.count + s->modules.count + s->domains.count > 0)
         return;
-    assert(ilist_empty(&s->waiting));
+    assert(ilist_empty(&s->built));
     if (c->fallback == s)
         c->fallback = NULL;
     hmap_remove(&c->namespaces, &s->node);
-    hmap_finish(&s->routes);
     hmap_finish(&s->services);
     hmap_finish(&s->modules);
     vec_finish(&s->canaries);
     hmap_finish(&s->domains);
-    router_destroy(s->view.router);
     free(s->name);
     free(s);
 }
@@ -186,64 +200,98 @@ static void remove_domain(struct catalog *c, struct ns_entry *s, struct str name
     c->counts[MODEL_DOMAIN]--;
 }
 
-/* Starts serving the waiting routes whose conflict is gone. */
-static void admit_waiting(struct ns_entry *s)
+/* --- routes --- */
+
+/* Call it after the index has changed. May free s. */
+static void follow_index(struct catalog *c, struct ns_entry *s)
 {
-    ilist_for_each_safe (n, next, &s->waiting) {
-        struct catalog_route *r = container_of(n, struct catalog_route, waiting);
-        if (catalog_route_register(r, s->view.router))
-            ilist_remove(n);
-    }
+    s->routes = catalog_index_find_namespace(c->index, s->node.key);
+    s->view.router = s->routes != NULL ? s->routes->router : c->no_routes;
+    entry_drop_if_empty(c, s);
 }
 
-static void drop_route(struct catalog *c, struct ns_entry *s, struct catalog_route *r)
+static struct catalog_route *build_route(struct catalog_entry_owner *owner,
+                                         struct model_resource *resource)
 {
-    catalog_reserved_remove(&s->view.reserved, c->options.policies, r->model->policies);
-    hmap_remove(&s->routes, &r->node);
-    if (ilist_linked(&r->waiting))
-        ilist_remove(&r->waiting);
-    else if (r->model->listeners.n > 0)
-        catalog_listeners_detach(c->listeners, r);
-    else
-        catalog_route_unregister(r, s->view.router);
-    catalog_route_detach(r, &s->services, &s->modules);
-    catalog_route_unref(r);
-    c->counts[MODEL_ROUTE]--;
-}
-
-static void put_route(struct catalog *c, struct ns_entry *s, struct model_resource *resource)
-{
+    const struct catalog *c = container_of(owner, struct catalog, owner);
+    struct ns_entry *s = entry_find(c, str_of(resource->route.ns));
     struct catalog_route *r =
         catalog_route_create(resource, &s->services, &s->modules, c->options.node);
-    struct str name = str_of(r->model->name);
-    struct hmap_node *old = hmap_get(&s->routes, name);
     r->canaries = &s->canaries;
     r->policy_table = c->options.policies;
     catalog_route_set_namespace(r, s->declared != NULL ? &s->declared->namespace : NULL);
-    if (old != NULL)
-        drop_route(c, s, container_of(old, struct catalog_route, node));
-    hmap_add(&s->routes, &r->node, name);
-    catalog_reserved_add(&s->view.reserved, c->options.policies, r->model->policies);
-    c->counts[MODEL_ROUTE]++;
-    if (r->model->listeners.n > 0) {
-        catalog_listeners_attach(c->listeners, r);
-    } else if (!catalog_route_register(r, s->view.router)) {
-        log_warn("proxy", "route %s/%s is not served: another route has one of its paths", s->name,
-                 r->model->name);
-        ilist_push(&s->waiting, &r->waiting);
-    }
-    if (old != NULL)
-        admit_waiting(s);
+    ilist_push(&s->built, &r->node);
+    return r;
 }
 
+struct catalog_entry *catalog_create_entry(struct catalog *c, struct model_resource *r,
+                                           struct str json)
+{
+    return catalog_entry_create(&c->owner, c->options.policies, r, json);
+}
+
+void catalog_note_added(struct catalog *c, const struct catalog_entry *e)
+{
+    if (e->details->reserving == NULL)
+        return;
+    struct ns_entry *s = entry_find(c, str_of(catalog_entry_ns(e)));
+    catalog_reserved_add(&s->view.reserved, c->options.policies, e->details->reserving);
+}
+
+void catalog_note_leaving(struct catalog *c, const struct catalog_entry *e)
+{
+    if (e->route == NULL && e->details->reserving == NULL)
+        return;
+    struct ns_entry *s = entry_find(c, str_of(catalog_entry_ns(e)));
+    if (e->details->reserving != NULL)
+        catalog_reserved_remove(&s->view.reserved, c->options.policies, e->details->reserving);
+    if (e->route != NULL) {
+        ilist_remove(&e->route->node);
+        catalog_route_detach(e->route, &s->services, &s->modules);
+    }
+}
+
+void catalog_put_entry(struct catalog *c, struct catalog_entry *e)
+{
+    const struct str ns = str_of(catalog_entry_ns(e));
+    const struct catalog_entry *old =
+        catalog_index_find(c->index, ns, str_of(catalog_entry_name(e)));
+    if (old != NULL)
+        catalog_note_leaving(c, old);
+    catalog_index_put(c->index, e);
+    follow_index(c, entry_get(c, ns));
+    catalog_note_added(c, e);
+}
+
+/* May free s. */
 static void remove_route(struct catalog *c, struct ns_entry *s, struct str name)
 {
-    struct hmap_node *n = hmap_get(&s->routes, name);
-    if (n == NULL)
+    const struct catalog_entry *e = catalog_index_find(c->index, s->node.key, name);
+    if (e == NULL)
         return;
-    drop_route(c, s, container_of(n, struct catalog_route, node));
-    admit_waiting(s);
+    catalog_note_leaving(c, e);
+    catalog_index_remove(c->index, s->node.key, name);
+    follow_index(c, s);
 }
+
+struct catalog_index *catalog_index_of(const struct catalog *c)
+{
+    return c->index;
+}
+
+struct catalog_index *catalog_swap_index(struct catalog *c, struct catalog_index *next)
+{
+    struct catalog_index *old = c->index;
+    c->index = next;
+    catalog_listeners_use_routes(c->listeners, &next->listeners);
+    hmap_for_each (n, &next->namespaces)
+        follow_index(c, entry_get(c, n->key));
+    hmap_for_each (n, &old->namespaces)
+        follow_index(c, entry_find(c, n->key));
+    return old;
+}
+
+/* --- other resources --- */
 
 static void replace_service(const struct catalog *c, struct ns_entry *s, struct catalog_slot *slot,
                             struct catalog_service *next)
@@ -281,17 +329,29 @@ void catalog_refresh_all_endpoints(struct catalog *c)
     }
 }
 
+/* Takes over the reference to next, which may be NULL. */
 static void set_service(struct catalog *c, struct ns_entry *s, struct str name,
-                        struct model_resource *resource)
+                        struct catalog_service *next)
 {
-    struct catalog_slot *slot = resource != NULL ? catalog_slot_get(&s->services, name)
-                                                 : catalog_slot_find(&s->services, name);
+    struct catalog_slot *slot =
+        next != NULL ? catalog_slot_get(&s->services, name) : catalog_slot_find(&s->services, name);
     if (slot == NULL)
         return;
-    c->counts[MODEL_SERVICE] += resource != NULL;
+    c->counts[MODEL_SERVICE] += next != NULL;
     c->counts[MODEL_SERVICE] -= slot->service != NULL;
-    replace_service(c, s, slot,
-                    resource != NULL ? catalog_service_create(resource, c->options.node) : NULL);
+    replace_service(c, s, slot, next);
+    if (next != NULL)
+        refresh_endpoints(c, s, slot); /* they may have changed since next was created */
+}
+
+struct catalog_service *catalog_create_service(const struct catalog *c, struct model_resource *r)
+{
+    return catalog_service_create(r, c->options.node);
+}
+
+void catalog_put_service(struct catalog *c, struct catalog_service *service)
+{
+    set_service(c, entry_get(c, str_of(service->model->ns)), str_of(service->model->name), service);
 }
 
 static void unlink_uses(const struct catalog_slot *slot)
@@ -336,7 +396,7 @@ static void declare(struct catalog *c, struct ns_entry *s, struct model_resource
     const struct model_namespace *ns = r != NULL ? &r->namespace : NULL;
     c->counts[MODEL_NAMESPACE] += r != NULL;
     c->counts[MODEL_NAMESPACE] -= s->declared != NULL;
-    hmap_for_each (n, &s->routes)
+    ilist_for_each (n, &s->built)
         catalog_route_set_namespace(container_of(n, struct catalog_route, node), ns);
     if (ns != NULL)
         catalog_reserved_add(&s->view.reserved, c->options.policies, ns->policies);
@@ -355,7 +415,19 @@ static void count_listeners(struct catalog *c)
     c->mtls_listeners = catalog_listeners_mtls_count(c->listeners);
 }
 
+static void put_route(struct catalog *c, struct model_resource *r, struct str json)
+{
+    struct catalog_entry *e = catalog_create_entry(c, r, json);
+    catalog_put_entry(c, e);
+    catalog_entry_unref(e);
+}
+
 void catalog_put(struct catalog *c, struct model_resource *r)
+{
+    catalog_put_stored(c, r, STR(""));
+}
+
+void catalog_put_stored(struct catalog *c, struct model_resource *r, struct str json)
 {
     struct model_ref ref = model_ref_of(r);
     switch (r->kind) {
@@ -366,10 +438,10 @@ void catalog_put(struct catalog *c, struct model_resource *r)
         put_domain(c, entry_get(c, ref.ns), &r->domain);
         break;
     case MODEL_SERVICE:
-        set_service(c, entry_get(c, ref.ns), ref.name, r);
+        catalog_put_service(c, catalog_create_service(c, r));
         return;
     case MODEL_ROUTE:
-        put_route(c, entry_get(c, ref.ns), r);
+        put_route(c, r, json);
         return;
     case MODEL_MODULE:
         set_module(c, entry_get(c, ref.ns), ref.name, r);
@@ -410,7 +482,7 @@ void catalog_remove(struct catalog *c, const struct model_ref *ref)
         break;
     case MODEL_ROUTE:
         remove_route(c, s, ref->name);
-        break;
+        return;
     case MODEL_MODULE:
         set_module(c, s, ref->name, NULL);
         break;
@@ -429,8 +501,6 @@ void catalog_remove(struct catalog *c, const struct model_ref *ref)
 static void entry_clear(struct catalog *c, struct ns_entry *s)
 {
     struct hmap_node *n = NULL;
-    while ((n = hmap_any(&s->routes)) != NULL)
-        drop_route(c, s, container_of(n, struct catalog_route, node));
     while ((n = hmap_any(&s->services)) != NULL)
         set_service(c, s, n->key, NULL);
     while ((n = hmap_any(&s->modules)) != NULL)
@@ -441,9 +511,21 @@ static void entry_clear(struct catalog *c, struct ns_entry *s)
     entry_drop_if_empty(c, s);
 }
 
+static void clear_routes(struct catalog *c)
+{
+    struct catalog_index_cursor at = {0};
+    const struct catalog_index_member *m = NULL;
+    while ((m = catalog_index_next(c->index, &at)) != NULL)
+        catalog_note_leaving(c, m->entry);
+    struct catalog_index *old = catalog_swap_index(c, catalog_index_create());
+    while (!catalog_index_release(old))
+        continue;
+}
+
 void catalog_clear(struct catalog *c)
 {
     struct hmap_node *n = NULL;
+    clear_routes(c);
     while ((n = hmap_any(&c->namespaces)) != NULL)
         entry_clear(c, container_of(n, struct ns_entry, node));
     catalog_listeners_clear(c->listeners);
@@ -452,7 +534,7 @@ void catalog_clear(struct catalog *c)
 
 static void unlink_routes(const struct ns_entry *s)
 {
-    hmap_for_each (n, &s->routes) {
+    ilist_for_each (n, &s->built) {
         catalog_route_unlink(container_of(n, struct catalog_route, node));
     }
 }
@@ -474,7 +556,7 @@ void catalog_relink_namespace(struct catalog *c, struct str ns)
 size_t catalog_count(const struct catalog *c, enum model_kind kind)
 {
     assert(kind < MODEL_KIND_COUNT);
-    return c->counts[kind];
+    return kind == MODEL_ROUTE ? c->index->count : c->counts[kind];
 }
 
 /* Returns the sole namespace, or NULL. Ignores a "default" without routes, which every first start
@@ -482,7 +564,7 @@ size_t catalog_count(const struct catalog *c, enum model_kind kind)
 static struct ns_entry *sole_namespace(const struct catalog *c)
 {
     struct hmap_node *n = hmap_first(&c->namespaces);
-    if (c->namespaces.count == 2 && c->fallback != NULL && c->fallback->routes.count == 0)
+    if (c->namespaces.count == 2 && c->fallback != NULL && c->fallback->routes == NULL)
         return container_of(n == &c->fallback->node ? hmap_next(&c->namespaces, n) : n,
                             struct ns_entry, node);
     return c->namespaces.count == 1 ? container_of(n, struct ns_entry, node) : NULL;
@@ -493,7 +575,7 @@ static struct ns_entry *fallback_namespace(const struct catalog *c)
     struct ns_entry *s = c->options.default_namespace ? c->fallback : NULL;
     if (s != NULL && s->domains.count > 0)
         s = NULL;
-    if (s != NULL && s->routes.count > 0)
+    if (s != NULL && s->routes != NULL)
         return s;
     struct ns_entry *only = host_table_empty(c->hosts) ? sole_namespace(c) : NULL;
     return only != NULL ? only : s;
@@ -547,10 +629,12 @@ struct policy *catalog_find_policy(struct catalog_namespace *view, catalog_polic
     const struct ns_entry *s = container_of(view->original, struct ns_entry, view);
     if (view->policy != NULL && matches(user, view->policy))
         return view->policy;
-    hmap_for_each (n, &s->routes) {
-        struct catalog_route *r = container_of(n, struct catalog_route, node);
+    if (s->routes == NULL)
+        return NULL;
+    hmap_for_each (n, &s->routes->members) {
+        struct catalog_entry *e = container_of(n, struct catalog_index_member, node)->entry;
         /* A route without policies inherits the namespace's, which were checked above. */
-        struct policy *p = r->model->policies != NULL ? catalog_route_policy(r) : NULL;
+        struct policy *p = e->has_policies ? catalog_route_policy(catalog_entry_route(e)) : NULL;
         if (p != NULL && matches(user, p))
             return p;
     }
@@ -588,9 +672,8 @@ struct catalog_service *catalog_find_service(const struct catalog *c, struct str
 
 struct catalog_route *catalog_find_route(const struct catalog *c, struct str ns, struct str name)
 {
-    const struct ns_entry *s = entry_find(c, ns);
-    struct hmap_node *n = s != NULL ? hmap_get(&s->routes, name) : NULL;
-    return n != NULL ? container_of(n, struct catalog_route, node) : NULL;
+    struct catalog_entry *e = catalog_index_find(c->index, ns, name);
+    return e != NULL ? catalog_entry_route(e) : NULL;
 }
 
 bool catalog_uses_mtls(const struct catalog *c)

@@ -1,5 +1,5 @@
 /* Catalog: a worker's in-memory copy of the namespaces, domains, listeners, services, routes and
- * modules, updated one resource at a time.
+ * modules, updated one resource at a time, or through catalog/catalog_stage.h.
  *
  * Updates happen between request events. A matched request holds references to its route, service
  * and program only, and finishes with the versions that it started with. Resources may arrive in
@@ -44,6 +44,10 @@ void catalog_destroy(struct catalog *c);
  * the catalog does not hold are destroyed immediately. A route that conflicts with another is
  * logged, and is not served until the other one is gone. */
 void catalog_put(struct catalog *c, struct model_resource *r);
+
+/* The same for a resource that was decoded from json. A route then keeps only that text until its
+ * first use, which takes a quarter of the memory. json may be empty. */
+void catalog_put_stored(struct catalog *c, struct model_resource *r, struct str json);
 
 /* Removes a resource, if it is present. */
 void catalog_remove(struct catalog *c, const struct model_ref *ref);

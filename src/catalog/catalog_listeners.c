@@ -3,43 +3,22 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/ilist.h"
-#include "base/log.h"
 #include "base/mem.h"
-#include "catalog/catalog_route.h"
+#include "catalog/catalog_entry.h"
 #include "catalog/host_map.h"
 #include "catalog/listener_certificates.h"
+#include "catalog/listener_routes.h"
 #include "http/tls/tls_client_ca.h"
 #include "model/model_listener.h"
-#include "model/route_match.h"
 #include "route/router.h"
 
-/* The routes that compete for a request or a connection. */
-struct table {
-    struct hmap_node node; /* by namespace; "": all that the listener names */
-    struct router *router;
-    struct hmap streams;  /* a host map of the routes without paths */
-    struct ilist waiting; /* attachments that conflict with others */
-    size_t count;
-    char ns[];
-};
-
-struct attachment {
-    struct hmap_node node; /* by the address of route */
-    struct catalog_route *route;
-    struct table *table; /* NULL: the listener is absent, or does not admit the route */
-    struct ilist_node waiting;
-};
-
-/* It exists while it has a resource or attachments. */
 struct catalog_listener {
     struct hmap_node node;
     struct catalog_listeners *owner;
-    struct model_resource *resource;            /* may be NULL */
+    struct model_resource *resource;
     struct listener_certificates *certificates; /* may be NULL */
     struct tls_client_ca *client_ca;
-    struct hmap attachments;
-    struct hmap tables;
+    const struct listener_routes *routes;
     char name[];
 };
 
@@ -55,6 +34,7 @@ struct catalog_listeners {
     const struct catalog *catalog;
     struct hmap listeners;
     struct hmap ports;
+    struct hmap *routes; /* of the index; struct listener_routes */
     struct router *no_routes;
     size_t count;
     size_t mtls_count;
@@ -86,116 +66,6 @@ const struct model_listener *catalog_listeners_model(const struct catalog_listen
     return &l->resource->listener;
 }
 
-/* --- tables --- */
-
-static struct table *table_find(const struct catalog_listener *l, struct str ns)
-{
-    const bool is_open = model_listener_is_open(&l->resource->listener);
-    struct hmap_node *n = hmap_get(&l->tables, is_open ? ns : STR(""));
-    return n != NULL ? container_of(n, struct table, node) : NULL;
-}
-
-static struct table *table_get(struct catalog_listener *l, struct str ns)
-{
-    struct table *t = table_find(l, ns);
-    if (t != NULL)
-        return t;
-    const size_t len = model_listener_is_open(&l->resource->listener) ? ns.len : 0;
-    t = mem_calloc(1, sizeof(*t) + len + 1);
-    if (len > 0)
-        memcpy(t->ns, ns.p, len);
-    t->router = router_create();
-    router_set_strict_methods(t->router, l->resource->listener.strict_methods);
-    ilist_init(&t->waiting);
-    hmap_add(&l->tables, &t->node, (struct str){t->ns, len});
-    return t;
-}
-
-/* Every worker must break ties alike, whatever the order of arrival. */
-static bool route_precedes(const void *a, const void *b)
-{
-    const struct model_route *x = ((const struct catalog_route *)a)->model;
-    const struct model_route *y = ((const struct catalog_route *)b)->model;
-    int order = (x->match.order[0] == '\0') - (y->match.order[0] == '\0');
-    order = order != 0 ? order : strcmp(x->match.order, y->match.order);
-    order = order != 0 ? order : strcmp(x->ns, y->ns);
-    return (order != 0 ? order : strcmp(x->name, y->name)) < 0;
-}
-
-/* The list is sorted by precedence. */
-static void wait_in_table(struct attachment *a)
-{
-    struct ilist_node *before = &a->table->waiting.head;
-    while (before->next != &a->table->waiting.head &&
-           route_precedes(container_of(before->next, struct attachment, waiting)->route, a->route))
-        before = before->next;
-    ilist_insert_after(before, &a->waiting);
-}
-
-static void register_waiting(struct table *t)
-{
-    ilist_for_each_safe (n, next, &t->waiting) {
-        if (catalog_route_register(container_of(n, struct attachment, waiting)->route, t->router))
-            ilist_remove(n);
-    }
-}
-
-/* With allNamespaces, a write is not compared with the other namespaces. So the routes that may
- * conflict with a enter the table again, in an order on which all workers agree. */
-static void settle_conflict(struct catalog_listener *l, const struct attachment *a)
-{
-    hmap_for_each (n, &l->attachments) {
-        struct attachment *other = container_of(n, struct attachment, node);
-        if (other->table != a->table || ilist_linked(&other->waiting) ||
-            other->route->model->paths.n == 0 ||
-            !route_match_conflict(other->route->model, a->route->model))
-            continue;
-        catalog_route_unregister(other->route, a->table->router);
-        wait_in_table(other);
-    }
-    register_waiting(a->table);
-}
-
-static void enter(struct catalog_listener *l, struct attachment *a)
-{
-    const struct model_route *route = a->route->model;
-    if (l->resource == NULL || !model_listener_admits(&l->resource->listener, str_of(route->ns)))
-        return;
-    a->table = table_get(l, str_of(route->ns));
-    a->table->count++;
-    if (route->paths.n == 0) {
-        host_map_add(&a->table->streams, &route->match.hosts, a->route, route_precedes);
-    } else if (!catalog_route_register(a->route, a->table->router)) {
-        log_warn("proxy",
-                 "route %s/%s and another one have the same path on listener %s: only one of them "
-                 "is served",
-                 route->ns, route->name, l->name);
-        wait_in_table(a);
-        if (l->resource->listener.all_namespaces)
-            settle_conflict(l, a);
-    }
-}
-
-static void leave(struct catalog_listener *l, struct attachment *a)
-{
-    struct table *t = a->table;
-    a->table = NULL;
-    if (t == NULL)
-        return;
-    if (ilist_linked(&a->waiting))
-        ilist_remove(&a->waiting);
-    else if (a->route->model->paths.n == 0)
-        host_map_remove(&t->streams, &a->route->model->match.hosts, a->route);
-    else
-        catalog_route_unregister(a->route, t->router);
-    register_waiting(t);
-    if (--t->count > 0)
-        return;
-    hmap_remove(&l->tables, &t->node);
-    router_destroy(t->router);
-    free(t);
-}
-
 /* --- listeners and ports --- */
 
 static struct catalog_listener *listener_find(const struct catalog_listeners *ls, struct str name)
@@ -215,16 +85,6 @@ static struct catalog_listener *listener_get(struct catalog_listeners *ls, struc
         memcpy(l->name, name.p, name.len);
     hmap_add(&ls->listeners, &l->node, (struct str){l->name, name.len});
     return l;
-}
-
-static void drop_if_unused(struct catalog_listener *l)
-{
-    if (l->resource != NULL || l->attachments.count > 0)
-        return;
-    hmap_remove(&l->owner->listeners, &l->node);
-    hmap_finish(&l->attachments);
-    hmap_finish(&l->tables);
-    free(l);
 }
 
 static struct port *port_find(const struct catalog_listeners *ls, uint16_t number)
@@ -297,33 +157,12 @@ static void set_tls(struct catalog_listener *l, const struct model_listener *mod
     l->owner->mtls_count += l->client_ca != NULL;
 }
 
-static bool has_same_tables(const struct model_resource *a, const struct model_resource *b)
-{
-    if (a == NULL || b == NULL || a->listener.strict_methods != b->listener.strict_methods ||
-        a->listener.all_namespaces != b->listener.all_namespaces ||
-        a->listener.namespaces.n != b->listener.namespaces.n)
-        return false;
-    for (size_t i = 0; i < a->listener.namespaces.n; i++) {
-        if (strcmp(a->listener.namespaces.v[i], b->listener.namespaces.v[i]) != 0)
-            return false;
-    }
-    return true;
-}
-
-static void each_attachment(struct catalog_listener *l,
-                            void (*fn)(struct catalog_listener *l, struct attachment *a))
-{
-    hmap_for_each (n, &l->attachments)
-        fn(l, container_of(n, struct attachment, node));
-}
-
-/* Takes ownership of r. NULL removes the listener, and may free l. */
+/* Takes ownership of r. NULL removes the listener, and frees l. */
 static void set_resource(struct catalog_listener *l, struct model_resource *r)
 {
     struct catalog_listeners *ls = l->owner;
-    const bool rebuilds = !has_same_tables(l->resource, r);
-    if (rebuilds)
-        each_attachment(l, leave);
+    listener_routes_set_model(ls->routes, l->node.key, r != NULL ? &r->listener : NULL);
+    l->routes = listener_routes_find(ls->routes, l->node.key);
     if (l->resource != NULL)
         leave_port(l);
     ls->count += r != NULL;
@@ -331,11 +170,12 @@ static void set_resource(struct catalog_listener *l, struct model_resource *r)
     model_destroy(l->resource);
     l->resource = r;
     set_tls(l, r != NULL ? &r->listener : NULL);
-    if (r != NULL)
+    if (r != NULL) {
         join_port(l);
-    if (rebuilds)
-        each_attachment(l, enter);
-    drop_if_unused(l);
+    } else {
+        hmap_remove(&ls->listeners, &l->node);
+        free(l);
+    }
     if (ls->changed != NULL)
         ls->changed(ls->user);
 }
@@ -355,40 +195,16 @@ void catalog_listeners_remove(struct catalog_listeners *ls, struct str name)
 void catalog_listeners_clear(struct catalog_listeners *ls)
 {
     struct hmap_node *n = NULL;
-    while ((n = hmap_any(&ls->listeners)) != NULL) {
-        struct catalog_listener *l = container_of(n, struct catalog_listener, node);
-        assert(l->attachments.count == 0);
-        set_resource(l, NULL);
-    }
+    while ((n = hmap_any(&ls->listeners)) != NULL)
+        set_resource(container_of(n, struct catalog_listener, node), NULL);
 }
 
-static struct str attachment_key(struct catalog_route *const *r)
+void catalog_listeners_use_routes(struct catalog_listeners *ls, struct hmap *routes)
 {
-    return (struct str){(const char *)r, sizeof(void *)};
-}
-
-void catalog_listeners_attach(struct catalog_listeners *ls, struct catalog_route *r)
-{
-    for (size_t i = 0; i < r->model->listeners.n; i++) {
-        struct catalog_listener *l = listener_get(ls, str_of(r->model->listeners.v[i]));
-        struct attachment *a = mem_calloc(1, sizeof(*a));
-        a->route = r;
-        hmap_add(&l->attachments, &a->node, attachment_key(&a->route));
-        enter(l, a);
-    }
-}
-
-void catalog_listeners_detach(struct catalog_listeners *ls, struct catalog_route *r)
-{
-    for (size_t i = 0; i < r->model->listeners.n; i++) {
-        struct catalog_listener *l = listener_find(ls, str_of(r->model->listeners.v[i]));
-        struct hmap_node *n = hmap_get(&l->attachments, attachment_key(&r));
-        struct attachment *a = container_of(n, struct attachment, node);
-        hmap_remove(&l->attachments, n);
-        leave(l, a);
-        free(a);
-        drop_if_unused(l);
-    }
+    ls->routes = routes;
+    hmap_for_each (n, &ls->listeners)
+        container_of(n, struct catalog_listener, node)->routes =
+            listener_routes_find(routes, n->key);
 }
 
 size_t catalog_listeners_count(const struct catalog_listeners *ls)
@@ -480,10 +296,9 @@ static bool find_owner(const struct catalog_listener *l, struct str host,
            (*owner == NULL || model_listener_admits(model, str_of(catalog_namespace_name(*owner))));
 }
 
-static const struct table *table_of(const struct catalog_listener *l,
-                                    struct catalog_namespace *owner)
+static struct str name_of(struct catalog_namespace *owner)
 {
-    return table_find(l, owner != NULL ? str_of(catalog_namespace_name(owner)) : STR(""));
+    return owner != NULL ? str_of(catalog_namespace_name(owner)) : STR("");
 }
 
 struct router *catalog_listeners_router(const struct catalog_listeners *ls, uint16_t port,
@@ -493,24 +308,14 @@ struct router *catalog_listeners_router(const struct catalog_listeners *ls, uint
     struct catalog_namespace *owner = NULL;
     if (l == NULL || !find_owner(l, host, &owner))
         return NULL;
-    const struct table *t = table_of(l, owner);
-    return t != NULL ? t->router : ls->no_routes;
+    struct router *router = listener_routes_router(l->routes, name_of(owner));
+    return router != NULL ? router : ls->no_routes;
 }
 
 static bool reserves(const struct catalog_namespace *ns, struct str path)
 {
     for (size_t i = 0; i < ns->reserved.n; i++) {
         if (str_eq(str_of(ns->reserved.v[i].text), path))
-            return true;
-    }
-    return false;
-}
-
-static bool has_route_for(const struct catalog_listener *l, const char *ns, struct str host)
-{
-    hmap_for_each (n, &l->attachments) {
-        const struct model_route *r = container_of(n, struct attachment, node)->route->model;
-        if (strcmp(r->ns, ns) == 0 && model_listener_hosts_match(&r->match.hosts, host))
             return true;
     }
     return false;
@@ -528,7 +333,7 @@ struct catalog_namespace *catalog_listeners_namespace(const struct catalog_liste
     for (size_t i = 0; i < model->namespaces.n; i++) {
         const char *name = model->namespaces.v[i];
         struct catalog_namespace *ns = catalog_get_namespace(l->owner->catalog, str_of(name));
-        if (ns != NULL && reserves(ns, path) && has_route_for(l, name, host))
+        if (ns != NULL && reserves(ns, path) && listener_routes_has(l->routes, name, host))
             return ns;
         chosen = chosen != NULL ? chosen : ns;
     }
@@ -560,14 +365,13 @@ bool catalog_listeners_find_stream(const struct catalog_listeners *ls, uint16_t 
     if (l == NULL || model_listener_is_http(&l->resource->listener) ||
         !find_owner(l, sni, &owner) || catalog_listeners_has_ca_conflict(l, sni))
         return false;
-    const struct table *t = table_of(l, owner);
-    struct catalog_route *route = t != NULL ? host_map_find(&t->streams, sni) : NULL;
-    if (route == NULL)
+    struct catalog_entry *entry = listener_routes_find_stream(l->routes, name_of(owner), sni);
+    if (entry == NULL)
         return false;
     const bool is_tls = l->resource->listener.protocol == MODEL_LISTENER_TLS;
     *ret = (struct catalog_listeners_stream){
         .listener = &l->resource->listener,
-        .route = route,
+        .route = catalog_entry_route(entry),
         .client_ca = is_tls ? catalog_listeners_client_ca(ls, port, sni) : NULL,
     };
     return true;

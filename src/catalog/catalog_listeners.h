@@ -16,17 +16,18 @@ struct catalog_listeners;
 struct catalog_namespace;
 struct catalog_route;
 struct certificate;
+struct hmap;
 struct router;
 struct tls_client_ca;
 
-/* For catalog.c. A route may be attached before its listeners arrive. */
+/* For catalog.c. */
 struct catalog_listeners *catalog_listeners_create(const struct catalog *c);
 void catalog_listeners_destroy(struct catalog_listeners *ls); /* it must be empty */
 void catalog_listeners_put(struct catalog_listeners *ls, struct model_resource *r);
 void catalog_listeners_remove(struct catalog_listeners *ls, struct str name);
-void catalog_listeners_clear(struct catalog_listeners *ls); /* no route may be attached */
-void catalog_listeners_attach(struct catalog_listeners *ls, struct catalog_route *r);
-void catalog_listeners_detach(struct catalog_listeners *ls, struct catalog_route *r);
+void catalog_listeners_clear(struct catalog_listeners *ls);
+/* Sets the routes of the listeners (catalog/listener_routes.h), which are borrowed. */
+void catalog_listeners_use_routes(struct catalog_listeners *ls, struct hmap *routes);
 size_t catalog_listeners_count(const struct catalog_listeners *ls);
 size_t catalog_listeners_mtls_count(const struct catalog_listeners *ls);
 

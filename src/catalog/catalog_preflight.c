@@ -1,5 +1,6 @@
 #include "catalog/catalog_preflight.h"
 
+#include "catalog/catalog_entry.h"
 #include "catalog/catalog_route.h"
 #include "policy/policy.h"
 
@@ -7,7 +8,7 @@
  * to an upstream. */
 static bool accepts(const struct router_request *request, void *target)
 {
-    const struct policy *p = catalog_route_policy(target);
+    const struct policy *p = catalog_route_policy(catalog_entry_route(target));
     for (unsigned id = 0; p != NULL && id < p->table->count; id++) {
         const struct policy_type *t = p->table->types[id];
         if (p->configs[id] != NULL && t->permits_announced != NULL &&

@@ -19,37 +19,7 @@
 #include "model/model.h"
 #include "node/node_segment.h"
 #include "policy/policy.h"
-#include "route/path_pattern.h"
-#include "route/route_rule.h"
-#include "route/router.h"
 #include "script/script_reload.h"
-
-static bool has_pattern(const struct catalog_route *r, struct str canonical)
-{
-    for (size_t i = 0; i < r->pattern_count; i++)
-        if (str_eq(path_pattern_canonical(r->patterns[i]), canonical))
-            return true;
-    return false;
-}
-
-static void compile_patterns(struct catalog_route *r)
-{
-    const struct model_strings *paths = &r->model->paths;
-    if (paths->n > 0)
-        r->patterns = mem_calloc(paths->n, sizeof(struct path_pattern *));
-    for (size_t i = 0; i < paths->n; i++) {
-        struct err e;
-        struct path_pattern *p = NULL;
-        if (path_pattern_create(str_of(paths->v[i]), &p, &e) != ERR_OK) {
-            log_error("proxy", "route %s/%s: path %s is not served: %s", r->model->ns,
-                      r->model->name, paths->v[i], e.msg);
-        } else if (has_pattern(r, path_pattern_canonical(p))) {
-            path_pattern_unref(p);
-        } else {
-            r->patterns[r->pattern_count++] = p;
-        }
-    }
-}
 
 /* Skips a resource name that is not a valid header value. */
 static void add_header(struct catalog_route *r, struct str name, const char *value)
@@ -83,8 +53,6 @@ struct catalog_route *catalog_route_create(struct model_resource *resource, stru
     r->backends = catalog_backends_create(model);
     r->has_retry_rules = backends_has_retry_rules(&model->forwarding);
     r->limits = catalog_limits_create(model);
-    compile_patterns(r);
-    r->rule = route_rule_create(model);
     make_loop_token(r, node);
     if (node != NULL)
         r->series.key = node_segment_series_key(node, NODE_SERIES_ROUTE, 0, str_of(model->ns),
@@ -121,11 +89,7 @@ void catalog_route_unref(struct catalog_route *r)
     assert(r->refs > 0);
     if (--r->refs > 0)
         return;
-    assert(r->service.slot == NULL && r->program == NULL && !ilist_linked(&r->waiting));
-    for (size_t i = 0; i < r->pattern_count; i++)
-        path_pattern_unref(r->patterns[i]);
-    free(r->patterns);
-    route_rule_destroy(r->rule);
+    assert(r->service.slot == NULL && r->program == NULL && !ilist_linked(&r->node));
     free(r->headers.v);
     free(r->modules);
     free(r->backends);
@@ -142,37 +106,6 @@ void catalog_route_detach(struct catalog_route *r, struct hmap *services, struct
     catalog_slot_release(services, &r->service);
     for (size_t i = 0; i < r->module_count; i++)
         catalog_slot_release(modules, &r->modules[i]);
-}
-
-void catalog_route_unregister(struct catalog_route *r, struct router *router)
-{
-    const struct model_strings *methods = &r->model->methods;
-    for (size_t i = 0; i < r->pattern_count; i++)
-        for (size_t k = 0; k < methods->n; k++)
-            router_remove_rule(router, r->patterns[i], str_of(methods->v[k]), r->rule, r);
-}
-
-static bool is_duplicate(const struct model_strings *list, size_t at)
-{
-    for (size_t i = 0; i < at; i++)
-        if (strcmp(list->v[i], list->v[at]) == 0)
-            return true;
-    return false;
-}
-
-bool catalog_route_register(struct catalog_route *r, struct router *router)
-{
-    const struct model_strings *methods = &r->model->methods;
-    for (size_t i = 0; i < r->pattern_count; i++) {
-        for (size_t k = 0; k < methods->n; k++) {
-            if (!is_duplicate(methods, k) &&
-                !router_add_rule(router, r->patterns[i], str_of(methods->v[k]), r->rule, r)) {
-                catalog_route_unregister(r, router);
-                return false;
-            }
-        }
-    }
-    return true;
 }
 
 struct catalog_service *catalog_route_service(const struct catalog_route *r)

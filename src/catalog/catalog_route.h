@@ -1,5 +1,6 @@
 /* Catalog route: one version of a route, and the target of a router match. The catalog and requests
- * share it by reference, so a request finishes with the version that it started with. */
+ * share it by reference, so a request finishes with the version that it started with.
+ * It is built from its entry (catalog/catalog_entry.h) on first use. */
 #ifndef CATALOG_CATALOG_ROUTE_H
 #define CATALOG_CATALOG_ROUTE_H
 
@@ -15,11 +16,8 @@ struct err;
 struct model_module;
 struct model_route;
 struct node_segment;
-struct path_pattern;
 struct policy;
 struct policy_table;
-struct route_rule;
-struct router;
 struct script_program;
 struct script_vm;
 
@@ -28,14 +26,10 @@ enum { CATALOG_ROUTE_LOOP_TOKEN_SIZE = 32 };
 /* Read-only outside the catalog. */
 struct catalog_route {
     uint32_t refs;
-    struct hmap_node node;     /* in its namespace, by name */
-    struct ilist_node waiting; /* linked while a conflict keeps it from being served */
+    struct ilist_node node; /* in its namespace, while it is current */
     struct model_resource *resource;
     const struct model_route *model; /* points into resource */
-    struct path_pattern **patterns;
-    size_t pattern_count;
-    struct route_rule *rule;     /* hosts, conditions and order; NULL: none */
-    struct http_headers headers; /* the X-DGate-* headers for upstreams */
+    struct http_headers headers;     /* the X-DGate-* headers for upstreams */
     /* CDN-Loop token; unique among the routes of all servers */
     char loop_token[CATALOG_ROUTE_LOOP_TOKEN_SIZE];
     struct catalog_slot_ref service;   /* slot is NULL: the route has no service */
@@ -61,9 +55,8 @@ struct catalog_route {
     uint32_t start_retries;         /* since a module changed */
 };
 
-/* Takes ownership of r, a route, and acquires the slots of its service and modules. Invalid path
- * patterns are logged and skipped. node may be NULL; the CDN-Loop token is then unique only within
- * this process. Never returns NULL. */
+/* Takes ownership of r, a route, and acquires the slots of its service and modules. node may be
+ * NULL; the CDN-Loop token is then unique only within this process. Never returns NULL. */
 struct catalog_route *catalog_route_create(struct model_resource *r, struct hmap *services,
                                            struct hmap *modules, const struct node_segment *node);
 
@@ -72,12 +65,6 @@ void catalog_route_unref(struct catalog_route *r);
 
 /* Releases the slots and the program when the route is removed from the catalog. */
 void catalog_route_detach(struct catalog_route *r, struct hmap *services, struct hmap *modules);
-
-/* Adds the route to the router. Returns false, and changes nothing, if another route has one of its
- * combinations of path and method. */
-bool catalog_route_register(struct catalog_route *r, struct router *router)
-    __attribute__((warn_unused_result));
-void catalog_route_unregister(struct catalog_route *r, struct router *router);
 
 /* Returns the current version of the route's service, borrowed from the catalog. Returns NULL if
  * the route has no service in its own namespace: see catalog_backends_pick(). */

@@ -743,7 +743,7 @@ const struct keys_key keys_all[] = {
                "replaces"),
     TIME(confirm_timeout_ms, 250, 10, MINUTE,
          "timeout for a worker to confirm a change, after which it stops accepting "
-         "connections"),
+         "connections; a running worker gets 1 s more per 5,000 changed resources"),
     TIME(hang_cpu_ms, 1500, 100, HOUR,
          "CPU time without a heartbeat after which a worker is replaced"),
     SIZE(schema_max, BYTES, 64 * KIB, 64, 512 * KIB, "maximum size of a collection's JSON Schema"),

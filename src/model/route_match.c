@@ -388,9 +388,14 @@ bool route_match_same_conditions(const struct model_route_match *a,
     return same;
 }
 
+bool route_match_fields_conflict(const struct model_route_match *a,
+                                 const struct model_route_match *b)
+{
+    return str_eq(str_of(a->order), str_of(b->order)) && share_host(&a->hosts, &b->hosts) &&
+           route_match_same_conditions(a, b);
+}
+
 bool route_match_conflict(const struct model_route *a, const struct model_route *b)
 {
-    return str_eq(str_of(a->match.order), str_of(b->match.order)) &&
-           share_host(&a->match.hosts, &b->match.hosts) &&
-           route_match_same_conditions(&a->match, &b->match);
+    return route_match_fields_conflict(&a->match, &b->match);
 }

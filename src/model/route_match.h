@@ -52,6 +52,8 @@ bool route_match_same_conditions(const struct model_route_match *a,
 /* Returns true if nothing but path and method could tell the routes apart: they have the same
  * conditions and order, and a common entry in hosts or no hosts. */
 bool route_match_conflict(const struct model_route *a, const struct model_route *b);
+bool route_match_fields_conflict(const struct model_route_match *a,
+                                 const struct model_route_match *b);
 
 /* Returns true if a path is "~REGEX". */
 bool route_match_has_regex_path(const struct model_route *r);

@@ -8,6 +8,7 @@
 #include "base/fair_pool.h"
 #include "base/mem.h"
 #include "base/now.h"
+#include "base/time_units.h"
 #include "codec/json/json_limit.h"
 #include "codec/json/json_scan.h"
 #include "io/ipc.h"
@@ -19,6 +20,9 @@
 
 enum { LATE_MS = 500, CALLS_MAX = 4096, RECHECK_MS = 20, QUIET_MS = 10000 };
 enum { RUNNER_LATE_MS = 5000 }; /* a worker that is silent for longer gets no MESSAGE_RUN */
+
+/* A running worker loads a large change between requests, and gets this much more time for it. */
+enum { RESOURCES_PER_MS = 5, LARGE_CHANGE_MIN = 100 };
 
 /* A call's weight is the memory of its parsed arguments; the minimum caps calls at CALLS_MAX. */
 enum { CALLS_MEMORY_MAX = 256 * 1024 * 1024, CALL_WEIGHT_MIN = CALLS_MEMORY_MAX / CALLS_MAX };
@@ -48,6 +52,7 @@ struct waiter {
     struct ilist_node node;
     uint64_t revision;
     uint64_t due_ms;
+    uint64_t running_due_ms; /* for a worker whose loop runs, if it is later */
     void (*done)(void *user);
     void *user;
 };
@@ -63,6 +68,7 @@ struct worker_links {
     struct ilist waiters; /* sorted by revision and by due_ms */
     struct timeout timer;
     uint64_t revision;
+    uint64_t large_due_ms;   /* when the large changes so far must be confirmed */
     bool is_open;            /* until then, no worker can confirm */
     uint64_t quiet_until_ms; /* rate-limits warnings about lagging workers */
     uint32_t calls;
@@ -277,10 +283,19 @@ static bool is_behind(const struct worker_links *l, uint32_t i, uint64_t revisio
     return false;
 }
 
-static void skip_laggards(struct worker_links *l, uint64_t revision)
+/* Returns true if worker i may take longer, because it serves requests while it loads. */
+static bool has_more_time(const struct worker_links *l, uint32_t i, const struct waiter *w)
 {
+    return l->is_open && loop_now_ms(l->loop) < w->running_due_ms && l->by_slot[i] != NULL &&
+           scoreboard_alive(&l->options.scoreboard->worker[i], now_mono_ns(),
+                            l->options.confirm_ms * NS_PER_MS);
+}
+
+static void skip_laggards(struct worker_links *l, const struct waiter *w)
+{
+    const uint64_t revision = w->revision;
     for (uint32_t i = 0; i < launch_slots(l->options.launch); i++) {
-        if (!is_behind(l, i, revision))
+        if (!is_behind(l, i, revision) || has_more_time(l, i, w))
             continue;
         scoreboard_require(&l->options.scoreboard->worker[i], revision);
         if (!l->is_open || loop_now_ms(l->loop) < l->quiet_until_ms)
@@ -296,7 +311,7 @@ static void skip_laggards(struct worker_links *l, uint64_t revision)
 static bool is_served(struct worker_links *l, const struct waiter *w)
 {
     if (!l->is_open || loop_now_ms(l->loop) >= w->due_ms)
-        skip_laggards(l, w->revision);
+        skip_laggards(l, w);
     for (uint32_t i = 0; i < launch_slots(l->options.launch); i++) {
         if (is_behind(l, i, w->revision))
             return false;
@@ -311,7 +326,7 @@ static void check_waiters(struct worker_links *l)
         if (!is_served(l, w)) {
             /* Poll, because a worker may die or reload by itself without sending a message. */
             uint64_t now = loop_now_ms(l->loop);
-            uint64_t left = w->due_ms > now ? w->due_ms - now : 0;
+            uint64_t left = w->due_ms > now ? w->due_ms - now : RECHECK_MS;
             timeout_set(&l->timer, left < RECHECK_MS ? left : RECHECK_MS);
             return;
         }
@@ -380,8 +395,20 @@ static bool write_state(struct buf *b, const struct engine_applied *applied)
     return ok;
 }
 
+static void allow_time_for(struct worker_links *l, const struct engine_applied *applied)
+{
+    const uint64_t earliest = loop_now_ms(l->loop) + l->options.confirm_ms;
+    size_t resources = 0;
+    for (size_t i = 0; i < applied->key_count; i++)
+        resources += applied->keys[i].table == STORE_RESOURCES;
+    const uint64_t due_ms = earliest + resources / RESOURCES_PER_MS;
+    if (resources >= LARGE_CHANGE_MIN && due_ms > l->large_due_ms)
+        l->large_due_ms = due_ms;
+}
+
 void worker_links_publish(struct worker_links *l, const struct engine_applied *applied)
 {
+    allow_time_for(l, applied);
     l->was_reset = l->was_reset || applied->reset;
     /* The state of a newly joined cluster may have a lower revision than this server had. */
     for (uint32_t i = 0; applied->reset && i < launch_slots(l->options.launch); i++) {
@@ -468,6 +495,7 @@ void worker_links_when_served(struct worker_links *l, uint64_t revision, void (*
     struct waiter *w = mem_alloc(sizeof(*w));
     w->revision = revision;
     w->due_ms = loop_now_ms(l->loop) + l->options.confirm_ms;
+    w->running_due_ms = l->large_due_ms;
     w->done = done;
     w->user = user;
     ilist_push(&l->waiters, &w->node);

@@ -17,10 +17,21 @@ enum {
     CANONICAL_MAX = (ESCAPE_SIZE + 1) * PATH_PATTERN_TEXT_MAX,
 };
 
+/* One allocation, because each worker holds the patterns of all routes. The parts are followed by
+ * the text with a NUL, the canonical form with a NUL, and the literals. */
 struct path_pattern {
     unsigned refs;
-    char *text;
-    size_t text_len;
+    uint16_t text_len;
+    uint16_t canonical_len;
+    size_t n;
+    struct path_pattern_part v[];
+};
+
+static_assert(CANONICAL_MAX <= UINT16_MAX, "a length has 16 bits");
+
+/* A pattern while it is parsed. */
+struct draft {
+    struct str text;
     char *literals; /* sized for the text with every byte percent-encoded */
     size_t literals_len;
     struct buf canonical;
@@ -29,7 +40,7 @@ struct path_pattern {
 };
 
 struct parser {
-    struct path_pattern *p;
+    struct draft *p;
     struct str in; /* p->text */
     size_t at;
     size_t literal; /* start of the pending literal in p->literals */
@@ -107,7 +118,7 @@ static enum err_code read_literal(struct parser *ps)
 
 static void flush_literal(struct parser *ps)
 {
-    struct path_pattern *p = ps->p;
+    struct draft *p = ps->p;
     size_t len = literal_len(ps);
     if (len == 0)
         return;
@@ -116,7 +127,7 @@ static void flush_literal(struct parser *ps)
     vec_push(p, ((struct path_pattern_part){.kind = PATH_PATTERN_LITERAL, .text = text}));
 }
 
-static bool name_taken(const struct path_pattern *p, struct str name)
+static bool name_taken(const struct draft *p, struct str name)
 {
     for (size_t i = 0; i < p->n; i++) {
         if (p->v[i].kind != PATH_PATTERN_LITERAL && str_eq(p->v[i].name, name))
@@ -128,7 +139,7 @@ static bool name_taken(const struct path_pattern *p, struct str name)
 /* Adds a capture that begins at offset start. */
 static enum err_code add_capture(struct parser *ps, size_t start, struct path_pattern_part part)
 {
-    struct path_pattern *p = ps->p;
+    struct draft *p = ps->p;
     bool adjacent = literal_len(ps) == 0 && p->n > 0 && part.kind != PATH_PATTERN_SUBTREE;
     if (adjacent) {
         return err_set(
@@ -267,7 +278,7 @@ static bool is_dot_segment(struct str s)
 
 /* Rejects "." and ".." segments, which normalized paths never have. Segments that include a capture
  * are exempt. */
-static enum err_code check_segments(const struct path_pattern *p, struct err *e)
+static enum err_code check_segments(const struct draft *p, struct err *e)
 {
     for (size_t i = 0; i < p->n; i++) {
         if (p->v[i].kind != PATH_PATTERN_LITERAL)
@@ -287,11 +298,12 @@ static enum err_code check_segments(const struct path_pattern *p, struct err *e)
     return ERR_OK;
 }
 
-static void write_canonical(struct path_pattern *p)
+static void write_canonical(struct draft *p)
 {
+    const bool is_regex = p->text.p[0] == '~';
     buf_init(&p->canonical, CANONICAL_MAX);
-    bool ok = !path_pattern_is_regex(p) || buf_add(&p->canonical, path_pattern_text(p));
-    for (size_t i = 0; i < p->n && ok && !path_pattern_is_regex(p); i++) {
+    bool ok = !is_regex || buf_add(&p->canonical, p->text);
+    for (size_t i = 0; i < p->n && ok && !is_regex; i++) {
         const struct path_pattern_part *part = &p->v[i];
         switch (part->kind) {
         case PATH_PATTERN_LITERAL:
@@ -377,7 +389,7 @@ static enum err_code check_expression(const struct parser *ps, struct str source
                            (unsigned char)source.p[i], i + 1);
         }
     }
-    if (source.p[0] == ' ' || (ps->p->literals_len > 0 && ps->p->literals[0] != '/')) {
+    if (str_starts(source, STR(" ")) || (ps->p->literals_len > 0 && ps->p->literals[0] != '/')) {
         return err_set(ps->e, ERR_INVALID,
                        "the regular expression must match the whole path, which begins with \"/\"");
     }
@@ -386,7 +398,7 @@ static enum err_code check_expression(const struct parser *ps, struct str source
 
 static enum err_code read_expression(struct parser *ps)
 {
-    struct path_pattern *p = ps->p;
+    struct draft *p = ps->p;
     struct path_pattern_part part = {.kind = PATH_PATTERN_REGEX, .text = str_skip(ps->in, 1)};
     enum err_code code = regexp_create(part.text, REGEXP_GROUPS, &part.regexp, ps->e);
     if (code != ERR_OK)
@@ -400,6 +412,48 @@ static enum err_code read_expression(struct parser *ps)
 
 /* --- the compiled pattern --- */
 
+/* --- the compiled form --- */
+
+static const char *text_of(const struct path_pattern *p)
+{
+    return (const char *)(p->v + p->n);
+}
+
+/* Makes s point into the copy of from, if it points into from. */
+static void rebase(struct str *s, struct str from, const char *copy)
+{
+    const uintptr_t offset = (uintptr_t)s->p - (uintptr_t)from.p;
+    if (offset < from.len)
+        s->p = copy + offset;
+}
+
+/* The result takes over the draft's references to regular expressions. */
+static struct path_pattern *pack(const struct draft *d)
+{
+    const struct str canonical = buf_str(&d->canonical);
+    const struct str literals = {d->literals, d->literals_len};
+    struct path_pattern *p = mem_alloc(sizeof(*p) + d->n * sizeof(p->v[0]) + d->text.len + 1 +
+                                       canonical.len + 1 + literals.len);
+    p->refs = 1;
+    p->text_len = (uint16_t)d->text.len;
+    p->canonical_len = (uint16_t)canonical.len;
+    p->n = d->n;
+    char *text = (char *)(p->v + p->n);
+    char *literals_copy = text + d->text.len + 1 + canonical.len + 1;
+    memcpy(text, d->text.p, d->text.len);
+    memcpy(text + d->text.len + 1, canonical.p, canonical.len);
+    memcpy(literals_copy, literals.p, literals.len);
+    for (size_t i = 0; i < d->n; i++) {
+        p->v[i] = d->v[i];
+        rebase(&p->v[i].name, d->text, text);
+        if (p->v[i].kind == PATH_PATTERN_LITERAL)
+            rebase(&p->v[i].text, literals, literals_copy);
+        else
+            rebase(&p->v[i].text, d->text, text);
+    }
+    return p;
+}
+
 enum err_code path_pattern_create(struct str text, struct path_pattern **ret, struct err *e)
 {
     if (text.len == 0 || (text.p[0] != '/' && text.p[0] != '~'))
@@ -407,20 +461,19 @@ enum err_code path_pattern_create(struct str text, struct path_pattern **ret, st
     if (text.len > PATH_PATTERN_TEXT_MAX)
         return err_set(e, ERR_INVALID, "a path may have at most %d bytes", PATH_PATTERN_TEXT_MAX);
 
-    struct path_pattern *p = mem_alloc(sizeof(*p));
-    p->refs = 1;
-    p->text = mem_dup(text.p, text.len);
-    p->text_len = text.len;
-    p->literals = mem_calloc(text.len, ESCAPE_SIZE);
-    struct parser ps = {.p = p, .in = {p->text, text.len}, .e = e};
-    const enum err_code code = path_pattern_is_regex(p) ? read_expression(&ps) : read_parts(&ps);
-    if (code != ERR_OK) {
-        path_pattern_unref(p);
-        return code;
+    struct draft d = {.text = text, .literals = mem_calloc(text.len, ESCAPE_SIZE)};
+    struct parser ps = {.p = &d, .in = text, .e = e};
+    const enum err_code code = text.p[0] == '~' ? read_expression(&ps) : read_parts(&ps);
+    if (code == ERR_OK) {
+        write_canonical(&d);
+        *ret = pack(&d);
+        buf_finish(&d.canonical);
     }
-    write_canonical(p);
-    *ret = p;
-    return ERR_OK;
+    for (size_t i = 0; code != ERR_OK && i < d.n; i++)
+        regexp_unref(d.v[i].regexp);
+    vec_finish(&d);
+    free(d.literals);
+    return code;
 }
 
 struct path_pattern *path_pattern_ref(struct path_pattern *p)
@@ -439,26 +492,22 @@ void path_pattern_unref(struct path_pattern *p)
         return;
     for (size_t i = 0; i < p->n; i++)
         regexp_unref(p->v[i].regexp);
-    vec_finish(p);
-    buf_finish(&p->canonical);
-    free(p->literals);
-    free(p->text);
     free(p);
 }
 
 struct str path_pattern_canonical(const struct path_pattern *p)
 {
-    return buf_str(&p->canonical);
+    return (struct str){text_of(p) + p->text_len + 1, p->canonical_len};
 }
 
 struct str path_pattern_text(const struct path_pattern *p)
 {
-    return (struct str){p->text, p->text_len};
+    return (struct str){text_of(p), p->text_len};
 }
 
 bool path_pattern_is_regex(const struct path_pattern *p)
 {
-    return p->text[0] == '~';
+    return text_of(p)[0] == '~';
 }
 
 bool path_pattern_is_prefix(const struct path_pattern *p)

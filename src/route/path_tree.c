@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/container.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "route/path_pattern.h"
@@ -28,12 +29,30 @@ static struct str node_text(const struct path_tree_node *n)
     return (struct str){n->text, n->text_len};
 }
 
+/* Returns the static text of a common method, or NULL. */
+static const char *common_method(struct str method)
+{
+    static const char *const common[] = {"*",     "GET",    "POST", "PUT",
+                                         "PATCH", "DELETE", "HEAD", "OPTIONS"};
+    for (size_t i = 0; i < ARRAY_LEN(common); i++) {
+        if (str_eq(method, str_of(common[i])))
+            return common[i];
+    }
+    return NULL;
+}
+
+static void free_method(const struct path_tree_target *t)
+{
+    if (common_method(t->method.text) == NULL)
+        str_free(t->method.text);
+}
+
 static void leaf_destroy(struct path_tree_leaf *l)
 {
     if (l == NULL)
         return;
     for (size_t i = 0; i < l->n; i++) {
-        free(l->v[i].text);
+        free_method(&l->v[i]);
         path_pattern_unref(l->v[i].pattern);
         route_choices_destroy(l->v[i].choices);
     }
@@ -284,9 +303,9 @@ static struct path_tree_target *leaf_add(struct path_tree_leaf **leaf, struct st
 {
     size_t n = *leaf != NULL ? (*leaf)->n : 0;
     struct path_tree_leaf *l = mem_resize(*leaf, 1, sizeof(*l) + (n + 1) * sizeof(l->v[0]));
-    char *text = mem_dup(method.p, method.len);
-    l->v[n] = (struct path_tree_target){.method = path_tree_method((struct str){text, method.len}),
-                                        .text = text};
+    const char *common = common_method(method);
+    method.p = common != NULL ? common : mem_dup(method.p, method.len);
+    l->v[n] = (struct path_tree_target){.method = path_tree_method(method)};
     l->n = n + 1;
     *leaf = l;
     return &l->v[n];
@@ -385,7 +404,7 @@ static void leaf_remove(struct path_tree_leaf **leaf, struct path_tree_target *t
     }
     if (t->pattern != NULL || t->choices != NULL)
         return;
-    free(t->text);
+    free_method(t);
     *t = l->v[--l->n];
     if (l->n == 0) {
         leaf_destroy(l);

@@ -50,12 +50,11 @@ static inline bool path_tree_method_eq(const struct path_tree_method *a,
 }
 
 struct path_tree_target {
-    struct path_tree_method method;
+    struct path_tree_method method; /* owns its text, unless the method is a common one */
     /* Holds a reference, and supplies the capture names. NULL: there are only choices. */
     struct path_pattern *pattern;
     void *target;
     struct route_choices *choices; /* they precede target; may be NULL */
-    char *text;                    /* owns the bytes of method.text */
 };
 
 /* The end of a pattern: one target per method. */

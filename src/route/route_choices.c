@@ -74,9 +74,9 @@ static size_t position(const struct route_choices *c, const struct route_rule *r
 
 bool route_choices_add(struct route_choices *c, const struct route_choices_entry *entry)
 {
-    const struct model_route_match *match = &entry->rule->model->match;
+    const struct model_route_match *match = entry->rule->match;
     for (size_t i = 0; i < c->n; i++) {
-        const struct model_route_match *other = &c->v[i].rule->model->match;
+        const struct model_route_match *other = c->v[i].rule->match;
         if (other->digest == match->digest && str_eq(c->v[i].rule->order, entry->rule->order) &&
             route_match_same_conditions(other, match))
             return false;

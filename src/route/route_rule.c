@@ -17,26 +17,34 @@ static enum err_code compile(const struct route_match_condition *test, struct re
                          e);
 }
 
-static json_t *conditions_of(const struct model_route *model, enum route_match_source source)
+static json_t *conditions_of(const struct model_route_match *match, enum route_match_source source)
 {
-    return json_object_get(model->match.when, route_match_source_name(source));
+    return json_object_get(match->when, route_match_source_name(source));
 }
 
 struct route_rule *route_rule_create(const struct model_route *model)
 {
-    const struct str order = str_of(model->match.order);
+    return route_rule_create_for(&model->match, model->ns, model->name);
+}
+
+struct route_rule *route_rule_create_for(const struct model_route_match *match, const char *ns,
+                                         const char *route_name)
+{
+    const struct str order = str_of(match->order);
     size_t n = 0;
-    if (model->match.hosts.n == 0 && model->match.when == NULL && order.len == 0)
+    if (match->hosts.n == 0 && match->when == NULL && order.len == 0)
         return NULL;
     for (enum route_match_source s = 0; s < ROUTE_MATCH_SOURCES; s++)
-        n += json_object_size(conditions_of(model, s));
+        n += json_object_size(conditions_of(match, s));
     struct route_rule *r = mem_alloc(sizeof(*r) + n * sizeof(r->v[0]));
-    r->model = model;
+    r->match = match;
+    r->ns = ns;
+    r->name = route_name;
     r->order = order;
     for (enum route_match_source s = 0; s < ROUTE_MATCH_SOURCES; s++) {
         const char *name = NULL;
         json_t *value = NULL;
-        json_t *all = conditions_of(model, s);
+        json_t *all = conditions_of(match, s);
         json_object_foreach(all, name, value)
         {
             struct route_rule_condition *c = &r->v[r->n++];
@@ -95,8 +103,8 @@ int route_rule_compare(const struct route_rule *a, const struct route_rule *b)
         return order;
     if (a->exact_count != b->exact_count)
         return a->exact_count > b->exact_count ? -1 : 1;
-    order = strcmp(a->model->ns, b->model->ns);
-    return order != 0 ? order : strcmp(a->model->name, b->model->name);
+    order = strcmp(a->ns, b->ns);
+    return order != 0 ? order : strcmp(a->name, b->name);
 }
 
 /* --- conditions --- */

@@ -16,7 +16,9 @@ struct route_rule_condition {
 };
 
 struct route_rule {
-    const struct model_route *model;
+    const struct model_route_match *match;
+    const char *ns;
+    const char *name;
     struct str order;
     size_t counts[ROUTE_MATCH_SOURCES];
     size_t exact_count;
@@ -27,6 +29,9 @@ struct route_rule {
 /* Returns NULL if the route has none of those fields. The rule borrows from model. A condition with
  * an invalid expression leaves its requests undecided. */
 struct route_rule *route_rule_create(const struct model_route *model);
+/* The same from the only fields that it needs. */
+struct route_rule *route_rule_create_for(const struct model_route_match *match, const char *ns,
+                                         const char *route_name);
 void route_rule_destroy(struct route_rule *r); /* r may be NULL */
 
 /* Returns the compiler's error for the expression of a condition, if it has one. */

@@ -29,6 +29,7 @@ struct router {
     /* It has had only patterns without rules, so that a search of the tree is enough. */
     bool is_simple;
     bool strict_methods;
+    router_resolve_fn resolve; /* may be NULL */
     struct hmap hosts;
     size_t wildcards; /* of those */
 };
@@ -69,6 +70,11 @@ void router_set_strict_methods(struct router *r, bool is_strict)
 {
     r->strict_methods = is_strict;
     r->is_simple = r->is_simple && !is_strict;
+}
+
+void router_set_resolver(struct router *r, router_resolve_fn resolve)
+{
+    r->resolve = resolve;
 }
 
 bool router_has_strict_methods(const struct router *r)
@@ -123,9 +129,9 @@ bool router_add_rule(struct router *r, struct path_pattern *p, struct str method
     const struct route_choices_entry entry = {.pattern = p, .rule = rule, .target = target};
     assert(method.len > 0);
     r->is_simple = r->is_simple && rule == NULL && !path_pattern_is_regex(p);
-    if (rule == NULL || rule->model->match.hosts.n == 0)
+    if (rule == NULL || rule->match->hosts.n == 0)
         return route_table_add(&r->any_host, &entry, method);
-    const struct model_strings *hosts = &rule->model->match.hosts;
+    const struct model_strings *hosts = &rule->match->hosts;
     for (size_t i = 0; i < hosts->n; i++) {
         if (!route_table_add(&host_of_pattern(r, hosts->v[i], true)->table, &entry, method) &&
             !is_repeated(hosts, i))
@@ -137,12 +143,12 @@ bool router_add_rule(struct router *r, struct path_pattern *p, struct str method
 void router_remove_rule(struct router *r, struct path_pattern *p, struct str method,
                         const struct route_rule *rule, const void *target)
 {
-    if (rule == NULL || rule->model->match.hosts.n == 0) {
+    if (rule == NULL || rule->match->hosts.n == 0) {
         route_table_remove(&r->any_host, p, method, target);
         return;
     }
-    for (size_t i = 0; i < rule->model->match.hosts.n; i++) {
-        struct host *h = host_of_pattern(r, rule->model->match.hosts.v[i], false);
+    for (size_t i = 0; i < rule->match->hosts.n; i++) {
+        struct host *h = host_of_pattern(r, rule->match->hosts.v[i], false);
         if (h == NULL)
             continue;
         route_table_remove(&h->table, p, method, target);
@@ -292,9 +298,13 @@ static __attribute__((noinline)) enum router_result select_in_tables(
 enum router_result router_select(const struct router *r, const struct router_request *request,
                                  struct router_match *ret)
 {
-    if (!r->is_simple)
-        return select_in_tables(r, request, ret);
-    return path_search_run(r->any_host.patterns, request->method, request->path, NULL, ret);
+    const enum router_result result =
+        r->is_simple
+            ? path_search_run(r->any_host.patterns, request->method, request->path, NULL, ret)
+            : select_in_tables(r, request, ret);
+    if (result == ROUTER_FOUND && r->resolve != NULL)
+        ret->target = r->resolve(ret->target);
+    return result;
 }
 
 enum router_result router_find(const struct router *r, struct str method, struct str path,

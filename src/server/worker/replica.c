@@ -1,6 +1,6 @@
 /* The worker connects to the control process and reports its revision. MESSAGE_WELCOME makes it
  * load the store. After that each MESSAGE_STATE lists the keys of one change; the worker reads them
- * from the store, updates the catalog and confirms.
+ * from the store, updates the catalog (server/worker/catalog_loader.h) and confirms.
  *
  * While the control process is down, the worker keeps serving its catalog and reconnects with
  * backoff. A worker that starts during that time serves from the store after control_wait_ms. A
@@ -14,20 +14,16 @@
 #include "base/fair_pool.h"
 #include "base/ilist.h"
 #include "base/mem.h"
-#include "base/now.h"
 #include "change/kv/system_entries.h"
 #include "io/ipc.h"
 #include "io/loop.h"
 #include "io/timeout.h"
-#include "model/policies.h"
-#include "node/node_breakers.h"
-#include "node/node_segment.h"
 #include "process/launch_store.h"
 #include "process/messages.h"
 #include "server/server_keys.h"
+#include "server/worker/catalog_loader.h"
 #include "server/worker/key_revisions.h"
 #include "server/worker/state_reads.h"
-#include "server/worker/stored_module.h"
 #include "store/store.h"
 
 enum {
@@ -54,7 +50,7 @@ struct replica {
     struct scoreboard_worker *page;
     struct store *store; /* NULL until opened */
     bool has_keys;       /* the store is open and can decrypt */
-    struct store_read *read;
+    struct catalog_loader *loader;
     struct key_revisions revisions;
     struct ipc *link; /* NULL while disconnected */
     struct timeout reconnect;
@@ -73,81 +69,6 @@ struct replica {
     struct timeout hold;
 };
 
-/* Adds the domain's ACME certificate, if one has been issued. */
-static void add_certificate(struct replica *r, struct model_domain *d, struct str key)
-{
-    json_t *c = system_entries_get(r->read, SYSTEM_ENTRIES_CERTIFICATE, key, NULL);
-    if (c != NULL) {
-        free(d->cert);
-        free(d->key);
-        d->cert = mem_strdup(json_string_value(json_object_get(c, "cert")));
-        d->key = mem_strdup(json_string_value(json_object_get(c, "key")));
-    }
-    json_decref(c);
-}
-
-/* Updates the heartbeat: a large change takes seconds to load, which must not look like a hang. */
-static void update_heartbeat(const struct replica *r)
-{
-    if (atomic_load(&r->page->heartbeat_ns) != 0)
-        atomic_store(&r->page->heartbeat_ns, now_mono_ns());
-}
-
-/* Only workers of earlier releases run the stored validator, and it is most of a route's size. */
-static void drop_policy_module(struct model_resource *resource)
-{
-    json_t **module = policies_module(resource);
-    if (module == NULL)
-        return;
-    json_decref(*module);
-    *module = NULL;
-}
-
-/* Decodes a stored resource into the catalog. Logs and skips it if that fails. */
-static void put_value(struct replica *r, const struct model_ref *ref, struct str key,
-                      struct str value)
-{
-    update_heartbeat(r);
-    struct err e = {0};
-    char label[MODEL_LABEL_SIZE];
-    const struct str json = store_value_json(value);
-    struct model_resource *resource = ref->kind == MODEL_MODULE
-                                          ? stored_module_decode(json, &e)
-                                          : model_decode_stored(ref->kind, json, &e);
-    if (resource != NULL) {
-        if (ref->kind == MODEL_DOMAIN && resource->domain.acme)
-            add_certificate(r, &resource->domain, key);
-        drop_policy_module(resource);
-        catalog_put(r->options.catalog, resource);
-    } else {
-        model_ref_label(ref, label);
-        log_error("state", "cannot decode %s from the store: %s", label, e.msg);
-    }
-}
-
-static bool affects_catalog(enum model_kind kind)
-{
-    return kind == MODEL_NAMESPACE || kind == MODEL_DOMAIN || kind == MODEL_SERVICE ||
-           kind == MODEL_ROUTE || kind == MODEL_MODULE || kind == MODEL_LISTENER;
-}
-
-static bool load_one(void *user, struct str key, struct str value)
-{
-    struct replica *r = user;
-    struct model_ref ref;
-    if (model_key_parse(key, &ref) && affects_catalog(ref.kind))
-        put_value(r, &ref, key, value);
-    return true;
-}
-
-static uint64_t stored_revision(struct replica *r)
-{
-    struct str value = {0};
-    if (!store_get(r->read, STORE_META, STR("revision"), &value))
-        return 0;
-    return store_u64_of(value);
-}
-
 static bool open_store(struct replica *r, struct err *e)
 {
     const struct launch *l = r->options.launch;
@@ -159,24 +80,27 @@ static bool open_store(struct replica *r, struct err *e)
     return r->has_keys;
 }
 
-/* Opens the store, or advances the snapshot to the latest state. Fails for a newer format, which a
- * worker meets only while an upgrade replaces it. */
-static bool refresh(struct replica *r)
+/* Returns a snapshot of the latest state. If there is none, schedules a reload. That is so for a
+ * newer format too, which a worker meets only while an upgrade replaces it. */
+static struct store_read *begin_snapshot(void *user)
 {
+    struct replica *r = user;
     struct err e = {0};
-    bool ok = open_store(r, &e) && (r->read == NULL ? store_read_begin(r->store, &r->read, &e)
-                                                    : store_read_renew(r->read, &e)) == ERR_OK;
-    if (!ok) {
+    struct store_read *read = replica_snapshot(r, &e);
+    if (read == NULL) {
         log_warn("state", "%s", e.msg);
-    } else if (store_format(r->read) > STORE_FORMAT) {
-        store_read_end(r->read);
-        r->read = NULL;
+    } else if (store_format(read) > STORE_FORMAT) {
+        store_read_end(read);
+        read = NULL;
     }
-    return ok && r->read != NULL;
+    if (read == NULL)
+        timeout_set(&r->retry, STORE_RETRY_MS);
+    return read;
 }
 
-static void confirm(struct replica *r, uint64_t revision)
+static void confirm(void *user, uint64_t revision)
 {
+    struct replica *r = user;
     r->applied = revision;
     atomic_store(&r->page->applied, revision);
     if (!r->welcomed)
@@ -192,18 +116,10 @@ static void confirm(struct replica *r, uint64_t revision)
 static bool reload(struct replica *r)
 {
     key_revisions_note_all(&r->revisions);
-    if (!refresh(r)) {
-        timeout_set(&r->retry, STORE_RETRY_MS);
+    if (!catalog_loader_load_all(r->loader))
         return false;
-    }
     timeout_clear(&r->retry);
-    catalog_clear(r->options.catalog);
-    store_each(r->read, STORE_RESOURCES, (struct str){0}, (struct str){0}, load_one, r);
-    uint64_t revision = stored_revision(r);
-    store_read_end(r->read);
-    r->read = NULL;
-    confirm(r, revision);
-    log_debug("state", "loaded revision %" PRIu64, revision);
+    log_debug("state", "loaded revision %" PRIu64, r->applied);
     if (!r->loaded) {
         r->loaded = true;
         timeout_clear(&r->control_wait);
@@ -212,56 +128,14 @@ static bool reload(struct replica *r)
     return true;
 }
 
-static void reset_breaker(struct node_segment *node, const struct model_ref *ref)
-{
-    if (node == NULL || (ref->kind != MODEL_ROUTE && ref->kind != MODEL_MODULE))
-        return;
-    struct node_breakers *s = node_segment_breakers(node);
-    char route[NODE_BREAKERS_ROUTE_SIZE];
-    char cron[NODE_BREAKERS_ROUTE_SIZE];
-    const struct str name =
-        ref->kind == MODEL_ROUTE ? ref->name : node_breakers_format_cron(ref->name, cron);
-    if (node_breakers_any_tripped(s)) /* avoids a slow scan of all breakers per deleted route */
-        (void)node_breakers_enable(s, node_breakers_format_route(ref->ns, name, route), 0,
-                                   (uint64_t)now_wall_ms());
-}
-
-static void apply_key(struct replica *r, enum store_table table, struct str key)
-{
-    struct model_ref ref;
-    struct str value = {0};
-    if (table == STORE_ENTRIES && system_entries_key_is(key, SYSTEM_ENTRIES_CERTIFICATE, &key))
-        table = STORE_RESOURCES; /* reload the certificate's domain */
-    if (table != STORE_RESOURCES || !model_key_parse(key, &ref) || !affects_catalog(ref.kind))
-        return;
-    if (store_get(r->read, STORE_RESOURCES, key, &value)) {
-        put_value(r, &ref, key, value);
-        return;
-    }
-    catalog_remove(r->options.catalog, &ref);
-    reset_breaker(r->options.node, &ref);
-}
-
-/* Returns true if any of the next count keys may affect the catalog. */
-static bool any_affects_catalog(struct ipc_reader in, uint64_t count)
-{
-    for (uint64_t i = 0; i < count && !in.bad; i++) {
-        const uint64_t table = ipc_read_u64(&in);
-        struct str key = ipc_read_bytes(&in);
-        if (in.bad || table == STORE_RESOURCES ||
-            (table == STORE_ENTRIES &&
-             system_entries_key_is(key, SYSTEM_ENTRIES_CERTIFICATE, &key)))
-            return true;
-    }
-    return false;
-}
-
-static void note_keys(struct replica *r, struct ipc_reader in, uint64_t count)
+/* Returns false if the list is malformed. */
+static bool note_keys(struct replica *r, struct ipc_reader in, uint64_t count)
 {
     for (uint64_t i = 0; i < count && !in.bad; i++) {
         const uint64_t table = ipc_read_u64(&in);
         key_revisions_note(&r->revisions, table, ipc_read_bytes(&in));
     }
+    return !in.bad;
 }
 
 /* Applies a MESSAGE_STATE. Returns false if it is malformed. */
@@ -270,33 +144,17 @@ static bool apply_state(struct replica *r, struct ipc_reader *in)
     uint64_t revision = ipc_read_u64(in);
     bool all = ipc_read_u64(in) != 0;
     uint64_t count = ipc_read_u64(in);
-    if (in->bad || (!all && revision <= r->applied))
+    const uint64_t known = catalog_loader_last_revision(r->loader);
+    if (in->bad || (!all && revision <= known))
         return !in->bad;
-    /* An earlier change may be missing, because the store was unreadable at the time. */
-    if (all || !r->loaded || revision != r->applied + 1) {
+    if (all || !r->loaded || revision != known + 1) {
         (void)reload(r);
         return true;
     }
-    note_keys(r, *in, count);
-    if (!any_affects_catalog(*in, count)) {
-        confirm(r, revision);
-        return true;
-    }
-    if (!refresh(r)) {
-        timeout_set(&r->retry, STORE_RETRY_MS);
-        return true;
-    }
-    for (uint64_t i = 0; i < count && !in->bad; i++) {
-        uint64_t table = ipc_read_u64(in);
-        struct str key = ipc_read_bytes(in);
-        if (!in->bad && table < STORE_TABLE_COUNT)
-            apply_key(r, (enum store_table)table, key);
-    }
-    store_read_end(r->read);
-    r->read = NULL;
-    if (!in->bad)
-        confirm(r, revision);
-    return !in->bad;
+    if (!note_keys(r, *in, count))
+        return false;
+    catalog_loader_add(r->loader, revision, *in, count);
+    return true;
 }
 
 /* Sends the held calls to the new control process. */
@@ -339,6 +197,9 @@ static bool on_reply(struct replica *r, struct ipc_reader *in)
     struct str text = ipc_read_bytes(in);
     if (in->bad || code > ERR_CHANGED)
         return false;
+    /* A module must see its own write, even if control has stopped waiting for this worker. */
+    if (catalog_loader_last_revision(r->loader) > r->applied && !replica_catch_up(r))
+        log_debug("state", "a reply comes before revision %" PRIu64 " is loaded", r->applied + 1);
     ilist_for_each (n, &r->calls) {
         struct call *c = container_of(n, struct call, node);
         if (c->id != id)
@@ -536,6 +397,13 @@ struct replica *replica_create(struct loop *loop, const struct replica_options *
     timeout_init(&r->control_wait, loop, on_control_wait_timeout);
     timeout_init(&r->retry, loop, on_retry);
     timeout_set(&r->control_wait, options->control_wait_ms);
+    r->loader = catalog_loader_create(
+        loop, &(struct catalog_loader_options){.catalog = options->catalog,
+                                               .node = options->node,
+                                               .page = r->page,
+                                               .begin_snapshot = begin_snapshot,
+                                               .on_served = confirm,
+                                               .user = r});
     atomic_store(&r->page->applied, 0);
     atomic_store(&r->page->required, 0);
     connect_control(r);
@@ -556,7 +424,7 @@ void replica_destroy(struct replica *r)
     timeout_finish(&r->retry);
     timeout_finish(&r->reconnect);
     timeout_finish(&r->control_wait);
-    store_read_end(r->read);
+    catalog_loader_destroy(r->loader);
     store_close(r->store);
     free(r);
 }
@@ -564,6 +432,9 @@ void replica_destroy(struct replica *r)
 bool replica_catch_up(struct replica *r)
 {
     const uint64_t required = atomic_load_explicit(&r->page->required, memory_order_acquire);
+    if (required <= r->applied)
+        return true;
+    catalog_loader_complete(r->loader);
     return required <= r->applied || (reload(r) && required <= r->applied);
 }
 

@@ -296,6 +296,41 @@ static void test_a_worker_that_does_not_confirm_is_skipped(void **state)
     fixture_finish(&w);
 }
 
+static void on_served(void *user)
+{
+    *(bool *)user = true;
+}
+
+/* Otherwise it would have to stop serving until it has loaded the change. */
+static void test_a_running_worker_gets_time_for_a_large_change(void **state)
+{
+    (void)state;
+    enum { KEYS = 300000, SHORT_MS = 10 };
+    struct fixture w;
+    bool is_served = false;
+    fixture_init(&w, SHORT_MS);
+    struct scoreboard_worker *page = &w.scoreboard->worker[1];
+    struct peer p = raw_worker(&w, "a token", 1);
+    until(peer_read(&p, 1));
+    struct engine_key *keys = mem_calloc(KEYS, sizeof(*keys));
+    for (size_t i = 0; i < KEYS; i++)
+        keys[i] = (struct engine_key){.table = STORE_RESOURCES, .key = STR("k")};
+    atomic_store(&page->heartbeat_ns, UINT64_MAX); /* never late */
+    worker_links_publish(w.links,
+                         &(struct engine_applied){.revision = 1, .keys = keys, .key_count = KEYS});
+    worker_links_when_served(w.links, 1, on_served, &is_served);
+    const uint64_t past_ms = loop_now_ms(loop) + (uint64_t)3 * SHORT_MS;
+    until(loop_now_ms(loop) > past_ms);
+    assert_int_equal(atomic_load(&page->required), 0);
+    assert_false(is_served);
+    atomic_store(&page->heartbeat_ns, 1); /* it has stopped */
+    until(is_served);
+    assert_int_equal(atomic_load(&page->required), 1);
+    free(keys);
+    peer_finish(&p);
+    fixture_finish(&w);
+}
+
 static void test_invalid_links_are_rejected(void **state)
 {
     (void)state;
@@ -579,6 +614,7 @@ int main(void)
         T(test_a_stopped_worker_without_a_link),
         T(test_a_worker_that_is_being_replaced),
         T(test_a_worker_that_does_not_confirm_is_skipped),
+        T(test_a_running_worker_gets_time_for_a_large_change),
         T(test_invalid_links_are_rejected),
         T(test_control_restarts),
         T(test_catching_up_before_it_serves),

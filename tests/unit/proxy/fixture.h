@@ -90,8 +90,8 @@ static inline void fixture_finish(struct fixture *f)
     assert_int_equal(fake_script.programs, 0);
 }
 
-/* Puts a resource into the catalog. text is JSON with ' for ". */
-static inline void fixture_put(struct fixture *f, enum model_kind kind, const char *text)
+/* text is JSON with ' for ". */
+static inline struct model_resource *fixture_decode(enum model_kind kind, const char *text)
 {
     static char json[4096];
     size_t n = 0;
@@ -107,7 +107,12 @@ static inline void fixture_put(struct fixture *f, enum model_kind kind, const ch
         fail_msg("%s: %s", problems.v[0].path, problems.v[0].text);
     json_decref(value);
     model_problems_finish(&problems);
-    catalog_put(f->catalog, r);
+    return r;
+}
+
+static inline void fixture_put(struct fixture *f, enum model_kind kind, const char *text)
+{
+    catalog_put(f->catalog, fixture_decode(kind, text));
 }
 
 /* Parses a NULL-terminated list of "Name: value" strings into headers. */

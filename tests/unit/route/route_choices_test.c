@@ -166,7 +166,7 @@ static void test_work_does_not_grow_with_the_routes(void **state)
                                ""));
     }
     assert_int_equal(route_choices_pick(all.choices, &in, &picked), ROUTE_RULE_HOLDS);
-    assert_string_equal(picked.rule->model->name, "r199");
+    assert_string_equal(picked.rule->name, "r199");
     in.work = 1;
     assert_int_equal(route_choices_pick(all.choices, &in, &picked), ROUTE_RULE_UNDECIDED);
     routes_finish(&all);

@@ -271,10 +271,10 @@ static void test_changes_in_order(void **state)
     struct state_result a;
     fixture_serve(&w);
     put_service(&w, "second");
-    put_service(&w, "third");
     send_change(&w, 2, "second");
     until(w.control.confirmed == 2);
     assert_int_equal(services(&w), 2);
+    put_service(&w, "third");
     send_change(&w, 3, "third");
     until(w.control.confirmed == 3);
     assert_int_equal(services(&w), 3);
@@ -289,12 +289,95 @@ static void test_changes_in_order(void **state)
     fixture_finish(&w);
 }
 
+/* The snapshot of revision 3 has a part of that change under the key of revision 2. */
+static void test_a_store_that_is_ahead_waits_for_its_messages(void **state)
+{
+    (void)state;
+    struct fixture w;
+    fixture_serve(&w);
+    put_service(&w, "second");
+    put_service(&w, "third");
+    send_change(&w, 2, "second");
+    peer_turns(5);
+    assert_int_equal(services(&w), 1);
+    put_service(&w, "fourth");
+    send_change(&w, 3, "third");
+    until(w.control.confirmed == 3);
+    assert_int_equal(services(&w), 3);
+    put_service(&w, "fifth");
+    send_change(&w, 4, "fourth");
+    peer_turns(5);
+    scoreboard_require(w.page, 4); /* the next message does not come */
+    assert_true(replica_catch_up(w.replica));
+    assert_int_equal(services(&w), 5);
+    fixture_finish(&w);
+}
+
+/* Sends a change that needs many slices. Returns when the worker has received it. */
+static void begin_long_change(struct fixture *w)
+{
+    enum { KEYS = 10000 };
+    struct buf b;
+    buf_init(&b, MESSAGES_FRAME_MAX);
+    put_service(w, "second");
+    assert_true(ipc_write_u64(&b, 2) && ipc_write_u64(&b, 0) && ipc_write_u64(&b, KEYS));
+    for (size_t i = 0; i < KEYS; i++) {
+        assert_true(ipc_write_u64(&b, STORE_RESOURCES) &&
+                    ipc_write_bytes(&b, i == 0 ? STR("service\0default\0second")
+                                               : STR("route\0default\0absent")));
+    }
+    const uint64_t known = replica_revision(w->replica, STR(""));
+    ipc_send(w->control.link, MESSAGE_STATE, buf_str(&b));
+    buf_finish(&b);
+    until(replica_revision(w->replica, STR("")) != known);
+}
+
+static void test_a_long_change_is_completed_when_it_is_required(void **state)
+{
+    (void)state;
+    struct fixture w;
+    fixture_serve(&w);
+    begin_long_change(&w);
+    assert_true(replica_catch_up(w.replica));
+    assert_int_equal(services(&w), atomic_load(&w.page->applied));
+    const struct catalog_service *first =
+        catalog_find_service(w.catalog, STR("default"), STR("first"));
+    scoreboard_require(w.page, 2);
+    assert_true(replica_catch_up(w.replica));
+    assert_int_equal(services(&w), 2);
+    assert_ptr_equal(catalog_find_service(w.catalog, STR("default"), STR("first")), first);
+    until(w.control.confirmed == 2);
+    fixture_finish(&w);
+}
+
+static void test_a_long_change_is_followed_or_dropped(void **state)
+{
+    (void)state;
+    static const uint64_t reset[] = {0, 1, 0};
+    for (int how = 0; how < 3; how++) {
+        struct fixture w;
+        fixture_serve(&w);
+        begin_long_change(&w);
+        if (how == 0) {
+            put_service(&w, "third");
+            send_change(&w, 3, "third");
+            until(w.control.confirmed == 3);
+            assert_int_equal(services(&w), 3);
+        } else if (how == 1) {
+            send_message(&w, MESSAGE_STATE, reset, ARRAY_LEN(reset), NULL);
+            until(w.control.confirmed == 2);
+            assert_int_equal(services(&w), 2);
+        }
+        fixture_finish(&w);
+    }
+}
+
 /* An already applied change is not applied or confirmed again. Other tables do not affect the
  * catalog. */
 static void test_old_and_foreign_changes(void **state)
 {
     (void)state;
-    static const uint64_t foreign[] = {3, 0, 2, STORE_TABLE_COUNT, 0, STORE_DOCUMENTS};
+    static const uint64_t foreign[] = {4, 0, 2, STORE_TABLE_COUNT, 0, STORE_DOCUMENTS};
     const struct str key = STR("document\0default\0c\0d");
     struct fixture w;
     fixture_serve(&w);
@@ -302,11 +385,12 @@ static void test_old_and_foreign_changes(void **state)
     put_service(&w, "told");
     send_change(&w, 1, "unseen");
     send_change(&w, 2, "told");
-    until(w.control.confirmed == 2);
+    send_change(&w, 3, "told");
+    until(w.control.confirmed == 3);
     assert_int_equal(w.control.confirms, 2);
     assert_int_equal(services(&w), 2);
     send_message(&w, MESSAGE_STATE, foreign, ARRAY_LEN(foreign), &key);
-    until(w.control.confirmed == 3);
+    until(w.control.confirmed == 4);
     assert_int_equal(services(&w), 2);
     fixture_finish(&w);
 }
@@ -592,6 +676,9 @@ int main(void)
         T(test_an_empty_store),
         T(test_undecodable_resources_are_skipped),
         T(test_changes_in_order),
+        T(test_a_store_that_is_ahead_waits_for_its_messages),
+        T(test_a_long_change_is_completed_when_it_is_required),
+        T(test_a_long_change_is_followed_or_dropped),
         T(test_old_and_foreign_changes),
         T(test_a_gap_is_filled),
         T(test_a_reset),
