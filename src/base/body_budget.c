@@ -308,6 +308,12 @@ void body_budget_give_up(struct body_claim *c)
     admit_waiters(b);
 }
 
+void body_budget_count(struct body_budget *b, enum body_budget_state state)
+{
+    b->stats.waited += state == BODY_BUDGET_WAITING;
+    b->stats.rejected += state == BODY_BUDGET_REJECTED;
+}
+
 /* Grows a claim at once, or not at all. Closes s. */
 static bool grow(struct share *s, struct body_claim **claim, size_t size, size_t percent)
 {

@@ -63,6 +63,9 @@ enum body_budget_state body_budget_state(const struct body_claim *c);
 /* Ends a wait, and counts it as a rejection. */
 void body_budget_give_up(struct body_claim *c);
 
+/* Counts a wait or a rejection that no claim was involved in. */
+void body_budget_count(struct body_budget *b, enum body_budget_state state);
+
 /* Grows a claim for work that was admitted and cannot wait. It gets a larger share. */
 bool body_budget_take(struct body_budget *b, struct body_claim **claim, struct str ns, size_t size)
     __attribute__((warn_unused_result));

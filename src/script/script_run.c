@@ -418,6 +418,7 @@ void script_run_enter(struct script_run *r, struct str error_text)
     struct script_vm *vm = r->vm;
     const enum script_function f = r->function;
     r->has_entered = true;
+    script_values_resume(r);
     if (f == SCRIPT_ERROR_HANDLER)
         discard_response(r);
     script_handover_request(r->x);
@@ -491,6 +492,7 @@ void script_run_settle_now(struct script_run *r, double ticket, enum script_run_
     struct realm *realm = r->program->realm;
     struct vm_entry e;
     script_timing_resume(r);
+    script_values_resume(r);
     vm_entry_begin_run(&e, r);
     const JSValueRef argv[] = {
         JSValueMakeNumber(realm->ctx, r->handle),

@@ -40,11 +40,14 @@ struct script_received {
 
 /* The bodies that the current call has parsed. script_values.c operates on it. */
 struct script_values {
-    struct ilist_node node;            /* in the VM's parsed_values */
-    struct body_claim *claim;          /* may be NULL */
-    struct script_values_wait *asking; /* the parse for which the claim grows; may be NULL */
-    size_t size;                       /* estimated */
-    bool has_request;                  /* size includes the request body */
+    struct ilist_node node;              /* in the VM's parsed_values */
+    struct body_claim *claim;            /* may be NULL */
+    struct script_values_wait *asking;   /* the parse for which the claim grows; may be NULL */
+    struct script_values_wait *deferred; /* the call's wait before it begins; may be NULL */
+    size_t size;                         /* estimated, of the bodies with a claim */
+    size_t held;                         /* estimated, of all but small bodies */
+    size_t expected;                     /* the part of held that is not parsed yet */
+    bool has_request;                    /* size includes the request body */
 };
 
 struct script_run {

@@ -28,14 +28,29 @@ enum {
      * Live values take most of their estimate. */
     DROPPED_DIVISOR = 4,
     CHECK_MS = 50,
+    /* Claims know nothing of retained memory and of smaller bodies. So a parse also waits while
+     * the heap is really full, if other calls hold this fraction of it and will give it back. */
+    CROWD_DIVISOR = 8,
+    CROWD_TEXT_MIN = 32 * 1024,
+    MARGIN_DIVISOR = 16,       /* of the heap: room for what handlers make of their values */
+    VALUES_PER_BYTE_HIGH = 14, /* stands in for the estimate of a text without a claim */
     MEASUREMENT_AGE_MS = 1000,
+};
+
+/* What a parse needs. Both are 0 for a small text. */
+struct need {
+    size_t claim;
+    size_t heap; /* with the text and its strings */
 };
 
 struct script_values_wait {
     struct script_pending pending;
     struct script_run *run;
-    size_t size;
+    struct need need;
     bool is_request;
+    bool is_crowded; /* it waits for room in the heap, and has not asked for its claim yet */
+    bool has_collected;
+    bool has_counted_wait;
     bool is_granted; /* but garbage is in the way */
     bool is_rejected;
     double ticket; /* 0: the call itself waits */
@@ -64,15 +79,63 @@ static bool is_counted(const struct script_run *r)
     return r->calling ? r->function != SCRIPT_TOP_LEVEL : r->x == NULL || r->finish != NULL;
 }
 
-/* Returns 0 if the text needs no claim. */
-static size_t values_size(const struct script_run *r, struct str text, bool is_request)
+static struct need need_of(const struct script_run *r, struct str text, bool is_request)
 {
     const size_t min = r->vm->limits.heap_bytes / CLAIM_MIN_DIVISOR;
-    if (r->vm->values == NULL || text.len < min / VALUES_PER_BYTE_MAX || !is_counted(r) ||
+    const bool may_claim = text.len >= min / VALUES_PER_BYTE_MAX;
+    if (r->vm->values == NULL || (!may_claim && text.len < CROWD_TEXT_MIN) || !is_counted(r) ||
         (is_request && r->values.has_request))
-        return 0;
-    const size_t size = json_heap_estimate(text);
-    return size < min ? 0 : size;
+        return (struct need){0};
+    const size_t size = may_claim ? json_heap_estimate(text) : text.len * VALUES_PER_BYTE_HIGH;
+    return (struct need){.claim = size < min ? 0 : size, .heap = size + 2 * text.len};
+}
+
+static void hold(struct script_run *r, struct need need, bool is_request)
+{
+    if (!is_counted(r))
+        return;
+    r->values.held += need.heap;
+    r->values.has_request = r->values.has_request || is_request;
+    r->vm->values_held += need.heap;
+    r->vm->values_added_ms = loop_now_ms(r->vm->loop);
+}
+
+/* A call may be queued between its admission and its parse. The heap does not show it meanwhile. */
+static void expect(struct script_run *r, struct need need)
+{
+    if (r->values.held == 0)
+        return;
+    r->values.expected += need.heap;
+    r->vm->values_expected += need.heap;
+}
+
+void script_values_resume(struct script_run *r)
+{
+    r->vm->values_expected -= r->values.expected;
+    r->values.expected = 0;
+}
+
+static size_t with_margin(const struct script_vm *vm, struct need need)
+{
+    return need.heap + vm->values_expected + vm->limits.heap_bytes / MARGIN_DIVISOR;
+}
+
+/* A call that holds values, or whose parent may, is never crowded: others may wait for it. */
+static bool is_crowded(const struct script_run *r, struct need need)
+{
+    const struct script_vm *vm = r->vm;
+    return vm->values_held >= vm->limits.heap_bytes / CROWD_DIVISOR && r->values.held == 0 &&
+           (r->x == NULL || r->x->depth == 0) && is_counted(r) &&
+           heap_collector_lacks_room(vm, with_margin(vm, need));
+}
+
+/* Returns the live memory with all admitted values, or SIZE_MAX until a collection has found it. */
+static size_t measure_live(struct script_vm *vm)
+{
+    const uint64_t now_ms = loop_now_ms(vm->loop);
+    const bool is_recent = now_ms - vm->values_added_ms < MEASUREMENT_AGE_MS;
+    return heap_collector_live_since(vm,
+                                     is_recent ? vm->values_added_ms : now_ms - MEASUREMENT_AGE_MS);
 }
 
 /* is_parsed_now is false for a call that may parse the request at any later time. */
@@ -114,6 +177,8 @@ static void destroy(struct script_values_wait *w)
     loop_unschedule(&w->task);
     timeout_finish(&w->timer);
     timeout_finish(&w->check);
+    if (r->values.deferred == w)
+        r->values.deferred = NULL;
     if (r->values.asking == w) {
         char name[SHARE_NAME_SIZE];
         r->values.asking = NULL;
@@ -134,7 +199,7 @@ static enum body_budget_state ask(struct script_values_wait *w)
     char name[SHARE_NAME_SIZE];
     if (r->values.asking != NULL)
         return r->values.asking == w ? body_budget_state(r->values.claim) : BODY_BUDGET_WAITING;
-    const size_t size = claim_size(r, w->size);
+    const size_t size = claim_size(r, w->need.claim);
     const struct body_budget_request q = {
         .ns = share_of(r, name),
         .size = size,
@@ -149,11 +214,11 @@ static enum body_budget_state ask(struct script_values_wait *w)
 /* Returns true if the values have room. A rejection wakes w. */
 static bool advance(struct script_values_wait *w)
 {
-    if (!is_counted(w->run))
+    if (w->need.claim == 0 || !is_counted(w->run))
         return true;
     const enum body_budget_state state = ask(w);
     if (state == BODY_BUDGET_GRANTED) {
-        add_values(w->run, w->size, w->is_request, w->ticket > 0);
+        add_values(w->run, w->need.claim, w->is_request, w->ticket > 0);
     } else if (state == BODY_BUDGET_REJECTED) {
         w->is_rejected = true;
         wake(w);
@@ -189,6 +254,26 @@ static void begin_call(struct script_run *r)
         script_run_enter(r, (struct str){0});
 }
 
+/* Only a large parse is worth a synchronous collection, and only one. */
+static bool stays_crowded(struct script_values_wait *w)
+{
+    struct script_vm *vm = w->run->vm;
+    if (w->need.claim > 0 && !w->has_collected)
+        heap_collector_make_room(vm, with_margin(vm, w->need));
+    w->has_collected = true;
+    if (!is_crowded(w->run, w->need))
+        return false;
+    const size_t live = measure_live(vm);
+    if (live == SIZE_MAX)
+        return true;
+    if (live + with_margin(vm, w->need) <= script_vm_budget(vm))
+        return false;
+    if (!w->has_counted_wait)
+        body_budget_count(vm->values, BODY_BUDGET_WAITING);
+    w->has_counted_wait = true;
+    return true;
+}
+
 static void on_task(struct loop_task *t)
 {
     struct script_values_wait *w = container_of(t, struct script_values_wait, task);
@@ -196,10 +281,16 @@ static void on_task(struct loop_task *t)
     const double ticket = w->ticket;
     const bool is_request = w->is_request;
     const bool is_rejected = w->is_rejected;
-    if (!is_rejected && !w->is_granted && !advance(w))
-        return;
-    if (!is_rejected) /* a claim ends with its call, and the values only with a collection */
-        heap_collector_make_room(r->vm, w->size);
+    if (!is_rejected) {
+        w->is_crowded = w->is_crowded && stays_crowded(w);
+        if (w->is_crowded || (!w->is_granted && !advance(w)))
+            return;
+        if (w->need.claim >
+            0) /* a claim ends with its call, and the values only with a collection */
+            heap_collector_make_room(r->vm, w->need.claim);
+        hold(r, w->need, is_request);
+        expect(r, w->need);
+    }
     destroy(w);
     if (is_rejected)
         reject(r, ticket, is_request);
@@ -213,12 +304,14 @@ static void on_timeout(struct timeout *t)
 {
     struct script_values_wait *w = container_of(t, struct script_values_wait, timer);
     const struct script_run *r = w->run;
-    if (body_budget_state(r->values.claim) != BODY_BUDGET_WAITING) {
+    if (w->is_crowded) {
+        body_budget_count(r->vm->values, BODY_BUDGET_REJECTED);
+    } else if (body_budget_state(r->values.claim) != BODY_BUDGET_WAITING) {
         timeout_set(t, 1); /* a task is about to run */
         return;
-    }
-    if (r->values.asking == w)
+    } else if (r->values.asking == w) {
         body_budget_give_up(r->values.claim);
+    }
     w->is_rejected = true;
     wake(w);
 }
@@ -236,44 +329,54 @@ static void forget_values(struct script_run *r)
 /* Modules often keep only a part of a body, such as one that reads many pages in turn. */
 static void on_check(struct timeout *t)
 {
-    struct script_vm *vm = container_of(t, struct script_values_wait, check)->run->vm;
-    const uint64_t now_ms = loop_now_ms(vm->loop);
-    const bool is_recent = now_ms - vm->values_added_ms < MEASUREMENT_AGE_MS;
-    const uint64_t since_ms = is_recent ? vm->values_added_ms : now_ms - MEASUREMENT_AGE_MS;
+    struct script_values_wait *w = container_of(t, struct script_values_wait, check);
+    struct script_vm *vm = w->run->vm;
     timeout_set(t, CHECK_MS);
+    if (w->is_crowded) {
+        wake(w);
+        return;
+    }
     const size_t used = body_budget_stats(vm->values).used;
     const size_t claimed = used < vm->limits.heap_bytes / 2 ? used : vm->limits.heap_bytes / 2;
-    if (ilist_empty(&vm->parsed_values) ||
-        heap_collector_live_since(vm, since_ms) >= claimed / DROPPED_DIVISOR)
+    if (ilist_empty(&vm->parsed_values) || measure_live(vm) >= claimed / DROPPED_DIVISOR)
         return;
     ilist_for_each_safe (n, next, &vm->parsed_values)
         forget_values(container_of(n, struct script_run, values.node));
 }
 
 /* Returns true if there is room at once. */
-static bool reserve_or_wait(struct script_run *r, size_t size,
+static bool reserve_or_wait(struct script_run *r, struct need need,
                             const struct script_values_request *q)
 {
+    const bool crowded = is_crowded(r, need);
+    if (need.claim == 0 && !crowded) {
+        hold(r, need, q->is_request);
+        return true;
+    }
     struct script_values_wait *w = mem_alloc(sizeof(*w));
     w->pending.kind = &kind;
     w->pending.is_unawaited = !(q->ticket > 0);
     w->run = r;
-    w->size = size;
+    w->need = need;
+    w->is_crowded = crowded;
     w->is_request = q->is_request;
     w->ticket = q->ticket;
     w->task.run = on_task;
     timeout_init(&w->timer, r->vm->loop, on_timeout);
     timeout_init(&w->check, r->vm->loop, on_check);
     ilist_push_front(&r->pending, &w->pending.node);
-    w->is_granted = advance(w);
-    if (w->is_granted && !heap_collector_lacks_room(r->vm, size)) {
+    w->is_granted = !crowded && advance(w);
+    if (w->is_granted && !heap_collector_lacks_room(r->vm, need.claim)) {
+        hold(r, need, q->is_request);
         destroy(w);
         return true;
     }
-    if (w->is_granted) {
+    if (!(q->ticket > 0))
+        r->values.deferred = w;
+    if (w->is_granted || crowded)
         wake(w);
+    if (w->is_granted)
         return false;
-    }
     timeout_set_from_now(&w->timer, q->wait_ms);
     timeout_set(&w->check, CHECK_MS);
     return false;
@@ -295,10 +398,15 @@ static bool take(struct script_run *r, size_t size, bool is_request)
 
 bool script_values_reserve(struct script_run *r, const struct script_values_request *q)
 {
-    const size_t size = values_size(r, q->text, q->is_request);
-    if (size == 0)
+    const struct need need = need_of(r, q->text, q->is_request);
+    if (need.heap == 0)
         return true;
-    return q->ticket > 0 ? reserve_or_wait(r, size, q) : take(r, size, q->is_request);
+    if (q->ticket > 0)
+        return reserve_or_wait(r, need, q);
+    if (need.claim > 0 && !take(r, need.claim, q->is_request))
+        return false;
+    hold(r, need, q->is_request);
+    return true;
 }
 
 static bool may_parse_request(const struct script_program *p, enum script_function f)
@@ -316,20 +424,26 @@ bool script_values_defer_call(struct script_run *r)
         return false;
     const struct script_values_request q = {.is_request = true,
                                             .wait_ms = r->vm->host.body_wait_ms};
-    const size_t size = values_size(r, r->x->request_body.bytes, true);
-    return size > 0 && !reserve_or_wait(r, size, &q);
+    const struct need need = need_of(r, r->x->request_body.bytes, true);
+    if (need.heap > 0 && !reserve_or_wait(r, need, &q))
+        return true;
+    expect(r, need);
+    return false;
 }
 
 /* A parse that still waits has outlived the call, and asks again. */
 void script_values_release(struct script_run *r)
 {
-    struct script_values_wait *w = r->values.asking;
-    if (w == NULL && r->values.claim == NULL && !r->values.has_request)
+    struct script_values_wait *w = r->values.deferred;
+    if (w == NULL && r->values.asking == NULL && r->values.claim == NULL && r->values.held == 0 &&
+        !r->values.has_request)
         return;
+    script_values_resume(r);
+    r->vm->values_held -= r->values.held;
     ilist_remove(&r->values.node);
     body_budget_release(&r->values.claim);
     r->values = (struct script_values){0};
-    if (w != NULL && !(w->ticket > 0))
+    if (w != NULL)
         destroy(w);
     wake_all(r);
 }

@@ -54,6 +54,8 @@ struct script_vm {
     bool is_trial_certain;
     struct body_budget *values; /* for script_values.h; NULL: no limit */
     struct ilist parsed_values; /* struct script_values of the runs that have parsed theirs */
+    size_t values_held;         /* the sum of script_values.held */
+    size_t values_expected;     /* and of script_values.expected */
     uint64_t values_added_ms;
     struct leak_guard leaks;
     struct heap_collector collector;

@@ -152,7 +152,7 @@ enum proxy_action module_memory_reject(struct proxy_request *r)
 
 enum proxy_action module_memory_reject_values(struct proxy_request *r)
 {
-    return reject(r, STR("parsed bodies fill the namespace's share of limits.module_heap_mb"));
+    return reject(r, STR("parsed bodies leave no room in limits.module_heap_mb"));
 }
 
 enum proxy_action module_memory_reject_slow(struct proxy_request *r)

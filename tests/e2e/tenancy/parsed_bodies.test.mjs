@@ -140,3 +140,26 @@ test('clients that leave while they wait or hold room release it', () => withMod
     up.release();
     await assertServed(times(AT_ONCE, () => post(g, '/m')));
 }));
+
+test('parses of any size leave room for what a neighbour retains', (t) => withModules({}, async (g, up) => {
+    await addNamespace(g, 'k');
+    await up.route('keep', [`let kept, calls = 0;
+        export const requestHandler = () => ((kept ??= new Uint8Array(36 << 20).fill(1)), Response.json(++calls));`], undefined, 'k');
+    const calls = async () => (await g.proxy('/keep', { headers: { host: 'k.example' } })).json;
+    let count = await calls();
+    const [json, readJson] = [[program('await request.json()')], WAYS['request().readJson()'][0]];
+    for (const [name, sources, length, requests] of [['large', json, LENGTH, 6], ['medium', json, LENGTH / 4, 30], ['buffered', readJson, LENGTH / 4, 30]]) {
+        await up.route(name, sources);
+        await t.test(name, async () => {
+            const body = JSON.stringify(times(length, () => ({ v: [0] })));
+            const before = await shortages(g, 'waited');
+            up.isOpen = false;
+            const responses = times(requests, () => post(g, `/${name}`, { body }));
+            await until('each has parsed or waits', async () => up.held.length + await shortages(g, 'waited') - before >= requests, 50000);
+            assert.ok(up.held.length < requests);
+            up.release();
+            for (const { status, text } of await Promise.all(responses)) assert.deepEqual([status, text], [200, String(length)]);
+            assert.equal(await calls(), ++count);
+        });
+    }
+}));
