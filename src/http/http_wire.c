@@ -149,6 +149,7 @@ static bool may_write(const struct http_wire *w)
 
 static void flush_tls(struct http_wire *w)
 {
+    buf_pool_release_if_empty(w->pool, &w->tls->pending); /* after the send batch */
     const bool flushed = tls_flush(w->tls);
     if (flushed && w->ending)
         sock_shutdown(&w->sock);
@@ -192,6 +193,7 @@ void http_wire_flush(struct http_wire *w)
 
 static struct buf *encrypt_pending(struct http_wire *w)
 {
+    buf_pool_acquire(w->pool, &w->tls->pending);
     tls_write_buffered(w->tls, buf_str(&w->out));
     buf_pool_release(w->pool, &w->out);
     return &w->tls->pending;

@@ -43,6 +43,7 @@ struct tls_context {
     struct tls_tickets tickets;
     EVP_CIPHER *ticket_cipher; /* cached: OpenSSL would fetch it on every use */
     bool has_system_ca;        /* the system's CA bundle is loaded */
+    bool is_buffering;         /* records go to the connection, not to the shared buffer */
     size_t records_len;
     char records[RECORDS_SIZE + RECORD_MAX];
 };
@@ -122,6 +123,8 @@ static int on_write(BIO *b, const char *from, int size)
     struct tls *t = BIO_get_data(b);
     struct tls_context *c = t->context;
     BIO_clear_retry_flags(b);
+    if (c->is_buffering)
+        return buf_add(&t->pending, (struct str){from, (size_t)size}) ? size : -1;
     if (c->records_len + (size_t)size > sizeof(c->records))
         send_records(t);
     const size_t n = (size_t)size < sizeof(c->records) ? (size_t)size : sizeof(c->records);
@@ -524,7 +527,7 @@ enum sock_result tls_read(struct tls *t, void *to, size_t size, size_t *got)
     return SOCK_OK;
 }
 
-/* Encrypts s into the shared buffer. */
+/* Encrypts s. on_write() gets the records. */
 static bool add_records(struct tls *t, struct str s)
 {
     while (s.len > 0) {
@@ -559,8 +562,11 @@ void tls_write_buffered(struct tls *t, struct str bytes)
 {
     assert(t->ready);
     clear_errors();
-    if (!t->broken && add_records(t, bytes))
-        buffer_records(t, 0);
+    if (t->broken || t->sock->failed)
+        return;
+    t->context->is_buffering = true;
+    (void)add_records(t, bytes);
+    t->context->is_buffering = false;
 }
 
 bool tls_flush(struct tls *t)
