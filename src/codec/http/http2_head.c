@@ -149,6 +149,20 @@ static const struct http1_error *extract_header(struct http2_head *h, enum http_
     }
 }
 
+/* The value of f is in the arena already. */
+static bool store(struct http2_head *h, struct http_header f)
+{
+    struct http_headers *list = &h->head.headers;
+    if (f.id != HTTP_HEADER_OTHER)
+        f.name = http_head_header_name(f.id);
+    else if (!arena_copy(h->arena, f.name, &f.name))
+        return false;
+    if (list->n == list->cap)
+        return http_head_add(list, h->arena, f.name, f.value);
+    list->v[list->n++] = f;
+    return true;
+}
+
 static const struct http1_error *add_header(struct http2_head *h, struct str name, struct str value)
 {
     if (name.len > 0 && name.p[0] == ':')
@@ -174,11 +188,7 @@ static const struct http1_error *add_header(struct http2_head *h, struct str nam
         error = extract_header(h, id, text, &keep);
     if (error != NULL || !keep)
         return error;
-    struct str stored_name = id != HTTP_HEADER_OTHER ? http_head_header_name(id) : (struct str){0};
-    if ((id == HTTP_HEADER_OTHER && !arena_copy(h->arena, name, &stored_name)) ||
-        !http_head_add(&h->head.headers, h->arena, stored_name, text))
-        return &http1_error_head_too_large;
-    return NULL;
+    return store(h, (struct http_header){name, text, id}) ? NULL : &http1_error_head_too_large;
 }
 
 void http2_head_add(struct http2_head *h, struct str name, struct str value)

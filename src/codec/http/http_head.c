@@ -81,9 +81,12 @@ enum http_header_id http_head_header_id(struct str name)
     if (name.len < 2 || name.len > LONGEST_NAME)
         return HTTP_HEADER_OTHER;
     const uint8_t *ids = ids_by_length[name.len];
-    for (size_t i = 0; i < NAMES_PER_LENGTH && ids[i] != HTTP_HEADER_OTHER; i++)
-        if (name_equals(name.p, names[ids[i]].p, name.len))
+    const char first = (char)(name.p[0] | 0x20); /* rules out most candidates */
+    for (size_t i = 0; i < NAMES_PER_LENGTH && ids[i] != HTTP_HEADER_OTHER; i++) {
+        const char *expected = names[ids[i]].p;
+        if (first == expected[0] && name_equals(name.p, expected, name.len))
             return (enum http_header_id)ids[i];
+    }
     return HTTP_HEADER_OTHER;
 }
 
